@@ -186,11 +186,18 @@ pub struct Site {
     texts: Vec<OwnText>,
     tiles: Option<Tiles>,
     authority: Authority,
+    welcome: Option<String>,
     /// A short hash of a logo that was uploaded in the web UI.
     logo_version: Option<String>,
 }
 
 impl Site {
+    /// Returns the agency's own greeting for the start page.
+    #[doc(hidden)]
+    pub fn welcome(&self) -> Option<&str> {
+        self.welcome.as_deref()
+    }
+
     /// Validates the settings, and reads the files that they name. Relative paths are resolved
     /// against `folder`.
     pub fn read(
@@ -236,6 +243,7 @@ impl Site {
             },
             tiles: None,
             authority: Authority::default(),
+            welcome: None,
             logo_version: None,
         })
     }
@@ -258,6 +266,7 @@ impl Site {
         self.agency = self.agency.or_else(|| value(Field::Name));
         self.email = self.email.or_else(|| value(Field::Email));
         self.contact = self.contact.or_else(|| value(Field::Contact));
+        self.welcome = value(Field::Welcome);
         // These were validated when they were saved.
         self.accent =
             self.accent.or_else(|| Accent::of(Colour::parse(saved.get(Field::Accent)?)?).ok());

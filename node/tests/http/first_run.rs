@@ -136,7 +136,7 @@ async fn a_node_in_use_has_no_guide_and_joins_by_a_pasted_email() {
 }
 
 #[tokio::test]
-async fn staff_set_a_legible_colour_and_the_map_tiles() {
+async fn staff_set_a_welcome_a_legible_colour_and_the_map_tiles() {
     let node = node();
     let browser = Browser::sign_in(&node).await;
     let tiles = ("tiles", "https://tiles.havsvik.example/{z}/{x}/{y}.png");
@@ -145,9 +145,10 @@ async fn staff_set_a_legible_colour_and_the_map_tiles() {
         let refused = browser.send_files(SETUP, &fields, &[]).await;
         assert_eq!(refused.status, StatusCode::UNPROCESSABLE_ENTITY, "{fields:?}");
     }
-    let fields = [name, ("accent", "#8a1538"), tiles, credit];
+    let fields = [name, ("accent", "#8a1538"), tiles, credit, ("welcome", "Hej <alla>!")];
     browser.follow(&browser.send_files(SETUP, &fields, &[]).await).await;
     assert!(get(&node, "/style.css").await.text().contains("#8a1538"));
+    assert!(get(&node, "/").await.text().contains("Hej &lt;alla&gt;!"));
     let privacy = get(&node, "/privacy").await;
     assert!(privacy.header("content-security-policy").contains("https://tiles.havsvik.example"));
     assert!(privacy.text().contains("tiles.havsvik.example"));

@@ -48,6 +48,8 @@ pub enum Field {
     Licence,
     /// Its logo, which is saved in a file of its own.
     Logo,
+    /// The sentence or two with which its start page greets visitors.
+    Welcome,
     /// The colour of its site's links and buttons.
     Accent,
     /// The URL of the tiles behind its site's maps.
@@ -58,7 +60,7 @@ pub enum Field {
 
 impl Field {
     /// The fields whose values are text.
-    pub const TEXTS: [Self; 10] = [
+    pub const TEXTS: [Self; 11] = [
         Self::Name,
         Self::OrganisationNumber,
         Self::Email,
@@ -66,6 +68,7 @@ impl Field {
         Self::Contact,
         Self::Domain,
         Self::Licence,
+        Self::Welcome,
         Self::Accent,
         Self::Tiles,
         Self::TilesCredit,
@@ -82,6 +85,7 @@ impl Field {
             Self::Domain => "domain",
             Self::Licence => "licence",
             Self::Logo => "logo",
+            Self::Welcome => "welcome",
             Self::Accent => "accent",
             Self::Tiles => "tiles",
             Self::TilesCredit => "attribution",
@@ -94,7 +98,7 @@ impl Field {
             Self::Name => Some("agency"),
             Self::OrganisationNumber => Some("organisation_number"),
             Self::Email => Some("site.email"),
-            Self::Kind | Self::Licence => None,
+            Self::Kind | Self::Licence | Self::Welcome => None,
             Self::Contact => Some("site.contact"),
             Self::Domain => Some("domain"),
             Self::Logo => Some("site.logo"),
@@ -113,7 +117,7 @@ impl Field {
             return if self == Self::Name { Err(Fault::Missing) } else { Ok(None) };
         }
         let value = match self {
-            Self::Name | Self::TilesCredit => Some(text),
+            Self::Name | Self::Welcome | Self::TilesCredit => Some(text),
             Self::OrganisationNumber => Some(organisation_number(&text)?),
             Self::Email => email(&text),
             Self::Kind => vocabulary::publisher_type_iri(&text).map(|_| text),

@@ -148,3 +148,26 @@ async fn a_total_row_is_set_aside_before_or_after_a_column_is_unticked() {
         assert!(clerk.csv().await.ends_with("Sal 9,900\n"), "{}", clerk.csv().await);
     }
 }
+
+#[tokio::test]
+async fn a_column_that_another_file_still_shows_is_named_before_publishing() {
+    let node = node();
+    let clerk = Clerk::new(&node).await;
+    clerk.share("januari.csv", PREMISES).await;
+    clerk.upload("februari.csv", &PREMISES.replace('9', "8")).await;
+    let review = clerk.correct(&[("do", "place"), ("placement", "joins:januari.csv")]).await;
+    let review = clerk.press(&review, "publish", &[("publish-2", "")]).await;
+    assert_has(&review, &["The column Hyresgäst is still public in other files", "januari.csv"]);
+    let done = clerk.press(&review, "publish", &[("anyway", "yes")]).await;
+    assert_has(&done, &["Leave out the column Hyresgäst: januari.csv"]);
+}
+
+#[tokio::test]
+async fn the_review_says_when_it_shows_only_some_of_the_notes() {
+    let node = node();
+    let clerk = Clerk::new(&node).await;
+    let notes: Vec<String> =
+        (1..=20).map(|number| format!("Anmärkning nummer {number}.\n")).collect();
+    let review = clerk.upload("lokaler.csv", &format!("{PREMISES}\n{}", notes.concat())).await;
+    assert_has(between(&review, "class=\"outside", "</div>"), &["more such text than is shown"]);
+}

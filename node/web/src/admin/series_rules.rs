@@ -12,6 +12,7 @@ use dela_http::App;
 use dela_http::error::ApiError;
 use dela_http::request::run_to_completion;
 use dela_protocol::api::DatasetView;
+use dela_protocol::edition::DataFile;
 use dela_protocol::id::EntityId;
 use dela_tables::redaction::{Action, Redaction, Rule};
 use maud::{Markup, html};
@@ -90,10 +91,15 @@ pub(super) fn of_dataset(
                     (ui.form(PATH, &[("dataset", &id), ("name", name), ("do", &"apply")], &ui.button(APPLY, name)))
                 }
             }
-            @if rules.iter().any(|(_, lacking)| !lacking.is_empty()) {
-                p.warning { (ui.text(SOME_LACK)) " " a href=(address) { (ui.text(msg::CHANGE)) } }
+            @for (rule, lacking) in &rules {
+                @let showing = files_that_show(&view.files, rule).into_iter();
+                @let files: Vec<&str> = showing.filter(|file| lacking.iter().any(|name| name == file)).collect();
+                @if !files.is_empty() { p.warning {
+                    (ui.text(SOME_LACK)) " " (in_language(&rule.describe(), ui.language())) ": "
+                    (files.join(", ")) ". " a href=(address) { (ui.text(msg::CHANGE)) }
+                } }
             }
-        });
+});
         links.push(html! { li { a href=(address) {
             (ui.text(LINK)) " " (name) @if series.files.len() > 1 { " " (ui.text(AND_OTHERS)) }
         } } });
@@ -281,4 +287,15 @@ fn effect(ui: &AdminUi<'_>, file: &ChangedFile) -> Markup {
         FileOutcome::AwaitsOriginal => (ui.text(AWAITS_ORIGINAL)),
         FileOutcome::Skipped(reason) => (in_language(reason, ui.language())),
     } }
+}
+
+/// Returns the files in which a rule might hide something. One that leaves out columns has nothing to
+/// hide in a file without them.
+pub(super) fn files_that_show<'f>(files: &'f [DataFile], rule: &Rule) -> Vec<&'f str> {
+    let has_column = |file: &&DataFile| {
+        let tables = file.newest().into_iter().flat_map(|edition| &edition.tables);
+        let mut columns = tables.flat_map(|table| &table.columns);
+        rule.action != Action::DropColumns || columns.any(|column| rule.names_column(&column.name))
+    };
+    files.iter().filter(has_column).map(|file| file.name.as_str()).collect()
 }

@@ -65,6 +65,19 @@ pub(crate) const SHEET_LEFT_OUT: Words =
     words("Det här bladet utelämnas.", "This sheet is left out.");
 pub(crate) const LEFT_OUT: Words = words("Utelämnas", "Left out");
 pub(crate) const OUTSIDE: Words = words("Utanför tabellen", "Outside the table");
+pub(crate) const MORE_OUTSIDE: Words = words(
+    "Filen har mer sådan text än som visas här. Läs den i själva filen, eller kryssa ur rutan.",
+    "The file has more such text than is shown here. Read it in the file itself, or untick the box.",
+);
+pub(crate) const PROPERTIES: Words = words(
+    "Sådant som inte visas här, som författarens namn, sidhuvuden, formler och formatering",
+    "Parts that are not shown here, such as the author's name, page headers, formulas and formatting",
+);
+pub(crate) const STILL_PUBLIC: Words = words(
+    "Kolumnen {} är fortfarande offentlig i andra filer. När du har publicerat kan du utelämna den \
+     även där:",
+    "The column {} is still public in other files. After publishing, you can leave it out of them too:",
+);
 pub(crate) const BESIDE_RANGE: Words = words(
     "Alla celler utanför {} följer med i filen som går att ladda ner, om du inte kryssar ur rutan.",
     "All cells outside {} are in the file that can be downloaded, unless you untick the box.",

@@ -169,6 +169,11 @@ pub(crate) const UNDECIDED: Words = words("Inte bestämt än", "Not decided yet"
 // The look of the site
 
 pub(crate) const LOOK: Words = words("Webbplatsens utseende", "The look of the site");
+pub(crate) const WELCOME: Words = words("Välkomsttext", "Welcome text");
+pub(crate) const WELCOME_HINT: Words = words(
+    "En eller två meningar, på högst 200 tecken, som står överst på startsidan.",
+    "One or two sentences, of at most 200 characters, at the top of the start page.",
+);
 pub(crate) const ACCENT: Words = words("Färg", "Colour");
 pub(crate) const ACCENT_HINT: Words = words(
     "Färgen på knappar, länkar och diagram. Skriv koden från er grafiska profil, till exempel #8b1a2b.",

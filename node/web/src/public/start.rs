@@ -52,7 +52,7 @@ pub(crate) fn page(
                     p.lede { (frame.text(general::EMPTY)) ". " (frame.text(msg::COME_BACK)) }
                     (for_staff(frame))
                 } @else {
-                    p.lede { (frame.text(msg::LEDE)) }
+                    p.lede { (frame.site().welcome().unwrap_or_else(|| frame.text(msg::LEDE))) }
                     (form(frame))
                     (shortcuts(frame, front))
                     (key_figures(frame, front, previews.total, combined))
@@ -112,6 +112,7 @@ pub(super) fn for_staff(frame: &Frame) -> Markup {
 /// Shows the totals that are not zero, each as a link to the list that it counts.
 fn key_figures(frame: &Frame, front: &StartPage, tables: u64, combined: u64) -> Markup {
     let agencies = if front.agencies > 1 { front.agencies } else { 0 };
+    let tables = if tables == front.datasets { 0 } else { tables };
     let figures = [
         (front.datasets, msg::DATASET, msg::DATASETS, "/search?kind=dataset"),
         (agencies, msg::AGENCIES_PUBLISH, msg::AGENCIES_PUBLISH, "/agencies"),

@@ -2,15 +2,19 @@
 //! differences from the previous edition.
 
 use dela_core::publish::in_language;
+use dela_protocol::edition::DataFile;
+use dela_tables::redaction::{Action, Rule};
 use maud::{Markup, html};
 
 use super::form::{Form, button};
 use super::saving::FINDING;
 use super::view::View;
 use super::{LOOK_AGAIN, columns, range, redaction};
-use crate::admin::waiting::is_misfit;
+use crate::admin::series_rules;
+use crate::admin::waiting::{WaitingFile, is_misfit};
 use crate::i18n::{files as words, reading as changed, redaction as rules, review as msg};
 use crate::public::dataset::{changes, reading};
+use crate::public::table::cut;
 
 /// How many privacy findings, and how many warnings about the file, are listed.
 const LISTED: usize = 20;
@@ -159,4 +163,16 @@ pub(super) fn consent(form: &Form<'_>, is_unsaid: bool) -> Markup {
         @if file.upload().is_some() { p #access-rule { (form.text(crate::i18n::admin::form::OPEN_TO_ALL)) } }
         @if !file.schemas.is_empty() { p.hint { (form.text(msg::CONFIRMS)) } }
     }
+}
+
+/// Returns the columns that a file leaves out, each with the dataset's other `files` that show it.
+pub(super) fn still_public(file: &WaitingFile, files: &[DataFile]) -> Vec<(String, String)> {
+    let replaced = file.placement.replaced();
+    let dropped = file.rules().iter().filter(|rule| rule.action == Action::DropColumns);
+    let others = |rule: &Rule| {
+        let mut names = series_rules::files_that_show(files, rule);
+        names.retain(|name| *name != file.name() && Some(*name) != replaced.as_deref());
+        (!names.is_empty()).then(|| (rule.columns.join(", "), cut(&names.join(", "))))
+    };
+    dropped.filter_map(others).collect()
 }

@@ -8,7 +8,6 @@ use super::form::Form;
 use crate::admin::auth::Fields;
 use crate::i18n::admin::form::PUBLISH;
 use crate::i18n::review as msg;
-use crate::public::table::cut;
 
 /// The tick, and the field that shows that a form has it.
 const TICK: &str = "outside";
@@ -19,6 +18,11 @@ const CELLS_QUOTED: usize = 12;
 
 fn drops_outside(rule: &Rule) -> bool {
     rule.action == Action::DropOutside
+}
+
+fn is_workbook(name: &str) -> bool {
+    let extension = name.rsplit('.').next().unwrap_or_default().to_ascii_lowercase();
+    ["xlsx", "xlsm", "xlsb", "xls", "ods"].contains(&&*extension)
 }
 
 /// Returns the first cells beside a range, in the rows of its table.
@@ -41,9 +45,16 @@ pub(super) fn show(form: &Form<'_>) -> Markup {
     let is_ticked = !form.file.rules().iter().any(drops_outside);
     let range = form.schema().and_then(|schema| CellRange::parse(schema.dialect.range.as_ref()?));
     let mut texts = lines_outside(table);
+    // The reader shortens long lines, and counts the lines after the first. A file that the node has
+    // written has nothing else.
+    let is_original = form.file.read.redacted().is_none() && form.file.upload().is_some();
+    let is_count = |line: &str| line.ends_with(" more lines.");
+    let has_more = is_original && texts.iter().any(|line| is_count(line) || line.ends_with('…'));
+    let has_properties = is_original && is_workbook(form.file.name());
+    texts.retain(|line| !is_count(line));
     texts.extend(range.iter().flat_map(|range| cells_beside(table, range)));
     html! {
-        @if !is_ticked || !texts.is_empty() || range.is_some() { div.outside.warning[range.is_some()] {
+        @if !is_ticked || !texts.is_empty() || range.is_some() || has_properties { div.outside.warning[has_more || range.is_some()] {
             @if form.is_editable() {
                 input type="hidden" name=(HAS_TICK) value="yes";
                 label {
@@ -54,7 +65,9 @@ pub(super) fn show(form: &Form<'_>) -> Markup {
             p {
                 strong { (form.text(msg::OUTSIDE)) ": " }
                 @if !is_ticked { (form.text(msg::LEFT_OUT)) }
-                (texts.into_iter().map(cut).collect::<Vec<_>>().join(" · "))
+                (texts.join(" · "))
+                @if has_more { " " (form.text(msg::MORE_OUTSIDE)) }
+                @if has_properties { @if !texts.is_empty() { " · " } (form.text(msg::PROPERTIES)) }
                 @if let Some(range) = range {
                     " … " (form.text(msg::BESIDE_RANGE).replace("{}", &range.to_string()))
                 }

@@ -142,6 +142,9 @@ fn update(
             (placement::question(ui, &view.files, file, asked.done == "unanswered"))
             @if let Some(notice) = job_notice { p { strong { (ui.text(notice)) } } }
         }
+        @for (column, files) in notices::still_public(file, &view.files) {
+            p.warning { (ui.text(msg::STILL_PUBLIC).replace("{}", &column)) " " (files) }
+        }
     };
     Ok(Parts { above, ..Parts::default() })
 }

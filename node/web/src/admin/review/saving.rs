@@ -5,6 +5,7 @@ use dela_http::App;
 use dela_tables::About;
 
 use super::edits::{Edits, Effect};
+use super::notices;
 use super::view::{GO, Panel, View};
 use super::{LOOK_AGAIN, PATH, ended, failed, find, grid, is_current, redaction, store};
 use super::{sheets, total_row};
@@ -80,6 +81,14 @@ pub(super) async fn save(
                     Box::pin(shorter).await.map_err(|error| failed(signed, target, error))?;
             }
         }
+    }
+    if let Chosen::Dataset(dataset) = target
+        && saved.file.rules() != before.rules()
+    {
+        let (id, index) = (own_dataset(app, dataset, signed.language()).await?, app.index.clone());
+        let files = blocking(move || Ok(index.public_files(&index.own(), &id)?)).await?;
+        let count = |file| notices::still_public(file, &files).len();
+        saved.effect.needs_look |= count(&saved.file) > count(&before);
     }
     if saved.file.has_only_findings_of(&before) {
         saved.effect.keep(&["anyway"]);

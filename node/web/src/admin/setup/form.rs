@@ -21,7 +21,8 @@ pub(super) const FROM_GUIDE: &str = "guide";
 const LATER: [Field; 4] = [Field::Licence, Field::Kind, Field::Contact, Field::Domain];
 
 /// The fields that decide how the site looks.
-const LOOK: [Field; 4] = [Field::Logo, Field::Accent, Field::Tiles, Field::TilesCredit];
+const LOOK: [Field; 5] =
+    [Field::Welcome, Field::Logo, Field::Accent, Field::Tiles, Field::TilesCredit];
 
 /// The form, with the values and errors to show.
 pub(in crate::admin) struct DetailsForm<'a> {
@@ -142,6 +143,7 @@ pub(super) const fn label(field: Field) -> Words {
         Field::Contact => msg::CONTACT,
         Field::Domain => general::DOMAIN,
         Field::Logo => msg::LOGO,
+        Field::Welcome => msg::WELCOME,
         Field::Accent => msg::ACCENT,
         Field::Tiles => msg::TILES,
         Field::TilesCredit => msg::TILES_CREDIT,
@@ -158,6 +160,7 @@ const fn hint(field: Field) -> Words {
         Field::Contact => msg::CONTACT_HINT,
         Field::Domain => msg::DOMAIN_HINT,
         Field::Logo => msg::LOGO_HINT,
+        Field::Welcome => msg::WELCOME_HINT,
         Field::Accent => msg::ACCENT_HINT,
         Field::Tiles => msg::TILES_HINT,
         Field::TilesCredit => msg::TILES_CREDIT_HINT,
@@ -180,6 +183,7 @@ pub(super) const fn message(field: Field, fault: Fault) -> Words {
         (_, Field::Domain) => msg::DOMAIN_INVALID,
         (_, Field::Logo) => msg::LOGO_INVALID,
         (Fault::TooPale, _) => msg::ACCENT_PALE,
+        (_, Field::Welcome) => msg::WELCOME_HINT,
         (_, Field::Accent) => msg::ACCENT_INVALID,
         (_, Field::Tiles) => msg::TILES_INVALID,
         (_, Field::TilesCredit) => msg::TILES_CREDIT_NEEDED,
