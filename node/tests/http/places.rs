@@ -22,7 +22,7 @@ async fn the_pages_of_the_five_and_the_four_places_use_a_clerks_words() {
     let clerk = Browser::sign_in(&node).await;
     let first = clerk.get("/share?lang=en").await.text();
     let mut paths = menu(&get(&node, "/?lang=en").await.text(), "Main menu");
-    // The node is alone, and has nothing to compare.
+    // The network is in the footer, and there is nothing to compare.
     assert_eq!(paths, ["/search", "/notes"]);
     paths.extend(["/specifications", "/report"].map(str::to_owned));
     let places = menu(&first, between(&first, "class=\"tools\"><nav aria-label=\"", "\""));

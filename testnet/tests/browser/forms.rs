@@ -137,13 +137,14 @@ fn the_review_shows_ten_rows_and_keeps_its_values_at_every_button() {
         "#publish, .hidden, [value=show], [value=other-file], [value^=go]:not([value$='-3'])";
     assert!(clerk.press_each(&url, buttons, fields) >= 10);
     for (view, fields) in [
-        ("column-2", "#panel *"),
-        ("layout", "[name=footer], [name=range], [name=encoding]"),
-        ("chart", "[name=measure], [name=operation]"),
+        // The layout can be corrected only while every column is ticked.
+        ("layout", "[name=footer], [name=range], [name=encoding], [name=publish-3]:not(:checked)"),
+        ("column-2", "#panel *, [name=publish-3]"),
+        ("chart", "[name=measure], [name=operation], [name=publish-3]"),
         // Without a choice of what should happen, the rule is incomplete.
-        ("redaction", "#panel :not([name=effect])"),
+        ("redaction", "#panel :not([name=effect]), [name=publish-3]"),
     ] {
-        let fields = format!("{fields}, [name=publish-3], [name=title_sv]");
+        let fields = format!("{fields}, [name=title_sv]");
         assert_eq!(clerk.press_each(&format!("{url}&view={view}"), "#panel *", &fields), 2);
     }
 }

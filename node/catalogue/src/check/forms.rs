@@ -127,9 +127,7 @@ impl Form {
     /// Returns the phrase that describes an invalid value. It follows the property's name.
     pub(super) const fn fault(self) -> Words {
         match self {
-            Self::WebAddress => {
-                words("som inte är en webbadress", "that is not an HTTP or HTTPS URL")
-            }
+            Self::WebAddress => words("som inte är en webbadress", "that is not a web address"),
             Self::FileAddress => {
                 words("som inte går att hämta från", "that cannot be used for downloading")
             }

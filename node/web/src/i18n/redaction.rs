@@ -23,11 +23,6 @@ pub(crate) const PERSONAL_COLUMNS: Words = words(
     "Which columns can reveal who a person is?",
 );
 pub(crate) const LEAVE_OUT: Words = words("Utelämna kolumnerna helt", "Leave out these columns");
-pub(crate) const LEAVE_OUT_NAMED: Words = words("Utelämna", "Leave out");
-pub(crate) const UNTICK_OTHERS: Words = words(
-    "Kryssa också ur namn, telefonnummer och annat som avslöjar personen.",
-    "Also untick names, telephone numbers and anything else that reveals the person.",
-);
 pub(crate) const LEAVE_OUT_HINT: Words =
     words("De försvinner från alla rader.", "They disappear from all rows.");
 pub(crate) const MASK_PERSONS: Words =

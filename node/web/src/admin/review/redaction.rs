@@ -168,18 +168,13 @@ pub(super) fn offer(form: &Form<'_>) -> Markup {
         html! { div { (form.button(action, label)) p.hint { (form.text(hint)) } } }
     };
     html! {
-        @if form.is_editable() && may_mask { div.offer #persons {
+        @if form.is_editable() { div.offer #persons {
             input type="hidden" name=(HAS_OFFER) value="yes";
             (checkboxes(form, PERSONAL, msg::PERSONAL_COLUMNS, &chosen))
-            div.pair {
+            @if may_mask { div.pair {
                 (choice(LEAVE_OUT, msg::LEAVE_OUT, msg::LEAVE_OUT_HINT))
                 (choice(MASK_PERSONS, msg::MASK_PERSONS, msg::MASK_PERSONS_HINT))
-            }
-        } } @else if form.is_editable() { p.buttons #persons {
-            // The ticks above the columns choose further ones.
-            @for name in &chosen { input type="hidden" name=(PERSONAL) value=(name); }
-            (button(form.ui, "button second", LEAVE_OUT, &html! { (form.text(msg::LEAVE_OUT_NAMED)) " " (cut(&chosen.join(", "))) }))
-            span { (form.text(msg::UNTICK_OTHERS)) }
+            } } @else { (form.button(LEAVE_OUT, msg::LEAVE_OUT)) }
         } }
     }
 }
