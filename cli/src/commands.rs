@@ -37,6 +37,7 @@ mod reference;
 mod removal;
 mod replicas;
 mod report;
+mod resume;
 mod rows;
 mod schema;
 mod search;
@@ -91,6 +92,7 @@ pub(crate) enum Command {
     #[command(alias = "contracts")]
     Contract(contract::ContractArgs),
     Redact(redact::RedactArgs),
+    Remove(removal::RemoveArgs),
     Withdraw(withdraw::WithdrawArgs),
     Trash(trash::TrashArgs),
     #[command(alias = "replica")]
@@ -111,6 +113,7 @@ pub(crate) enum Command {
     Peers(peers::PeersArgs),
     Federation(federation::FederationArgs),
     Leave(leave::LeaveArgs),
+    Resume(resume::ResumeArgs),
     #[command(alias = "tokens")]
     Token(token::TokenCommand),
     #[command(alias = "sessions")]
@@ -161,6 +164,8 @@ pub(crate) fn run(cli: Cli, output: &mut Output) -> Result<(), Error> {
         Command::Table(args) => args.run(global, output),
         Command::Contract(args) => args.run(global, output),
         Command::Held(args) => args.run(global, output),
+        Command::Remove(args) => args.run(global, output),
+        Command::Resume(args) => args.run(global, output),
         Command::Withdraw(args) => args.run(global, output),
         Command::Report(args) => args.run(global, output),
         Command::Campaign(args) => args.run(global, output),

@@ -254,7 +254,8 @@ pub fn main_until(
                 tracing::warn!("{warning}");
             }
             raise_file_limit();
-            print(backup::backup(Some(program), config, settings.as_deref(), &args))
+            let surroundings = backup::Surroundings { settings, files: full.outside_files() };
+            print(backup::backup(Some(program), config, &surroundings, &args))
         }
         Some(Command::Restore(args)) => print(backup::restore(config, &args)),
         Some(Command::Compact) => print(offline_commands::compact(config)),

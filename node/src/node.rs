@@ -36,6 +36,7 @@ use dela_core::usage::UsageCounter;
 use dela_http::{Access, App};
 use dela_os::clock::now;
 use dela_os::data_folder::restore_point::RestorePoint;
+use dela_os::data_folder::went_back;
 use dela_os::disk::Disk;
 use dela_os::panics::OnPanic;
 use dela_os::subprocess::Program;
@@ -373,6 +374,10 @@ struct StartupIdentity {
 fn begin(config: &Config) -> Result<StartupIdentity, StartError> {
     Disk::of(&config.data).make_room();
     moving::carry_out(&config.data)?;
+    // Reading the flag also stops a node whose flag is damaged.
+    let flag =
+        went_back::WentBack::read(&config.data).and_then(|_| went_back::migrate(&config.data));
+    flag.map_err(system("reading what waits after a restore"))?;
     let has_peers = !config.peers.is_empty();
     let home = CurrentFederation::settled(&config.data, config.federation.as_deref(), has_peers)?;
     let mark = SledStore::begin(&high_water(config), Identity::exists(&config.data))?;

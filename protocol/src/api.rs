@@ -109,7 +109,9 @@ pub use quality::{
     DatasetIndicator, DatasetQuality, DimensionScore, HighValueCategory, HighValueReport,
     HistoryPoint, IndicatorOutcome, IndicatorShare, QualityReport, Ratings,
 };
-pub use removals::{FormerFederation, PausedLink, PausedLinkList, RemovalReport, RemovedEdition};
+pub use removals::{
+    FormerFederation, KeptBackup, PausedLink, PausedLinkList, RemovalReport, RemovedEdition,
+};
 pub use replicas::{
     AgencyReplicas, DatasetReplicas, FileRemoval, FileReplicas, NewReplicaRule, OwnReplicas,
     RemovalList, RemovalParty, ReplicaCandidate, ReplicaCopy, ReplicaCopyList, ReplicaHolder,
@@ -130,7 +132,7 @@ pub use sql::{SqlQuery, SqlSource, SqlTable};
 pub use status::{FederationStatus, NodeState, RecoveryStatus, Status, Trouble, TroubleKind};
 pub use tables::{DataUrls, DatasetTables, MultiFileTableView, TableChange};
 pub use token::{
-    Deed, MadeToken, NamedToken, NewToken, Role, SessionList, TokenFile, TokenList, Trace,
+    Deed, MadeToken, NamedToken, NewToken, Resumed, Role, SessionList, TokenFile, TokenList, Trace,
     UserAccess, WebSession,
 };
 pub use trash::{TrashList, TrashedFile};

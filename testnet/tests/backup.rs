@@ -218,6 +218,10 @@ fn no_check_is_green_for_a_backup_or_a_node_with_a_replaced_key() {
     scene.tar = newer;
     scene.restore();
     scene.start_ready();
+    scene.assert_doctor(1, &["backup ✓", "restore ✗"]);
+    let mut resume = Command::new(PROGRAM);
+    resume.args(["client", "--", "--node", &scene.cluster.members[0].http, "resume", "--data"]);
+    assert!(resume.arg(&scene.data).output().unwrap().status.success());
     scene.assert_doctor(0, &["backup ✓"]);
     scene.publish("Lekplatser");
 }

@@ -518,11 +518,14 @@ fn a_restored_agency_recovers_although_its_withdrawal_has_erased_a_record_at_its
 }
 
 #[test]
-fn links_wait_for_a_person_when_a_peer_reveals_that_the_data_folder_is_an_old_copy() {
+fn links_and_tokens_wait_for_a_person_when_a_peer_reveals_that_the_data_folder_is_an_old_copy() {
     let mut leak = Leak::new();
     dela(&leak.scene.cluster, 1, &["links", "on"]);
+    dela(&leak.scene.cluster, 1, &["token", "add", "script", "--role", "read"]);
     let client = leak.scene.cluster.members[1].client.clone();
-    let is_waiting = || client.problems("en").is_ok_and(|list| list.json.contains("link-restored"));
+    let is_waiting = || {
+        client.problems("en").is_ok_and(|list| list.json.contains("wait for a person: link checks"))
+    };
     leak.scene.cluster.members[1].stop().unwrap();
     let copy = leak.scene.cluster.folder().join("copy");
     assert!(Command::new("cp").arg("-a").arg(leak.data(1)).arg(&copy).status().unwrap().success());
@@ -537,4 +540,10 @@ fn links_wait_for_a_person_when_a_peer_reveals_that_the_data_folder_is_an_old_co
     leak.scene.cluster.launch(1).unwrap();
     leak.wait_until_ready(1);
     assert!(is_waiting());
+
+    let is_disabled = || client.tokens().unwrap().json.contains("is_disabled");
+    dela(&leak.scene.cluster, 1, &["resume"]);
+    assert!(!is_waiting() && is_disabled());
+    dela(&leak.scene.cluster, 1, &["token", "enable", "script"]);
+    assert!(!is_disabled());
 }

@@ -39,8 +39,9 @@ const GROUPS: [(&str, &[(&str, &str)]); 5] = [
             ("check", "Validate a catalogue or data file"),
             ("schema", "Show or correct a table's columns and types"),
             ("redact", "Mask or leave out parts of a file"),
+            ("remove", "Move a file to the trash, or erase personal data"),
             ("withdraw", "Withdraw a dataset"),
-            ("trash", "List or restore the files of withdrawn or restricted datasets"),
+            ("trash", "List or restore the files that are no longer published"),
         ],
     ),
     (
@@ -75,6 +76,7 @@ const GROUPS: [(&str, &[(&str, &str)]); 5] = [
         &[
             ("status", "Show the node's status"),
             ("doctor", "Check the node's health and suggest fixes"),
+            ("resume", "Continue after a restore"),
             ("agency", "Show or change your agency's details"),
             ("peers", "List the connected nodes"),
             ("replicas", "Show who holds copies of which files"),

@@ -15,10 +15,12 @@ impl Client {
         name: &str,
         edition: Option<FileId>,
         is_personal_data: bool,
+        to_trash: bool,
     ) -> Result<RemovalReport, ClientError> {
         let (mut query, edition) = (vec![("name", name)], edition.map(|hash| hash.to_string()));
         query.extend(edition.as_deref().map(|hash| ("edition", hash)));
         query.extend(flag("personal_data", is_personal_data));
+        query.extend(flag("trash", to_trash));
         let url = self.api_url(&["datasets", dataset, "files"], &query);
         let token = self.token.find(self)?;
         let request = Request::delete(url).header("prefer", "return=representation");

@@ -1,7 +1,7 @@
 //! Client methods for named API tokens, sessions and the audit log.
 
 use dela_protocol::api::{
-    MadeToken, NamedToken, NewToken, SessionList, TokenList, Trace, UserAccess,
+    MadeToken, NamedToken, NewToken, Resumed, SessionList, TokenList, Trace, UserAccess,
 };
 use ureq::http::Method;
 
@@ -21,6 +21,16 @@ impl Client {
     /// `DELETE /api/v1/tokens/{name}`: revokes a token.
     pub fn revoke_token(&self, name: &str) -> ApiResult<NamedToken> {
         self.call(Method::DELETE, &["tokens", name], &[])
+    }
+
+    /// `POST /api/v1/tokens/{name}/enable`: enables a disabled token.
+    pub(crate) fn enable_token(&self, name: &str) -> ApiResult<NamedToken> {
+        self.call(Method::POST, &["tokens", name, "enable"], &[])
+    }
+
+    /// `POST /api/v1/resume`: lets a node continue after it has gone back in time.
+    pub(crate) fn resume(&self) -> ApiResult<Resumed> {
+        self.call(Method::POST, &["resume"], &[])
     }
 
     /// `GET /api/v1/sessions`: lists the sessions and tokens of all users, or of one.

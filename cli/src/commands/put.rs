@@ -157,7 +157,7 @@ impl PutArgs {
             name => name.as_ref().map(|name| name.resolve_own(&client)).transpose()?,
         };
         if let (Some(dataset), Some(name)) = (&dataset, &self.remove) {
-            return self.removal.run(&client, (dataset, name), &self.confirm, output);
+            return self.removal.run(&client, (dataset, name), false, &self.confirm, output);
         }
         if let (Some(dataset), Some(name), Some(hash)) =
             (&dataset, &self.revert, &self.removal.edition)

@@ -1,7 +1,8 @@
-//! `dela put --remove`, and the subcommands of `dela links` for the links that a removal pauses.
+//! `dela remove` and `dela put --remove`, and the subcommands of `dela links` for the links that a removal pauses.
 
 use clap::Args;
-use dela_protocol::api::{FormerFederation, JobState, PausedLinkList};
+use dela_catalogue::calendar::Day;
+use dela_protocol::api::{FormerFederation, JobState, KeptBackup, PausedLinkList};
 use dela_protocol::id::{FederationId, FileId};
 
 use super::federation::confirm::ConfirmArgs;
@@ -26,11 +27,46 @@ pub(super) struct RemovalArgs {
     personal_data: bool,
 }
 
+/// Stop publishing a file, and move it to the trash
+///
+/// Other nodes delete their copies, and `dela trash restore` publishes it again. With
+/// --personal-data, the file is erased instead, also from the trash.
+#[derive(Debug, Args)]
+pub(crate) struct RemoveArgs {
+    /// The dataset: its id, id prefix, IRI or page URL
+    #[arg(value_name = "DATASET")]
+    dataset: DatasetName,
+    /// The name of the file
+    #[arg(value_name = "FILE")]
+    name: String,
+    /// Remove only the edition with this BLAKE3 hash
+    #[arg(long, value_name = "HASH")]
+    edition: Option<FileId>,
+    /// Erase it for good, with the same bytes in your other datasets and the trash, and refuse a later
+    /// upload of them
+    #[arg(long)]
+    personal_data: bool,
+    #[command(flatten)]
+    confirm: ConfirmArgs,
+    #[command(flatten)]
+    token: TokenArgs,
+}
+
+impl RemoveArgs {
+    pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        let client = global.writing_client(&self.token, output);
+        let dataset = self.dataset.resolve_for_deletion(&client)?;
+        let removal = RemovalArgs { edition: self.edition, personal_data: self.personal_data };
+        removal.run(&client, (&dataset, &self.name), !self.personal_data, &self.confirm, output)
+    }
+}
+
 impl RemovalArgs {
     pub(super) fn run(
         &self,
         client: &Client,
         (dataset, name): (&str, &str),
+        to_trash: bool,
         confirm: &ConfirmArgs,
         output: &mut Output,
     ) -> Result<(), Error> {
@@ -39,14 +75,24 @@ impl RemovalArgs {
             Some(_) => (format!("one edition of {shown}"), ""),
             None => (shown.into_owned(), " and all its editions"),
         };
-        let deletion = format!("permanently delete {what}{extent}");
+        let deletion = if to_trash {
+            format!("move {what}{extent} to the trash")
+        } else {
+            format!("permanently delete {what}{extent}")
+        };
         let mut consequences = vec![deletion.as_str()];
         if self.personal_data {
             consequences.push("also delete the same bytes from your other datasets and the trash");
         }
         confirm.ask(&consequences, None, output)?;
-        let report = client.remove_file(dataset, name, self.edition, self.personal_data)?;
-        output.done(&format!("Removed {what}"))?;
+        let report =
+            client.remove_file(dataset, name, self.edition, self.personal_data, to_trash)?;
+        if report.is_in_trash {
+            output.done(&format!("Moved {what} to the trash"))?;
+            output.suggest(&format!("to undo this, run `dela trash restore '{}'`", clean(name)));
+        } else {
+            output.done(&format!("Removed {what}"))?;
+        }
         let places: std::collections::BTreeSet<_> =
             report.editions.iter().map(|it| (it.dataset, &it.name)).collect();
         for (dataset, name) in places.iter().filter(|_| places.len() > 1) {
@@ -83,10 +129,19 @@ impl RemovalArgs {
         }
         output.suggest(FOLLOW_REMOVAL);
         if self.personal_data {
-            output.suggest("earlier backups contain the file: make a new one, and delete them");
+            warn_of_backups(&report.backups, output);
         }
         Ok(())
     }
+}
+
+fn warn_of_backups(backups: &[KeptBackup], output: &mut Output) {
+    for KeptBackup { path, until, .. } in backups {
+        let until =
+            until.map_or_else(|| "you delete it".to_owned(), |it| format!("about {}", Day::of(it)));
+        output.warning(&format!("the backup {} may have the data until {until}", clean(path)));
+    }
+    output.suggest("earlier backups contain the file: make a new one, and delete them");
 }
 
 /// Describes whether a removal has reached a federation that the agency has left.

@@ -1,4 +1,4 @@
-//! `dela token`: creates, lists and revokes named API tokens.
+//! `dela token`: creates, lists, enables and revokes named API tokens.
 
 use clap::{Args, Subcommand};
 use dela_catalogue::calendar::Day;
@@ -24,6 +24,7 @@ pub(crate) struct TokenCommand {
 enum TokenSubcommand {
     Add(AddArgs),
     List(ListArgs),
+    Enable(EnableArgs),
     Revoke(RevokeArgs),
 }
 
@@ -55,6 +56,16 @@ struct ListArgs {
     token: TokenArgs,
 }
 
+/// Enable a token that was disabled by a restore or a return to a snapshot
+#[derive(Debug, Args)]
+struct EnableArgs {
+    /// The token's name
+    #[arg(value_name = "NAME")]
+    name: String,
+    #[command(flatten)]
+    token: TokenArgs,
+}
+
 /// Revoke a token immediately, and sign out the web UI sessions that use it
 #[derive(Debug, Args)]
 struct RevokeArgs {
@@ -70,6 +81,7 @@ impl TokenCommand {
         match &self.subcommand {
             TokenSubcommand::Add(args) => args.run(global, output),
             TokenSubcommand::List(args) => args.run(global, output),
+            TokenSubcommand::Enable(args) => args.run(global, output),
             TokenSubcommand::Revoke(args) => args.run(global, output),
         }
     }
@@ -111,13 +123,26 @@ impl ListArgs {
             return Ok(());
         }
         let mut table = Table::new([Left("NAME"), Left("ROLE"), Left("CREATED"), Left("EXPIRES")]);
-        for one in &answer.value.tokens {
+        let listed: serde_json::Value = serde_json::from_str(&answer.json).unwrap_or_default();
+        for (place, one) in answer.value.tokens.iter().enumerate() {
             let until = one.until.as_deref().unwrap_or("never");
-            let until = if one.has_ended { format!("{until} (expired)") } else { until.to_owned() };
+            let until = match (one.has_ended, listed["tokens"][place]["is_disabled"] == true) {
+                (true, _) => format!("{until} (expired)"),
+                (false, true) => format!("{until} (disabled)"),
+                (false, false) => until.to_owned(),
+            };
             let role = output.label(one, "role", &one.role.to_string());
             table.row([one.name.clone(), role, moment(one.made_at), until]);
         }
         Ok(output.table(&table)?)
+    }
+}
+
+impl EnableArgs {
+    fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        let answer = global.writing_client(&self.token, output).enable_token(&self.name)?;
+        let message = format!("Enabled the token for {}", clean(&answer.value.name));
+        Ok(output.json_or_done(&answer.json, &message)?)
     }
 }
 

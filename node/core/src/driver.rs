@@ -141,8 +141,8 @@ pub struct Driver {
     failures: failures::DriverFailures,
     /// Since when a recovery has had all that the peers serve, without being complete.
     recovery_stalled_since: Option<Instant>,
-    /// Whether the node waits for a peer to confirm that its data folder is current.
-    is_confirming: bool,
+    /// Whether the catalogue was believed to be the newest at the last check.
+    seems_current: bool,
     lone: lone_start::LoneStart,
     troubles: Alerts,
     /// The council and the operator's policy, shared with the status snapshots.
@@ -186,7 +186,7 @@ impl Driver {
             listed: listing_changes::ListedState::default(),
             failures: failures::DriverFailures::default(),
             recovery_stalled_since: None,
-            is_confirming: false,
+            seems_current: false,
             troubles: Alerts::default(),
             is_status_stale: true,
             clock: (now(), Instant::now()),

@@ -19,7 +19,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use dela_os::clock::now;
-use dela_os::data_folder::{self, review};
+use dela_os::data_folder::{self, went_back};
 use dela_os::disk;
 use dela_os::state_file::{self, StateFile};
 use dela_protocol::api::{Job, JobChange, JobList, JobLog, JobState, NewJob};
@@ -89,6 +89,11 @@ struct Shared {
     changed: watch::Sender<()>,
 }
 
+/// Returns the name of a job's file in the data folder.
+fn state_name(id: &str) -> String {
+    format!("{}/{id}", data_folder::JOBS)
+}
+
 impl Jobs {
     /// Loads the jobs, and starts to run them.
     pub fn start(
@@ -105,7 +110,7 @@ impl Jobs {
         let mut entries = BTreeMap::new();
         for mut entry in JOB.load_all(&folder)? {
             entry.upgrade();
-            if review::is_required(&folder.join(&entry.id)) {
+            if went_back::waits(&access.data, &state_name(&entry.id)) {
                 entry.is_restored = true;
                 entry.requests = 0;
             }
@@ -287,7 +292,7 @@ impl Jobs {
             let job = jobs.insert(entry);
             if former.is_some() {
                 jobs.cancel(&job.id);
-                review::end(&path)?;
+                went_back::release(&jobs.0.access.data, &state_name(&job.id))?;
             }
             Ok(job)
         })
@@ -317,7 +322,7 @@ impl Jobs {
             JOB.write(&path, &entry)?;
         }
         if !entry.is_restored {
-            review::end(&path)?;
+            went_back::release(&self.0.access.data, &state_name(id))?;
         }
         let job = self.insert(entry);
         if is_outdated {
@@ -362,12 +367,25 @@ impl Jobs {
         })
     }
 
+    /// Lets the jobs run that wait because the node went back in time. A job that is paused, or that
+    /// a removal has stopped, stays so. Writes to the disk.
+    pub(crate) fn stop_waiting(&self) -> Result<(), JobError> {
+        let entries = self.0.entries.lock().clone();
+        for id in entries.values().filter(|entry| entry.is_restored).map(|entry| &entry.id) {
+            self.update(id, |entry| {
+                (entry.is_restored, entry.next_at) = (false, now());
+                Ok(false)
+            })?;
+        }
+        Ok(())
+    }
+
     /// Removes a job. Its file stays published. Writes to the disk.
     pub fn remove(&self, id: &str) -> Result<Job, JobError> {
         let _saving = self.0.saving.lock();
         let job = self.get(id)?;
         state_file::remove(&self.0.folder.join(id))?;
-        review::end(&self.0.folder.join(id))?;
+        went_back::release(&self.0.access.data, &state_name(id))?;
         self.0.entries.lock().remove(id);
         self.cancel(id);
         Ok(job)

@@ -24,6 +24,8 @@ pub mod publish;
 pub mod query;
 pub mod replicas;
 pub mod reports;
+#[doc(hidden)]
+pub mod resume;
 pub mod sandbox;
 pub mod site;
 pub mod tables;

@@ -21,8 +21,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use dela_os::atomic_file::folder_of;
 use dela_os::atomic_file::{list_folder, unless_missing};
-use dela_os::data_folder::review;
+use dela_os::data_folder::went_back;
 use dela_os::state_file::{self, StateFile};
 use dela_protocol::api::{LinkList, LinkState};
 use dela_protocol::id::{EntityId, FileId};
@@ -78,6 +79,9 @@ pub(crate) struct Inner {
     pub(crate) changed: Notify,
 }
 
+/// The name in the data folder that turns link checking on.
+const STATE_NAME: &str = "links/on";
+
 #[derive(Debug, Default)]
 struct State {
     is_on: bool,
@@ -117,7 +121,7 @@ impl Links {
         for path in list_folder(folder)?.into_iter().filter(|path| path.extension().is_none()) {
             if path.ends_with(ON) {
                 state.is_on = true;
-                state.is_restored = review::is_required(&path);
+                state.is_restored = went_back::waits(folder_of(folder), STATE_NAME);
             } else if let Some(entry) = LINK.load(&path) {
                 state.entries.insert(entry.id.clone(), entry);
             }
@@ -140,9 +144,12 @@ impl Links {
         self.state().is_on
     }
 
-    /// Returns whether link checking waits for a person after a restore.
-    pub(crate) fn awaits_review(&self) -> bool {
-        self.state().is_restored
+    /// Lets link checking go on, if it waits because the node went back in time.
+    pub(crate) fn stop_waiting(&self) {
+        let mut state = self.state();
+        state.is_restored = false;
+        state.revision += 1;
+        self.inner.changed.notify_one();
     }
 
     /// Returns the links that are not fetched because their files changed after a restored backup.
@@ -169,7 +176,7 @@ impl Links {
         } else {
             state_file::remove(&path)?;
         }
-        review::end(&path)?;
+        went_back::release(folder_of(&self.inner.folder), STATE_NAME)?;
         state.is_on = is_on;
         state.is_restored = false;
         state.revision += 1;

@@ -52,6 +52,8 @@ use crate::query::{DatasetName, Index, IndexError};
 use crate::sandbox::{ReadError, Sandbox};
 use crate::tasks::{self, Tasks, spawn_blocking};
 
+#[doc(hidden)]
+pub mod backup_receipt;
 pub mod community;
 mod dataset_states;
 pub mod descriptions;
@@ -99,7 +101,7 @@ pub use review::concerns::{Concern, ConcernKind};
 pub use review::contracts::ContractTerm;
 pub use review::held::{HeldEdition, PendingEdition, UnreviewedChange};
 pub use review::verdict::Verdict;
-pub use storage::removal::RemovalRequest;
+pub use storage::removal::{Disposal, RemovalRequest};
 pub use storage::trash::{RecoverRequest, TrashError};
 pub(crate) use transaction::{PublishGuard, takes_away};
 

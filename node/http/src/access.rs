@@ -162,6 +162,11 @@ impl Access {
             .with(WWW_AUTHENTICATE, HeaderValue::from_static("Bearer")));
         };
         self.holder(&hash(token)).ok_or_else(|| {
+            if self.inner.tokens.has_disabled(&hash(token)) {
+                let detail = "the token is disabled, because the node has gone back in time";
+                let hint = "ask the node's operator to run `dela token enable NAME`";
+                return ApiError::new(Kind::Forbidden, detail, hint);
+            }
             let detail = "the token is unknown, expired or revoked";
             ApiError::new(Kind::Forbidden, detail, HINT_TOKEN)
         })

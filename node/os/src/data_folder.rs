@@ -11,7 +11,7 @@ mod declaration;
 mod lookup;
 mod registry;
 pub mod restore_point;
-pub mod review;
+pub mod went_back;
 
 pub use declaration::{Backup, Cells, Declaration, OnDamage};
 pub(crate) use lookup::declared;

@@ -28,6 +28,7 @@ use zeroize::Zeroizing;
 
 mod archive;
 mod contents;
+mod generations;
 mod legacy;
 mod overwrite;
 mod records;
@@ -35,6 +36,7 @@ mod restore;
 mod snapshot;
 
 use contents::BackupContents;
+use generations::Generations;
 use records::ExportedCatalogue;
 pub(super) use records::{address_of, connectable};
 pub(super) use restore::{RestoreArgs, restore};
@@ -48,6 +50,10 @@ const VERSION: u32 = 1;
 
 /// The agency's catalogue as RDF, for other tools. It is included when the node runs.
 const CATALOGUE: &str = "catalogue.ttl";
+
+/// The name that the named tokens have in a backup, so that only a restore which disables them finds
+/// them.
+const SAVED_TOKENS: &str = "saved-tokens";
 
 /// The staging folder of a restore.
 const RESTORING: &str = "restoring";
@@ -67,16 +73,34 @@ const TRIES_MAX: usize = 100;
 /// (datasets, editions, notes and its name), its files and trash, and its keys, membership, sources
 /// and settings. It omits other agencies' records and the replicas of their files, which are
 /// fetched from peers again after a restore.
+///
+/// Name a folder to get a dated backup at each run. The oldest are deleted, unless they have
+/// something that the node has lost.
 #[derive(Debug, Args)]
 pub(super) struct BackupArgs {
-    /// The archive to write, or `-` for stdout; this agency's earlier backup with this name
-    /// is replaced
+    /// The folder for dated backups; or the archive to write, which replaces this agency's earlier
+    /// backup with that name; or `-` for stdout
     #[arg(value_name = "FILE")]
     file: PathBuf,
+    /// Keep this many dated backups in the folder, which is created if necessary [default: 14]
+    #[arg(long, value_name = "COUNT", value_parser = clap::value_parser!(u32).range(1..=1000))]
+    keep: Option<u32>,
+    /// State the hours between scheduled backups, so that the node reports one that is missing
+    #[arg(long, value_name = "HOURS", value_parser = clap::value_parser!(u32).range(1..=744))]
+    every: Option<u32>,
     /// Encrypt the keys in the backup with the passphrase in this file, unless they are already
     /// encrypted
     #[arg(long, value_name = "FILE")]
     new_passphrase_file: Option<PathBuf>,
+}
+
+/// What the node needs from outside its data folder.
+#[derive(Debug, Default)]
+pub(super) struct Surroundings {
+    /// The settings file, which is backed up wherever it is.
+    pub(super) settings: Option<PathBuf>,
+    /// The files that the settings name, which are not backed up.
+    pub(super) files: Vec<PathBuf>,
 }
 
 /// Why a backup or a restore failed.
@@ -174,6 +198,19 @@ pub(super) enum BackupError {
     /// The backup was written without the records.
     #[error("the backup contains the keys and files, but not the agency's records: {0}")]
     WithoutRecords(String),
+    /// A dated backup would leave too little free space.
+    #[error(
+        "no backup was written, because it would nearly fill the disk of {path}: {} MB are needed, \
+         and {} MB are free. Free some space, or lower --keep", needed / 1_000_000, free / 1_000_000
+    )]
+    NoRoom {
+        /// The folder.
+        path: PathBuf,
+        /// The size of the backup, with the space that must stay free.
+        needed: u64,
+        /// The free bytes.
+        free: u64,
+    },
     /// The file is not a backup that can be restored.
     #[error("{path} is not a backup that this version can restore: {why}; nothing was restored")]
     Unreadable {
@@ -199,21 +236,31 @@ struct BackupMetadata {
     agency: AgencyId,
     made_at: Timestamp,
     software: String,
+    /// The files outside the data folder that the node needs.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    outside: Vec<String>,
 }
 
-/// Backs up a data folder, and returns the text to print. `settings` is the settings file, which
-/// may be outside the folder.
+impl BackupMetadata {
+    fn new(agency: AgencyId, surroundings: &Surroundings) -> Self {
+        let outside = surroundings.files.iter().map(|file| file.display().to_string()).collect();
+        let software = dela_os::VERSION.to_owned();
+        Self { version: VERSION, agency, made_at: now(), software, outside }
+    }
+}
+
+/// Backs up a data folder, and returns the text to print.
 pub(super) fn backup(
     program: Option<Program>,
     config: &Config,
-    settings: Option<&Path>,
+    surroundings: &Surroundings,
     args: &BackupArgs,
 ) -> Result<String, BackupError> {
     let data = &config.data;
     if !Identity::exists(data) {
         return Err(BackupError::NoAgency(data.clone()));
     }
-    let made = make(program, config, settings, args);
+    let made = make(program, config, surroundings, args);
     if let Err(error) = &made {
         note_failure(data, &error.to_string());
     }
@@ -229,7 +276,7 @@ pub(super) fn note_failure(data: &Path, error: &str) {
 fn make(
     program: Option<Program>,
     config: &Config,
-    settings: Option<&Path>,
+    surroundings: &Surroundings,
     args: &BackupArgs,
 ) -> Result<String, BackupError> {
     let data = &config.data;
@@ -237,19 +284,17 @@ fn make(
     // A service's passphrase file may exist only for the service.
     let current = config.passphrase_file.as_deref().and_then(|file| Passphrase::read(file).ok());
     let keys = Keys::read(data, current.as_ref(), new.as_ref())?;
-    let (agency, software) = (&keys.agency, dela_os::VERSION.to_owned());
-    let label = BackupMetadata { version: VERSION, agency: agency.id(), made_at: now(), software };
-    let target = Some(args.file.as_path()).filter(|file| *file != Path::new("-"));
-    // A rename would replace a symbolic link, and leave its target outdated.
-    let linked = target
-        .filter(|file| file.is_symlink())
-        .map(follow_link)
-        .transpose()
-        .map_err(at(&args.file))?;
-    let target = linked.as_deref().or(target);
+    let (agency, label) = (&keys.agency, BackupMetadata::new(keys.agency.id(), surroundings));
+    let (settings, folder) = (surroundings.settings.as_deref(), Generations::open(args, &label)?);
+    let target = match &folder {
+        Some(folder) => Some(folder.next().to_owned()),
+        None => single_target(&args.file)?,
+    };
+    let target = target.as_deref();
     let replaces = target.map_or(Ok(false), |file| overwrite::check(file, agency))?;
-    let earlier = target.filter(|_| replaces);
-    earlier.map(|path| overwrite::check_ancestry(path, data)).transpose()?;
+    let replaced = target.filter(|_| replaces);
+    replaced.map(|path| overwrite::check_ancestry(path, data)).transpose()?;
+    let earlier = replaced.or_else(|| folder.as_ref()?.newest());
     if let (Some(why), Some(path)) = (&keys.fault, earlier) {
         return Err(BackupError::WouldLoseKeys { path: path.to_owned(), why: why.clone() });
     }
@@ -263,10 +308,11 @@ fn make(
     let records = exported.records.as_ref().ok();
     let read = records.map(|file| BackupRecords::read(file, agency)).transpose();
     let read = read.map_err(at(data))?.unwrap_or_default();
-    earlier.map(|path| overwrite::check_records(path, &read, agency)).transpose()?;
+    replaced.map(|path| overwrite::check_records(path, &read, agency)).transpose()?;
+    let supersedes = |path: &Path| overwrite::check_all(path, data, &read, agency);
     let removals = dela_store::Removals::peek(data, &agency.id()).map_err(at(data))?;
     let editions = read.editions_without(removals.as_ref());
-    let receipt = BackupReceipt::new(data, agency, label.made_at);
+    let mut receipt = BackupReceipt::new(data, agency, label.made_at).every(args.every);
     let parts = BackupContents {
         data,
         settings,
@@ -279,6 +325,9 @@ fn make(
         editions,
         snapshot,
     };
+    if let Some(folder) = &folder {
+        folder.make_room(parts.bytes(), data, &supersedes)?;
+    }
     let mut warnings = match target {
         Some(file) => parts.write_file(file)?,
         None => parts.write(io::stdout().lock()).map_err(at(&args.file))?.1,
@@ -291,10 +340,24 @@ fn make(
         warnings += UNPUBLISHED_REMOVAL;
     }
     warnings += &passphrase_warnings(config, args);
+    match (&folder, target) {
+        (Some(folder), _) => warnings += &folder.prune(data, &supersedes, &mut receipt)?,
+        (None, Some(file)) => receipt.note_kept(file, label.made_at, Some(1)),
+        (None, None) => {}
+    }
     warnings += &save_receipt(&receipt, data);
     // If stderr is closed, `dela doctor` still reports the same files.
     drop(io::stderr().write_all(warnings.as_bytes()));
-    Ok(target.map(|file| summary(file, &keys)).unwrap_or_default())
+    Ok(target.map(|file| summary(file, &keys, &label)).unwrap_or_default())
+}
+
+/// Returns the one archive to write, or `None` for stdout.
+fn single_target(file: &Path) -> Result<Option<PathBuf>, BackupError> {
+    if file.is_symlink() {
+        // A rename would replace the link, and leave its target outdated.
+        return follow_link(file).map(Some).map_err(at(file));
+    }
+    Ok((file != Path::new("-")).then(|| file.to_owned()))
 }
 
 /// Records a complete backup. Returns a warning if that fails.
@@ -353,8 +416,11 @@ fn passphrase_warnings(config: &Config, args: &BackupArgs) -> String {
     })
 }
 
-fn summary(file: &Path, keys: &Keys) -> String {
+fn summary(file: &Path, keys: &Keys, label: &BackupMetadata) -> String {
     let mut text = format!("wrote a backup of the agency to {}\n", file.display());
+    for outside in &label.outside {
+        let _ = writeln!(text, "the node also needs {outside}, which is not in the backup");
+    }
     if keys.are_plain {
         text.push_str(
             "the keys are not encrypted, so anyone who can read the file can publish as the \

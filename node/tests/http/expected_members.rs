@@ -301,7 +301,7 @@ async fn an_invalid_list_is_refused_whole() {
 #[tokio::test]
 async fn a_restored_list_gives_no_vote_until_a_person_gives_it_again() {
     let seat = Seat::expecting(&[ABY]).await;
-    dela_os::data_folder::review::require(seat.node.dir.path()).unwrap();
+    dela_os::data_folder::went_back::set(seat.node.dir.path(), None).unwrap();
     let aby = seat.apply(10, ABY);
     seat.round(Confirmed).await;
     assert_eq!(seat.supported(), []);

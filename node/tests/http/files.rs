@@ -214,7 +214,7 @@ async fn a_file_from_the_page_is_previewed_before_it_is_shared_and_can_be_discar
     assert!(!get(&node, &path).await.text().contains("/share/files/send"));
     let fields = [("dataset", id.as_str()), ("name", "a.csv")];
     let done = browser.post("/share/files/take-back?lang=en", &fields).await;
-    assert!(browser.follow(&done).await.text().contains("The file has been deleted."));
+    assert!(browser.follow(&done).await.text().contains("is in the trash"));
     assert_eq!(node.files_in("files"), 0);
 }
 

@@ -216,21 +216,41 @@ async fn a_correction_outlasts_the_schedule_and_a_request() {
 async fn a_restored_job_fetches_nothing_until_a_person_resumes_it() {
     let mut steward = Steward::new().await;
     steward.site.serve("/export", "text/csv", table(21, 0));
-    dela_os::data_folder::review::require(steward.node.dir.path()).unwrap();
+    dela_os::data_folder::went_back::set(steward.node.dir.path(), None).unwrap();
     for _ in 0..2 {
         steward.restart_overdue().await;
         let job = steward.jobs.get(&steward.id).unwrap();
         assert_eq!((job.state.as_str(), job.next_at), ("paused", None));
         assert_eq!(steward.failure().await, "restored", "a script must not run it either");
         assert_eq!(steward.public().await, table(20, 0));
-        assert!(steward.only_problem().contains("comes from a backup"));
+        assert!(steward.problems().is_empty(), "the node has one problem for all that waits");
     }
     steward.change(json!({ "is_paused": false }));
-    poll_until(|| steward.jobs.get(&steward.id).unwrap().state == "held").await;
-    assert!(steward.accept().await.contains("comes from a backup"));
+    assert_eq!(steward.scheduled_run().await, "published");
     assert_eq!(steward.public().await, table(21, 0));
     steward.restart_overdue().await;
     assert_eq!(steward.scheduled_run().await, "unchanged");
+}
+
+#[tokio::test]
+async fn a_node_that_went_back_has_one_problem_which_one_command_ends() {
+    let mut steward = Steward::new().await;
+    steward.site.serve("/export", "text/csv", table(21, 0));
+    dela_os::data_folder::went_back::set(steward.node.dir.path(), None).unwrap();
+    steward.restart_overdue().await;
+    steward.node.reopen_data_folder();
+    let app = steward.node.app.clone().with_jobs(steward.jobs.clone());
+    let problems = || {
+        let all = app.reporter().problems(Language::English).unwrap().list.into_iter();
+        all.filter(|it| ["restore", "job"].contains(&&*it.kind))
+            .map(|it| it.cause)
+            .collect::<Vec<_>>()
+    };
+    assert!(matches!(&problems()[..], [cause] if cause.contains("jobs (1)")), "{:?}", problems());
+
+    assert!(dela_core::resume::resume(&app.reporter()).unwrap().had_gone_back);
+    assert_eq!(steward.scheduled_run().await, "published");
+    assert_eq!((steward.public().await, problems()), (table(21, 0), vec![]));
 }
 
 #[tokio::test]
@@ -411,15 +431,14 @@ async fn resuming_a_job_whose_source_is_unchanged_keeps_a_correction() {
 }
 
 #[tokio::test]
-async fn after_a_restore_a_person_chooses_between_the_source_and_a_later_edition() {
+async fn a_resumed_job_does_not_replace_an_edition_from_after_the_backup() {
     let mut steward = Steward::new().await;
     steward.send("POST", "/files?name=natt.csv", &table(20, 1)).await;
-    dela_os::data_folder::review::require(steward.node.dir.path()).unwrap();
+    dela_os::data_folder::went_back::set(steward.node.dir.path(), None).unwrap();
     steward.restart_overdue().await;
     steward.change(json!({ "is_paused": false }));
     poll_until(|| steward.jobs.get(&steward.id).unwrap().state == "unchanged").await;
     assert_eq!(steward.public().await, table(20, 1));
-    assert!(steward.only_problem().contains("differs from the job's source"));
 
     assert_eq!(steward.run().await.state, "held");
     steward.accept().await;

@@ -444,7 +444,12 @@ async fn replacing_a_file_with_findings_offers_to_delete_the_old_edition() {
     let (browser, dataset) = (Browser::sign_in(&node).await, id(&node, "bad").to_string());
     let page = browser.get(&format!("/share/files?lang=en&dataset={dataset}")).await.text();
     let edition = hidden_field(&page, "edition");
-    let fields = [("dataset", dataset.as_str()), ("name", "prover.csv"), ("edition", &edition)];
+    let fields = [
+        ("dataset", dataset.as_str()),
+        ("name", "prover.csv"),
+        ("edition", &edition),
+        ("erase", &hidden_field(&page, "erase")),
+    ];
     let done = browser.post("/share/files/take-back?lang=en", &fields).await;
     assert!(browser.follow(&done).await.text().contains("The edition has been deleted."));
     let gone = download(&node, &format!("?edition={}", hash(PERSONAL))).await;

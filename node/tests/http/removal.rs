@@ -1,6 +1,7 @@
 //! Removing files: one edition, personal data, later uploads of the same bytes, and paused links.
 
 use core::time::Duration;
+use dela_core::ops::backup::BackupReceipt;
 
 use axum::http::StatusCode;
 use dela_node::clock::now;
@@ -55,6 +56,10 @@ async fn trashed(node: &Node) -> usize {
     call(node, "GET", "/api/v1/trash").await.json::<TrashList>().files.len()
 }
 
+async fn restore(node: &Node) -> StatusCode {
+    call(node, "POST", "/api/v1/trash/x.csv/restore").await.status
+}
+
 fn hash(content: &str) -> FileId {
     FileId::from_bytes(*blake3::hash(content.as_bytes()).as_bytes())
 }
@@ -91,7 +96,7 @@ async fn personal_data_is_removed_from_every_dataset_and_the_trash_in_one_action
 
     let (browser, id) = (Browser::sign_in(&node).await, datasets[0].to_string());
     let page = browser.get(&format!("/share/files?lang=en&dataset={id}")).await.text();
-    assert!(page.contains("It contains personal data"), "{page}");
+    assert!(page.contains("Delete personal data"), "{page}");
     let fields = [("dataset", id.as_str()), ("name", "a.csv"), ("personal_data", "yes")];
     let done = browser.post("/share/files/take-back?lang=en", &fields).await;
     assert!(browser.follow(&done).await.text().contains("data protection officer"));
@@ -105,7 +110,7 @@ async fn personal_data_is_removed_from_every_dataset_and_the_trash_in_one_action
 }
 
 #[tokio::test]
-async fn staff_can_delete_one_edition_and_the_file_of_a_withdrawn_dataset() {
+async fn staff_can_withdraw_one_edition_and_erase_the_file_of_a_withdrawn_dataset() {
     let node = empty_node();
     let dataset = publish(&node, "a", "").await;
     for content in [WRONG, RIGHT] {
@@ -117,7 +122,7 @@ async fn staff_can_delete_one_edition_and_the_file_of_a_withdrawn_dataset() {
     assert!(page.contains(&format!("name=\"edition\" value=\"{wrong}\"")), "{page}");
     let fields = [("dataset", id.as_str()), ("name", "x.csv"), ("edition", &wrong)];
     browser.post("/share/files/take-back?lang=en", &fields).await;
-    assert_eq!((editions(&node, dataset).await, trashed(&node).await), (vec![hash(RIGHT)], 0));
+    assert_eq!((editions(&node, dataset).await, trashed(&node).await), (vec![hash(RIGHT)], 1));
 
     withdraw(&node, dataset).await;
     remove(&node, dataset, "name=x.csv").await;
@@ -422,4 +427,73 @@ async fn personal_data_is_removed_from_copies_of_expired_editions_but_not_of_an_
         remove(&node, dataset, "name=x.csv&personal_data=true").await;
         assert_eq!(editions(&node, other).await.len(), copies_left);
     }
+}
+
+#[tokio::test]
+async fn a_removal_to_the_trash_can_be_undone_until_it_is_erased() {
+    for erasure in ["name=x.csv", "name=x.csv&personal_data=true&trash=true"] {
+        let node = empty_node();
+        let dataset = publish(&node, "a", "").await;
+        put(&node, dataset, "x.csv", WRONG).await;
+        put(&node, dataset, "x.csv", RIGHT).await;
+        remove(&node, dataset, "name=x.csv&trash=true").await;
+        assert_eq!((editions(&node, dataset).await, trashed(&node).await), (vec![], 1));
+        assert_eq!(restore(&node).await, StatusCode::OK);
+        assert_eq!(editions(&node, dataset).await, [hash(RIGHT), hash(WRONG)]);
+
+        remove(&node, dataset, "name=x.csv&trash=true").await;
+        remove(&node, dataset, erasure).await;
+        assert_eq!(trashed(&node).await, 0, "{erasure}");
+    }
+}
+
+#[tokio::test]
+async fn only_an_edition_that_was_the_newest_returns_from_the_trash_as_the_newest() {
+    for (removed, status) in [(RIGHT, StatusCode::OK), (WRONG, StatusCode::CONFLICT)] {
+        let node = empty_node();
+        let dataset = publish(&node, "a", "").await;
+        put(&node, dataset, "x.csv", WRONG).await;
+        put(&node, dataset, "x.csv", RIGHT).await;
+        remove(&node, dataset, &format!("name=x.csv&trash=true&edition={}", hash(removed))).await;
+        assert_eq!(restore(&node).await, status);
+        assert_eq!(editions(&node, dataset).await[0], hash(RIGHT));
+    }
+}
+
+#[tokio::test]
+async fn uploading_a_lost_earlier_edition_only_repairs_it() {
+    let node = empty_node();
+    let dataset = publish(&node, "a", "").await;
+    put(&node, dataset, "x.csv", WRONG).await;
+    put(&node, dataset, "x.csv", RIGHT).await;
+    std::fs::remove_file(node.dir.path().join("files").join(hash(WRONG).to_string())).unwrap();
+    put(&node, dataset, "x.csv", WRONG).await;
+    assert_eq!(editions(&node, dataset).await, [hash(RIGHT), hash(WRONG)]);
+    let earlier = format!("/dataset/{dataset}/file/x.csv?edition={}", hash(WRONG));
+    assert_eq!(get(&node, &earlier).await.text(), WRONG);
+}
+
+#[tokio::test]
+async fn a_removal_of_personal_data_names_the_backups_that_may_have_them() {
+    let mut node = empty_node();
+    node.reopen_data_folder();
+    let (dataset, data) = (publish(&node, "a", "").await, node.dir.path());
+    let back_up = |name: &str, made_at| {
+        let own = node.index.reader().catalogue(&node.own).unwrap();
+        let mut receipt = BackupReceipt::new(data, &own.agency, made_at).every(Some(24));
+        std::fs::write(data.join(name), "").unwrap();
+        receipt.note_kept(&data.join(name), made_at, Some(14));
+        receipt.save(data).unwrap();
+    };
+    back_up("before.tar", Timestamp::from_millis(1));
+    put(&node, dataset, "x.csv", WRONG).await;
+    back_up("after.tar", now());
+    let (browser, id) = (Browser::sign_in(&node).await, dataset.to_string());
+    let fields = [("dataset", id.as_str()), ("name", "x.csv"), ("personal_data", "yes")];
+    let done = browser.post("/share/files/take-back?lang=en", &fields).await;
+    let page = browser.follow(&done).await.text();
+    assert!(
+        page.contains("after.tar</code>, until about") && !page.contains("before.tar"),
+        "{page}"
+    );
 }

@@ -68,6 +68,7 @@ mod trash;
 mod unpublished;
 mod updating;
 mod waiting;
+mod went_back;
 
 use files::Chosen;
 use layout::AdminUi;
@@ -206,6 +207,8 @@ pub(crate) fn routes() -> Router<App> {
         .route("/share/health", get(health::page))
         .route(tokens::PATH, get(tokens::page).post(tokens::add))
         .route("/share/access/revoke", post(tokens::revoke))
+        .route("/share/access/enable", post(tokens::enable))
+        .route(went_back::PATH, get(went_back::page).post(went_back::resume))
         .route(notes::PATH, get(notes::inbox::list).post(notes::inbox::settle))
         .route(notes::edit::PATH, get(notes::edit::form).post(notes::edit::save))
         .route(notes::edit::WITHDRAW_PATH, post(notes::edit::withdraw))

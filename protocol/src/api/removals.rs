@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::id::{EntityId, FileId};
+use crate::time::Timestamp;
 
 /// `DELETE /api/v1/datasets/{id}/files` with `Prefer: return=representation`: the result.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -19,6 +20,33 @@ pub struct RemovalReport {
     pub is_link_paused: bool,
     /// The federations that the agency has left since it shared the file.
     pub former_federations: Vec<FormerFederation>,
+    /// Whether the editions are in the agency's trash, from which they can be restored.
+    #[serde(default)]
+    pub is_in_trash: bool,
+    /// For personal data, the known backups that may still have them, oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub backups: Vec<KeptBackup>,
+}
+
+/// A backup that existed when the latest one was made.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct KeptBackup {
+    /// Its path on the node's machine.
+    pub path: String,
+    /// When it was made.
+    pub made_at: Timestamp,
+    /// When a later backup is due to delete or replace it. Not set if that is not known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub until: Option<Timestamp>,
+}
+
+impl KeptBackup {
+    /// Describes a backup.
+    pub const fn new(path: String, made_at: Timestamp, until: Option<Timestamp>) -> Self {
+        Self { path, made_at, until }
+    }
 }
 
 /// An edition that was deleted.

@@ -96,6 +96,17 @@ pub struct NamedToken {
     pub has_ended: bool,
 }
 
+/// `POST /api/v1/resume`: the result.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct Resumed {
+    /// Whether the node was waiting, because it had gone back in time.
+    pub had_gone_back: bool,
+    /// The names of the tokens that stay disabled until each is enabled.
+    pub disabled_tokens: Vec<String>,
+}
+
 /// A newly created token.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]

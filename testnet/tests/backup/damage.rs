@@ -142,7 +142,7 @@ fn a_healthy_node_writes_only_declared_names_and_finds_no_damage() {
     scene.reset_catalogue();
     assert_declared(&scene.data);
     assert_eq!(scene.problems("state"), [""; 0]);
-    assert_eq!(scene.problems("job").len(), 1, "the restored job waits");
+    assert!(scene.problems("restore")[0].contains("jobs (1)"), "the restored job waits");
 }
 
 #[test]

@@ -73,7 +73,7 @@ fn a_pin_is_seen_by_the_publisher_and_a_removal_is_confirmed() {
 
     sign_in_at(&browser, &cluster.members[0]);
     assert!(open(&page).contains("This cannot be undone"));
-    browser.follow("form[action^='/share/files/take-back'] button");
+    browser.follow("form[action^='/share/files/take-back'] button.danger");
     let is_confirmed = |_: &_| {
         let removals = asks_publisher.replica_removals(&[]).unwrap().value.removals;
         removals.first().is_some_and(|removal| removal.confirmed.len() == 1)

@@ -150,7 +150,7 @@ impl Site {
 }
 
 /// The paths of the signed-in pages.
-const TASKS: [&str; 23] = [
+const TASKS: [&str; 24] = [
     "/share",
     "/share/jobs",
     "/share/campaigns",
@@ -165,6 +165,7 @@ const TASKS: [&str; 23] = [
     "/share/links",
     "/share/organisations",
     "/share/health",
+    "/share/went-back",
     "/share/trash",
     "/share/suggestions",
     "/share/specifications",

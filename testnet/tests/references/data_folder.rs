@@ -13,8 +13,8 @@ applies, and a folder's row covers everything in it. Other files, such as your o
 backed up and otherwise left alone. Names that end in `.new`, `.draft`, `.partial` or `.upload` are
 temporary.
 
-- **Backup:** *waits* means that it is backed up, and [waits for a person](../how-to/back-up.md#jobs-sources-and-links-wait)
-  after a restore. A file `NAME.waiting` marks that.
+- **Backup:** *waits* means that it is backed up, and [waits for a person](../how-to/back-up.md#after-going-back-in-time)
+  after a restore. The file `went-back` lists what waits.
 - **Move:** whether it belongs to a federation. A move archives it in `elsewhere/ID`, and a return
   brings it back.
 - **Cells:** whether it can hold cells of shared files. A removal erases them, or deletes the whole
@@ -35,7 +35,7 @@ fn the_page_about_the_data_folder_follows_the_registry() {
     for entry in REGISTRY {
         let backup = match entry.backup {
             Backup::Included => "yes",
-            Backup::Reviewed { .. } => "waits",
+            Backup::Waits => "waits",
             Backup::LeftOut => "no",
         };
         let moves = if entry.moves { "archived" } else { "stays" };

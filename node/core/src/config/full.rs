@@ -2,6 +2,7 @@
 
 use std::net::SocketAddr;
 use std::path::Path;
+use std::path::PathBuf;
 
 use dela_tables::specification::PopulationTable;
 use figment::Figment;
@@ -111,9 +112,8 @@ impl FullConfig {
             .map_err(|error| invalid(error.to_string()))
     }
 
-    /// Validates the `jobs` settings.
-    #[doc(hidden)]
-    pub fn job_access(&self) -> Result<JobAccess, ConfigError> {
+    /// Returns the files with the node's own secrets.
+    fn secret_files(&self) -> impl Iterator<Item = PathBuf> {
         let Self { base, outbound, oidc, mail, .. } = self;
         let files = [
             &base.webhook.secret_file,
@@ -123,13 +123,32 @@ impl FullConfig {
         ];
         let files =
             files.into_iter().flatten().chain(outbound.credentials.iter().map(|it| &it.file));
+        files.map(|file| base.data.join(file)).chain(base.passphrase_file.clone())
+    }
+
+    /// Returns the files and folders outside the data folder that the settings name, and that a
+    /// backup therefore lacks.
+    #[doc(hidden)]
+    pub fn outside_files(&self) -> Vec<PathBuf> {
+        let Self { base, outbound, jobs, .. } = self;
+        let named = [&base.site.logo, &base.site.texts, &outbound.ca_file].into_iter().flatten();
+        let named = named.chain(jobs.secret_files()).map(|file| base.data.join(file));
+        let resolved = |path: &Path| path.canonicalize().unwrap_or_else(|_| path.to_owned());
+        let mut files: Vec<PathBuf> = named.chain(self.secret_files()).collect();
+        files.retain(|file| !resolved(file).starts_with(resolved(&base.data)));
+        files.sort();
+        files.dedup();
+        files
+    }
+
+    /// Validates the `jobs` settings.
+    #[doc(hidden)]
+    pub fn job_access(&self) -> Result<JobAccess, ConfigError> {
+        let base = &self.base;
         let access = JobAccess {
             settings: self.jobs.clone(),
             data: base.data.clone(),
-            secrets: files
-                .map(|file| base.data.join(file))
-                .chain(base.passphrase_file.clone())
-                .collect(),
+            secrets: self.secret_files().collect(),
             networks: base.link_networks()?,
             outbound: self.outbound()?,
             contact: base.public_url.clone(),

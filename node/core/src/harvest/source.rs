@@ -21,7 +21,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use dela_os::atomic_file::{folder_of, list_folder};
-use dela_os::data_folder::{damage, review};
+use dela_os::data_folder::{self, damage, went_back};
 use dela_os::disk;
 use dela_os::state_file::{self, StateFile};
 use dela_protocol::api::{
@@ -122,7 +122,7 @@ pub enum SourceFault {
 }
 
 /// The message for a restored source. The released [`SourceFault`] cannot get a variant for it.
-pub const RESTORED: &str = "the source comes from a backup, and its URL may be outdated";
+pub const RESTORED: &str = "the node has gone back in time, and the source may be outdated";
 
 /// A blocking task panicked or the runtime is shutting down. Either way, the node is stopping.
 impl From<JoinError> for SourceFault {
@@ -160,6 +160,11 @@ struct ActiveRun {
     ended: CancellationToken,
 }
 
+/// Returns the name of a source's file in the data folder.
+fn state_name(id: &str) -> String {
+    format!("{}/{id}", data_folder::SOURCES)
+}
+
 impl Sources {
     /// Loads the sources in a folder, and registers their entries in `shares`. The entries of a
     /// damaged source stay published.
@@ -172,7 +177,7 @@ impl Sources {
                 damage::set_aside(&path, &"its name is not the id of its source");
                 continue;
             }
-            if review::is_required(&path) {
+            if went_back::waits(folder_of(folder), &state_name(&entry.id)) {
                 entry.is_restored = true;
                 // The catalogue may have changed since this response was published.
                 entry.validators = None;
@@ -212,11 +217,14 @@ impl Sources {
         sources
     }
 
-    /// Returns the sources that wait for a person after a restore, unless they are paused anyway.
-    pub(crate) fn awaiting_review(&self) -> Vec<Source> {
-        let state = self.state();
-        let waiting = state.entries.values().filter(|entry| entry.is_restored && !entry.paused);
-        waiting.map(|entry| state.view(entry)).collect()
+    /// Lets the sources run that wait because the node went back in time. Writes to the disk.
+    pub(crate) fn stop_waiting(&self) -> Result<(), SourceFault> {
+        let mut state = self.state();
+        let waiting: Vec<_> = state.entries.values().filter(|it| it.is_restored).cloned().collect();
+        for entry in waiting {
+            self.save(&mut state, SourceEntry { is_restored: false, ..entry })?;
+        }
+        Ok(())
     }
 
     /// Fails if a source waits for a person after a restore. A script may request a harvest too.
@@ -386,7 +394,7 @@ impl Sources {
         let mut state = self.state();
         let entry = state.find(name)?.clone();
         state_file::remove(&self.file(&entry.id))?;
-        review::end(&self.file(&entry.id))?;
+        went_back::release(folder_of(&self.inner.folder), &state_name(&entry.id))?;
         if let Some(running) = state.running.get(&entry.id) {
             running.stop.cancel();
         }
@@ -414,7 +422,7 @@ impl Sources {
             write()
         }?;
         if !entry.is_restored {
-            review::end(&self.file(&entry.id))?;
+            went_back::release(folder_of(&self.inner.folder), &state_name(&entry.id))?;
         }
         entry.register(&self.inner.shares);
         let view = state.view(&entry);

@@ -10,6 +10,8 @@
 //! - The file is written atomically, and the node refuses to start if it is unreadable.
 
 use core::time::Duration;
+use dela_os::data_folder::went_back::{self, WentBack};
+use std::collections::BTreeSet;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -62,6 +64,8 @@ struct Inner {
     /// The file, or `None` if nothing is stored, as in tests.
     file: Option<PathBuf>,
     stored: RwLock<Vec<StoredToken>>,
+    /// The names of those that may have been revoked before the node went back in time.
+    disabled: RwLock<BTreeSet<String>>,
     /// Held during a change, so that lookups need not wait for the disk.
     changing: Mutex<()>,
 }
@@ -130,9 +134,12 @@ impl Tokens {
     /// Fails if the file is unreadable or malformed.
     pub fn open(data: &Path) -> Result<Self, PolicyFileError> {
         let file = data.join(data_folder::TOKENS);
-        let stored = policy::read_list(file.clone(), "to revoke all tokens except the operator's")?;
-        let inner =
-            Inner { file: Some(file), stored: RwLock::new(stored), changing: Mutex::default() };
+        let stored: Vec<StoredToken> =
+            policy::read_list(file.clone(), "to revoke all tokens except the operator's")?;
+        let all = |_| stored.iter().map(|one| one.name.clone()).collect();
+        let disabled = WentBack::read(data).map_or_else(all, |flag| flag.disabled_tokens);
+        let (stored, disabled) = (RwLock::new(stored), RwLock::new(disabled));
+        let inner = Inner { file: Some(file), stored, disabled, changing: Mutex::default() };
         Ok(Self { inner: Arc::new(inner) })
     }
 
@@ -174,11 +181,42 @@ impl Tokens {
         })
     }
 
-    /// Returns the holder of the token with this hash, unless it is unknown or expired.
+    /// Returns the holder of the token with this hash, unless it is unknown, expired or disabled.
     pub fn holder(&self, hash: &blake3::Hash, now: Timestamp) -> Option<TokenHolder> {
         let stored = self.inner.stored.read();
         let found = stored.iter().find(|one| one.hash == *hash && !one.has_ended(now))?;
-        Some(TokenHolder { name: found.name.clone(), role: found.role })
+        let holder = TokenHolder { name: found.name.clone(), role: found.role };
+        Some(holder).filter(|holder| !self.is_disabled(&holder.name))
+    }
+
+    /// Returns whether a token is disabled, because the node has gone back in time.
+    #[doc(hidden)]
+    pub fn is_disabled(&self, name: &str) -> bool {
+        self.inner.disabled.read().contains(name)
+    }
+
+    /// Returns whether the token with this hash is disabled.
+    #[doc(hidden)]
+    pub fn has_disabled(&self, hash: &blake3::Hash) -> bool {
+        self.inner.stored.read().iter().any(|one| one.hash == *hash && self.is_disabled(&one.name))
+    }
+
+    /// Makes a disabled token valid again.
+    #[doc(hidden)]
+    pub fn enable(&self, name: &str, now: Timestamp) -> Result<NamedToken, TokenFault> {
+        let _changing = self.inner.changing.lock();
+        let found = self.read().into_iter().find(|one| one.name == name);
+        let token = found.ok_or_else(|| TokenFault::NotFound(name.to_owned()))?;
+        self.release(name)?;
+        Ok(token.named(now))
+    }
+
+    fn release(&self, name: &str) -> io::Result<()> {
+        if let Some(file) = &self.inner.file {
+            went_back::release_token(atomic_file::folder_of(file), name)?;
+        }
+        self.inner.disabled.write().remove(name);
+        Ok(())
     }
 
     /// Lists all tokens by name, including expired ones.
@@ -280,7 +318,10 @@ impl Tokens {
                 atomic_file::replace_private(file, &text)
             })?;
         }
+        let mut gone = self.inner.disabled.read().clone();
+        gone.retain(|name| stored.iter().all(|one| one.name != *name));
         *self.inner.stored.write() = stored;
+        gone.iter().try_for_each(|name| self.release(name))?;
         Ok(changed)
     }
 }

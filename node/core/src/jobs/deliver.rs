@@ -128,7 +128,9 @@ impl Jobs {
     /// not publish.
     async fn begin(&self, job: &mut JobEntry) -> Result<Vec<DataFile>, JobError> {
         if job.is_restored {
-            return Err(Reason::Restored.because("the job was restored from a backup"));
+            return Err(
+                Reason::Restored.because("the job waits, because the node has gone back in time")
+            );
         }
         let publisher = &self.0.publisher;
         let dataset = job.dataset;
@@ -197,7 +199,6 @@ impl Jobs {
         } else {
             state.held = None;
             state.interruption = None;
-            state.may_have_diverged = false;
             state.delivered = Some(delivery.published_as(edition));
             if outcome == JobOutcome::Unchanged {
                 state.confirm(now());
@@ -227,9 +228,7 @@ impl Jobs {
         let files = self.0.publisher.files();
         let public = public.map(|edition| edition.file).filter(|file| files.find(file).is_some());
         // A person who fetches a new month does not mean to reopen the corrections of old ones.
-        let is_meant = !attempt.definition.is_every_file()
-            || public.is_none()
-            || target.state.may_have_diverged;
+        let is_meant = !attempt.definition.is_every_file() || public.is_none();
         Ok(Baseline {
             delivered: target.state.delivered.as_ref(),
             held: target.state.held,

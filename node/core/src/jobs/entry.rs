@@ -9,7 +9,6 @@ use dela_protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::arrivals::Arrivals;
-use super::interruption::Interruption;
 use super::series::Series;
 use super::source::masked;
 use super::target::{Target, TargetState};
@@ -31,7 +30,7 @@ pub(super) struct JobEntry {
     pub(super) dataset: EntityId,
     pub(super) title: String,
     pub(super) is_paused: bool,
-    /// Whether it was restored from a backup, and no person has resumed it since.
+    /// Whether it waits for a person, because the node has gone back in time.
     #[serde(skip)]
     pub(super) is_restored: bool,
     /// It changes only when a run ends, so an interrupted run is repeated after a restart.
@@ -140,20 +139,6 @@ impl JobEntry {
         member.is_none_or(|member| member.is_present)
     }
 
-    /// Lets the job run again. After a restore, its next editions need a review.
-    fn resume(&mut self) {
-        let was_restored = core::mem::take(&mut self.is_restored);
-        let cause = was_restored.then_some(Interruption::Restore);
-        for mut target in self.targets() {
-            target.state.interruption = target.state.interruption.max(cause);
-            target.state.may_have_diverged = was_restored;
-            self.store(target);
-        }
-        if let Some(series) = &mut self.series {
-            series.interruption = series.interruption.max(cause);
-        }
-    }
-
     pub(super) fn every(&self) -> Duration {
         Duration::from_secs(60) * self.definition.every_minutes.unwrap_or(DAY_MINUTES)
     }
@@ -199,7 +184,7 @@ impl JobEntry {
         job.at = change.at.or(job.at.take().filter(|_| is_daily)).filter(stated);
         let has_new_source = (&job.from, &job.query) != (&before.from, &before.query);
         if has_new_source || change.is_paused == Some(false) {
-            self.resume();
+            self.is_restored = false;
             self.single.delivered.take_if(|_| has_new_source);
             self.arrivals.take_if(|_| has_new_source);
             self.next_at = now;

@@ -45,7 +45,6 @@ pub enum Reason {
     TooLarge,
     Removed,
     Restored,
-    Diverged,
     Discarded,
     Dataset,
     Node,
@@ -160,17 +159,10 @@ impl Reason {
                  command is `dela job set ID --resume`.",
             ),
             Self::Restored => words(
-                "Hämtningen kommer från en säkerhetskopia och kan ha ändrats sedan dess. \
+                "Webbplatsen har gått tillbaka i tiden, och hämtningen kan ha ändrats sedan dess. \
                  Kontrollera källan och återuppta hämtningen, eller ta bort den.",
-                "The job comes from a backup, and may have been changed since. Check its source and \
-                 resume it, or remove it. The command is `dela job set ID --resume`.",
-            ),
-            Self::Diverged => words(
-                "Efter återställningen skiljer sig filen från hämtningens källa. Kör hämtningen \
-                 för att granska källan, eller pausa och återuppta den för att behålla filen.",
-                "Since the restore, the file differs from the job's source. Run the job to review \
-                 the source, or pause and resume it to keep the file. The commands are `dela job \
-                 run ID` and `dela job set ID --resume`.",
+                "The node has gone back in time, and the job may have been changed since. Check its \
+                 source and resume it, or remove it. The command is `dela job set ID --resume`.",
             ),
             Self::Discarded => words(
                 "Hämtningens senaste fil har kastats. Rätta källan och kör hämtningen igen.",

@@ -1,7 +1,7 @@
 //! Follows what people do to a job's file.
 //!
-//! Invariant: a job replaces only its own edition. After a correction, a revert, a removal or a
-//! restore, its next new file is held, whatever its rows and their order.
+//! Invariant: a job replaces only its own edition. After a correction, a revert or a removal, its
+//! next new file is held, whatever its rows and their order.
 
 use dela_protocol::edition::{DataFile, Edition};
 use dela_protocol::id::EntityId;
@@ -18,7 +18,8 @@ use crate::publish::{Concern, PublishError};
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Interruption {
-    Restore,
+    /// Release 0.4.0 also stored a restore, after which a person may have changed the file.
+    #[serde(alias = "restore")]
     Change,
     PersonalData,
 }
@@ -26,7 +27,6 @@ pub(super) enum Interruption {
 impl Interruption {
     pub(super) fn concern(self) -> Concern {
         match self {
-            Self::Restore => concerns::after_restore(),
             Self::Change => concerns::overruled(),
             Self::PersonalData => concerns::after_personal_data(),
         }
@@ -85,7 +85,6 @@ impl Jobs {
             if state.first_editions.as_ref().is_some_and(|first| first.first() != public) {
                 state.interruption = state.interruption.max(Some(Interruption::Change));
             }
-            target.state.may_have_diverged &= delivery_age(&target, &files) != Some(0);
             job.store(target);
         }
         Ok(files)

@@ -57,7 +57,7 @@ impl Default for JobSettings {
 }
 
 impl JobSettings {
-    fn secret_files(&self) -> impl Iterator<Item = &PathBuf> {
+    pub(crate) fn secret_files(&self) -> impl Iterator<Item = &PathBuf> {
         let passwords = self.databases.values().flat_map(|database| &database.password_file);
         let credentials = self.credentials.iter().map(|credential| &credential.file);
         let variables = self.commands.values().flat_map(|command| command.secret_files.values());

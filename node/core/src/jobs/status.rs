@@ -86,9 +86,10 @@ impl Jobs {
     /// an error, which [`Self::health`] reports, the copy has the stored state.
     fn current(&self, stored: &JobEntry) -> (JobEntry, Result<Vec<DataFile>, PublishError>) {
         let mut job = stored.clone();
-        let awaits_person = job.targets().iter().any(|target| {
-            target.state.held.is_some() || target.state.may_have_diverged || self.is_removed(target)
-        });
+        let awaits_person = job
+            .targets()
+            .iter()
+            .any(|target| target.state.held.is_some() || self.is_removed(target));
         let files = if awaits_person { self.follow_editions(&mut job) } else { Ok(Vec::new()) };
         (job, files)
     }
@@ -227,9 +228,6 @@ impl Jobs {
         let fault = match run.and_then(JobRun::known_outcome) {
             _ if self.is_removed(&target) => Some(Fault::new(Reason::Removed)),
             Some(JobOutcome::Held) if is_discarded => Some(Fault::new(Reason::Discarded)),
-            Some(JobOutcome::Unchanged) if target.state.may_have_diverged => {
-                Some(Fault::new(Reason::Diverged))
-            }
             _ => run.and_then(Fault::of_run),
         };
         FileHealth { name: target.name, is_withheld: is_waiting || is_discarded, fault }

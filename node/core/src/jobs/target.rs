@@ -18,10 +18,6 @@ pub(super) struct Target {
 /// The stored part of a [`Target`].
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub(super) struct TargetState {
-    /// Whether the job was resumed after a restore, and its delivery has not been public since. The
-    /// public edition may then be a person's correction, or the job's own from after the backup.
-    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
-    pub(super) may_have_diverged: bool,
     /// Why the next new edition waits for a person, until one from the job is public again.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) interruption: Option<Interruption>,

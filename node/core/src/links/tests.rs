@@ -68,16 +68,16 @@ fn after_a_restore_no_link_is_due_until_checking_is_turned_on() {
     let data = tempfile::tempdir().unwrap();
     let folder = data.path().join("links");
     see(&open(&folder, &["https://a.example/a.csv"]), shared(true), NOW);
-    review::require(data.path()).unwrap();
+    went_back::set(data.path(), None).unwrap();
     let later = NOW.after(48 * HOUR);
     let links = Links::open(&folder, 1_000).unwrap();
-    assert!(links.is_on() && links.awaits_review() && links.due(later).is_err());
+    assert!(links.is_on() && links.state().is_restored && links.due(later).is_err());
     assert!(links.fetch_now(|_, _| true).links.is_empty());
     assert!(links.due(later).is_err());
 
     links.turn(true, later).unwrap();
     let links = Links::open(&folder, 1_000).unwrap();
-    assert!(!links.awaits_review() && links.due(later).is_ok());
+    assert!(!links.state().is_restored && links.due(later).is_ok());
 }
 
 #[test]
@@ -183,7 +183,7 @@ fn a_link_that_meets_an_unknown_edition_after_a_restore_is_listed_until_a_person
     let folder = data.path().join("links");
     let addresses = ["https://a.example/a.csv"];
     see(&open(&folder, &addresses), shared(true), NOW);
-    review::require(data.path()).unwrap();
+    went_back::set(data.path(), None).unwrap();
     for expected in [1, 0] {
         let links = open(&folder, &addresses);
         see(&links, CheckOutcome::Other(LinkState::ByHand, None, Validators::default()), NOW);

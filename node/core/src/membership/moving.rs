@@ -21,7 +21,7 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use dela_os::data_folder;
-use dela_os::data_folder::{ELSEWHERE, HIGH_WATER, review};
+use dela_os::data_folder::{ELSEWHERE, HIGH_WATER, went_back};
 use dela_os::transfer::transfer;
 use dela_protocol::agency::profile_iri;
 use dela_protocol::file_replicas::Offer;
@@ -43,8 +43,8 @@ pub(crate) const INCOMPLETE: &str = "carry-incomplete";
 /// Returns the names that belong to a federation rather than to the agency.
 fn federation_parts() -> impl Iterator<Item = String> {
     let names = data_folder::REGISTRY.iter().filter(|entry| entry.moves).map(|entry| entry.pattern);
-    // The marker of a review goes first, so that its file is never in place without it.
-    names.flat_map(|name| [format!("{name}{}", review::WAITING), name.to_owned()])
+    // A marker of release 0.4.0 goes first, so that its file is never in place without it.
+    names.flat_map(|name| [format!("{name}{}", went_back::OLD_MARKER), name.to_owned()])
 }
 
 /// The most bootstrap peers that a data folder keeps, newest first.

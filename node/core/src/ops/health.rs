@@ -54,7 +54,8 @@ impl DataFolder {
     }
 
     /// Returns the folder, unless the node has none.
-    pub(crate) fn path(&self) -> Option<&Path> {
+    #[doc(hidden)]
+    pub fn path(&self) -> Option<&Path> {
         Some(self.0.as_path()).filter(|path| !path.as_os_str().is_empty())
     }
 

@@ -47,6 +47,7 @@ pub(crate) mod sign_in;
 pub(crate) mod sources;
 pub mod state;
 pub(crate) mod tasks;
+pub mod went_back;
 pub(crate) mod withdrawals;
 
 /// The kinds whose metrics are exported even at zero.
@@ -176,6 +177,8 @@ pub(crate) fn quoted(text: &str) -> String {
 pub fn remedy_page(problem: &NodeProblem) -> Option<&'static str> {
     Some(match &*problem.kind {
         editions::KIND => "/share/held",
+        went_back::KIND if problem.id.ends_with(went_back::TOKENS) => "/share/access",
+        went_back::KIND => "/share/went-back",
         jobs::KIND => "/share/jobs",
         links::KIND => "/share/links",
         sources::KIND => "/share/sources",

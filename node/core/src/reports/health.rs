@@ -205,14 +205,11 @@ impl HealthReporter<'_> {
         if let Some(data) = self.folder.path() {
             survey.found.extend(self.tracker.damage.find(data, depth, say));
             survey.found.extend(problems::membership::incomplete_move(data, say));
+            survey.found.extend(problems::went_back::find(data, say));
         }
         let sources =
             self.scheduler.map(|scheduler| scheduler.sources().list()).unwrap_or_default();
         survey.found.extend(problems::sources::find(&sources, now, say));
-        let restored = self.scheduler.iter().flat_map(|one| one.sources().awaiting_review());
-        survey.found.extend(restored.map(|source| problems::sources::restored(&source, say)));
-        let has_restored_list = self.council.is_some_and(Council::expected_awaits_review);
-        survey.found.extend(has_restored_list.then(|| problems::council::restored_list(say)));
         survey.found.extend(problems::links::find(self.index.links(), say));
         survey.found.extend(problems::membership::find(self.index, say));
         problems::membership::survey_isolation(self.index, survey, say);

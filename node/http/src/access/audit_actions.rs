@@ -35,6 +35,16 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
         "revoked|revoke {token}",
     ),
     (
+        &["POST /share/access/enable", "POST /api/v1/tokens/{name}/enable"],
+        "aktiverade|aktivera {token}",
+        "enabled|enable {token}",
+    ),
+    (
+        &["POST /share/went-back", "POST /api/v1/resume"],
+        "lät|låta webbplatsen fortsätta efter en återställning",
+        "let|let the node continue after a restore",
+    ),
+    (
         &["POST /share/access/revoke-links"],
         "spärrade|spärra de oanvända engångslänkarna",
         "revoked|revoke the unused one-time links",

@@ -3,6 +3,7 @@
 use axum::Json;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse as _, Response};
+use dela_core::publish::Disposal;
 use dela_core::publish::RemovalRequest;
 use dela_core::query::DatasetName;
 use dela_protocol::api::{PausedLinkList, RemovalReport};
@@ -23,7 +24,7 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
 /// Remove a file from a dataset
 ///
 /// Deletes all its editions, or the one named by `edition`, also from the trash of a withdrawn
-/// dataset. The node stops serving them at once, even if it cannot publish, and signs a removal.
+/// dataset. With `trash`, they move to the agency's trash instead. The node stops serving them at once, even if it cannot publish, and signs a removal.
 /// Other nodes delete their copies when they receive it, and `GET /api/v1/replicas/removals` shows
 /// which have confirmed. A link that delivered the file is paused.
 #[utoipa::path(
@@ -40,6 +41,9 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
         ("personal_data" = Option<bool>, Query,
             description = "The file has personal data: also remove the same bytes from the \
             agency's other datasets and the trash, and refuse a later upload of them"),
+        ("trash" = Option<bool>, Query,
+            description = "Keep the editions in the agency's trash, so that the removal can be \
+            undone. It has no effect on personal data"),
         PreconditionHeaders,
         ("Prefer" = Option<String>, Header,
             description = "`return=representation` asks for a report instead of status 204"),
@@ -61,9 +65,10 @@ pub(crate) async fn remove(
         is_personal_data: parameters.flag("personal_data")?,
         dataset: id.parse::<DatasetName>()?,
     };
+    let disposal = if parameters.flag("trash")? { Disposal::Trash } else { Disposal::Erase };
     parameters.finish()?;
     let precondition = preconditions::read(&headers);
-    let remove = async move { app.publisher.remove_if(&precondition, request).await };
+    let remove = async move { app.publisher.remove_if(&precondition, request, disposal).await };
     let report = run_to_completion(remove).await?;
     let mut preferences = headers.get_all("prefer").iter().filter_map(|it| it.to_str().ok());
     Ok(if preferences.any(|it| it.contains("return=representation")) {

@@ -5,10 +5,11 @@ use axum::extract::Extension;
 use axum::http::{HeaderMap, StatusCode};
 use dela_catalogue::language::Language;
 use dela_core::identity::actor::Actor;
+use dela_core::resume::resume as resume_node;
 use dela_os::clock::now;
 use dela_protocol::api::{
-    Deed, Extended, MadeToken, NamedToken, NewToken, SessionList, TokenFile, TokenList, Trace,
-    UserAccess,
+    Deed, Extended, MadeToken, NamedToken, NewToken, Resumed, SessionList, TokenFile, TokenList,
+    Trace, UserAccess,
 };
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -52,6 +53,9 @@ pub(crate) struct TokenCreator {
     /// known. Only the list of tokens has this field.
     #[serde(skip_serializing_if = "Option::is_none")]
     made_by: Option<String>,
+    /// Set if the token does not work until it is enabled, because the node has gone back in time.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    is_disabled: Option<bool>,
 }
 
 /// A [`TokenList`] whose tokens have creators.
@@ -66,6 +70,8 @@ pub(crate) fn api() -> OpenApiRouter<App> {
         .routes(routes!(token_file))
         .routes(routes!(list, add))
         .routes(routes!(revoke))
+        .routes(routes!(enable))
+        .routes(routes!(resume))
         .routes(routes!(sessions, end_sessions))
         .routes(routes!(trace))
 }
@@ -111,7 +117,8 @@ pub(crate) async fn token_file(
 pub(crate) async fn list(app: App, _: NoParameters) -> ApiResult<Json<TokensWithCreators>> {
     let stored = app.access.tokens();
     let tokens = stored.list(now()).tokens.into_iter().map(|base| {
-        let more = TokenCreator { made_by: stored.made_by(&base.name) };
+        let is_disabled = stored.is_disabled(&base.name).then_some(true);
+        let more = TokenCreator { made_by: stored.made_by(&base.name), is_disabled };
         Extended { base, more }
     });
     Ok(Json(TokensWithCreators { tokens: tokens.collect() }))
@@ -163,6 +170,45 @@ pub(crate) async fn revoke(
 ) -> ApiResult<Json<NamedToken>> {
     let tokens = app.access.tokens().clone();
     blocking(move || tokens.revoke(&name, now())).await.map(Json)
+}
+
+/// Enable a token
+///
+/// After a restore or a return to a snapshot, each named token is disabled, because it may have been
+/// revoked since.
+#[utoipa::path(
+    post,
+    path = "/api/v1/tokens/{name}/enable",
+    operation_id = "enable_token",
+    tag = "node",
+    security(("token" = ["govern"])),
+    params(("name" = String, Path, description = "The name of the token")),
+    responses((status = 200, body = NamedToken, description = "The token"))
+)]
+pub(crate) async fn enable(
+    app: App,
+    Segment(name): Segment,
+    _: NoParameters,
+) -> ApiResult<Json<NamedToken>> {
+    let tokens = app.access.tokens().clone();
+    blocking(move || tokens.enable(&name, now())).await.map(Json)
+}
+
+/// Continue after a restore or a return to a snapshot
+///
+/// Lets the jobs, sources, link checks and automatic votes continue that wait because the node has
+/// gone back in time. The problem `restore-went-back` says what to check first.
+#[utoipa::path(
+    post,
+    path = "/api/v1/resume",
+    operation_id = "resume_node",
+    tag = "node",
+    security(("token" = ["govern"])),
+    responses((status = 200, body = Resumed, description = "The result"))
+)]
+pub(crate) async fn resume(app: App, _: NoParameters) -> ApiResult<Json<Resumed>> {
+    let resume = move || resume_node(&app.reporter()).map_err(|error| ApiError::internal(&error));
+    blocking(resume).await.map(Json)
 }
 
 /// List the sessions of the web UI

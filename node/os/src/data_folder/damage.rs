@@ -9,7 +9,7 @@ use std::{fs, io};
 
 use dela_protocol::id::FileId;
 
-use super::review::WAITING;
+use super::went_back::OLD_MARKER;
 use super::{Declaration, OnDamage, REGISTRY, TRASH};
 use crate::atomic_file::{self, unless_missing, with_suffix};
 use crate::state_file::{Encoding, StateFile, StateFileError, is_json_line};
@@ -159,7 +159,7 @@ pub fn missing_editions(data: &Path) -> io::Result<Vec<PathBuf>> {
 
 /// Returns the path that a file had before it was set aside, or `None` for a review's marker.
 fn original(path: &Path) -> Option<PathBuf> {
-    let text = path.to_str().filter(|text| !text.ends_with(WAITING))?;
+    let text = path.to_str().filter(|text| !text.ends_with(OLD_MARKER))?;
     Some(text.strip_suffix(DAMAGED).unwrap_or(text).into())
 }
 

@@ -46,13 +46,8 @@ pub enum Backup {
     /// It is backed up.
     Included,
     /// It is backed up, but it makes the node act on its own, and may have been changed since.
-    /// After a restore it waits for a person.
-    Reviewed {
-        /// What waits, in the plural.
-        subject: &'static str,
-        /// How a person resumes it.
-        remedy: &'static str,
-    },
+    /// It waits for a person once the data folder has gone back in time.
+    Waits,
     /// It is rebuilt, returned by peers, or would be outdated after a restore.
     LeftOut,
 }
@@ -111,8 +106,8 @@ impl Declaration {
         Self { backup: Backup::LeftOut, ..self }
     }
 
-    pub(super) const fn reviewed(self, subject: &'static str, remedy: &'static str) -> Self {
-        Self { backup: Backup::Reviewed { subject, remedy }, ..self }
+    pub(super) const fn waiting(self) -> Self {
+        Self { backup: Backup::Waits, ..self }
     }
 
     pub(super) const fn moving(self) -> Self {

@@ -5,7 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use super::damage::DAMAGED;
-use super::review::WAITING;
+use super::went_back::OLD_MARKER;
 use super::{Declaration, ELSEWHERE, REGISTRY};
 use crate::atomic_file::list_folder;
 
@@ -21,7 +21,7 @@ pub fn is_unfinished(path: &Path) -> bool {
 /// marker of a review, have the entry of their original.
 pub fn declaration_of(relative: &Path) -> Option<&'static Declaration> {
     let text = relative.to_str()?;
-    let original = text.strip_suffix(DAMAGED).or(text.strip_suffix(WAITING)).unwrap_or(text);
+    let original = text.strip_suffix(DAMAGED).or(text.strip_suffix(OLD_MARKER)).unwrap_or(text);
     let segments: Vec<&str> = original.split('/').collect();
     let find = |segments: &[&str]| REGISTRY.iter().find(|entry| entry.covers(segments));
     match segments.as_slice() {
@@ -59,7 +59,7 @@ impl Declaration {
     }
 
     /// Returns the existing paths that this entry governs, relative to `data` and sorted. They
-    /// include the files that are set aside and the markers of reviews.
+    /// include the files that are set aside and the markers of release 0.4.0.
     pub fn paths(&self, data: &Path) -> io::Result<Vec<PathBuf>> {
         let mut found = vec![PathBuf::new()];
         for part in self.pattern.split('/') {
@@ -83,7 +83,7 @@ fn matching(folder: &Path, part: &str) -> io::Result<impl Iterator<Item = String
     let paths = list_folder(folder)?.into_iter();
     let names = paths.filter_map(|path| Some(path.file_name()?.to_str()?.to_owned()));
     Ok(names.filter(move |name| {
-        matches(part, name.strip_suffix(DAMAGED).or(name.strip_suffix(WAITING)).unwrap_or(name))
+        matches(part, name.strip_suffix(DAMAGED).or(name.strip_suffix(OLD_MARKER)).unwrap_or(name))
     }))
 }
 

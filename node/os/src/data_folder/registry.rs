@@ -117,7 +117,7 @@ pub const REGISTRY: &[Name] = &[
         .sealed("dela job 1")
         .with_cells(Cells::Erased)
         .urgent("En schemalagd hämtning körs inte. Lägg till det igen.")
-        .reviewed("jobs", "check each with `dela job list`, then `dela job set ID --resume`"),
+        .waiting(),
     Name::new("command-errors", "The last error output of each job's command", NONE)
         .rebuilt()
         .left_out()
@@ -130,11 +130,11 @@ pub const REGISTRY: &[Name] = &[
     )
     .sealed("dela source 1")
     .urgent("En källa läses inte. Lägg till den igen och dra tillbaka det som försvunnit ur den.")
-    .reviewed("sources", "check each with `dela sources`, then `dela sources set ID --resume`"),
+    .waiting(),
     Name::new("links/on", "Exists while link checking is on", "Run `dela links on`.")
         .sealed("dela link 1")
         .rebuilt()
-        .reviewed("link checks", "resume them with `dela links on`"),
+        .waiting(),
     Name::new(
         "links/*",
         "The results for one link",
@@ -150,7 +150,7 @@ pub const REGISTRY: &[Name] = &[
     )
     .sealed("dela expected members 1")
     .warns("Webbplatsen röstar inte automatiskt på väntade medlemmar. Lämna listan igen.")
-    .reviewed("automatic votes", "give the list again with `dela federation expect FILE`")
+    .waiting()
     .moving(),
     // The federation.
     Name::new(
@@ -252,10 +252,19 @@ pub const REGISTRY: &[Name] = &[
     Name::new("replica-rules", "Pins and exclusions of replicas", "The rules no longer apply.")
         .sealed("dela replica rules 1"),
     Name::new("token", "The operator's token", "It is created again.").left_out(),
-    // Restoring these could bring back a revoked token.
+    // Earlier releases would restore this name as it is, and so bring back revoked tokens.
     Name::new("tokens", "Hashes of the named tokens", "Create the tokens again.")
         .encoded(Json)
         .left_out(),
+    Name::new("saved-tokens", "The name that `tokens` has within a backup", NONE)
+        .rebuilt()
+        .left_out(),
+    Name::new(
+        "went-back",
+        "The flag that the folder has gone back in time, with all that waits or is disabled",
+        "Outdated jobs run, and revoked tokens may work again.",
+    )
+    .sealed("dela went back 1"),
     Name::new("sign-in-links", "Hashes of one-time sign-in links", "Create new links.")
         .rebuilt()
         .left_out(),

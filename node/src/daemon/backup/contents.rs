@@ -8,6 +8,7 @@ use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 
 use dela_core::config;
+use dela_core::identity::tokens::Tokens;
 use dela_core::ops::backup::{self as receipts, BackupReceipt};
 use dela_os::atomic_file::{self, unless_missing};
 use dela_os::data_folder;
@@ -17,13 +18,13 @@ use dela_protocol::id::FileId;
 use super::archive::{self, ArchiveWriter};
 use super::overwrite::{self, RescuedEdition};
 use super::snapshot::{Content, Item, Snapshot};
-use super::{BackupError, BackupMetadata, CATALOGUE, Keys, LABEL, at};
+use super::{BackupError, BackupMetadata, CATALOGUE, Keys, LABEL, SAVED_TOKENS, at};
 
 /// The contents of a backup.
 pub(super) struct BackupContents<'a> {
     pub(super) data: &'a Path,
     pub(super) settings: Option<&'a Path>,
-    /// The backup that this one replaces.
+    /// The backup that this one replaces or follows.
     pub(super) earlier: Option<&'a Path>,
     pub(super) label: &'a BackupMetadata,
     pub(super) receipt: &'a BackupReceipt,
@@ -36,6 +37,16 @@ pub(super) struct BackupContents<'a> {
 }
 
 impl BackupContents<'_> {
+    /// Returns about how large the backup will be.
+    pub(super) fn bytes(&self) -> u64 {
+        /// The header of an entry, and the padding after it.
+        const ENTRY_BYTES: u64 = 1024;
+        let exports =
+            self.records.iter().chain(&self.catalogue).filter_map(|file| file.metadata().ok());
+        let items = self.snapshot.items.iter().map(|item| item.metadata.len());
+        exports.map(|metadata| metadata.len()).chain(items).map(|bytes| bytes + ENTRY_BYTES).sum()
+    }
+
     /// Writes the backup atomically to a file that only its owner can read. Returns the warnings.
     pub(super) fn write_file(&self, file: &Path) -> Result<String, BackupError> {
         // Another agency may be writing to the same name, or have a backup called `FILE.new`.
@@ -74,12 +85,13 @@ impl BackupContents<'_> {
                 archive.add_file(name, file)?;
             }
         }
+        let mut warnings = self.write_tokens(&mut archive)?;
         let mut compressed = BTreeSet::new();
         for item in &self.snapshot.items {
             self.write_item(&mut archive, item, &mut compressed)?;
         }
         // These come last, so that they replace damaged files of the same name.
-        let mut warnings = self.rescue_editions(&mut archive, &compressed)?;
+        warnings += &self.rescue_editions(&mut archive, &compressed)?;
         warnings += &self.rescue_state(&mut archive)?;
         if self.snapshot.private_editions > 0 {
             let _ = writeln!(
@@ -90,6 +102,18 @@ impl BackupContents<'_> {
             );
         }
         Ok((archive.finish()?, warnings))
+    }
+
+    /// Adds the hashes of the named tokens. Returns a warning if they are damaged.
+    fn write_tokens<W: Write>(&self, archive: &mut ArchiveWriter<W>) -> io::Result<String> {
+        // A node does not start with damaged ones.
+        if let Err(error) = Tokens::open(self.data) {
+            return Ok(format!("warning: the named tokens are left out: {error}\n"));
+        }
+        if let Some(tokens) = unless_missing(fs::read(self.data.join(data_folder::TOKENS)))? {
+            archive.add(SAVED_TOKENS, &tokens, 0o600)?;
+        }
+        Ok(String::new())
     }
 
     /// Writes an item, and adds its name to `compressed` if it is an intact, compressed edition.

@@ -13,6 +13,7 @@ use dela_os::data_folder::{self, declaration_of};
 use dela_os::{atomic_file, state_file};
 use dela_protocol::agency::Agency;
 use dela_protocol::id::{AgencyId, FileId};
+use dela_protocol::time::Timestamp;
 use serde::Deserialize;
 use tar::Archive;
 
@@ -73,6 +74,24 @@ pub(super) fn check_ancestry(path: &Path, data: &Path) -> Result<(), BackupError
         return Err(BackupError::NotRestored(path.to_owned()));
     }
     Ok(())
+}
+
+/// Fails unless a backup of `data` with these `records` could replace the one at `path`.
+pub(super) fn check_all(
+    path: &Path,
+    data: &Path,
+    records: &BackupRecords,
+    agency: &Agency,
+) -> Result<(), BackupError> {
+    check(path, agency)?;
+    check_ancestry(path, data)?;
+    check_records(path, records, agency)
+}
+
+/// Returns the time of a backup, if its label can be read.
+pub(super) fn made_at(path: &Path) -> Option<Timestamp> {
+    let entries = read_start(path).ok()?;
+    Some(serde_json::from_slice::<BackupMetadata>(entries.get(LABEL)?).ok()?.made_at)
 }
 
 /// Reads the entry with this name, if the intact part of a backup has one.

@@ -9,14 +9,18 @@ use std::io::{self, Read};
 use std::path::{Component, Path, PathBuf};
 
 use clap::Args;
+use dela_catalogue::language::Language;
 use dela_core::config::Config;
 use dela_core::identity;
 use dela_core::identity::Identity;
+use dela_core::identity::tokens::Tokens;
+use dela_core::ops::problems::went_back::describe;
 use dela_core::publish::own_records::BackupRecords;
 use dela_files::has_hash;
 use dela_os::atomic_file;
 use dela_os::data_folder::restore_point::RestorePoint;
-use dela_os::data_folder::{self, Backup, damage, review};
+use dela_os::data_folder::went_back::WentBack;
+use dela_os::data_folder::{self, damage, went_back};
 use dela_protocol::agency::Agency;
 use dela_protocol::id::FileId;
 use dela_protocol::record::RecordKind;
@@ -24,8 +28,8 @@ use tar::{Archive, Entry};
 
 use super::archive::{END, Hashes, read_hashes};
 use super::{
-    BackupError, BackupMetadata, CATALOGUE, LABEL, RESTORING, VERSION, at, is_identity_file,
-    legacy, names,
+    BackupError, BackupMetadata, CATALOGUE, LABEL, RESTORING, SAVED_TOKENS, VERSION, at,
+    is_identity_file, legacy, names,
 };
 
 /// The longest label that is read.
@@ -36,15 +40,15 @@ const LABEL_BYTES_MAX: u64 = 64 * 1024;
 /// Start the node afterwards. A node that had no peers is restored from the backup alone. Any other
 /// node first fetches its catalogue from its peers, and their newer records take precedence.
 ///
-/// Jobs, sources, link checks and automatic votes wait until a person resumes them, because they may
-/// have been changed since the backup.
+/// Jobs, sources, link checks and automatic votes wait until you run `dela resume`, and named tokens are
+/// disabled, because staff may have changed them since the backup.
 #[derive(Debug, Args)]
 pub(crate) struct RestoreArgs {
     /// The archive written by `delad backup`, or `-` for stdin
     #[arg(value_name = "FILE")]
     pub(super) file: PathBuf,
-    /// Let jobs, sources, link checks and automatic votes continue at once; use this only if nothing
-    /// has changed since the backup, as in a planned move to another machine
+    /// Let jobs, sources, link checks and automatic votes continue at once, and keep the named tokens
+    /// valid; use this only if nothing has changed since the backup, as in a planned move to another machine
     #[arg(long)]
     pub(super) resume: bool,
 }
@@ -69,8 +73,7 @@ pub(crate) fn restore(config: &Config, args: &RestoreArgs) -> Result<String, Bac
             return Err("its keys belong to another agency".to_owned());
         }
         let warnings = damage_warnings(&draft, hashes);
-        let waiting = if args.resume { Ok(String::new()) } else { require_reviews(&draft) };
-        let waiting = waiting.map_err(|error| error.to_string())?;
+        let waiting = go_back(&draft, &label, args.resume).map_err(|error| error.to_string())?;
         let contents = prepare(&draft, &label, &agency).map_err(|error| error.to_string())?;
         Ok((label, warnings + &contents + &waiting))
     });
@@ -89,13 +92,14 @@ pub(crate) fn restore(config: &Config, args: &RestoreArgs) -> Result<String, Bac
         let _ =
             writeln!(text, "{name} was saved under this name because the original name was taken");
     }
-    Ok(text + &contents + LOCAL_RULES + TOKENS)
+    for file in label.outside.iter().filter(|file| !Path::new(file).exists()) {
+        let _ = writeln!(
+            text,
+            "warning: the node needs {file}, which is not in the backup; copy it here"
+        );
+    }
+    Ok(text + &contents + "the operator gets a new token\n")
 }
-
-const LOCAL_RULES: &str = "entries that were hidden and agencies that were blocked after the backup \
-                           are shown again; check `dela hide` and `dela federation policy`\n";
-
-const TOKENS: &str = "the node gets a new token; create named tokens again with `dela token add`\n";
 
 /// Names the unpacked files that differ from their hashes, or that were damaged when they were
 /// backed up. The rest of such a backup is still worth restoring.
@@ -122,19 +126,27 @@ fn is_inside(path: &Path) -> bool {
     path.components().all(|part| matches!(part, Component::Normal(_)))
 }
 
-/// Makes the node's unattended work wait for a person. Returns a description of what waits.
-fn require_reviews(draft: &Path) -> io::Result<String> {
+/// Puts the named tokens in place, and sets the flag that the node has gone back in time, unless it
+/// only moves. Returns what the operator must know about that.
+fn go_back(draft: &Path, label: &BackupMetadata, is_move: bool) -> io::Result<String> {
+    let tokens = draft.join(data_folder::TOKENS);
+    atomic_file::unless_missing(fs::rename(draft.join(SAVED_TOKENS), &tokens))?;
     let mut text = String::new();
-    for (entry, count) in review::require(draft)? {
-        let Backup::Reviewed { subject, remedy } = entry.backup else { continue };
-        let count = if entry.pattern.contains('*') { format!(" ({count})") } else { String::new() };
-        let _ = writeln!(text, "  {subject}{count}: {remedy}");
+    if Tokens::open(draft).is_err() {
+        fs::remove_file(tokens)?;
+        text.push_str("warning: the named tokens are damaged; create them again\n");
     }
-    if !text.is_empty() {
-        text.insert_str(
-            0,
-            "these may have been changed since the backup, and wait for a person:\n",
-        );
+    went_back::migrate(draft)?;
+    if !is_move {
+        went_back::set(draft, Some(label.made_at))?;
+    }
+    let (flag, mut valid) = (WentBack::read(draft)?, went_back::token_names(draft)?);
+    valid.retain(|name| !flag.disabled_tokens.contains(name));
+    if !valid.is_empty() {
+        let _ = writeln!(text, "these named tokens are valid: {}", valid.join(", "));
+    }
+    if flag.since.is_some() {
+        let _ = writeln!(text, "{}", describe(&flag, Language::English).join("\n"));
     }
     Ok(text)
 }

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use dela_core::publish::HeldEdition;
 use dela_os::atomic_file::unless_missing;
 use dela_os::data_folder::damage::DAMAGED;
-use dela_os::data_folder::{self, Backup, OnDamage, declaration_of, is_unfinished, review};
+use dela_os::data_folder::{self, Backup, OnDamage, declaration_of, is_unfinished, went_back};
 use dela_os::state_file::{self, Encoding};
 use rustix::process::{Resource, getrlimit};
 
@@ -124,7 +124,7 @@ impl Snapshot {
             return Ok(None);
         }
         let fits = bytes <= state_file::BYTES_MAX && self.read_bytes + bytes <= MEMORY_BYTES_MAX;
-        if !declaration.encoding.is_verified_in_memory() || text.ends_with(review::WAITING) {
+        if !declaration.encoding.is_verified_in_memory() || text.ends_with(went_back::OLD_MARKER) {
             return Ok(Some(Content::Closed));
         }
         let Some(content) = unless_missing(fs::read(&path))? else { return Ok(None) };

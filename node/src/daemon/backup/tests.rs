@@ -1,7 +1,10 @@
 //! Tests that back up a data folder and restore it.
 
+use dela_core::identity::tokens::Tokens;
+use dela_os::data_folder::went_back;
 use dela_os::data_folder::{Backup, REGISTRY};
 use dela_os::state_file;
+use dela_protocol::api::{NewToken, Role};
 use tar::{Builder, Header};
 
 use super::*;
@@ -10,6 +13,10 @@ use super::*;
 fn left_out() -> impl Iterator<Item = String> {
     let entries = REGISTRY.iter().filter(|entry| entry.backup == Backup::LeftOut);
     entries.map(|entry| entry.pattern.replace('*', "example"))
+}
+
+fn to(file: PathBuf) -> BackupArgs {
+    BackupArgs { file, keep: None, every: None, new_passphrase_file: None }
 }
 
 /// A machine with a data folder, and room for a backup beside it.
@@ -46,8 +53,16 @@ impl Machine {
     }
 
     fn back_up(&self, new_passphrase_file: Option<PathBuf>) -> Result<String, BackupError> {
-        let args = BackupArgs { file: self.path("backup.tar"), new_passphrase_file };
-        backup(None, &self.config("data"), None, &args)
+        let args = BackupArgs { new_passphrase_file, ..to(self.path("backup.tar")) };
+        backup(None, &self.config("data"), &Surroundings::default(), &args)
+    }
+
+    /// Makes a dated backup, and returns the numbers of those that are left.
+    fn back_up_dated(&self, data: &str) -> Vec<u32> {
+        let args = BackupArgs { keep: Some(2), every: Some(24), ..to(self.path("dated")) };
+        backup(None, &self.config(data), &Surroundings::default(), &args).unwrap();
+        let names = names(&self.path("dated")).unwrap();
+        names.iter().filter_map(|name| name.split('-').nth(2)?.parse().ok()).collect()
     }
 
     fn restore(&self, data: &str) -> Result<String, BackupError> {
@@ -120,11 +135,11 @@ fn a_damaged_state_file_does_not_replace_its_good_copy() {
     let told = machine.restore("new").unwrap();
     assert_eq!(fs::read(machine.path("new/jobs/0123")).unwrap(), good);
     assert!(told.contains("wait for a person") && told.contains("jobs (1)"), "{told}");
-    assert!(data_folder::review::is_required(&machine.path("new/jobs/0123")));
+    assert!(went_back::waits(&machine.path("new"), "jobs/0123"));
 
     let args = RestoreArgs { file: machine.path("backup.tar"), resume: true };
     assert!(!restore(&machine.config("moved"), &args).unwrap().contains("wait for a person"));
-    assert!(!data_folder::review::is_required(&machine.path("moved/jobs/0123")));
+    assert!(!went_back::waits(&machine.path("moved"), "jobs/0123"));
 }
 
 #[test]
@@ -227,17 +242,18 @@ fn a_backup_of_another_agency_or_with_newer_keys_is_not_replaced() {
     let rotation = identity::Rotation::state(&machine.path("data"), None, None, now());
     rotation.unwrap().complete().unwrap();
     machine.back_up(None).unwrap();
-    let args = BackupArgs { file: machine.path("backup.tar"), new_passphrase_file: None };
+    let args = to(machine.path("backup.tar"));
     let mut good = fs::read(&args.file).unwrap();
-    let refusal = |config: Config| backup(None, &config, None, &args).unwrap_err();
+    let refusal =
+        |config: Config| backup(None, &config, &Surroundings::default(), &args).unwrap_err();
     assert!(matches!(refusal(other.config("data")), BackupError::OtherAgency { .. }));
     assert!(matches!(refusal(machine.config("old")), BackupError::NewerKeys(_)));
     assert!(fs::read(&args.file).unwrap() == good);
 
     // Nor does the temporary file take the place of one.
-    let beside = BackupArgs { file: machine.path("b"), new_passphrase_file: None };
+    let beside = to(machine.path("b"));
     fs::write(machine.path("b.new"), &good).unwrap();
-    backup(None, &other.config("data"), None, &beside).unwrap();
+    backup(None, &other.config("data"), &Surroundings::default(), &beside).unwrap();
     assert!(fs::read(machine.path("b.new")).unwrap() == good);
 
     good[512] = b'?';
@@ -396,8 +412,8 @@ fn an_edition_that_is_missing_from_the_trash_is_reported_and_stays_in_the_backup
 fn after_a_restore_a_newer_backup_from_before_it_is_not_replaced() {
     let machine = Machine::new();
     let back_up = |data: &str, name: &str| {
-        let args = BackupArgs { file: machine.path(name), new_passphrase_file: None };
-        backup(None, &machine.config(data), None, &args)
+        let args = to(machine.path(name));
+        backup(None, &machine.config(data), &Surroundings::default(), &args)
     };
     machine.back_up(None).unwrap();
     machine.restore("new").unwrap();
@@ -419,4 +435,49 @@ fn links_are_followed_and_a_broken_one_is_not_taken_for_an_empty_folder() {
     std::os::unix::fs::symlink("absent", machine.path("data/trash")).unwrap();
     assert!(machine.back_up(None).unwrap_err().to_string().contains("trash is a broken link"));
     assert_eq!(data_folder::damage::unwritable_folders(&machine.path("data")).len(), 1);
+}
+
+#[test]
+fn dated_backups_are_pruned_unless_the_node_has_gone_back_or_one_has_more() {
+    let machine = Machine::new();
+    let kept: Vec<_> = (0..3).map(|_| machine.back_up_dated("data")).collect();
+    assert_eq!(kept, [vec![1], vec![1, 2], vec![2, 3]]);
+    let listed = receipts::kept_since(&machine.path("data"), Timestamp::default());
+    let days = |kept: &dela_protocol::api::KeptBackup| {
+        kept.until.unwrap().since(kept.made_at).as_secs() / 86_400
+    };
+    assert_eq!(listed.iter().map(days).collect::<Vec<_>>(), [1, 2]);
+
+    let older = RestoreArgs { file: PathBuf::from(&listed[0].path), resume: false };
+    restore(&machine.config("new"), &older).unwrap();
+    assert_eq!(machine.back_up_dated("new"), [2, 3, 4]);
+    went_back::clear(&machine.path("new")).unwrap();
+    // The third is newer than the one that was restored, so it may have what the node lacks.
+    assert_eq!(machine.back_up_dated("new"), [3, 4, 5]);
+}
+
+#[test]
+fn named_tokens_are_disabled_by_a_restore_and_kept_by_a_move() {
+    let machine = Machine::new();
+    fs::remove_file(machine.path("data/tokens")).unwrap();
+    let new = NewToken { name: "script".to_owned(), role: Role::Publish, until: None };
+    let secret = Tokens::open(&machine.path("data")).unwrap().add(new, now()).unwrap().token;
+    let works = |data: &str| {
+        let tokens = Tokens::open(&machine.path(data)).unwrap();
+        tokens.holder(&blake3::hash(secret.as_bytes()), now()).is_some()
+    };
+    let surroundings = Surroundings { settings: None, files: vec![machine.path("logo.svg")] };
+    let told =
+        backup(None, &machine.config("data"), &surroundings, &to(machine.path("backup.tar")));
+    assert!(told.unwrap().contains("logo.svg"));
+
+    assert!(machine.restore("new").unwrap().contains("logo.svg"));
+    went_back::clear(&machine.path("new")).unwrap();
+    assert!(!works("new"));
+    Tokens::open(&machine.path("new")).unwrap().enable("script", now()).unwrap();
+    assert!(works("new"));
+
+    let args = RestoreArgs { file: machine.path("backup.tar"), resume: true };
+    assert!(restore(&machine.config("moved"), &args).unwrap().contains("valid: script"));
+    assert!(works("moved"));
 }

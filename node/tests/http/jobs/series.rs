@@ -252,16 +252,14 @@ async fn the_month_after_a_removal_of_personal_data_is_reviewed() {
 }
 
 #[tokio::test]
-async fn the_month_after_a_restore_is_reviewed() {
+async fn the_month_after_a_restore_needs_one_approval() {
     let mut ledger = Ledger::with_two_months().await;
-    dela_os::data_folder::review::require(ledger.node.dir.path()).unwrap();
+    dela_os::data_folder::went_back::set(ledger.node.dir.path(), None).unwrap();
     ledger.restart().await;
     ledger.export(3, &table(20, 3));
     assert_eq!(ledger.run().await.len(), 2);
-    assert_has(&ledger.only_problem(), &["comes from a backup"]);
     let states = ledger.change(json!({ "is_paused": false })).await;
-    assert_eq!(states, ["unchanged", "unchanged", "held"]);
-    assert_has(&ledger.accept().await, &["comes from a backup"]);
+    assert_eq!(states, ["unchanged", "unchanged", "published"]);
     ledger.export(4, &table(20, 4));
     assert_eq!(ledger.run().await[3], "published");
     assert_eq!(ledger.problems(), []);

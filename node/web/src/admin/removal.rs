@@ -2,6 +2,9 @@
 
 use axum::response::Response;
 use dela_catalogue::language::{Words, words};
+use dela_core::ops::backup::kept_since;
+use dela_core::publish::Disposal;
+use dela_core::publish::{CommitError, Precondition};
 use dela_core::publish::{Publisher, RemovalRequest};
 use dela_core::query::DatasetName;
 use dela_http::App;
@@ -9,14 +12,17 @@ use dela_http::request::run_to_completion;
 use dela_protocol::api::DatasetView;
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::FileId;
+use dela_protocol::time::Timestamp;
 use dela_tables::diff::Difference;
 use maud::{Markup, html};
 
 use super::auth::{SignedIn, Submitted, csrf_failure};
 use super::layout::redirect;
+use super::trash;
 use super::{AdminUi, files, replicas};
 use crate::admin::Workspaces as _;
-use crate::components::time::moment;
+use crate::components::time::{day, moment};
+use crate::i18n::admin;
 use crate::i18n::files as msg;
 use crate::i18n::general;
 use crate::i18n::replicas::FOLLOW_REMOVAL;
@@ -65,8 +71,24 @@ const IS_PENDING: Words = words(
     "The file is no longer shown here, but the catalogue cannot be updated right now. That happens \
      automatically when it can. Until then, other agencies may still show the file.",
 );
-const DELETE: Words = words("Radera", "Delete");
-const WHAT: Words = words("Vad ska raderas?", "What should be deleted?");
+const TAKE_DOWN: Words = words("Avpublicera eller radera", "Withdraw or delete");
+const WHAT: Words = words("Vad gäller det?", "Which part?");
+const TRASH_TEXT: Words = words(
+    "En avpublicerad fil flyttas till er papperskorg, och kan publiceras igen därifrån. Andra \
+     organisationer raderar sina kopior.",
+    "A withdrawn file moves to your trash, from which it can be published again. Other agencies \
+     delete their copies.",
+);
+const IS_IN_TRASH: Words = words(
+    "Det är avpublicerat, och ligger i papperskorgen.",
+    "It has been withdrawn, and is in the trash.",
+);
+const UNDO: Words = words("Ångra i papperskorgen", "Undo in the trash");
+const ERASE: Words = words("Radera personuppgifter", "Delete personal data");
+const BACKUPS: Words =
+    words("De här säkerhetskopiorna kan ha uppgifterna", "These backups may have the data");
+const UNTIL: Words = words("till omkring", "until about");
+const UNTIL_DELETED: Words = words("tills någon raderar den", "until somebody deletes it");
 const WHOLE_FILE: Words =
     words("Hela filen, med alla utgåvor", "The whole file, with all its editions");
 const TEXT_REMAINS: Words = words(
@@ -75,11 +97,9 @@ const TEXT_REMAINS: Words = words(
     "Text that you removed is still in the earlier edition, which anyone can download. Delete that \
      edition if the text must not be public.",
 );
-const HAS_PERSONAL_DATA: Words =
-    words("Det innehåller personuppgifter", "It contains personal data");
 const HAS_PERSONAL_DATA_HINT: Words = words(
-    "Då raderas samma innehåll också i era andra datamängder och i papperskorgen.",
-    "The same content is then also deleted from your other datasets and from the trash.",
+    "Samma innehåll raderas också i era andra datamängder och i papperskorgen.",
+    "The same content is also deleted from your other datasets and from the trash.",
 );
 const IS_PAUSED: Words = words(
     "Filen raderades, så den hämtas inte längre från länken. Återuppta hämtningen när filen där är \
@@ -125,36 +145,37 @@ pub(super) fn offer_after_correction(ui: &AdminUi<'_>, view: &DatasetView) -> Ma
     }
 }
 
-/// The form that deletes a file, or one of its editions.
+/// The form that withdraws or deletes a file, or one of its editions.
 pub(super) fn of_file(ui: &AdminUi<'_>, view: &DatasetView, file: &DataFile) -> Markup {
     let address = crate::public::dataset::files::address(view, file);
     html! {
-        details {
-            summary.bad { (ui.text(DELETE)) span.hidden { " " (file.name) } }
-            p { (ui.text(msg::DELETE_TEXT)) }
-            (ui.form(PATH, &[("dataset", &view.summary.id), ("name", &file.name)], &html! {
-                @if file.editions.len() > 1 { fieldset.field {
-                    legend { (ui.text(WHAT)) }
-                    @for (age, edition) in file.editions.iter().enumerate() { div.choice {
-                        label.choice {
-                            input type="radio" name="edition" value=(edition.file) required;
-                            span {
-                                (ui.text(if age == 0 { msg::NEWEST } else { msg::EARLIER })) ", " (moment(edition.issued_at))
-                                @if let Some(size) = size(ui.language(), &edition.bytes.to_string()) { ", " (size) }
+            details {
+                summary.bad { (ui.text(TAKE_DOWN)) span.hidden { " " (file.name) } }
+                (ui.form(PATH, &[("dataset", &view.summary.id), ("name", &file.name)], &html! {
+                    @if file.editions.len() > 1 { fieldset.field {
+                        legend { (ui.text(WHAT)) }
+                        @for (age, edition) in file.editions.iter().enumerate() { div.choice {
+                            label.choice {
+                                input type="radio" name="edition" value=(edition.file) required;
+                                span {
+                                    (ui.text(if age == 0 { msg::NEWEST } else { msg::EARLIER })) ", " (moment(edition.issued_at))
+                                    @if let Some(size) = size(ui.language(), &edition.bytes.to_string()) { ", " (size) }
+                                }
                             }
-                        }
-                        a href={ (address) "?edition=" (edition.file) } {
-                            (ui.text(general::DOWNLOAD)) span.hidden { " " (edition.file.short()) }
-                        }
+                            a href={ (address) "?edition=" (edition.file) } {
+                                (ui.text(general::DOWNLOAD)) span.hidden { " " (edition.file.short()) }
+                            }
+                        } }
+                        div.choice { label.choice { input type="radio" name="edition" value="" required; (ui.text(WHOLE_FILE)) } }
                     } }
-                    div.choice { label.choice { input type="radio" name="edition" value="" required; (ui.text(WHOLE_FILE)) } }
-                } }
-                label.choice { input type="checkbox" name="personal_data" value="yes"; (ui.text(HAS_PERSONAL_DATA)) }
-                p.hint { (ui.text(HAS_PERSONAL_DATA_HINT)) }
-                p { (ui.delete_button(DELETE, &file.name)) }
-            }))
+                    p { (ui.text(TRASH_TEXT)) }
+                    p { (ui.button(admin::WITHDRAW, &file.name)) }
+                    p { strong { (ui.text(PERSONAL_DATA)) } }
+                    p { (ui.text(msg::DELETE_TEXT)) " " (ui.text(HAS_PERSONAL_DATA_HINT)) }
+                    p { button.button.danger name="personal_data" value="yes" { (ui.text(ERASE)) span.hidden { " " (file.name) } } }
+    }))
+            }
         }
-    }
 }
 
 /// The button that deletes one edition.
@@ -166,7 +187,12 @@ pub(super) fn of_edition(
 ) -> Markup {
     ui.form(
         PATH,
-        &[("dataset", &view.summary.id), ("name", &file.name), ("edition", &edition)],
+        &[
+            ("dataset", &view.summary.id),
+            ("name", &file.name),
+            ("edition", &edition),
+            ("erase", &"yes"),
+        ],
         &ui.delete_button(msg::DELETE_EDITION, &file.name),
     )
 }
@@ -181,6 +207,9 @@ pub(super) fn notices(
     let links = publisher.paused_links().links;
     html! {
         @if done == "removal-pending" { p.warning role="status" { (ui.text(IS_PENDING)) } }
+        @if done == "trashed" {
+            p.done role="status" { "✓ " (ui.text(IS_IN_TRASH)) " " a href=(ui.path(trash::PATH)) { (ui.text(UNDO)) } }
+        }
         @if done == "link-resumed" { (ui.success(IS_RESUMED)) }
         @for link in links.iter().filter(|link| link.dataset == view.summary.id) {
             (ui.form(RESUME_PATH, &[("dataset", &link.dataset), ("name", &link.name)], &html! {
@@ -194,12 +223,25 @@ pub(super) fn notices(
 /// The page after a removal of personal data, with the steps that are left to people.
 pub(super) async fn next_steps(app: App, signed: SignedIn) -> Response {
     let is_pending = signed.param("done") == "removal-pending";
+    let since = signed.param("backups").parse().ok().map(Timestamp::from_millis);
+    let data = app.reporter().folder.path().map(ToOwned::to_owned);
     signed
         .show(app, move |_, ui| {
+            let backups = data.zip(since).map(|(data, since)| kept_since(&data, since));
             let main = html! {
                 h1 { (ui.text(IS_REMOVED)) }
                 @if is_pending { p.warning role="status" { (ui.text(IS_PENDING)) } }
                 ol { @for step in NEXT_STEPS { li { (ui.text(step)) } } }
+                @if let Some(backups) = backups {
+                    h2 { (ui.text(BACKUPS)) }
+                    ul { @for backup in backups { li {
+                        code.id { (backup.path) } ", "
+                        @match backup.until {
+                            Some(until) => { (ui.text(UNTIL)) " " (day(until)) },
+                            None => (ui.text(UNTIL_DELETED)),
+                        }
+                    } } }
+                }
                 p { a href={ (ui.path(replicas::PATH)) "#removals" } { (ui.text(FOLLOW_REMOVAL)) } }
             };
             Ok(ui.around(ui.text(IS_REMOVED), "/share/datasets", &main))
@@ -224,21 +266,29 @@ pub(super) async fn remove(app: App, Submitted { signed, fields }: Submitted) ->
     });
     let request = RemovalRequest { dataset: id, name: name.to_owned(), edition, is_personal_data };
 
+    let disposal = if fields.one("erase") == "yes" { Disposal::Erase } else { Disposal::Trash };
+
     let remove = async move {
+        let (publisher, always) = (&app.publisher, Precondition::default());
         for other in others {
-            app.publisher
-                .remove(RemovalRequest { edition: Some(other), ..request.clone() })
-                .await?;
+            let one = RemovalRequest { edition: Some(other), ..request.clone() };
+            publisher.remove_if(&always, one, disposal).await?;
         }
-        Box::pin(app.publisher.remove_and_go_back(request, language)).await
+        Ok::<_, CommitError>(
+            Box::pin(publisher.remove_and_go_back(request, disposal, language)).await?,
+        )
     };
-    let done = match run_to_completion(remove).await? {
+    let report = run_to_completion(remove).await?;
+    let done = match &report {
         report if report.is_pending => "removal-pending",
+        report if report.is_in_trash => "trashed",
         _ if edition.is_some() => "edition-deleted",
         _ => "taken-back",
     };
+    let since = report.backups.first().map(|oldest| oldest.made_at.as_millis().to_string());
+    let pairs = [("dataset", dataset), ("done", done)].into_iter();
     let page = if is_personal_data { PATH } else { files::PATH };
-    redirect(language, page, [("dataset", dataset), ("done", done)], "")
+    redirect(language, page, pairs.chain(since.as_deref().map(|since| ("backups", since))), "")
 }
 
 /// Resumes the link that delivered a removed file.

@@ -27,7 +27,7 @@ use crate::public::table::pages;
 
 mod listing;
 
-const PATH: &str = "/share/sources";
+pub(super) const PATH: &str = "/share/sources";
 
 /// The number of sources on a page. Each has its own forms.
 const PAGE_SOURCES: usize = 15;

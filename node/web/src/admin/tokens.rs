@@ -135,6 +135,15 @@ pub(super) async fn revoke(app: App, Submitted { signed, fields }: Submitted) ->
     redirect(signed.language(), PATH, [], "")
 }
 
+/// Enables a token that was disabled when the node went back in time.
+pub(super) async fn enable(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
+    let name = fields.one("name").to_owned();
+    signed.about.set_target(&name);
+    let tokens = app.access.tokens().clone();
+    run_blocking(move || Ok(tokens.enable(&name, now())?)).await?;
+    redirect(signed.language(), PATH, [], "")
+}
+
 /// Reminds the user of a one-time link to create a token. It is empty for other users.
 pub(super) fn reminder(ui: &AdminUi<'_>) -> Markup {
     // No token and no person has parentheses in their name.
@@ -318,6 +327,10 @@ fn table_of_tokens(ui: &AdminUi<'_>, tokens: &[NamedToken], stored: &Tokens) -> 
                     td {
                         (one.until.as_deref().unwrap_or(text(msg::NO_EXPIRY)))
                         @if one.has_ended { " " (text(words("(har gått ut)", "(expired)"))) }
+                        @if stored.is_disabled(&one.name) {
+                            div.bad { (text(words("Avstängd efter en återställning", "Disabled after a restore"))) }
+                            (ui.form("/share/access/enable", &[("name", &one.name)], &ui.button(words("Aktivera", "Enable"), &one.name)))
+                        }
                     }
                     td {
                         (ui.form("/share/access/revoke", &[("name", &one.name)], &html! {

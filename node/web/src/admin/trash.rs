@@ -95,10 +95,8 @@ fn reason(file: &TrashedFile) -> Words {
              public.",
         ),
         "removed" => words(
-            "Filen raderades eller ersattes efter att säkerhetskopian gjordes. Återställ den bara om \
-             den verkligen ska publiceras igen.",
-            "The file was removed or replaced after the backup was made. Restore it only if it \
-             really should be shared again.",
+            "Filen avpublicerades eller ersattes. Återställ den bara om den ska publiceras igen.",
+            "The file was withdrawn or replaced. Restore it only if it should be published again.",
         ),
         _ if file.dataset.is_none() => words(
             "Webbplatsen vet inte vilken datamängd den hörde till. Ladda ner den och publicera den på nytt.",

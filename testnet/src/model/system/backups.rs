@@ -73,6 +73,11 @@ impl System {
         require_success(&self.delad(node, &["restore", &path.to_string_lossy()])?)?;
         self.launch(node, step.after)?;
         self.wait_until_ready(node)?;
+        let local = &step.after.nodes[node].local;
+        // An operator with nothing to check clears the flag. Jobs and sources are left waiting.
+        if local.job.is_none() && local.source.is_none() {
+            self.apis[node].change("POST", "/api/v1/resume", &serde_json::Value::Null)?;
+        }
         self.wait_for_schedule(node)
     }
 

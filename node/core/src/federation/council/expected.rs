@@ -15,7 +15,7 @@ use std::time::Duration;
 use dela_catalogue::language::words;
 use dela_catalogue::vocabulary::names;
 use dela_os::clock::now;
-use dela_os::data_folder::{self, review};
+use dela_os::data_folder::{self, went_back};
 use dela_os::state_file::StateFile;
 use dela_protocol::api::{DomainCheck, DomainOutcome, ExpectedMember, ExpectedMembers};
 use dela_protocol::federation::Federation;
@@ -110,11 +110,9 @@ impl Council {
         Ok(stored.present().unwrap_or_default())
     }
 
-    /// Returns whether a restored list with unused entries waits for a person. Reads the disk.
-    pub(crate) fn expected_awaits_review(&self) -> bool {
-        let has_unused =
-            |list: ExpectedMembers| list.members.iter().any(|one| one.used_for.is_none());
-        review::is_required(&self.expected_file()) && self.expected().is_ok_and(has_unused)
+    /// Looks for expected members at once, as when the list has stopped waiting.
+    pub(crate) fn look_for_expected(&self) {
+        self.expecting.notify_one();
     }
 
     fn save_expected(&self, list: &ExpectedMembers) -> Result<(), CouncilError> {
@@ -143,7 +141,8 @@ impl Council {
                 .and_then(|it| it.used_for);
         }
         self.save_expected(&list)?;
-        review::end(&self.expected_file()).map_err(|error| self.file_error(error))?;
+        went_back::release(&self.keys().folder, data_folder::EXPECTED_MEMBERS)
+            .map_err(|error| self.file_error(error))?;
         self.expecting.notify_one();
         Ok(list)
     }
@@ -151,7 +150,7 @@ impl Council {
     /// Returns the applicants that match an entry and may get this seat's vote.
     fn eligible(&self, federation: &Federation, list: &ExpectedMembers) -> Vec<Card> {
         let key = self.council_key();
-        let is_restored = review::is_required(&self.expected_file());
+        let is_restored = went_back::waits(&self.keys().folder, data_folder::EXPECTED_MEMBERS);
         if list.members.is_empty() || is_restored || charter_with_seat(federation, &key).is_err() {
             return Vec::new();
         }

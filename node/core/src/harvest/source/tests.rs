@@ -136,18 +136,19 @@ fn a_restored_source_waits_across_restarts_until_it_is_resumed() {
     let data = tempfile::tempdir().unwrap();
     let reopen = || open(&data.path().join("sources")).0;
     let id = reopen().add(&new("https://a.example/"), NOW).unwrap().id;
-    review::require(data.path()).unwrap();
+    went_back::set(data.path(), None).unwrap();
     let slower = SourceChange { every_minutes: Some(600), ..SourceChange::default() };
     assert!(reopen().change(&id, &slower, NOW).unwrap().paused);
     assert!(reopen().due(NOW).is_empty());
-    assert_eq!(reopen().awaiting_review().len(), 1);
     assert!(reopen().refuse_if_restored(&id).is_err());
 
     let resume = SourceChange { paused: Some(false), ..SourceChange::default() };
     reopen().change(&id, &resume, NOW).unwrap();
     reopen().refuse_if_restored(&id).unwrap();
     assert_eq!(reopen().due(NOW), [id]);
-    assert!(reopen().awaiting_review().is_empty());
+    went_back::set(data.path(), None).unwrap();
+    reopen().stop_waiting().unwrap();
+    assert_eq!(reopen().due(NOW).len(), 1);
 }
 
 #[test]

@@ -155,8 +155,8 @@ fn trash(check: &FileCheck, say: Localiser) -> PartStatus {
     let superseded = check.superseded;
     if check.trashed == 0 && superseded > 0 {
         let text = say.of(
-            format!("Papperskorgen har bara tidigare utgåvor av maskerade filer: {superseded}."),
-            format!("The trash has only earlier editions of redacted files: {superseded}."),
+            format!("Papperskorgen har bara avpublicerade filer och tidigare utgåvor av maskerade filer: {superseded}."),
+            format!("The trash has only removed files and earlier editions of redacted files: {superseded}."),
         );
         return (HealthState::Good, text, None);
     }

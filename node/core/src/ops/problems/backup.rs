@@ -24,8 +24,10 @@ const FIRST_BACKUP_WITHIN: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 /// Returns the usual remedy.
 pub(crate) fn remedy(say: Localiser) -> String {
     say.of(
-        "Kör `delad backup FIL`, helst varje natt, och spara filen på en annan maskin.",
-        "Run `delad backup FILE`, preferably every night, and keep the file on another machine.",
+        "Kör `delad backup MAPP` varje natt, och spara kopiorna på en annan maskin. I paketet gör \
+         dela-backup.timer det.",
+        "Run `delad backup FOLDER` every night, and keep the backups on another machine. In the \
+         package, dela-backup.timer does that.",
     )
 }
 
@@ -54,6 +56,8 @@ pub(crate) fn find(
     };
     let receipt = BackupReceipt::read(folder).filter(|receipt| receipt.made_at == made_at);
     found.extend(agency.and_then(|agency| old_keys(agency, made_at, receipt.as_ref(), say)));
+    let interval = receipt.as_ref().and_then(BackupReceipt::interval);
+    let age_max = interval.map_or(AGE_MAX, |interval| backup::grace(interval).min(AGE_MAX));
     found.extend(receipt.and_then(|receipt| other_federation(folder, &receipt, say)));
     let is_marked = backup::is_misdated(folder, made_at);
     if is_marked || SteadyClock::of(folder).bounds(now).is_future(made_at) {
@@ -72,13 +76,13 @@ pub(crate) fn find(
         );
         let detail = marked.err().map(|error| format!("cannot record the wrong date: {error}"));
         found.push(Problem::new(KIND, "future", cause, remedy(say)).with_detail(detail));
-    } else if now.since(made_at) > AGE_MAX {
+    } else if now.since(made_at) > age_max {
         let ago = say.ago(now.since(made_at));
         let cause = say.of(
             format!("Den senaste säkerhetskopian gjordes för {ago} sedan."),
             format!("The latest backup was made {ago} ago."),
         );
-        found.push(Problem::new(KIND, "stale", cause, remedy(say)).since(made_at.after(AGE_MAX)));
+        found.push(Problem::new(KIND, "stale", cause, remedy(say)).since(made_at.after(age_max)));
     }
     found
 }
@@ -136,6 +140,18 @@ mod tests {
     use dela_os::clock::now;
 
     use super::*;
+
+    #[test]
+    fn a_scheduled_backup_is_missed_within_two_intervals() {
+        let (data, made_at) = (tempfile::tempdir().unwrap(), now());
+        let own = identity::Identity::open(data.path(), false, None, made_at).unwrap();
+        let receipt = BackupReceipt::new(data.path(), &own.agency, made_at).every(Some(24));
+        receipt.save(data.path()).unwrap();
+        for (hours, problems) in [(30, 0), (47, 1)] {
+            let time = made_at.after(Duration::from_secs(hours * 60 * 60));
+            assert_eq!(find(data.path(), None, time, Localiser(Language::English)).len(), problems);
+        }
+    }
 
     #[test]
     fn a_misdated_backup_does_not_look_new_when_its_date_comes() {

@@ -179,19 +179,6 @@ pub(crate) fn find(index: &Index, has_seat_key: bool, say: Localiser) -> Vec<Pro
     found.into_iter().flatten().collect()
 }
 
-/// Returns the problem of a list of expected members that waits for a person after a restore.
-pub(crate) fn restored_list(say: Localiser) -> Problem {
-    let cause = say.of(
-        "Webbplatsen röstar inte på väntade medlemmar, eftersom listan kommer från en säkerhetskopia.",
-        "The node casts no votes for expected members, because their list comes from a backup.",
-    );
-    let remedy = say.of(
-        "Lämna den aktuella listan igen. Kommandot är `dela federation expect FIL`.", // typos: svenska
-        "Give the current list again. The command is `dela federation expect FILE`.",
-    );
-    Problem::new(KIND, "restored-list", cause, remedy)
-}
-
 /// Returns the problem of a member whose listed card has a council key that its node lacks.
 pub(crate) fn unlisted_key(say: Localiser) -> Problem {
     let cause = say.of(

@@ -22,7 +22,9 @@ pub(crate) fn survey(jobs: &Jobs, monitor: &TaskMonitor, survey: &mut Survey, sa
             // The ids of all its problems begin with this one.
             survey.unchecked.push(id_of(KIND, &job.id));
         }
-        if !job.is_paused {
+        // Jobs that wait are part of the problem that the node has gone back in time.
+        let waits = job.fault.as_ref().is_some_and(|fault| fault.reason == Reason::Restored);
+        if !job.is_paused && !waits {
             survey.found.extend(find(&job, say));
         }
         error = error.or(job.error);

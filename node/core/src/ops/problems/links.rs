@@ -24,13 +24,11 @@ pub(crate) fn find(links: &Links, say: Localiser) -> Vec<Problem> {
             Problem::new(KIND, &format!("{} {}", link.dataset, link.address), cause, remedy);
         Some(problem.about(link.dataset).with_detail(link.held?))
     });
-    let waiting = links.awaits_review().then(|| restored(say));
     let stopped = links.stopped_by_restore().into_iter().map(|link| unknown_edition(&link, say));
     checked
         .filter_map(|link| problem(link, say))
         .chain(marked)
         .chain(stopped)
-        .chain(waiting)
         .chain((links.surplus() > 0).then(|| too_many(links.surplus(), say)))
         .collect()
 }
@@ -66,20 +64,6 @@ fn unknown_edition(link: &DeclaredLink, say: Localiser) -> Problem {
     );
     let subject = format!("restored {} {}", link.dataset, link.address);
     Problem::new(KIND, &subject, cause, remedy).about(link.dataset)
-}
-
-fn restored(say: Localiser) -> Problem {
-    let cause = say.of(
-        "Länkarna hämtas inte, eftersom inställningen kommer från en säkerhetskopia.",
-        "Links are not being fetched, because the setting comes from a backup.",
-    );
-    let remedy = say.of(
-        "Kontrollera länkarna igen om de fortfarande ska hämtas, eller stäng av kontrollen. \
-         Kommandona är `dela links on` och `dela links off`.",
-        "Check the links again if they should still be fetched, or turn checking off. The commands \
-         are `dela links on` and `dela links off`.",
-    );
-    Problem::new(KIND, "restored", cause, remedy).urgent()
 }
 
 fn problem(link: &Link, say: Localiser) -> Option<Problem> {

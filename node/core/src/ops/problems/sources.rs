@@ -28,27 +28,6 @@ pub(crate) fn find(sources: &[Source], now: Timestamp, say: Localiser) -> Vec<Pr
     found
 }
 
-/// Returns the problem of a source that waits for a person after a restore.
-pub(crate) fn restored(source: &Source, say: Localiser) -> Problem {
-    let id = &source.id;
-    let name = name(source);
-    let cause = say.of(
-        format!("Källan {name} kommer från en säkerhetskopia och läses inte."),
-        format!("The source {name} comes from a backup, and is not being harvested."),
-    );
-    let remedy = say.of(
-        format!(
-            "Återuppta källan om den fortfarande ska användas, eller ta bort den. Kommandot är \
-             `dela sources set {id} --resume`."
-        ),
-        format!(
-            "Resume the source if it is still wanted, or remove it. The command is `dela sources \
-             set {id} --resume`."
-        ),
-    );
-    Problem::new(KIND, &format!("{id}-restored"), cause, remedy).urgent()
-}
-
 fn failing(source: &Source, error: &SourceError, now: Timestamp, say: Localiser) -> Problem {
     let (id, name) = (&source.id, name(source));
     let is_refused = !error.findings.is_empty();

@@ -145,6 +145,12 @@ impl PublishGuard {
         mut plan: EditionPlan,
     ) -> Result<(UploadReport, Option<Position>), CommitError> {
         self.refuse_restricted(entry.as_ref(), dataset).await?;
+        if entry.is_none()
+            && let Some(edition) = self.missing_earlier(dataset, &plan).await?
+        {
+            let report = Box::pin(self.repair_earlier(dataset, edition, plan)).await?;
+            return Ok((report, self.position().await?));
+        }
         let plan = self.blocking(move |this| {
             // The dataset may have been marked since the plan was made.
             let is_link = plan.options.submitter.is_link();

@@ -153,6 +153,27 @@ pub(crate) fn from_backup(name: &str, language: Language) -> Finding {
     finding("from-backup", name, message.text(language).to_owned(), words("", ""), remedy, language)
 }
 
+/// The warning that an upload has the bytes of a lost earlier edition, and so only repairs that.
+pub(crate) fn only_repaired(name: &str, language: Language) -> Finding {
+    let message = words(
+        "Filen är en tidigare utgåva som saknades, så den lagas bara. Den senaste utgåvan ändras inte.",
+        "The file is an earlier edition that was missing, so that is only repaired. The newest \
+         edition does not change.",
+    );
+    let remedy = words(
+        "ladda upp filen en gång till om den ska bli den senaste",
+        "upload the file once more if it should become the newest",
+    );
+    finding(
+        "only-repaired",
+        name,
+        message.text(language).to_owned(),
+        words("", ""),
+        remedy,
+        language,
+    )
+}
+
 /// Warns that queries do not count a file together with the files like it, if there are any.
 pub(crate) fn like_files(name: &str, others: &[String], language: Language) -> Option<Finding> {
     let other = others.last()?;

@@ -8,6 +8,7 @@ use dela_catalogue::language::Language;
 use dela_protocol::api::RemovalReport;
 use dela_protocol::id::{EntityId, FileId};
 
+use crate::publish::Disposal;
 use crate::publish::RemovalRequest;
 use crate::publish::{
     CommitError, EditionOptions, EditionSource, PublishError, Publisher, Submitter, UploadReport,
@@ -62,9 +63,10 @@ impl Publisher {
     pub async fn remove_and_go_back(
         &self,
         request: RemovalRequest,
+        disposal: Disposal,
         language: Language,
     ) -> Result<RemovalReport, PublishError> {
-        let report = self.remove(request.clone()).await?;
+        let report = self.remove_in(self.lock().await, request.clone(), disposal).await?;
         if let DatasetName::Id(dataset) = request.dataset
             && request.edition.is_some()
             && !report.is_pending

@@ -438,15 +438,6 @@ pub(crate) fn after_personal_data() -> Concern {
     )
 }
 
-/// Returns the concern about a job's first new file after a restore.
-pub(crate) fn after_restore() -> Concern {
-    Concern::new(
-        ConcernKind::SharpChange,
-        "Hämtningen kommer från en säkerhetskopia. Den nya utgåvan kan göra senare rättelser ogjorda.",
-        "The job comes from a backup. The new edition may undo later corrections.",
-    )
-}
-
 /// Returns the concern about a folder's file that is older than the published one.
 pub(crate) fn older_file() -> Concern {
     Concern::new(

@@ -7,12 +7,15 @@ use std::io;
 use std::sync::Arc;
 
 use dela_files::{Condition, Draft, Received};
+use dela_protocol::api::{EditionReport, Extended, UploadNotices};
 use dela_protocol::edition::Edition;
 use dela_protocol::id::{EntityId, FileId};
 
 use super::own_files::{BadFile, DatasetVisibility, RecoveryFailure, hashes};
 use crate::files::cache::{CacheError, DatasetRef, FileCache};
 use crate::files::tables::instructions;
+use crate::publish::editions::{UploadReport, file_warnings};
+use crate::publish::{EditionPlan, PublishGuard};
 use crate::publish::{PublishError, Publisher, ReadFile, blocking};
 
 impl From<PublishError> for RecoveryFailure {
@@ -106,23 +109,34 @@ impl Publisher {
     ) -> Result<bool, PublishError> {
         // This takes the lock directly: a repair signs nothing, so it may run during a recovery.
         let lock = Arc::clone(&self.mutex).lock_owned().await;
-        self.blocking(move |Self { own_files, files, .. }| {
+        self.blocking(move |this| {
             let _lock = lock;
-            let is_public = matches!(own_files.standing(&dataset)?, DatasetVisibility::Public(_));
-            if !(is_public && hashes(&own_files.signed(&dataset)?).contains(&received.file)) {
-                return Ok(false);
-            }
-            files.keep(&received, &tables)?;
-            own_files.drop_recovered(&dataset)?;
-            // A disk that corrupts every write must cause a backoff, not a loop of repairs.
-            if files.condition(&received.file) != Condition::Intact {
-                let error = io::Error::other("the repaired file cannot be read back");
-                return Err(PublishError::Disk(error));
-            }
-            own_files.damage().record(received.file, None);
-            Ok(true)
+            this.keep_repaired(dataset, &received, &tables)
         })
         .await
+    }
+
+    /// Like [`Self::store_repaired`], for a caller that holds the publishing lock. Writes to the disk.
+    fn keep_repaired(
+        &self,
+        dataset: EntityId,
+        received: &Received,
+        tables: &Draft,
+    ) -> Result<bool, PublishError> {
+        let Self { own_files, files, .. } = self;
+        let is_public = matches!(own_files.standing(&dataset)?, DatasetVisibility::Public(_));
+        if !(is_public && hashes(&own_files.signed(&dataset)?).contains(&received.file)) {
+            return Ok(false);
+        }
+        files.keep(received, tables)?;
+        own_files.drop_recovered(&dataset)?;
+        // A disk that corrupts every write must cause a backoff, not a loop of repairs.
+        if files.condition(&received.file) != Condition::Intact {
+            let error = io::Error::other("the repaired file cannot be read back");
+            return Err(PublishError::Disk(error));
+        }
+        own_files.damage().record(received.file, None);
+        Ok(true)
     }
 
     async fn is_intact(&self, hash: FileId) -> Result<bool, PublishError> {
@@ -138,4 +152,54 @@ impl Publisher {
 async fn remove_cached(cache: &FileCache, hash: FileId) -> Result<(), PublishError> {
     let copies = cache.files().clone();
     blocking(move || copies.remove(&BTreeSet::from([hash])).map_err(PublishError::Disk)).await
+}
+
+impl PublishGuard {
+    /// Returns the earlier edition whose missing or damaged bytes an upload has, if there is one.
+    pub(crate) async fn missing_earlier(
+        &self,
+        dataset: EntityId,
+        plan: &EditionPlan,
+    ) -> Result<Option<Edition>, PublishError> {
+        let is_plain_upload = plan.is_submitted
+            && !plan.options.submitter.is_unattended()
+            && plan.file.replaces.is_none()
+            && plan.file.redacted.is_none();
+        if !is_plain_upload {
+            return Ok(None);
+        }
+        let (name, hash) = (plan.file.name.clone(), plan.file.edition.file);
+        self.blocking(move |this| {
+            let file = this.own_files.signed(&dataset)?.into_iter().find(|file| file.name == name);
+            let editions = file.map(|file| file.editions).unwrap_or_default();
+            let place = editions.iter().position(|edition| edition.file == hash);
+            let is_missing =
+                |place: &usize| *place > 0 && this.files.condition(&hash) != Condition::Intact;
+            Ok(place.filter(is_missing).and_then(|place| editions.into_iter().nth(place)))
+        })
+        .await
+    }
+
+    /// Repairs that edition with the upload. The newest edition stays the newest.
+    pub(crate) async fn repair_earlier(
+        &self,
+        dataset: EntityId,
+        edition: Edition,
+        plan: EditionPlan,
+    ) -> Result<UploadReport, PublishError> {
+        let (name, mut more) = (plan.file.name.clone(), UploadNotices::default());
+        more.warnings.push(file_warnings::only_repaired(&name, plan.options.language));
+        if !plan.options.dry_run {
+            let publisher = &self.publisher;
+            let named = DatasetRef { agency: publisher.index.own(), dataset };
+            let how = instructions(&publisher.index, named, &name, &edition)?;
+            let media_type = edition.media_type.clone();
+            let read = publisher.read_stored(plan.file.received, &name, media_type, &how).await?;
+            let ReadFile { received, tables, .. } = read;
+            more.repaired =
+                self.blocking(move |this| this.keep_repaired(dataset, &received, &tables)).await?;
+        }
+        let base = EditionReport { dataset, name, is_new: false, edition, no_table: None };
+        Ok(Extended { base, more })
+    }
 }

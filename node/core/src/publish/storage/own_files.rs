@@ -277,6 +277,35 @@ impl OwnFiles {
         Ok(())
     }
 
+    /// Puts some editions of a shared file into the trash, before their removal.
+    pub(crate) fn trash_removed(
+        &self,
+        dataset: EntityId,
+        file: DataFile,
+    ) -> Result<(), PublishError> {
+        let editions: Vec<FileId> = file.editions.iter().map(|edition| edition.file).collect();
+        let origin = self.origin_of(dataset, file)?;
+        let add =
+            || self.trash.add(&self.files, &editions, Some(origin.clone()), TrashReason::Removed);
+        Ok(disk::with_spare_reserve(atomic_file::folder_of(&self.trash.0), add)?)
+    }
+
+    /// Describes a file that goes to the trash while its dataset stays.
+    fn origin_of(
+        &self,
+        dataset: EntityId,
+        mut file: DataFile,
+    ) -> Result<TrashOrigin, PublishError> {
+        let description = match self.standing(&dataset)? {
+            DatasetVisibility::Public(record) => Some(data_encoding::BASE64.encode(record.body())),
+            _ => None,
+        };
+        for edition in &mut file.editions {
+            edition.tables.clear();
+        }
+        Ok(TrashOrigin { dataset, description, file })
+    }
+
     /// Deletes those of the `lost` editions that no other dataset uses.
     pub(crate) fn delete_unused(&self, lost: &BTreeSet<FileId>) -> Result<(), PublishError> {
         if lost.is_empty() {

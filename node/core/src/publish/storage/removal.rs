@@ -1,4 +1,4 @@
-//! Permanent removal of the agency's files, and pausing the links that delivered them.
+//! Removal of the agency's files, and pausing the links that delivered them.
 //!
 //! A removal takes effect in this order: the node stops serving the editions, signs and stores the
 //! removal, deletes the bytes, and publishes the catalogue without them. Only the last step needs
@@ -34,6 +34,7 @@ use crate::publish::{
 };
 use crate::query::{DatasetName, IndexError};
 
+mod disposal;
 mod expired;
 pub(crate) mod former;
 mod settle;
@@ -41,6 +42,7 @@ pub(crate) mod shared_edition;
 pub(crate) mod whole_dataset;
 mod whole_file;
 
+pub use disposal::Disposal;
 use former::FormerHolder;
 
 /// The file or edition to remove.
@@ -64,7 +66,7 @@ impl Publisher {
     /// Removes a file or one of its editions from every node.
     #[doc(hidden)]
     pub async fn remove(&self, request: RemovalRequest) -> Result<RemovalReport, PublishError> {
-        self.remove_in(self.lock().await, request).await
+        self.remove_in(self.lock().await, request, Disposal::Erase).await
     }
 
     /// Like [`Self::remove`], if the file meets a precondition.
@@ -73,25 +75,36 @@ impl Publisher {
         &self,
         precondition: &Precondition,
         request: RemovalRequest,
+        disposal: Disposal,
     ) -> Result<RemovalReport, CommitError> {
         let locked = self.lock().await;
         locked.require(precondition, &request.dataset, Some(&request.name)).await?;
-        Ok(self.remove_in(locked, request).await?)
+        Ok(self.remove_in(locked, request, disposal).await?)
     }
 
-    async fn remove_in(
+    pub(crate) async fn remove_in(
         &self,
         locked: PublishGuard,
         request: RemovalRequest,
+        disposal: Disposal,
     ) -> Result<RemovalReport, PublishError> {
         let is_personal_data = request.is_personal_data;
-        let chosen = self.blocking(move |this| {
-            let chosen = this.storage.choose(&request)?;
-            let retractions = this.storage.retractions_for(&request, &chosen)?;
-            Ok((chosen, retractions))
+        let is_trashed = disposal == Disposal::Trash && !is_personal_data;
+        let chosen = self.blocking(move |Self { storage, .. }| {
+            let mut chosen = storage.choose(&request)?;
+            let retractions = storage.retractions_for(&request, &chosen)?;
+            if is_trashed {
+                chosen = storage.put_in_trash(chosen)?;
+            } else {
+                storage.erase_from_trash(&chosen)?;
+            }
+            let backups = if is_personal_data { storage.backups_with(&chosen) } else { Vec::new() };
+            Ok((chosen, retractions, backups))
         });
-        let (chosen, retractions) = chosen.await?;
-        locked.remove(chosen, retractions, is_personal_data).await
+        let (chosen, retractions, backups) = chosen.await?;
+        let mut report = locked.remove(chosen, retractions, is_personal_data).await?;
+        (report.is_in_trash, report.backups) = (is_trashed, backups);
+        Ok(report)
     }
 
     /// Returns whether these bytes were removed from one of the agency's datasets as personal data.

@@ -6,7 +6,7 @@ use dela_catalogue::language::Language;
 use dela_files::{Contents, Instructions, contents_beside, has_hash};
 use dela_os::data_folder::restore_point::RestorePoint;
 use dela_protocol::api::{EditionReport, Extended, TrashList, TrashedFile, UploadNotices};
-use dela_protocol::edition::{Edition, Editions};
+use dela_protocol::edition::{DataFile, Edition, Editions};
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::record::{RecordKind, Statement};
 use dela_tables::redaction::is_redacted;
@@ -176,17 +176,10 @@ impl Publisher {
         let former_name = entry.origin().map(|origin| origin.file.name.clone());
         let name = request.name.clone().or(former_name).ok_or(TrashError::UnknownOrigin)?;
         let mut editions = locked.editions(dataset).await?;
-        let present = editions.files.iter().find(|file| file.name == name);
-        let present = present.map(|file| hashes(core::slice::from_ref(file)));
-        if present
-            .as_ref()
-            .is_some_and(|present| entry.editions.iter().any(|one| !present.contains(one)))
-        {
-            return Err(TrashError::NameTaken(name));
-        }
+        let is_shared = is_shared(&editions, &name, &entry)?;
         let mut files = self.read_trashed(&entry, &name, &request).await?;
         let newest = files.first_mut().ok_or_else(|| TrashError::NotFound(name.clone()))?;
-        if present.is_none()
+        if !is_shared
             && let Some(rules) = self.rules_since_removal(dataset, &entry, newest, &request).await?
         {
             drop(locked);
@@ -197,7 +190,7 @@ impl Publisher {
         }
 
         let mut more = UploadNotices::default();
-        more.repaired = present.is_some();
+        more.repaired = is_shared;
         more.warnings = newest.warnings(request.language);
         let origin = entry.origin().map(|origin| origin.dataset);
         if self.blocking(move |this| this.storage.has_missed_changes(origin)).await? {
@@ -206,12 +199,12 @@ impl Publisher {
         let base = EditionReport {
             dataset,
             name: name.clone(),
-            is_new: present.is_none(),
+            is_new: !is_shared,
             edition: newest.edition.clone(),
             no_table: None,
         };
         files.reverse();
-        let new = if present.is_none() { files.as_slice() } else { &[] };
+        let new = if is_shared { &[] } else { files.as_slice() };
         for file in new {
             add(&mut editions, &name, file.edition.clone())?;
         }
@@ -305,6 +298,24 @@ impl Storage {
         let records = [reader.newest_of(&own, &dataset)?, reader.newest_of(&own, &list)?];
         let missed = point.state_at..=point.restored_at;
         Ok(records.iter().flatten().any(|record| missed.contains(&record.issued_at())))
+    }
+}
+
+/// Returns whether an entry's editions are shared under a name already. Fails if the name
+/// belongs to another file.
+fn is_shared(editions: &Editions, name: &str, entry: &TrashEntry) -> Result<bool, TrashError> {
+    let Some(file) = editions.files.iter().find(|file| file.name == name) else { return Ok(false) };
+    let time_of = |file: &DataFile| file.newest().map(|newest| newest.issued_at);
+    // A removed edition that was the newest becomes the newest again.
+    if entry.is_kept_by_removal() && time_of(file) < entry.origin().and_then(|it| time_of(&it.file))
+    {
+        return Ok(false);
+    }
+    let shared = hashes(core::slice::from_ref(file));
+    if entry.editions.iter().all(|edition| shared.contains(edition)) {
+        Ok(true)
+    } else {
+        Err(TrashError::NameTaken(name.to_owned()))
     }
 }
 

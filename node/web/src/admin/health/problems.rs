@@ -8,6 +8,7 @@ use maud::{Markup, html};
 use super::{PATH, page_for};
 use crate::admin::findings::technical;
 use crate::admin::{AdminUi, files, govern, held, jobs, links, setup};
+use crate::admin::{tokens, went_back};
 use crate::components::time;
 use crate::i18n;
 use crate::i18n::admin::failures;
@@ -28,7 +29,7 @@ const UNKNOWN: Words = words(
 );
 
 /// The names of the pages with remedies.
-const PAGES: [(&str, Words); 7] = [
+const PAGES: [(&str, Words); 9] = [
     ("/share/datasets", i18n::admin::OWN),
     (held::PATH, held::NAME),
     (jobs::PATH, i18n::jobs::NAME),
@@ -36,6 +37,8 @@ const PAGES: [(&str, Words); 7] = [
     ("/share/sources", i18n::admin::SOURCES),
     (govern::PATH, i18n::general::FEDERATION),
     (setup::PATH, i18n::setup::TITLE),
+    (went_back::PATH, went_back::TITLE),
+    (tokens::PATH, tokens::NAME),
 ];
 
 /// Shows the first problems, with a link to the rest. `None` means that the check failed.

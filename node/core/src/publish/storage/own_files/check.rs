@@ -70,8 +70,11 @@ impl OwnFiles {
             (Depth::Step, _) => Duration::from_secs(2),
         };
 
-        let (superseded, trash): (Vec<_>, Vec<_>) =
-            self.trash.entries()?.into_iter().partition(TrashEntry::is_superseded);
+        let (superseded, trash): (Vec<_>, Vec<_>) = self
+            .trash
+            .entries()?
+            .into_iter()
+            .partition(|entry| entry.is_superseded() || entry.is_kept_by_removal());
         let mut check = FileCheck {
             at: Instant::now(),
             editions: 0,

@@ -5,11 +5,11 @@
 use std::collections::BTreeSet;
 use std::io;
 
-use dela_protocol::edition::{DataFile, Edition};
+use dela_protocol::edition::DataFile;
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::limits::EDITIONS_PER_FILE_MAX;
 
-use super::{DatasetVisibility, OwnFiles, TrashEntry, TrashOrigin, TrashReason};
+use super::{OwnFiles, TrashEntry, TrashOrigin, TrashReason};
 use crate::publish::PublishError;
 
 impl OwnFiles {
@@ -36,15 +36,10 @@ impl OwnFiles {
         file: &DataFile,
         kept: Option<FileId>,
     ) -> Result<(), PublishError> {
-        let description = match self.standing(&dataset)? {
-            DatasetVisibility::Public(record) => Some(data_encoding::BASE64.encode(record.body())),
-            _ => None,
-        };
         let mut added = BTreeSet::new();
         for edition in file.editions.iter().rev().filter(|edition| added.insert(edition.file)) {
-            let editions = vec![Edition { tables: Vec::new(), ..edition.clone() }];
-            let file = DataFile { name: file.name.clone(), editions };
-            let origin = TrashOrigin { dataset, description: description.clone(), file };
+            let file = DataFile { name: file.name.clone(), editions: vec![edition.clone()] };
+            let origin = self.origin_of(dataset, file)?;
             self.trash.add(&self.files, &[edition.file], Some(origin), TrashReason::Superseded)?;
         }
 

@@ -43,6 +43,8 @@ pub(crate) enum TrashReason {
     Unlinked,
     /// It is an earlier edition of a redacted file, and shows more than the newest.
     Superseded,
+    /// A person removed it, and may want it back.
+    Removed,
     /// The catalogue has no record of it, as after a lost store.
     #[default]
     Unlisted,
@@ -55,6 +57,7 @@ impl TrashReason {
             Self::Restricted => "restricted",
             Self::Unlinked => "unlinked",
             Self::Superseded => "superseded",
+            Self::Removed => "removed",
             Self::Unlisted => "unlisted",
         }
     }
@@ -122,6 +125,11 @@ impl TrashEntry {
     /// Returns whether it is an earlier edition of a file that is still shared, and so needs no decision.
     pub(crate) fn is_superseded(&self) -> bool {
         self.label.reason == TrashReason::Superseded
+    }
+
+    /// Returns whether a removal put it here, so that only a later erasure deletes it.
+    pub(crate) fn is_kept_by_removal(&self) -> bool {
+        self.label.reason == TrashReason::Removed
     }
 
     /// Returns the path of one edition.
@@ -240,7 +248,7 @@ impl Trash {
         for made in [&folder, &self.0, atomic_file::folder_of(&self.0)] {
             atomic_file::sync_folder(made)?;
         }
-        if reason != TrashReason::Superseded {
+        if !matches!(reason, TrashReason::Superseded | TrashReason::Removed) {
             tracing::warn!(
                 name, reason = reason.name(), folder = %folder.display(),
                 "moved a file to the trash; `dela trash` lists it"

@@ -170,7 +170,9 @@ fn is_removed(set: &RemovalSet, entry: &TrashEntry, file: &FileId) -> bool {
             is_same || (removal.is_personal_data && edition.issued_at <= removal.removed_at)
         })
     };
-    set.removals().filter(|removal| removal.file == *file).any(covers)
+    // The removal that put an entry here may return from a peer at any time.
+    let applies = |removal: &&Removal| removal.is_personal_data || !entry.is_kept_by_removal();
+    set.removals().filter(|removal| removal.file == *file).filter(applies).any(covers)
 }
 
 /// Returns whether an edition in the trash belongs to the past of a removed file, as after a restore.

@@ -1,0 +1,79 @@
+//! The one problem of a node that has gone back in time, and the tokens that stay disabled after it.
+
+use std::path::Path;
+
+use dela_catalogue::language::Language;
+use dela_os::data_folder::went_back::WentBack;
+use dela_os::data_folder::{EXPECTED_MEMBERS, JOBS, LINKS, SOURCES};
+
+use super::{Problem, day};
+use crate::ops::health::Localiser;
+
+pub(crate) const KIND: &str = "restore";
+
+/// The subject of the problem that remains after the flag is cleared.
+pub(super) const TOKENS: &str = "tokens";
+
+/// Returns the problem, if there is one. Reads the disk.
+pub(crate) fn find(data: &Path, say: Localiser) -> Option<Problem> {
+    // An unreadable flag is among the damaged files.
+    let flag = WentBack::read(data).ok()?;
+    if flag.since.is_some() {
+        let [cause, remedy] = describe(&flag, say.0);
+        return Some(Problem::new(KIND, "went-back", cause, remedy).urgent().since(flag.since));
+    }
+    let remedy = say.of(
+        "Aktivera de nycklar som fortfarande ska gälla, och ta bort de andra. Kommandona är `dela \
+         token enable NAMN` och `dela token revoke NAMN`.",
+        "Enable the tokens that should still be valid, and revoke the others. The commands are \
+         `dela token enable NAME` and `dela token revoke NAME`.",
+    );
+    Some(Problem::new(KIND, TOKENS, disabled_tokens(&flag, say)?, remedy))
+}
+
+fn disabled_tokens(flag: &WentBack, say: Localiser) -> Option<String> {
+    let count = Some(flag.disabled_tokens.len()).filter(|count| *count > 0)?;
+    Some(say.of(
+        format!("Nycklar som är avstängda, eftersom någon kan ha tagit bort dem: {count}."),
+        format!("Tokens that are disabled, because somebody may have revoked them: {count}."),
+    ))
+}
+
+/// Returns what has happened and what waits, and what a person should check.
+pub fn describe(flag: &WentBack, language: Language) -> [String; 2] {
+    let say = Localiser(language);
+    let mut cause = vec![match flag.restored_to.map(day) {
+        Some(date) => say.of(
+            format!("Webbplatsen har gått tillbaka till en säkerhetskopia från {date}."),
+            format!("The node has gone back to a backup from {date}."),
+        ),
+        None => say.of(
+            "Webbplatsen har gått tillbaka till en äldre kopia av sin datamapp.",
+            "The node has gone back to an older copy of its data folder.",
+        ),
+    }];
+    let (jobs, sources) = (flag.count(JOBS), flag.count(SOURCES));
+    let kinds = [
+        (jobs, say.of(format!("schemalagda hämtningar ({jobs})"), format!("jobs ({jobs})"))),
+        (sources, say.of(format!("källor ({sources})"), format!("sources ({sources})"))),
+        (flag.count(LINKS), say.of("länkkontrollen", "link checks")),
+        (flag.count(EXPECTED_MEMBERS), say.of("automatiska röster", "automatic votes")),
+    ];
+    let waiting: Vec<_> = kinds.into_iter().filter(|kind| kind.0 > 0).map(|kind| kind.1).collect();
+    if !waiting.is_empty() {
+        let list = waiting.join(", ");
+        cause.push(
+            say.of(format!("Det här väntar: {list}."), format!("These wait for a person: {list}.")),
+        );
+    }
+    cause.extend(disabled_tokens(flag, say));
+    let remedy = say.of(
+        "Gör om det som har ändrats sedan dess: hämtningar, källor, regler för maskering, \
+         kontroller av nya utgåvor, dolda datamängder och blockerade organisationer. Kontrollera \
+         att raderade filer är borta. Låt sedan webbplatsen fortsätta. Kommandot är `dela resume`.",
+        "Repeat what has been changed since then: jobs, sources, redaction rules, checks of new \
+         editions, hidden datasets and blocked agencies. Check that removed files are gone. Then \
+         let the node continue. The command is `dela resume`.",
+    );
+    [cause.join(" "), remedy]
+}

@@ -1,0 +1,213 @@
+//! The record of the latest backup in the data folder, and temporary files for making one.
+//!
+//! `delad backup` may run as another user than the node, so these files are readable by all. They
+//! contain no secrets.
+
+use std::fs::{self, File};
+use std::io::{self, ErrorKind};
+use std::path::{Path, PathBuf};
+
+use core::time::Duration;
+use dela_os::{atomic_file, data_folder};
+use dela_protocol::agency::Agency;
+use dela_protocol::api::KeptBackup;
+use dela_protocol::id::FederationId;
+use dela_protocol::time::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use crate::membership::CurrentFederation;
+
+/// The file with the [`BackupReceipt`]. A backup contains its own receipt.
+pub const RECEIPT: &str = "backup-receipt";
+
+/// The file that exists while the latest attempt has failed, with its time and its error.
+pub const FAILURE: &str = "backup-failed";
+
+/// The file with the time of a backup that was once seen to be in the future.
+const MISDATED: &str = "backup-misdated";
+
+/// A record of a backup, with which the node detects that the backup is out of date.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct BackupReceipt {
+    pub(crate) made_at: Timestamp,
+    /// The agency's public key.
+    pub(crate) key: String,
+    pub(crate) federation: Option<FederationId>,
+    /// The times of the backups before it, newest first.
+    #[serde(default)]
+    earlier: Vec<Timestamp>,
+    /// The interval that a scheduled backup has stated.
+    #[serde(default)]
+    every_hours: Option<u32>,
+    /// The backups that existed after it, as far as the command could see them.
+    #[serde(default)]
+    kept: Vec<KeptBackup>,
+}
+
+/// How many earlier backups show the schedule: a week of nightly ones, with its weekend.
+const EARLIER_MAX: usize = 8;
+
+/// The shortest interval that counts as a schedule.
+const INTERVAL_MIN: Duration = Duration::from_secs(30 * 60);
+
+/// The most backups that a receipt lists.
+const KEPT_MAX: usize = 1_000;
+
+/// Returns how long the next backup may take to arrive: less than two intervals.
+pub(crate) fn grace(interval: Duration) -> Duration {
+    interval * 7 / 4
+}
+
+fn hours(count: u32) -> Duration {
+    Duration::from_secs(60 * 60) * count
+}
+
+impl BackupReceipt {
+    /// Describes a backup of a data folder that has this agency's keys.
+    pub fn new(folder: &Path, agency: &Agency, made_at: Timestamp) -> Self {
+        let home = CurrentFederation::of(folder).ok().flatten();
+        let federation = home.map(|home| home.federation.id());
+        let (key, before) = (agency.current().key.to_string(), Self::read(folder));
+        let mut receipt = Self {
+            made_at,
+            key,
+            federation,
+            earlier: Vec::new(),
+            every_hours: None,
+            kept: Vec::new(),
+        };
+        if let Some(before) = before {
+            let times = [before.made_at].into_iter().chain(before.earlier);
+            receipt.earlier = times.take(EARLIER_MAX).collect();
+            // A backup by hand does not end a schedule that is still being kept.
+            let is_kept = |every: &u32| made_at.since(before.made_at) <= grace(hours(*every));
+            receipt.every_hours = before.every_hours.filter(is_kept);
+            receipt.kept = before.kept;
+        }
+        receipt
+    }
+
+    /// States how often backups are made.
+    #[must_use]
+    pub fn every(self, hours: Option<u32>) -> Self {
+        Self { every_hours: hours.or(self.every_hours), ..self }
+    }
+
+    /// Returns the stated interval. Without one, two equal gaps between backups show a schedule, whose
+    /// interval is its longest gap.
+    pub(crate) fn interval(&self) -> Option<Duration> {
+        let later = [&self.made_at].into_iter().chain(&self.earlier);
+        let gaps = later.zip(&self.earlier).map(|(later, earlier)| later.since(*earlier));
+        let mut gaps: Vec<Duration> = gaps.filter(|gap| *gap >= INTERVAL_MIN).collect();
+        gaps.sort_unstable();
+        let mut neighbours = gaps.iter().zip(gaps.iter().skip(1));
+        let is_regular = neighbours.any(|(short, long)| *long <= *short * 11 / 10);
+        self.every_hours.map(hours).or_else(|| gaps.last().copied().filter(|_| is_regular))
+    }
+
+    /// Notes a backup that exists, and how many more are made before it is deleted or replaced.
+    pub fn note_kept(&mut self, path: &Path, made_at: Timestamp, outlasts: Option<u32>) {
+        let until =
+            self.interval().zip(outlasts).map(|(every, count)| self.made_at.after(every * count));
+        let path = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
+        let backup = KeptBackup::new(path.display().to_string(), made_at, until);
+        self.kept.retain(|other| other.path != backup.path && Path::new(&other.path).exists());
+        self.kept.insert(0, backup);
+        self.kept.truncate(KEPT_MAX);
+    }
+
+    pub(crate) fn read(folder: &Path) -> Option<Self> {
+        serde_json::from_slice(&fs::read(folder.join(RECEIPT)).ok()?).ok()
+    }
+
+    /// Records that the backup is complete.
+    pub fn save(&self, folder: &Path) -> io::Result<()> {
+        atomic_file::unless_missing(fs::remove_file(folder.join(FAILURE)))?;
+        atomic_file::replace(&folder.join(RECEIPT), &serde_json::to_vec(self)?)?;
+        let made_at = format!("{}\n", self.made_at);
+        atomic_file::replace(&folder.join(data_folder::BACKED_UP), made_at.as_bytes())
+    }
+}
+
+/// Returns the known backups that were made at or after a time, oldest first.
+pub fn kept_since(folder: &Path, time: Timestamp) -> Vec<KeptBackup> {
+    let mut kept = BackupReceipt::read(folder).map(|receipt| receipt.kept).unwrap_or_default();
+    kept.retain(|backup| backup.made_at >= time);
+    kept.sort_by_key(|backup| backup.made_at);
+    kept
+}
+
+/// Returns the time of the latest backup.
+pub(crate) fn made_at(folder: &Path) -> Option<Timestamp> {
+    Timestamp::parse_rfc3339(fs::read_to_string(folder.join(data_folder::BACKED_UP)).ok()?.trim())
+}
+
+/// Records that the time of a backup is wrong, so that it is not believed once it has come.
+pub(crate) fn mark_misdated(folder: &Path, made_at: Timestamp) -> io::Result<()> {
+    atomic_file::replace(&folder.join(MISDATED), made_at.to_string().as_bytes())
+}
+
+/// Returns whether the time of a backup is known to be wrong.
+pub(crate) fn is_misdated(folder: &Path, made_at: Timestamp) -> bool {
+    fs::read_to_string(folder.join(MISDATED)).is_ok_and(|time| time == made_at.to_string())
+}
+
+/// Records a failed attempt, because nobody may read the output of a scheduled backup.
+pub fn save_failure(folder: &Path, at: Timestamp, error: &str) -> io::Result<()> {
+    atomic_file::replace(&folder.join(FAILURE), format!("{at}\n{error}\n").as_bytes())
+}
+
+/// Returns the time and the error of the latest attempt, if it failed.
+pub(crate) fn last_failure(folder: &Path) -> Option<(Timestamp, String)> {
+    let text = fs::read_to_string(folder.join(FAILURE)).ok()?;
+    let (at, error) = text.split_once('\n')?;
+    Some((Timestamp::parse_rfc3339(at)?, error.trim().to_owned()))
+}
+
+/// Returns the folders for temporary files: the preferred ones, and then the system's. The last is
+/// in memory, for a machine whose only disk is full.
+pub fn scratch_folders<'a>(preferred: impl IntoIterator<Item = &'a Path>) -> Vec<PathBuf> {
+    let system = [std::env::temp_dir(), PathBuf::from("/dev/shm")];
+    preferred.into_iter().map(Path::to_owned).chain(system).collect()
+}
+
+/// Fills a nameless temporary file in the first of the folders that has room for it. `write` is
+/// called once for each attempt.
+pub fn spool(
+    folders: &[PathBuf],
+    mut write: impl FnMut(&mut File) -> io::Result<()>,
+) -> io::Result<File> {
+    for folder in folders {
+        let Ok(mut file) = tempfile::tempfile_in(folder) else { continue };
+        match write(&mut file) {
+            Err(error)
+                if matches!(error.kind(), ErrorKind::StorageFull | ErrorKind::QuotaExceeded) => {}
+            written => return written.map(|()| file),
+        }
+    }
+    Err(io::Error::new(ErrorKind::StorageFull, "no disk has room for a temporary file"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_regular_backups_have_an_interval() {
+        for (times, interval) in [
+            (&[48, 24, 0][..], Some(24)),
+            (&[120, 48, 24, 0], Some(72)),
+            (&[24, 0], None),
+            (&[100, 30, 0], None),
+            (&[0, 0, 0], None),
+        ] {
+            let mut earlier: Vec<_> =
+                times.iter().map(|it| Timestamp::default().after(hours(*it))).collect();
+            let (made_at, key, kept) = (earlier.remove(0), String::new(), Vec::new());
+            let receipt =
+                BackupReceipt { made_at, key, federation: None, earlier, every_hours: None, kept };
+            assert_eq!(receipt.interval(), interval.map(hours), "{times:?}");
+            assert_eq!(receipt.every(Some(6)).interval(), Some(hours(6)));
+        }
+    }
+}

@@ -1,0 +1,191 @@
+//! The flag that the data folder has gone back in time, by a restore or to a snapshot.
+//!
+//! Staff may since have paused a job or revoked a token. So everything that acts on its own waits
+//! until a person releases it or clears the flag, and each named token stays disabled until it is
+//! enabled by name.
+//!
+//! Invariant: if the flag cannot be read, everything waits.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::sync::{Mutex, PoisonError};
+use std::{fs, io};
+
+use dela_protocol::time::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use super::damage::DAMAGED;
+use super::{Backup, REGISTRY, TOKENS};
+use crate::atomic_file::unless_missing;
+use crate::clock::now;
+use crate::disk;
+use crate::state_file::{self, StateFile};
+
+const NAME: &str = "went-back";
+const FILE: StateFile<WentBack> = StateFile::declared(NAME);
+
+/// The suffix of the empty file that release 0.4.0 put beside each name that waits.
+pub const OLD_MARKER: &str = ".waiting";
+
+/// Held while the file is read, changed and written.
+static CHANGING: Mutex<()> = Mutex::new(());
+
+/// The state of the flag.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct WentBack {
+    /// When the flag was set, unless it has been cleared.
+    pub since: Option<Timestamp>,
+    /// The time of the backup that was restored, if that is how it went back.
+    pub restored_to: Option<Timestamp>,
+    /// The names in the data folder that wait, such as `jobs/7c1e40b2`.
+    pub waiting: BTreeSet<String>,
+    /// The names of the tokens that are disabled.
+    pub disabled_tokens: BTreeSet<String>,
+}
+
+impl WentBack {
+    /// Reads the flag of a data folder.
+    pub fn read(data: &Path) -> io::Result<Self> {
+        Ok(FILE.read(&data.join(NAME))?.present().unwrap_or_default())
+    }
+
+    /// Returns how many names wait in a folder, such as `jobs`, or whether that name itself does.
+    pub fn count(&self, top: &str) -> usize {
+        self.waiting.iter().filter(|name| Path::new(name).starts_with(top)).count()
+    }
+}
+
+/// Changes the flag, and returns whether it now holds back more.
+fn change(data: &Path, change: impl FnOnce(&mut WentBack)) -> io::Result<bool> {
+    let _changing = CHANGING.lock().unwrap_or_else(PoisonError::into_inner);
+    let (path, before) = (data.join(NAME), WentBack::read(data)?);
+    let mut after = before.clone();
+    change(&mut after);
+    if after == WentBack::default() && after != before {
+        state_file::remove(&path)?;
+    } else if after != before {
+        disk::with_reserve(data, || FILE.write(&path, &after))?;
+    }
+    Ok(!(after.waiting.is_subset(&before.waiting)
+        && after.disabled_tokens.is_subset(&before.disabled_tokens)))
+}
+
+/// Returns the names that act on their own, and the old markers beside them.
+fn acting_names(data: &Path) -> io::Result<(Vec<String>, Vec<String>)> {
+    let mut names = Vec::new();
+    for entry in REGISTRY.iter().filter(|entry| entry.backup == Backup::Waits) {
+        names.extend(entry.paths(data)?.iter().map(|path| path.to_string_lossy().into_owned()));
+    }
+    names.retain(|name| !name.ends_with(DAMAGED));
+    Ok(names.into_iter().partition(|name| !name.ends_with(OLD_MARKER)))
+}
+
+/// Returns the names of the named tokens.
+pub fn token_names(data: &Path) -> io::Result<Vec<String>> {
+    #[derive(Deserialize)]
+    struct Token {
+        name: String,
+    }
+    let Some(bytes) = unless_missing(fs::read(data.join(TOKENS)))? else { return Ok(Vec::new()) };
+    Ok(serde_json::from_slice::<Vec<Token>>(&bytes)?.into_iter().map(|token| token.name).collect())
+}
+
+/// Sets the flag. Returns whether anything waits or is disabled that was not before.
+pub fn set(data: &Path, restored_to: Option<Timestamp>) -> io::Result<bool> {
+    let ((acting, _), tokens) = (acting_names(data)?, token_names(data)?);
+    if WentBack::read(data)?.since.is_none() {
+        // A one-time link that was used or revoked since would work again.
+        unless_missing(fs::remove_dir_all(data.join("sign-in-links")))?;
+    }
+    change(data, |flag| {
+        flag.since = flag.since.or_else(|| Some(now()));
+        flag.restored_to = restored_to.or(flag.restored_to);
+        flag.waiting.extend(acting);
+        flag.disabled_tokens.extend(tokens);
+    })
+}
+
+/// Replaces the markers of release 0.4.0 with the flag.
+pub fn migrate(data: &Path) -> io::Result<()> {
+    let (acting, markers) = acting_names(data)?;
+    let is_marked = |name: &String| markers.contains(&format!("{name}{OLD_MARKER}"));
+    let marked: Vec<String> = acting.iter().filter(|name| is_marked(name)).cloned().collect();
+    if !marked.is_empty() {
+        change(data, |flag| {
+            flag.since = flag.since.or_else(|| Some(now()));
+            flag.waiting.extend(marked);
+        })?;
+    }
+    markers.iter().try_for_each(|marker| state_file::remove(&data.join(marker)))
+}
+
+/// Returns whether a name in the data folder waits for a person.
+pub fn waits(data: &Path, name: &str) -> bool {
+    WentBack::read(data).map_or(true, |flag| flag.waiting.contains(name))
+}
+
+/// Records that a person has resumed or removed one name.
+pub fn release(data: &Path, name: &str) -> io::Result<()> {
+    change(data, |flag| flag.waiting.retain(|waiting| waiting != name)).map(drop)
+}
+
+/// Records that a person has enabled or revoked a token.
+pub fn release_token(data: &Path, name: &str) -> io::Result<()> {
+    change(data, |flag| flag.disabled_tokens.retain(|disabled| disabled != name)).map(drop)
+}
+
+/// Clears the flag. The tokens stay disabled.
+pub fn clear(data: &Path) -> io::Result<()> {
+    let cleared = change(data, |flag| {
+        (flag.since, flag.restored_to) = (None, None);
+        flag.waiting.clear();
+    });
+    cleared.map(drop)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn folder_with(names: &[&str]) -> tempfile::TempDir {
+        let data = tempfile::tempdir().unwrap();
+        fs::create_dir(data.path().join("jobs")).unwrap();
+        for name in names {
+            fs::write(data.path().join(name), r#"[{"name": "script"}]"#).unwrap();
+        }
+        data
+    }
+
+    #[test]
+    fn clearing_the_flag_releases_everything_but_the_tokens() {
+        let folder = folder_with(&["jobs/a", "jobs/b", TOKENS]);
+        let data = folder.path();
+        assert!(set(data, None).unwrap() && !set(data, None).unwrap());
+        release(data, "jobs/a").unwrap();
+        assert_eq!(
+            ["jobs/a", "jobs/b", "jobs/new"].map(|it| waits(data, it)),
+            [false, true, false]
+        );
+        clear(data).unwrap();
+        assert!(!waits(data, "jobs/b"));
+        assert!(WentBack::read(data).unwrap().disabled_tokens.contains("script"));
+        release_token(data, "script").unwrap();
+        assert!(!data.join(NAME).exists());
+    }
+
+    #[test]
+    fn old_markers_become_the_flag_and_disable_no_token() {
+        let folder = folder_with(&["jobs/a", "jobs/b", "jobs/b.waiting", TOKENS]);
+        migrate(folder.path()).unwrap();
+        let flag = WentBack::read(folder.path()).unwrap();
+        assert!(flag.since.is_some() && flag.disabled_tokens.is_empty());
+        assert_eq!(Vec::from_iter(flag.waiting), ["jobs/b"]);
+        assert!(!folder.path().join("jobs/b.waiting").exists());
+    }
+
+    #[test]
+    fn everything_waits_if_the_flag_is_damaged() {
+        assert!(waits(folder_with(&[NAME]).path(), "jobs/a"));
+    }
+}

@@ -1,0 +1,150 @@
+//! A folder of dated backups, of which the newest are kept.
+//!
+//! Invariants:
+//! - A backup is deleted only if the new one could have replaced it.
+//! - Nothing is deleted while the node has gone back in time, and no other agency's backup ever is.
+//! - The order comes from the numbers in the names, so a wrong clock cannot change it.
+
+use std::fmt::Write as _;
+use std::fs;
+use std::os::unix::fs::DirBuilderExt as _;
+use std::path::{Path, PathBuf};
+
+use dela_catalogue::calendar::Day;
+use dela_core::ops::backup::BackupReceipt;
+use dela_os::data_folder::went_back::WentBack;
+use dela_os::disk;
+
+use super::{BackupArgs, BackupError, BackupMetadata, at, names, overwrite};
+
+/// How many are kept unless `--keep` is given: two weeks of nightly backups.
+const KEPT_BY_DEFAULT: u32 = 14;
+
+/// The space that must stay free, unless that is more than a tenth of the disk.
+const FREE_BYTES_MIN: u64 = 2 * 1024 * 1024 * 1024;
+
+/// Fails if an earlier backup has something that the new one lacks.
+type Supersedes<'a> = &'a dyn Fn(&Path) -> Result<(), BackupError>;
+
+pub(super) struct Generations {
+    folder: PathBuf,
+    keep: u32,
+    /// The agency's earlier backups, newest first.
+    earlier: Vec<PathBuf>,
+    next: PathBuf,
+}
+
+impl Generations {
+    /// Lists the folder, if the arguments name one.
+    pub(super) fn open(
+        args: &BackupArgs,
+        label: &BackupMetadata,
+    ) -> Result<Option<Self>, BackupError> {
+        let folder = args.file.clone();
+        let ends_with_slash = folder.to_string_lossy().ends_with('/');
+        if !(folder.is_dir() || args.keep.is_some() || ends_with_slash) {
+            return Ok(None);
+        }
+        if folder == Path::new("-") || folder.is_file() {
+            return Err(at(&folder)(std::io::Error::other("--keep needs a folder")));
+        }
+        fs::DirBuilder::new().recursive(true).mode(0o700).create(&folder).map_err(at(&folder))?;
+
+        let prefix = format!("dela-{}-", label.agency.short());
+        let mut numbered: Vec<(u64, String)> = Vec::new();
+        for name in names(&folder).map_err(at(&folder))? {
+            let Some(rest) = name.strip_prefix(&prefix) else { continue };
+            if let Some(rest) = rest.strip_suffix(".tar") {
+                let number = rest.split('-').next().and_then(|number| number.parse().ok());
+                numbered.extend(number.map(|number| (number, name.clone())));
+            } else if rest.ends_with(&format!(".tar.{}.new", label.agency.short())) {
+                delete_abandoned(&folder.join(&name)).map_err(at(&folder))?;
+            }
+        }
+        numbered.sort_unstable_by(|one, other| other.cmp(one));
+        let number = numbered.first().map_or(1, |(newest, _)| newest.saturating_add(1));
+        let next = folder.join(format!("{prefix}{number:06}-{}.tar", Day::of(label.made_at)));
+        let earlier = numbered.into_iter().map(|(_, name)| folder.join(name)).collect();
+        Ok(Some(Self { folder, keep: args.keep.unwrap_or(KEPT_BY_DEFAULT), earlier, next }))
+    }
+
+    /// Returns the path of the new backup.
+    pub(super) fn next(&self) -> &Path {
+        &self.next
+    }
+
+    /// Returns the latest of the earlier backups.
+    pub(super) fn newest(&self) -> Option<&Path> {
+        self.earlier.first().map(PathBuf::as_path)
+    }
+
+    /// Returns the earlier backups that the new one makes one too many.
+    fn surplus(&self) -> impl Iterator<Item = &PathBuf> {
+        self.earlier.iter().skip(self.keep as usize - 1).filter(|path| path.exists())
+    }
+
+    /// Fails unless the disk has room for `bytes`. If necessary, it first deletes the backups that would
+    /// be deleted afterwards, but never the latest.
+    pub(super) fn make_room(
+        &self,
+        bytes: u64,
+        data: &Path,
+        supersedes: Supersedes<'_>,
+    ) -> Result<(), BackupError> {
+        let check = || {
+            let (free, total) = disk::space(&self.folder).map_err(at(&self.folder))?;
+            let needed = bytes.saturating_add(FREE_BYTES_MIN.min(total / 10));
+            let path = self.folder.clone();
+            if free >= needed { Ok(()) } else { Err(BackupError::NoRoom { path, needed, free }) }
+        };
+        if check().is_err() && !has_gone_back(data) {
+            let older = self.surplus().filter(|path| self.newest() != Some(path));
+            for path in older.filter(|path| supersedes(path).is_ok()) {
+                fs::remove_file(path).map_err(at(path))?;
+            }
+        }
+        check()
+    }
+
+    /// Deletes the oldest backups, and notes the others in the receipt. Returns the warnings.
+    pub(super) fn prune(
+        &self,
+        data: &Path,
+        supersedes: Supersedes<'_>,
+        receipt: &mut BackupReceipt,
+    ) -> Result<String, BackupError> {
+        let (mut warnings, is_pruned) = (String::new(), !has_gone_back(data));
+        for path in self.surplus() {
+            if !is_pruned {
+                warnings += "note: no earlier backup is deleted until you run `dela resume`\n";
+                break;
+            }
+            match supersedes(path) {
+                Ok(()) => fs::remove_file(path).map_err(at(path))?,
+                Err(why) => {
+                    let _ = writeln!(warnings, "warning: an old backup is kept: {why}");
+                }
+            }
+        }
+        let all = (0..).zip([&self.next].into_iter().chain(&self.earlier));
+        for (age, path) in all.filter(|(_, path)| path.exists()) {
+            let outlasts = self.keep.checked_sub(age).filter(|count| is_pruned && *count > 0);
+            receipt.note_kept(
+                path,
+                overwrite::made_at(path).unwrap_or_else(dela_os::clock::now),
+                outlasts,
+            );
+        }
+        Ok(warnings)
+    }
+}
+
+fn has_gone_back(data: &Path) -> bool {
+    WentBack::read(data).map_or(true, |flag| flag.since.is_some())
+}
+
+/// Deletes the draft of a backup that was interrupted. One that is being written is locked.
+fn delete_abandoned(draft: &Path) -> std::io::Result<()> {
+    let is_free = fs::File::open(draft).is_ok_and(|file| file.try_lock().is_ok());
+    if is_free { fs::remove_file(draft) } else { Ok(()) }
+}

@@ -1,0 +1,57 @@
+//! The page on which staff let a node continue after it has gone back in time.
+
+use axum::response::Response;
+use dela_catalogue::language::{Words, words};
+use dela_core::ops::problems::went_back::describe;
+use dela_core::resume;
+use dela_http::App;
+use dela_http::error::ApiError;
+use dela_os::data_folder::went_back::WentBack;
+use maud::html;
+
+use super::auth::{SignedIn, Submitted, run_blocking};
+use super::findings::technical::before_commands;
+use super::layout::redirect;
+use super::{jobs, sources, tokens};
+use crate::page::PageResult;
+
+pub(super) const PATH: &str = "/share/went-back";
+
+pub(super) const TITLE: Words = words("Efter en återställning", "After a restore");
+const NOTHING_WAITS: Words = words("Ingenting väntar.", "Nothing is waiting.");
+const SEE_JOBS: Words = words("Kontrollera hämtningarna", "Check the jobs");
+const SEE_SOURCES: Words = words("Kontrollera källorna", "Check the sources");
+const SEE_TOKENS: Words = words("Aktivera eller ta bort nycklar", "Enable or revoke tokens");
+const CONTINUE: Words = words("Låt webbplatsen fortsätta", "Let the node continue");
+
+pub(super) async fn page(app: App, signed: SignedIn) -> Response {
+    let data = app.reporter().folder.path().map(ToOwned::to_owned);
+    let shown = signed.show(app, move |_, ui| {
+        let flag = data.as_deref().map(WentBack::read).transpose();
+        let flag = flag.map_err(|error| ApiError::internal(&error))?.unwrap_or_default();
+        let [cause, remedy] = describe(&flag, ui.language());
+        let link = |path, label| html! { a href=(ui.path(path)) { (ui.text(label)) } };
+        let main = html! {
+            h1 { (ui.text(TITLE)) }
+            @if flag.since.is_some() {
+                p { (cause) }
+                p { (before_commands(&remedy)) "." }
+                p.actions { (link(jobs::PATH, SEE_JOBS)) (link(sources::PATH, SEE_SOURCES)) }
+                (ui.form(PATH, &[], &html! { p { button.button { (ui.text(CONTINUE)) } } }))
+            } @else {
+                (ui.success(NOTHING_WAITS))
+            }
+            @if !flag.disabled_tokens.is_empty() { p { (link(tokens::PATH, SEE_TOKENS)) } }
+        };
+        Ok(ui.around(ui.text(TITLE), "/share/health", &main))
+    });
+    shown.await
+}
+
+pub(super) async fn resume(app: App, Submitted { signed, .. }: Submitted) -> PageResult {
+    run_blocking(move || {
+        resume::resume(&app.reporter()).map_err(|error| ApiError::internal(&error))
+    })
+    .await?;
+    redirect(signed.language(), PATH, [], "")
+}
