@@ -34,15 +34,17 @@ const OPERATIONS: [(&str, Operation, Words); 4] = [
 /// Returns the chart that is shown, or else the one that was chosen and cannot be drawn. A column
 /// that follows the latest period is fixed at an empty value.
 fn current(file: &WaitingFile) -> Option<ChartSpec> {
-    let shown = |chart: &Chart| {
-        let mut spec = chart.spec();
-        spec.only.extend(chart.latest.iter().map(|key| (key.clone(), String::new())));
-        spec
-    };
-    file.chart.as_ref().map(shown).or_else(|| match &file.schemas.first()?.chart {
-        ChartChoice::Chosen(spec) => Some(spec.clone()),
+    let chosen = match &file.schemas.first()?.chart {
+        ChartChoice::Chosen(spec) => Some(spec),
         _ => None,
-    })
+    };
+    let Some(chart) = &file.chart else { return chosen.cloned() };
+    let mut spec = chart.spec();
+    spec.only.extend(chart.latest.iter().map(|key| (key.clone(), String::new())));
+    // With one row in each group, the chart shows the values as they are. Later editions may have
+    // more rows, so the chosen operation stays.
+    spec.operation = chosen.map_or(spec.operation, |chosen| chosen.operation);
+    Some(spec)
 }
 
 /// Shows the chart and the map of the main table, with the fields that change the chart. Reads the
