@@ -274,7 +274,8 @@ def test_mcp_has_the_same_rows(node, totals):
 
 def test_the_page_has_a_chart_and_its_author(node, totals):
     page = node.page(f"/sql?{TOTALS_LINK}")
-    assert all(it in page for it in ("values bars", "A visitor wrote", f"{totals[0][1]:,}"))
+    for expected in ('<table class="bars', "A visitor wrote", f"{totals[0][1]:,}"):
+        assert expected in page
 
 
 @pytest.mark.parametrize(
