@@ -320,6 +320,11 @@ impl Scheduler {
         };
         let ended = attempt.complete(&self.stop).await;
         drop(slot);
+
+        // The links of a few new datasets would otherwise wait for minutes.
+        if !dry_run {
+            self.publisher.index().links().refresh();
+        }
         ended
     }
 
