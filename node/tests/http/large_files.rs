@@ -80,10 +80,18 @@ async fn a_table_that_is_too_large_to_load_is_reviewed_and_corrected() {
         ("c0-total", "provby 1999"),
     ];
     let page = browser.follow(&browser.post(review, &fields).await).await.text();
-    for text in
-        ["class=\"done\"", "name=\"header\"", "Provby 2000 · 2000", ">Totalt", ">Provby 1999"]
-    {
-        assert!(page.contains(text), "{text} is missing from {page}");
+    assert!(page.contains("class=\"done\""), "{page}");
+
+    for (view, texts) in [
+        ("layout", ["name=\"header\"", "Provby 2000 · 2000"]),
+        ("column-0", [">Totalt", ">Provby 1999"]),
+    ] {
+        let button = format!("go:view={view}");
+        let opened = browser.post(review, &[("dataset", &*dataset), ("do", &button)]).await;
+        let page = browser.follow(&opened).await.text();
+        for text in texts {
+            assert!(page.contains(text), "{text} is missing from {page}");
+        }
     }
 }
 

@@ -183,8 +183,10 @@ pub(crate) fn closed_pages(browser: &Browser, site: &Site) -> Vec<String> {
     sign_in(browser, site);
     let mut paths: Vec<String> = TASKS.map(str::to_owned).into();
     paths.push(format!("/share/withdraw?id={}", site.id_of("")));
-    let notes = site.cluster.members[0].client.notes(&[("limit", "1")]).unwrap().value.notes;
-    paths.extend(notes.iter().map(|note| format!("/share/note/edit?id={}", note.id)));
+    // Only the agency's own notes can be edited.
+    let notes =
+        site.cluster.members[0].client.notes(&[("agency", &site.agency())]).unwrap().value.notes;
+    paths.push(format!("/share/note/edit?id={}", notes[0].id));
     paths.push(format!("/share/files?dataset={}", site.id_of("")));
     browser.go(&format!("{}/share/dataset?lang=sv", site.first()));
     super::journey::fill_in(browser, site);
