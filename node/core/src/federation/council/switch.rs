@@ -1,6 +1,8 @@
 //! Inviting other agencies to this node's federation, and switching to another federation.
 
+use std::cmp::Reverse;
 use std::path::PathBuf;
+use std::slice;
 
 use dela_protocol::api::{InvitationText, Moving, NewFederation};
 use dela_protocol::record::Position;
@@ -13,7 +15,7 @@ use crate::config::Config;
 use crate::control::status::Arrival;
 use crate::membership::moving::Carry;
 use crate::membership::{
-    CurrentFederation, INVITED_TO_MAX, Invitation, Membership, MembershipError, moving,
+    CurrentFederation, INVITED_TO_MAX, Invitation, Membership, MembershipError, Reach, moving,
 };
 use crate::site::details::{Details, Field};
 
@@ -57,9 +59,35 @@ impl SwitchSettings {
     }
 }
 
+/// Chooses the addresses of an invitation: the node's best one, and then other hubs. The peers that
+/// it joined through and its other addresses fill the rest, with the most widely reachable first.
+fn addresses_to_invite_to(
+    own: Vec<String>,
+    hubs: Vec<String>,
+    configured: Vec<String>,
+) -> Vec<String> {
+    let mut chosen = dela_p2p::widest_first(own);
+    // Loopback addresses only mislead when there is one that others can reach.
+    if chosen.first().is_some_and(|first| !dela_p2p::stays_on_this_machine(first)) {
+        chosen.retain(|address| !dela_p2p::stays_on_this_machine(address));
+    }
+
+    // A new member knows no hub yet, and may have many private addresses.
+    let mut others = configured;
+    others.extend(chosen.split_off(chosen.len().min(1)));
+    others.sort_by_key(|address| Reverse(Reach::of(slice::from_ref(address))));
+
+    for address in hubs.into_iter().chain(others) {
+        if !chosen.contains(&address) {
+            chosen.push(address);
+        }
+    }
+    chosen.truncate(INVITED_TO_MAX);
+    chosen
+}
+
 impl Council {
-    /// Returns an invitation to this federation. It lists this node's best address unless it is a
-    /// leaf, and other hubs. Its other addresses and its configured peers fill any room that is left.
+    /// Returns an invitation to this federation.
     pub fn invitation(&self) -> InvitationText {
         let (mut hubs, node) = (self.index.member_nodes(), self.index.driver_status().node);
         hubs.retain(|(id, _, view)| *id != node && view.is_proven);
@@ -69,22 +97,13 @@ impl Council {
         if self.index.topology().is_hub == Some(false) && !hubs.is_empty() {
             own.clear();
         }
-        let mut peers = dela_p2p::widest_first(own);
-        // Loopback addresses only mislead when there is one that others can reach.
-        if peers.first().is_some_and(|first| !dela_p2p::stays_on_this_machine(first)) {
-            peers.retain(|peer| !dela_p2p::stays_on_this_machine(peer));
-        }
-        let spare = peers.split_off(peers.len().min(1));
+
         // A node may have moved, stopped or become a leaf since it was configured.
         let topology = self.index.topology();
-        let configured =
-            self.place.peers.iter().filter(|peer| hubs.is_empty() || !topology.knows(peer));
-        for peer in hubs.iter().chain(&spare).chain(configured) {
-            if !peers.contains(peer) {
-                peers.push(peer.clone());
-            }
-        }
-        peers.truncate(INVITED_TO_MAX);
+        let mut configured = self.place.peers.clone();
+        configured.retain(|peer| hubs.is_empty() || !topology.knows(peer));
+
+        let peers = addresses_to_invite_to(own, hubs, configured);
         let federation = self.place.federation.clone();
         let name = self.index.federation_status().name;
         let home = CurrentFederation { federation: federation.clone(), peers: peers.clone() };
@@ -178,5 +197,21 @@ impl Council {
         });
         let reason = live.reason().filter(|_| !is_blank);
         reason.map_or(Ok(()), |reason| Err(CouncilError::NotWhole(reason)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_new_member_with_many_private_addresses_invites_to_those_that_it_joined_through() {
+        let own = (1..=5).map(|network| format!("/ip4/10.0.{network}.1/tcp/4801")).collect();
+        let joined = ["/dns4/nav.example/tcp/443/wss", "/ip4/10.9.9.9/tcp/4801"].map(str::to_owned);
+
+        let chosen = addresses_to_invite_to(own, Vec::new(), joined.to_vec());
+
+        assert_eq!(chosen.len(), INVITED_TO_MAX);
+        assert_eq!(chosen[1..3], joined);
     }
 }
