@@ -7,11 +7,13 @@ use std::fs;
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::time::Duration;
 
 use dela_protocol::api::{CouncilReport, FileRemoval, NodeState, StandingView, Status};
 use dela_protocol::edition::Editions;
 use dela_protocol::id::EntityId;
 use dela_protocol::limits::EDITIONS_PER_FILE_MAX;
+use dela_testnet::model::system::machine::clock_wrapper;
 use serde_json::{Value, json};
 
 use crate::governing::{dela, name, read};
@@ -249,6 +251,14 @@ impl Leak {
     fn wait_until_ready(&mut self, index: usize) {
         let is_ready = |status: &Status| status.state == NodeState::Ready;
         self.scene.cluster.wait_for(index, "the node to be ready", is_ready).unwrap();
+    }
+
+    fn restart_publisher(&mut self, clock_ahead: Duration) {
+        let publisher = &mut self.scene.cluster.members[1];
+        publisher.stop().unwrap();
+        publisher.wrapper = clock_wrapper(clock_ahead).unwrap();
+        publisher.start(Path::new(PROGRAM)).unwrap();
+        self.wait_until_ready(1);
     }
 
     fn delad(&self, verb: &str) -> String {
@@ -546,4 +556,37 @@ fn links_and_tokens_wait_for_a_person_when_a_peer_reveals_that_the_data_folder_i
     assert!(!is_waiting() && is_disabled());
     dela(&leak.scene.cluster, 1, &["token", "enable", "script"]);
     assert!(!is_disabled());
+}
+
+#[test]
+fn a_list_that_was_erased_before_its_exemption_arrived_is_fetched_again() {
+    let mut leak = Leak::new();
+    let agency = leak.scene.cluster.members[1].client.status().unwrap().value.agency;
+    let statements = leak.data(0).join("removal-statements");
+    let retractions = statements.join(format!("{agency}.retractions"));
+
+    // A withdrawal under a fast clock also covers the lists of the next minutes.
+    leak.restart_publisher(Duration::from_secs(9 * 60));
+    leak.withdraw();
+    leak.scene.wait(0, "the retraction", || retractions.exists());
+    let too_wide = fs::read(&retractions).unwrap();
+    leak.restart_publisher(Duration::ZERO);
+    dela(&leak.scene.cluster, 1, &["trash", "restore", FILE]);
+    let url = leak.file_url(0);
+    leak.scene.wait(0, "the restored file", || shows_marker(&url));
+
+    // The peer now has the new list but not its exemption, and an erasure is due.
+    leak.scene.cluster.members.iter_mut().for_each(|member| member.stop().unwrap());
+    fs::write(&retractions, too_wide).unwrap();
+    fs::write(statements.join(format!("{agency}.erase")), "").unwrap();
+    leak.scene.cluster.members[0].start(Path::new(PROGRAM)).unwrap();
+    let about = format!("{}/api/v1/agencies/{agency}", leak.scene.cluster.members[0].http);
+    let has_state = |state: &str| {
+        download(&about)
+            .is_some_and(|body| serde_json::from_slice::<Value>(&body).unwrap()["state"] == state)
+    };
+    leak.scene.wait(0, "the erasure", || has_state("catching_up"));
+
+    leak.restart_publisher(Duration::ZERO);
+    leak.scene.wait(0, "the file", || shows_marker(&url) && has_state("complete"));
 }

@@ -384,7 +384,9 @@ impl<S: Store> Replica<S> {
         };
         let Some(held) = self.catalogues.get(&agency).cloned() else { return Ok(()) };
         let is_older = held.head.as_ref().is_some_and(|held| head.rank() <= held.rank());
-        if is_older && !self.has(Sabotage::AcceptOlderHeads) {
+        // The held head is claimed again when records that were dropped are wanted back.
+        let is_wanted = held.claimed.as_ref() == Some(&head);
+        if is_older && !is_wanted && !self.has(Sabotage::AcceptOlderHeads) {
             self.back_off(agency);
             return Ok(());
         }

@@ -5,7 +5,7 @@
 
 use super::{Output, Replica};
 use crate::catalogue::Catalogue;
-use crate::federation::Federation;
+use crate::federation::{Admittance, Federation};
 use crate::head::Head;
 use crate::id::AgencyId;
 use crate::record::Record;
@@ -57,6 +57,35 @@ impl<S: Store> Replica<S> {
             // A repair that is under way would blame its peer for the missing records.
             self.back_off(agency);
             self.commit(batch, None)?;
+        }
+        Ok(core::mem::take(&mut self.outputs))
+    }
+
+    /// Fetches an agency's dropped records again, because a retraction no longer covers some of them.
+    /// They would otherwise be missing until the agency signs its next head.
+    #[doc(hidden)]
+    pub fn refetch_dropped(
+        &mut self,
+        agency: AgencyId,
+        now: Timestamp,
+    ) -> Result<Vec<Output>, S::Error> {
+        self.now = now;
+        let is_followed = self.own_agency() != Some(agency)
+            && self.admittance(&agency) == Admittance::Full
+            && !self.is_blocked(&agency);
+        if is_followed
+            && let Some(held) = self.catalogues.get(&agency)
+            && held.claimed.is_none()
+            && held.head.as_ref().is_some_and(|head| !held.fulfils(head))
+        {
+            let mut batch = Batch::of(held.clone(), now);
+            batch.catalogue.claimed.clone_from(&held.head);
+            self.commit(batch, None)?;
+            for peer in self.peer_ids() {
+                self.add_source(agency, peer);
+            }
+            self.fetches.begin(agency);
+            self.advance_fetches();
         }
         Ok(core::mem::take(&mut self.outputs))
     }

@@ -214,6 +214,16 @@ impl Driver {
         let revision = self.reader.removals().revision();
         let since = core::mem::replace(&mut self.eraser.announced, revision);
         let mut datasets = self.reader.removals().take_narrowed();
+        // A new list can arrive, and be erased, before the statement that exempts it.
+        for (agency, _) in &datasets {
+            let now = self.now();
+            self.with_reserve(|driver| {
+                let outputs = driver.replica.refetch_dropped(*agency, now)?;
+                driver.carry_out(outputs);
+                Ok(())
+            })?;
+        }
+
         for agency in self.reader.removals().changed_since(since) {
             for covered in self.covered(&agency)? {
                 datasets.push((agency, covered.remaining.dataset));

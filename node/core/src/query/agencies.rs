@@ -363,13 +363,19 @@ pub(crate) fn decoded<T>(record: &Record, result: Result<T, CodecError>) -> Resu
 
 /// Returns how complete and current a catalogue is.
 pub(super) fn state(catalogue: &Catalogue, now: Timestamp) -> AgencyState {
-    if !catalogue.is_complete() {
+    if !catalogue.is_complete() || lacks_erased_records(catalogue) {
         AgencyState::CatchingUp
     } else if is_stale(catalogue, now) {
         AgencyState::Stale
     } else {
         AgencyState::Complete
     }
+}
+
+/// Returns whether a removal has erased records whose replacements have not arrived.
+pub(super) fn lacks_erased_records(catalogue: &Catalogue) -> bool {
+    // Counting is cheaper than comparing digests, and an erasure only takes records away.
+    catalogue.head.as_ref().is_some_and(|head| catalogue.live_count < head.commitment().live_count)
 }
 
 /// Returns whether an agency's next head is overdue.

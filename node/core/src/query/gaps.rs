@@ -346,9 +346,7 @@ fn reason(live: &DriverStatus, agency: &AgencyId, held: Option<&Catalogue>) -> O
     if !is_complete || !held.is_checked() {
         return Some(GapReason::CatchingUp);
     }
-    // Counting is cheaper than comparing digests, and an erasure only takes records away.
-    let signed = held.head.as_ref()?.commitment().live_count;
-    (held.live_count < signed).then_some(GapReason::FileLists)
+    super::agencies::lacks_erased_records(held).then_some(GapReason::FileLists)
 }
 
 #[cfg(test)]

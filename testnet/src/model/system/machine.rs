@@ -73,7 +73,7 @@ pub fn faketime_library() -> anyhow::Result<PathBuf> {
 }
 
 /// Returns the command under which a program's clock is `ahead` of the machine's.
-pub(super) fn clock_wrapper(ahead: Duration) -> anyhow::Result<Vec<String>> {
+pub fn clock_wrapper(ahead: Duration) -> anyhow::Result<Vec<String>> {
     if ahead.is_zero() {
         return Ok(Vec::new());
     }
