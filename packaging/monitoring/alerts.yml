@@ -13,7 +13,8 @@ groups:
           summary: "The Dela node {{ $labels.instance }} is not responding"
           description: "See `systemctl status dela` and `journalctl -u dela`."
       - alert: DelaHealthBad
-        expr: dela_health == 3
+        # A failing source can wait for office hours, and DelaProblem covers it.
+        expr: dela_health{part!="sources"} == 3
         for: 10m
         labels:
           severity: page

@@ -2,7 +2,7 @@
 //!
 //! A source is a function that returns the problems that it finds now, and keeps no state.
 //! `HealthReporter::survey` calls all sources, and [`ProblemTracker`] adds the start times.
-//! `dela doctor`, the web UI, the webhook, e-mail and the metrics are views of the result.
+//! The health checks, `dela doctor`, the web UI, the webhook, e-mail and the metrics are views of the result.
 //!
 //! Invariants:
 //! - A problem keeps its id and its start time for as long as it lasts, also across restarts.
@@ -16,20 +16,19 @@ use std::sync::Arc;
 
 use dela_catalogue::language::words;
 use dela_os::state_file::StateFile;
-use dela_protocol::api::{HealthState, NodeProblem};
+use dela_protocol::api::{HealthCheck, HealthState, NodeProblem};
 use dela_protocol::id::EntityId;
 use dela_protocol::time::Timestamp;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
 
-use super::health::{DataFolder, Localiser};
+use super::health::{self, DataFolder, Localiser};
 use crate::publish::PublishError;
 use crate::query::IndexError;
 use crate::tasks::{Backoff, TaskMonitor, Work};
 
 pub(crate) mod backup;
-pub(crate) mod checks;
 pub(crate) mod council;
 pub(crate) mod editions;
 pub(crate) mod export;
@@ -51,9 +50,9 @@ pub mod went_back;
 pub(crate) mod withdrawals;
 
 /// The kinds whose metrics are exported even at zero.
-pub const KINDS: [&str; 20] = [
+pub const KINDS: [&str; 22] = [
     backup::KIND,
-    checks::KIND,
+    health::KIND,
     council::KIND,
     editions::KIND,
     export::KIND,
@@ -63,6 +62,7 @@ pub const KINDS: [&str; 20] = [
     keys::KIND,
     like_files::KIND,
     links::KIND,
+    listings::KIND,
     super::mail::KIND,
     membership::KIND,
     overdue::KIND,
@@ -71,6 +71,7 @@ pub const KINDS: [&str; 20] = [
     sources::KIND,
     state::KIND,
     tasks::KIND,
+    went_back::KIND,
     withdrawals::KIND,
 ];
 
@@ -209,6 +210,10 @@ pub(crate) fn day(at: Timestamp) -> String {
 #[derive(Debug, Default)]
 pub(crate) struct Survey {
     pub(crate) found: Vec<Problem>,
+    /// Problems that need nobody. They are shown in their health checks, but not listed or announced.
+    pub(super) advice: Vec<Problem>,
+    /// What each health check shows if it has no problem.
+    pub(super) facts: Vec<HealthCheck>,
     /// The prefixes of the ids of problems that cannot be checked now.
     pub(crate) unchecked: Vec<String>,
 }
@@ -288,7 +293,7 @@ impl ProblemTracker {
 
     /// Records which problems have begun and ended, and returns the current ones.
     pub(crate) fn update(&self, survey: Survey, now: Timestamp, say: Localiser) -> CurrentProblems {
-        let Survey { found, unchecked } = survey;
+        let Survey { found, unchecked, .. } = survey;
         let mut counts = BTreeMap::new();
         for Problem(problem) in &found {
             *counts.entry((problem.kind.clone(), problem.state)).or_default() += 1;
@@ -359,7 +364,7 @@ impl Ledger {
                 return true;
             }
             let is_kept = unchecked.iter().any(|prefix| id.starts_with(prefix))
-                || checks::name_in(id).is_some()
+                || health::part_in(id).is_some()
                     && now.since(*entry.passing_since.get_or_insert(now)) < CHECK_PASSES_FOR;
             if is_kept {
                 unconfirmed.push(id.clone());

@@ -16,7 +16,7 @@ use crate::jobs::Jobs;
 use crate::oidc::Provider;
 use crate::ops::health::{DataFolder, Examined, Localiser, files, links, records, replicas};
 use crate::ops::mail::Mailer;
-use crate::ops::problems::{self, CurrentProblems, Problem, ProblemTracker, Survey};
+use crate::ops::problems::{self, CurrentProblems, ProblemTracker, Survey};
 use crate::publish::community::inbox::{Inbox, Received};
 use crate::publish::storage::own_files::Depth;
 use crate::publish::{Publisher, Withdrawals};
@@ -161,39 +161,12 @@ impl HealthReporter<'_> {
         depth: Depth,
     ) -> (FullHealth, CurrentProblems) {
         let say = Localiser(language);
-        let own = self.index.reader().catalogue(&self.index.own());
-        let mut summarised = self.folder.problems(own.as_ref().map(|own| &own.agency), now(), say);
-        let roles = self.index.roles();
-        let figures = self.replica_figures();
-        summarised.extend(
-            self.council
-                .iter()
-                .flat_map(|council| problems::council::find(self.index, council.has_seat(), say)),
-        );
-        let unlisted = self.council.iter().filter(|it| it.has_unlisted_key() && !it.has_seat());
-        summarised.extend(unlisted.map(|_| problems::council::unlisted_key(say)));
-        summarised.extend(problems::hubs::unreachable(&self.index.topology().unreachable, say));
-        summarised.extend(problems::hubs::find(
-            &roles,
-            figures.as_ref().map_or(0, |figures| figures.without_room),
-            say,
-        ));
-        let mut health = self.run_checks(status, &summarised, figures, say, depth);
-        let reach = health.base.parts.iter_mut().find(|one| one.part == HealthPart::Reach);
-        if let Some(reach) = reach.filter(|_| roles.role.is_some()) {
-            let role = problems::hubs::role(&roles).text(language);
-            if reach.state == HealthState::Warning {
-                reach.message = format!("{role} {}", reach.message);
-            } else {
-                reach.state = HealthState::Good;
-                reach.message = role.into();
-                reach.hint = None;
-            }
-        }
-        let at = health.examined_at;
-        let mut survey = problems::checks::survey(health.all(), status, self.folder, at, say);
-        survey.found.extend(summarised);
+        let at = now();
+        let mut survey = Survey::default();
+        self.survey_node(&mut survey, status, at, depth, say);
         self.survey(&mut survey, at, depth, say);
+
+        let mut health = survey.report(at);
         let current = self.tracker.update(survey, at, say);
         health.more.problems.clone_from(&current.list);
         (health, current)
@@ -245,15 +218,30 @@ impl HealthReporter<'_> {
         survey.add(problems::overdue::KIND, overdue, self.tasks);
     }
 
-    fn run_checks(
+    /// Adds the problems of the node itself, and observes each part that has a health check.
+    fn survey_node(
         &self,
+        survey: &mut Survey,
         status: &Status,
-        summarised: &[Problem],
-        figures: Option<ReplicaFigures>,
-        say: Localiser,
+        now: Timestamp,
         depth: Depth,
-    ) -> FullHealth {
-        let language = say.0;
+        say: Localiser,
+    ) {
+        let own = self.index.reader().catalogue(&self.index.own());
+        survey.found.extend(self.folder.problems(own.as_ref().map(|own| &own.agency), now, say));
+        if let Some(council) = self.council {
+            survey.found.extend(problems::council::find(self.index, council.has_seat(), say));
+            if council.has_unlisted_key() && !council.has_seat() {
+                survey.found.push(problems::council::unlisted_key(say));
+            }
+        }
+
+        let roles = self.index.roles();
+        let figures = self.replica_figures();
+        let without_room = figures.as_ref().map_or(0, |figures| figures.without_room);
+        survey.found.extend(problems::hubs::unreachable(&self.index.topology().unreachable, say));
+        survey.found.extend(problems::hubs::find(&roles, without_room, say));
+
         let head = self.index.head_of(&self.index.own());
         let examined = Examined {
             folder: self.folder,
@@ -264,17 +252,19 @@ impl HealthReporter<'_> {
             applications: self.index.applications().len(),
             asked: self.unanswered_since(SEES_SUBMISSIONS),
         };
+        let role = roles.role.is_some().then(|| problems::hubs::role(&roles));
+        examined.observe(survey, role, now, say);
+
         let is_recovering = self.index.driver_status().is_recovering();
         let own_files = self.publisher.own_files().check(depth);
-        let mut checks = files::checks(&own_files, is_recovering, language);
+        files::observe(survey, &own_files, is_recovering, say);
         if let Some(figures) = figures {
             // After a start, the replica service needs a moment to read the catalogue.
             let has_files = own_files.is_ok_and(|check| check.editions > 0);
             let is_listed = !is_recovering && (figures.own_files > 0 || !has_files);
-            checks.extend(replicas::checks(&figures, is_listed, language));
+            replicas::observe(survey, &figures, is_listed, say);
         }
-        checks.extend(links::check(self.index.links(), language));
-        checks.extend(records::check(self.index, say));
-        Extended { base: examined.report_with(summarised, now(), say), more: checks.into() }
+        links::observe(survey, self.index.links(), say);
+        records::observe(survey, self.index, say);
     }
 }

@@ -9,7 +9,7 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::health::HealthReporter;
-use crate::ops::problems::checks;
+use crate::ops::health;
 use crate::ops::webhook::{self, Notice, Notifications};
 use crate::query::IndexError;
 
@@ -93,7 +93,7 @@ fn notice(mut problem: NodeProblem, language: Language) -> Notice {
     problem.detail = None;
     let NodeProblem { id, state, cause, remedy, since, .. } = problem.clone();
     let title = format!("{}: {cause}", CANNOT_WAIT.text(language));
-    let (kind, data) = match checks::name_in(&id) {
+    let (kind, data) = match health::part_in(&id) {
         // A message about a health check also has the fields of that check.
         Some(name) => {
             let check = HealthCheck::new(name, state, cause, Some(remedy.clone()));

@@ -1,28 +1,27 @@
 //! The health checks `files` and `trash`.
 
-use dela_catalogue::language::Language;
 use dela_files::Condition;
-use dela_protocol::api::{HealthCheck, HealthState};
 
-use super::{Localiser, PartStatus, named};
+use super::{Localiser, Observation};
+use crate::ops::problems::Survey;
 use crate::publish::PublishError;
 use crate::publish::storage::own_files::{BadFile, FileCheck, RecoveryFailure, RecoveryState};
 
 /// How many bad files a message names. The debug log has them all.
 const NAMED_MAX: usize = 10;
 
-/// Returns the checks of the agency's own files and of the trash.
-pub fn checks(
+/// Observes the agency's own files and the trash.
+pub(crate) fn observe(
+    survey: &mut Survey,
     check: &Result<FileCheck, PublishError>,
     is_recovering: bool,
-    language: Language,
-) -> Vec<HealthCheck> {
-    let say = Localiser(language);
+    say: Localiser,
+) {
     match check {
-        Ok(check) => vec![
-            named("files", files(check, is_recovering, say)),
-            named("trash", trash(check, say)),
-        ],
+        Ok(check) => {
+            survey.observe("files", files(check, is_recovering, say));
+            survey.observe("trash", trash(check, say));
+        }
         Err(error) => {
             let text = say.of(
                 format!("Filerna kan inte kontrolleras: `{error}`."),
@@ -32,12 +31,12 @@ pub fn checks(
                 "Kontrollera disken och behörigheterna i datamappen.",
                 "Check the disk and the permissions in the data folder.",
             );
-            vec![HealthCheck::new("files", HealthState::Bad, text, Some(hint))]
+            survey.observe("files", Observation::Urgent(text, hint));
         }
     }
 }
 
-fn files(check: &FileCheck, is_recovering: bool, say: Localiser) -> PartStatus {
+fn files(check: &FileCheck, is_recovering: bool, say: Localiser) -> Observation {
     let (all, unchecked, bad) = (check.editions, check.unchecked, check.bad.len());
     if bad > 0 {
         let names: Vec<String> = check.bad.iter().take(NAMED_MAX).map(|it| name(it, say)).collect();
@@ -49,8 +48,11 @@ fn files(check: &FileCheck, is_recovering: bool, say: Localiser) -> PartStatus {
         let (recovery, hint) = recovery(&check.bad, is_recovering, say);
         let text = format!("{text}{recovery}");
         let is_urgent = check.bad.iter().any(|it| it.is_newest);
-        let state = if is_urgent { HealthState::Bad } else { HealthState::Warning };
-        return (state, text, Some(hint));
+        return if is_urgent {
+            Observation::Urgent(text, hint)
+        } else {
+            Observation::Warning(text, hint)
+        };
     }
     if is_recovering {
         return say.unknown(
@@ -74,7 +76,7 @@ fn files(check: &FileCheck, is_recovering: bool, say: Localiser) -> PartStatus {
             format!("All shared files match their signed hashes. Editions: {all}."),
         )
     };
-    (HealthState::Good, text, None)
+    Observation::Good(text, None)
 }
 
 /// Returns the sentences about the recovery of these files, each after a space, and the hint.
@@ -151,14 +153,14 @@ fn name(bad: &BadFile, say: Localiser) -> String {
     )
 }
 
-fn trash(check: &FileCheck, say: Localiser) -> PartStatus {
+fn trash(check: &FileCheck, say: Localiser) -> Observation {
     let superseded = check.superseded;
     if check.trashed == 0 && superseded > 0 {
         let text = say.of(
             format!("Papperskorgen har bara avpublicerade filer och tidigare utgåvor av maskerade filer: {superseded}."),
             format!("The trash has only removed files and earlier editions of redacted files: {superseded}."),
         );
-        return (HealthState::Good, text, None);
+        return Observation::Good(text, None);
     }
     if check.trashed == 0 {
         return say.good("Papperskorgen är tom.", "The trash is empty.");
@@ -173,5 +175,5 @@ fn trash(check: &FileCheck, say: Localiser) -> PartStatus {
         "`dela trash` lists them, `dela trash restore` recovers one, and `dela trash empty` \
          deletes them.",
     );
-    (HealthState::Warning, text, Some(hint))
+    Observation::Advice(text, hint)
 }

@@ -1,21 +1,15 @@
 //! The health check `links`, which reports PxWeb version 1 links that have stopped working.
 
-use dela_catalogue::language::Language;
-use dela_protocol::api::{HealthCheck, HealthState};
-
-use super::Localiser;
+use super::{Localiser, Observation};
 use crate::links::Links;
+use crate::ops::problems::Survey;
 
-/// The name of the check.
-pub(crate) const NAME: &str = "links";
-
-/// Returns a warning if there are such links. A recent failure without a successor is not reported,
+/// Adds a problem if there are such links. A recent failure without a successor is not reported,
 /// because it may be an ordinary outage.
-pub(crate) fn check(links: &Links, language: Language) -> Option<HealthCheck> {
+pub(crate) fn observe(survey: &mut Survey, links: &Links, say: Localiser) {
     let mut closed = links.closed();
     closed.retain(|link| link.is_gone || link.successor.is_some());
     let (all, found) = (closed.len(), closed.iter().filter(|it| it.successor.is_some()).count());
-    let say = Localiser(language);
     let text = say.of(
         format!(
             "Länkar till PxWeb version 1 som inte fungerar: {all}. Det finns förslag på en länk i \
@@ -31,5 +25,7 @@ pub(crate) fn check(links: &Links, language: Language) -> Option<HealthCheck> {
         "See the suggestions with `dela links` or on the Links page, and replace the URLs in your \
          catalogue.",
     );
-    (all > 0).then(|| HealthCheck::new(NAME, HealthState::Warning, text, Some(hint)))
+    if all > 0 {
+        survey.observe("links", Observation::Warning(text, hint));
+    }
 }

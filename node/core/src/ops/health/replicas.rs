@@ -4,12 +4,12 @@
 //! Invariant: these checks are never urgent. `replicas` does not warn while files are being copied,
 //! or if too few agencies offer space for the target to be met, but it always states the shortfall.
 
-use dela_catalogue::language::{Language, Words, words};
-use dela_protocol::api::{HealthCheck, HealthState};
+use dela_catalogue::language::{Words, words};
 use dela_protocol::file_replicas::Shortfall;
 use dela_protocol::limits::REPLICAS_TARGET;
 
-use super::{Localiser, PartStatus, named};
+use super::{Localiser, Observation};
+use crate::ops::problems::Survey;
 use crate::telemetry::replicas::ReplicaFigures;
 
 /// The days that other agencies have to confirm a removal. A week covers an outage over a holiday.
@@ -81,18 +81,19 @@ pub const fn remedy(shortfall: Shortfall) -> Option<Words> {
     })
 }
 
-/// Returns the three checks. `is_listed` is false while the agency's files are not known yet.
-pub(crate) fn checks(
+/// Observes the three parts. `is_listed` is false while the agency's files are not known yet.
+pub(crate) fn observe(
+    survey: &mut Survey,
     figures: &ReplicaFigures,
     is_listed: bool,
-    language: Language,
-) -> [HealthCheck; 3] {
-    let say = Localiser(language);
-    let own = named("replicas", own_files(figures, is_listed, say));
-    [own, named("holding", holding(figures, say)), named("removals", removals(figures, say))]
+    say: Localiser,
+) {
+    survey.observe("replicas", own_files(figures, is_listed, say));
+    survey.observe("holding", holding(figures, say));
+    survey.observe("removals", removals(figures, say));
 }
 
-fn own_files(figures: &ReplicaFigures, is_listed: bool, say: Localiser) -> PartStatus {
+fn own_files(figures: &ReplicaFigures, is_listed: bool, say: Localiser) -> Observation {
     let (all, short, none) = (figures.own_files, figures.below_target(), figures.without_replica);
     if !is_listed {
         return say.unknown(
@@ -133,20 +134,22 @@ fn own_files(figures: &ReplicaFigures, is_listed: bool, say: Localiser) -> PartS
     let reasons = || figures.shortfalls.iter().map(|(shortfall, _)| *shortfall);
     let is_attainable = usize::try_from(figures.offers).map_or(true, |it| it >= REPLICAS_TARGET);
     let is_expected = |it: Shortfall| matches!(it, Shortfall::InProgress | Shortfall::TooFewOffers);
-    let state = if reasons().all(|it| it == Shortfall::TooFewOffers) {
-        HealthState::Good
-    } else if !is_attainable || reasons().all(is_expected) {
-        HealthState::Unknown
-    } else {
-        HealthState::Warning
-    };
     let mut hints: Vec<&str> = reasons().filter_map(remedy).map(|it| it.text(say.0)).collect();
     let list = words(
         "`dela replicas shortfalls` visar filerna.",
         "`dela replicas shortfalls` lists the files.",
     );
     hints.push(list.text(say.0));
-    (state, sentences.join(" "), Some(hints.join(" ")))
+
+    let text = sentences.join(" ");
+    let hint = hints.join(" ");
+    if reasons().all(|it| it == Shortfall::TooFewOffers) {
+        Observation::Good(text, Some(hint))
+    } else if !is_attainable || reasons().all(is_expected) {
+        Observation::Unknown(text, Some(hint))
+    } else {
+        Observation::Advice(text, hint)
+    }
 }
 
 /// Returns a size in the largest unit in which it has at least two digits.
@@ -156,7 +159,7 @@ fn size(bytes: u64) -> String {
     format!("{} {name}", bytes / unit)
 }
 
-fn holding(figures: &ReplicaFigures, say: Localiser) -> PartStatus {
+fn holding(figures: &ReplicaFigures, say: Localiser) -> Observation {
     let ReplicaFigures { held, waiting, leaving, .. } = *figures;
     let (used, room) = (size(figures.used_bytes), size(figures.room_bytes));
     let mut sentences = vec![if held == 0 {
@@ -201,11 +204,13 @@ fn holding(figures: &ReplicaFigures, say: Localiser) -> PartStatus {
     } else {
         None
     };
-    let state = if hint.is_some() { HealthState::Warning } else { HealthState::Good };
-    (state, sentences.join(" "), hint)
+    match hint {
+        Some(hint) => Observation::Advice(sentences.join(" "), hint),
+        None => Observation::Good(sentences.join(" "), None),
+    }
 }
 
-fn removals(figures: &ReplicaFigures, say: Localiser) -> PartStatus {
+fn removals(figures: &ReplicaFigures, say: Localiser) -> Observation {
     let (unconfirmed, overdue) = (figures.unconfirmed_removals, figures.overdue_removals);
     if let Some(failure) = &figures.erasure_failure {
         let text = say.of(
@@ -218,7 +223,7 @@ fn removals(figures: &ReplicaFigures, say: Localiser) -> PartStatus {
             "Check that the data folder is writable, and has room for a second copy of `store`. \
              The node retries automatically.",
         );
-        return (HealthState::Warning, text, Some(hint));
+        return Observation::Warning(text, hint);
     }
     if unconfirmed == 0 {
         return say.good(
@@ -240,19 +245,31 @@ fn removals(figures: &ReplicaFigures, say: Localiser) -> PartStatus {
         "`dela replicas removals` visar organisationerna. Kontakta dem om filen var känslig.",
         "`dela replicas removals` names the agencies. Contact them if the file was sensitive.",
     );
-    let state = if overdue > 0 { HealthState::Warning } else { HealthState::Unknown };
-    (state, text, Some(hint))
+    if overdue > 0 {
+        Observation::Warning(text, hint)
+    } else {
+        Observation::Unknown(text, Some(hint))
+    }
 }
 
 #[cfg(test)]
 mod tests {
+    use dela_catalogue::language::Language;
+    use dela_protocol::api::{HealthCheck, HealthState};
+
     use super::*;
+
+    fn checks(figures: &ReplicaFigures) -> [HealthCheck; 3] {
+        let mut survey = Survey::default();
+        observe(&mut survey, figures, true, Localiser(Language::English));
+        survey.checks().try_into().unwrap()
+    }
 
     fn own(offers: u64, shortfalls: &[(Shortfall, u64)]) -> HealthCheck {
         let shortfalls = shortfalls.to_vec();
         let figures =
             ReplicaFigures { offers, own_files: 9, shortfalls, ..ReplicaFigures::default() };
-        named("replicas", own_files(&figures, true, Localiser(Language::English)))
+        checks(&figures)[0].clone()
     }
 
     #[test]
@@ -289,7 +306,7 @@ mod tests {
     #[test]
     fn a_full_disk_an_exceeded_limit_and_an_overdue_removal_are_warnings() {
         use HealthState::{Good, Unknown, Warning};
-        let states = |figures| checks(&figures, true, Language::Swedish).map(|check| check.state);
+        let states = |figures| checks(&figures).map(|check| check.state);
         let calm = ReplicaFigures { room_bytes: 9, leaving: 1, ..ReplicaFigures::default() };
         assert_eq!(states(calm.clone()), [Good; 3]);
         assert_eq!(states(ReplicaFigures { is_disk_full: true, ..calm.clone() })[1], Warning);
