@@ -33,7 +33,7 @@ pub(super) struct RemovalArgs {
 /// --personal-data, the file is erased instead, also from the trash.
 #[derive(Debug, Args)]
 pub(crate) struct RemoveArgs {
-    /// The dataset: its id, id prefix, IRI or page URL
+    /// The dataset: its id, id prefix, IRI or page URL; or its title, except with --personal-data
     #[arg(value_name = "DATASET")]
     dataset: DatasetName,
     /// The name of the file
@@ -55,7 +55,11 @@ pub(crate) struct RemoveArgs {
 impl RemoveArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let client = global.writing_client(&self.token, output);
-        let dataset = self.dataset.resolve_for_deletion(&client)?;
+        let dataset = if self.personal_data {
+            self.dataset.resolve_for_deletion(&client)?
+        } else {
+            self.dataset.resolve_own(&client)?
+        };
         let removal = RemovalArgs { edition: self.edition, personal_data: self.personal_data };
         removal.run(&client, (&dataset, &self.name), !self.personal_data, &self.confirm, output)
     }

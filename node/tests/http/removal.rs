@@ -448,15 +448,17 @@ async fn a_removal_to_the_trash_can_be_undone_until_it_is_erased() {
 }
 
 #[tokio::test]
-async fn only_an_edition_that_was_the_newest_returns_from_the_trash_as_the_newest() {
-    for (removed, status) in [(RIGHT, StatusCode::OK), (WRONG, StatusCode::CONFLICT)] {
+async fn an_edition_returns_from_the_trash_to_its_former_place() {
+    for removed in [RIGHT, WRONG] {
         let node = empty_node();
         let dataset = publish(&node, "a", "").await;
         put(&node, dataset, "x.csv", WRONG).await;
         put(&node, dataset, "x.csv", RIGHT).await;
         remove(&node, dataset, &format!("name=x.csv&trash=true&edition={}", hash(removed))).await;
-        assert_eq!(restore(&node).await, status);
-        assert_eq!(editions(&node, dataset).await[0], hash(RIGHT));
+        assert_eq!(restore(&node).await, StatusCode::OK);
+        assert_eq!(editions(&node, dataset).await, [hash(RIGHT), hash(WRONG)]);
+        let url = format!("/dataset/{dataset}/file/x.csv?edition={}", hash(removed));
+        assert_eq!(get(&node, &url).await.text(), removed);
     }
 }
 

@@ -19,6 +19,7 @@ use crate::publish::storage::Storage;
 use crate::publish::{PublishError, Publisher, ReadFile, blocking};
 use crate::query::{DatasetName, IndexError};
 
+mod earlier;
 mod redacted;
 
 /// The shortest prefix that names an entry by its id or by the hash of an edition.
@@ -176,6 +177,10 @@ impl Publisher {
         let former_name = entry.origin().map(|origin| origin.file.name.clone());
         let name = request.name.clone().or(former_name).ok_or(TrashError::UnknownOrigin)?;
         let mut editions = locked.editions(dataset).await?;
+        if self.is_earlier_edition(&entry, &editions, &name) {
+            return Box::pin(locked.recover_earlier(entry, editions, name, &request)).await;
+        }
+
         let is_shared = is_shared(&editions, &name, &entry)?;
         let mut files = self.read_trashed(&entry, &name, &request).await?;
         let newest = files.first_mut().ok_or_else(|| TrashError::NotFound(name.clone()))?;
@@ -214,13 +219,17 @@ impl Publisher {
         }
         let statements = description.into_iter().chain(schemas).chain([editions.statement()]);
         locked.send(statements.collect()).await?;
+        self.delete_recovered(entry).await?;
+        Ok(Extended { base, more })
+    }
+
+    async fn delete_recovered(&self, entry: TrashEntry) -> Result<(), PublishError> {
         self.blocking(move |this| {
             entry.delete()?;
             this.own_files.forget_check();
             Ok(())
         })
-        .await?;
-        Ok(Extended { base, more })
+        .await
     }
 
     /// Returns the dataset to recover a file to, and its description if that must be published.
