@@ -22,9 +22,9 @@ use crate::tidy::root;
 const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
 
 /// The operations that the fixed seeds leave out because they are slow or need mounts. The
-/// handover, the renaming and the listings have sequences of their own.
+/// handover, the renaming, the listings and the snapshots have sequences of their own.
 const UNSUITED: &str = "wrong-month,expire,low-disk,full-disk,free-disk,separate-store,hand-over,rename-agency,join,split,\
-                        list,unlist,owner-joins,owner-removes,confirm,claim";
+                        list,unlist,owner-joins,owner-removes,confirm,claim,snapshot,snapshot-memory,roll-back";
 
 /// Parses a sequence whose lines are separated by commas.
 fn sequence(text: &str) -> Sequence {
@@ -174,6 +174,7 @@ fn each_invariant_finds_a_planted_fault() {
         ("upload a d1 x", Performs("remove a d1 x"), NothingLost),
         ("upload a d1 x", Performs("upload a d1 y"), OneAnswer),
         ("upload a d1 x", Ignores("edit a d1"), OneAnswer),
+        ("add-token a", Ignores("revoke-token a"), LastWord),
         ("run a", Ignores("run-missing a"), NoFalseGreen),
         ("run a", Performs("run-missing a"), NoFalseGreen),
         ("run a, upload a d1 x", Performs("revert a d1 x"), LastWord),
@@ -224,6 +225,14 @@ fn a_removed_or_restricted_part_leaves_its_table_at_every_node() {
 #[test]
 fn listed_rows_count_once_when_their_owner_joins_and_a_false_claim_displaces_nothing() {
     let names = ["listed-owner-joins-and-leaves.txt", "listed-iri-is-claimed.txt"];
+    let files = names.map(|name| root().join("testnet/model").join(name));
+    let output = model_command(&["--replay"]).args(files).output().unwrap();
+    assert!(output.status.success(), "{}", messages(&output));
+}
+
+#[test]
+fn a_snapshot_undoes_no_decision_and_a_removal_can_be_undone() {
+    let names = ["snapshot-with-memory.txt", "removal-is-undone.txt"];
     let files = names.map(|name| root().join("testnet/model").join(name));
     let output = model_command(&["--replay"]).args(files).output().unwrap();
     assert!(output.status.success(), "{}", messages(&output));

@@ -30,6 +30,7 @@ pub(super) fn settle(system: &System, model: &mut Model) -> anyhow::Result<()> {
         Check::redacted_cells,
         Check::own_files,
         Check::local_state,
+        Check::tokens,
         Check::titles,
         Check::other_files,
         Check::redirects,

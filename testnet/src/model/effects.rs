@@ -6,7 +6,7 @@ use super::edition::{Edition, EditionId, Shape};
 use super::operation::{DATASETS, FILES, Kind, Operation};
 use super::state::{
     Access, Catalogue, Disk, EDITIONS_KEPT, File, HUB, Harvested, Held, Job, Model, Node, Process,
-    Reason, Rules, Secret, Source, Standing, Store,
+    Reason, Rules, SavedAs, Secret, Source, Standing, Store, Token,
 };
 
 impl Model {
@@ -21,6 +21,7 @@ impl Model {
         self.apply_to_files(operation);
         self.apply_to_job(operation);
         self.apply_to_node(operation);
+        self.apply_to_saved_state(operation);
         self.apply_to_federation(operation);
         self.apply_to_listing(operation);
         for (index, before) in before.iter().enumerate() {
@@ -47,7 +48,7 @@ impl Model {
         let has_new_edition =
             !kept_editions(&node.catalogue).is_subset(&kept_editions(&before.catalogue));
         let is_hub = index == HUB && self.nodes.len() > 1;
-        if is_hub && has_new_edition && kind != Kind::Restore {
+        if is_hub && has_new_edition && !matches!(kind, Kind::Restore | Kind::RollBack) {
             self.nodes[index].backup = None;
         }
     }
@@ -77,6 +78,9 @@ impl Model {
                 }
             }
             Kind::EmptyTrash => {
+                let files =
+                    node.catalogue.datasets.iter_mut().flat_map(|dataset| &mut dataset.files);
+                files.for_each(|file| file.trashed.clear());
                 for dataset in 0..DATASETS.len() {
                     if self.nodes[operation.node].catalogue.datasets[dataset].is_closed() {
                         for file in 0..FILES.len() {
@@ -149,7 +153,22 @@ impl Model {
                 }
             }
             Kind::Remove => self.remove(operation, Reason::Removed),
-            Kind::Erase => self.remove(operation, Reason::Erased),
+            Kind::Trash => {
+                let file = self.file(operation);
+                file.trashed.clone_from(&file.editions);
+                self.remove(operation, Reason::Trashed);
+            }
+            Kind::Untrash => {
+                for edition in std::mem::take(&mut self.file(operation).trashed) {
+                    self.nodes[operation.node].catalogue.secrets.remove(&edition);
+                    self.share(operation, edition, true);
+                }
+            }
+            Kind::Erase => {
+                let file = self.file(operation);
+                file.past.extend(file.trashed.drain(..));
+                self.remove(operation, Reason::Erased);
+            }
             Kind::EraseEdition => {
                 let file = self.file(operation);
                 let newest = BTreeSet::from_iter(file.editions.pop());
@@ -166,7 +185,7 @@ impl Model {
         match operation.kind {
             Kind::Run | Kind::BackUpDuringRun => {
                 if operation.kind == Kind::BackUpDuringRun {
-                    self.back_up(index);
+                    self.back_up(index, SavedAs::Backup);
                 }
                 self.run_job(index);
             }
@@ -231,8 +250,11 @@ impl Model {
                 node.backup = None;
                 node.may_need_person = true;
             }
-            Kind::BackUp => self.back_up(index),
-            Kind::Restore => self.restore(index),
+            Kind::AddToken => {
+                node.local.token = Some(Token { serial: self.serial, is_enabled: true });
+            }
+            Kind::RevokeToken => node.local.token = None,
+            Kind::EnableToken => node.set_token_enabled(true),
             _ => {}
         }
         if operation.kind.restarts() {
@@ -249,6 +271,25 @@ impl Model {
                 for secret in secrets.filter(|secret| secret.reason >= Reason::Superseded) {
                     secret.reached.remove(&index);
                 }
+            }
+        }
+    }
+
+    fn apply_to_saved_state(&mut self, Operation { kind, node, .. }: Operation) {
+        match kind {
+            Kind::BackUp => self.back_up(node, SavedAs::Backup),
+            Kind::Snapshot => self.back_up(node, SavedAs::Snapshot),
+            Kind::SnapshotMemory => self.back_up(node, SavedAs::SnapshotWithMemory),
+            Kind::Restore | Kind::RollBack => self.restore(node),
+            _ => {}
+        }
+
+        // A frozen process can continue only once, and has its old clock and settings.
+        let ends_process = matches!(kind, Kind::RollBack | Kind::RenameAgency);
+        for (index, agency) in self.nodes.iter_mut().enumerate() {
+            let is_outdated = kind.shifts_clock() || (ends_process && index == node);
+            if is_outdated && agency.saved_as == SavedAs::SnapshotWithMemory {
+                agency.backup = None;
             }
         }
     }
@@ -422,8 +463,9 @@ impl Model {
         }
     }
 
-    fn back_up(&mut self, index: usize) {
+    fn back_up(&mut self, index: usize, saved_as: SavedAs) {
         let node = &mut self.nodes[index];
+        node.saved_as = saved_as;
         node.backup = (!node.is_damaged()).then(|| (node.catalogue.clone(), node.local.clone()));
     }
 
@@ -432,6 +474,7 @@ impl Model {
         let node = &mut self.nodes[index];
         let Some((catalogue, local)) = node.backup.clone() else { return };
         node.local = local;
+        node.set_token_enabled(false);
         node.local.may_need_review = true;
         node.drop_held();
         node.may_need_person |= node.local.job.is_some() || node.local.source.is_some();
@@ -462,6 +505,11 @@ impl Model {
                     file.past.clear();
                 }
             }
+            for (file, saved) in dataset.files.iter_mut().zip(&saved.files) {
+                if file.trashed != saved.trashed {
+                    file.trashed.clear();
+                }
+            }
         }
     }
 }
@@ -472,6 +520,12 @@ impl Node {
         if self.local.held.take().is_some() {
             self.may_need_person = true;
             self.doubt_job();
+        }
+    }
+
+    fn set_token_enabled(&mut self, is_enabled: bool) {
+        if let Some(token) = &mut self.local.token {
+            token.is_enabled = is_enabled;
         }
     }
 

@@ -83,6 +83,14 @@ const fn companions(kind: Kind) -> &'static [Kind] {
             &[Kind::List, Kind::OwnerJoins, Kind::Confirm, Kind::OwnerRemoves, Kind::Revoke]
         }
         Kind::BackUp | Kind::Restore => &[Kind::BackUp, Kind::Restore],
+        Kind::Snapshot | Kind::RollBack => {
+            &[Kind::Snapshot, Kind::RollBack, Kind::Edit, Kind::AddToken]
+        }
+        Kind::SnapshotMemory => &[Kind::RollBack, Kind::AddToken, Kind::RevokeToken],
+        Kind::AddToken | Kind::RevokeToken | Kind::EnableToken => {
+            &[Kind::AddToken, Kind::BackUp, Kind::Restore]
+        }
+        Kind::Trash | Kind::Untrash => &[Kind::Trash, Kind::Untrash],
         Kind::BackUpDuringRun => &[Kind::Run, Kind::Restore, Kind::NextHour],
         Kind::Start => &[Kind::Stop],
         Kind::Stop | Kind::Kill => &[Kind::Start],
@@ -118,7 +126,7 @@ fn weight(kind: Kind, earlier: &[Operation]) -> usize {
     let count = earlier.iter().filter(|operation| operation.kind == kind).count();
     match kind {
         // These are possible only for a short time.
-        Kind::Accept | Kind::Discard | Kind::DamageHeld => 30,
+        Kind::Accept | Kind::Discard | Kind::DamageHeld | Kind::Untrash | Kind::RollBack => 30,
         Kind::Settle | Kind::Upload | Kind::Run | Kind::Start => 8,
         // These take long.
         Kind::WrongMonth if count > 0 => 0,

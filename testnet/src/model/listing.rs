@@ -76,7 +76,9 @@ impl Model {
             Kind::Suspend | Kind::Move if has_begun => false,
             Kind::Revoke if has_begun && node != OWNER => false,
             // A restored source waits for a person, so its listings would not return.
-            Kind::Restore if has_begun && (self.is_alone(node) || confirmed.contains(&node)) => {
+            Kind::Restore | Kind::RollBack
+                if has_begun && (self.is_alone(node) || confirmed.contains(&node)) =>
+            {
                 false
             }
             Kind::DamageSource if !is_new => false,
@@ -97,7 +99,7 @@ impl Model {
                 listing.involved.iter().for_each(|node| self.nodes[*node].backup = None);
                 return;
             }
-            Kind::Restore => {
+            Kind::Restore | Kind::RollBack => {
                 self.nodes[node].may_need_person |= listing.involved.contains(&node);
                 return;
             }

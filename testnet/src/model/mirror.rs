@@ -86,7 +86,9 @@ fn fetch(api: &Api, id: &str) -> anyhow::Result<Option<Value>> {
     if matches!(response.status, 404 | 410) {
         return Ok(None);
     }
-    let mut dataset = response.json()?;
+    // A snapshot with memory gives the node another port.
+    let mut dataset: Value =
+        serde_json::from_str(&response.json()?.to_string().replace(&api.url, ""))?;
     dataset["specifications"] = Value::Null;
     dataset["provenance"]["confirmed_at"] = Value::Null;
     dataset["provenance"]["stale"] = Value::Null;

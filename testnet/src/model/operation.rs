@@ -63,6 +63,10 @@ pub enum Kind {
     Expire,
     /// Remove a file
     Remove,
+    /// Remove a file to the trash
+    Trash,
+    /// Undo that removal
+    Untrash,
     /// Remove a file as personal data
     Erase,
     /// Remove a file's newest edition as personal data
@@ -111,6 +115,18 @@ pub enum Kind {
     BackUpDuringRun,
     /// Lose the data folder, and restore the backup
     Restore,
+    /// Take a snapshot of a running node's disk
+    Snapshot,
+    /// Take a snapshot of a leaf's disk and memory
+    SnapshotMemory,
+    /// Return to the snapshot
+    RollBack,
+    /// Create a named token
+    AddToken,
+    /// Revoke it
+    RevokeToken,
+    /// Enable it after the node has gone back in time
+    EnableToken,
     /// Stop a node
     Stop,
     /// Kill a node
@@ -185,6 +201,8 @@ impl Kind {
             | Self::Revert
             | Self::Expire
             | Self::Remove
+            | Self::Trash
+            | Self::Untrash
             | Self::Erase
             | Self::EraseEdition => 3,
             _ => 1,
@@ -198,6 +216,9 @@ impl Kind {
             || matches!(
                 self,
                 Self::Restore
+                    | Self::Snapshot
+                    | Self::SnapshotMemory
+                    | Self::RollBack
                     | Self::HandOver
                     | Self::Suspend
                     | Self::Revoke

@@ -6,7 +6,8 @@
 use super::edition::Shape;
 use super::operation::{Kind, Operation};
 use super::state::{
-    Access, Dataset, Disk, HUB, Held, Job, Model, Node, Process, Rules, Source, Standing, Store,
+    Access, Catalogue, Dataset, Disk, HUB, Held, Job, Model, Node, Process, Rules, SavedAs, Source,
+    Standing, Store,
 };
 
 /// The most submissions in a run at one node. It accepts five from one network.
@@ -22,6 +23,8 @@ impl Model {
         let is_usable = node.is_running() && node.standing != Standing::Revoked;
         let is_ample = node.disk == Disk::Ample;
         let is_idle = is_usable && is_ample;
+        let dataset = &node.catalogue.datasets[operation.dataset];
+        let file = &dataset.files[operation.file];
         match operation.kind {
             Kind::Settle => true,
             Kind::Start => !node.is_running(),
@@ -45,10 +48,18 @@ impl Model {
             Kind::Restore | Kind::Suspend | Kind::Readmit | Kind::Revoke | Kind::Move => {
                 self.is_calm() && self.allows_upheaval(operation)
             }
+            // Both a closed dataset and a removal have put a file of this name into the trash.
+            Kind::Remove if dataset.is_closed() && !file.trashed.is_empty() => false,
             Kind::Remove | Kind::Erase => {
-                let file = &node.catalogue.datasets[operation.dataset].files[operation.file];
-                is_usable && !file.editions.is_empty()
+                let erases_trash = operation.kind == Kind::Erase && !file.trashed.is_empty();
+                is_usable && (erases_trash || !file.editions.is_empty())
             }
+            Kind::Snapshot | Kind::SnapshotMemory | Kind::RollBack => {
+                self.allows_snapshot(operation)
+            }
+            Kind::AddToken => is_idle && node.local.token.is_none(),
+            Kind::RevokeToken => is_usable && node.local.token.is_some(),
+            Kind::EnableToken => is_idle && node.local.token.is_some_and(|token| !token.is_enabled),
             _ => is_usable && self.can_publish(operation) && self.allows_publishing(operation),
         }
     }
@@ -63,6 +74,25 @@ impl Model {
         }
     }
 
+    /// Only a peer with newer records can show a node that it has returned to a snapshot.
+    fn allows_snapshot(&self, operation: Operation) -> bool {
+        let node = &self.nodes[operation.node];
+        let has_all_peers = !self.is_alone(operation.node)
+            && self.is_calm()
+            && self.nodes.iter().all(|node| node.standing == Standing::Member);
+        let is_possible = match operation.kind {
+            Kind::RollBack => {
+                let saved = node.backup.as_ref().map(|(catalogue, _)| catalogue);
+                node.saved_as != SavedAs::Backup
+                    && saved.is_some_and(|saved| published(saved) != published(&node.catalogue))
+            }
+            // A frozen hub would keep the port that its leaves connect to.
+            Kind::SnapshotMemory => operation.node != HUB,
+            _ => true,
+        };
+        has_all_peers && is_possible && node.store == Store::Ordinary
+    }
+
     fn allows_handover(&self, operation: Operation) -> bool {
         let parties = [
             (operation.node, Access::Public),
@@ -70,8 +100,8 @@ impl Model {
         ];
         parties.into_iter().all(|(index, access)| {
             let node = &self.nodes[index];
-            node.standing == Standing::Member
-                && node.catalogue.datasets[operation.dataset].access == access
+            let dataset = &node.catalogue.datasets[operation.dataset];
+            node.standing == Standing::Member && dataset.access == access && !has_trash(dataset)
         })
     }
 
@@ -84,7 +114,9 @@ impl Model {
                 other != operation.node && self.nodes[other].standing == Standing::Member
             });
         match (operation.kind, node.standing) {
-            (Kind::Restore, Standing::Member | Standing::Moved) => node.backup.is_some(),
+            (Kind::Restore, Standing::Member | Standing::Moved) => {
+                node.backup.is_some() && node.saved_as == SavedAs::Backup
+            }
             (Kind::Move, Standing::Member) => is_spare_leaf || self.nodes.len() == 1,
             (Kind::Suspend | Kind::Revoke, Standing::Member) => is_spare_leaf,
             (Kind::Readmit | Kind::Revoke, Standing::Suspended) => true,
@@ -118,7 +150,21 @@ impl Model {
             // The job's file keeps its name, and a backup would lack the rules under a new one.
             Kind::Rename => {
                 let is_redacted = node.redacts() && operation.dataset == 0;
-                is_public && !is_job_file && !is_redacted && !file.editions.is_empty()
+                is_public
+                    && !is_job_file
+                    && !is_redacted
+                    && !file.editions.is_empty()
+                    && file.trashed.is_empty()
+            }
+            Kind::Trash => is_public && !file.editions.is_empty() && file.trashed.is_empty(),
+            Kind::Untrash => {
+                // A later rule would rewrite the file.
+                let has_same_rules = node.rules != Rules::Extended;
+                is_public
+                    && !is_job_busy
+                    && has_same_rules
+                    && file.editions.is_empty()
+                    && !file.trashed.is_empty()
             }
             Kind::Revert | Kind::EraseEdition => {
                 is_public && !is_job_busy && file.editions.len() > 1
@@ -162,7 +208,14 @@ fn is_working(node: &Node) -> bool {
     node.local.job == Some(Job::Active) && node.local.held.is_none()
 }
 
+/// Returns some of the facts that cannot change without a new signed record.
+fn published(catalogue: &Catalogue) -> impl PartialEq {
+    let datasets = catalogue.datasets.each_ref().map(|dataset| (dataset.access, dataset.title));
+    (datasets, catalogue.newest_editions())
+}
+
 fn has_trash(dataset: &Dataset) -> bool {
     dataset.access == Access::HandedOver
+        || dataset.files.iter().any(|file| !file.trashed.is_empty())
         || (dataset.is_closed() && dataset.files.iter().any(|file| !file.editions.is_empty()))
 }

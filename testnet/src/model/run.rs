@@ -47,6 +47,11 @@ impl Run {
             Outcome::Acknowledged => self.model = after,
             Outcome::Refused => self.model.editions = after.editions,
         }
+
+        // The model does not know what a snapshot has of the other agencies' data.
+        if matches!(operation.kind, Kind::RollBack | Kind::SnapshotMemory) {
+            checks::settle(&self.system, &mut self.model)?;
+        }
         Ok(())
     }
 

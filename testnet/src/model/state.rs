@@ -34,7 +34,9 @@ pub struct Model {
 pub struct Node {
     pub catalogue: Catalogue,
     pub local: LocalState,
+    /// The state to which it can go back.
     pub backup: Option<(Catalogue, LocalState)>,
+    pub saved_as: SavedAs,
     /// The files that the job can read, of which it should use the last. `None` is a missing file.
     pub exports: Vec<Option<EditionId>>,
     pub accepted_holds: usize,
@@ -51,6 +53,23 @@ pub struct Node {
     pub frozen: BTreeSet<EditionId>,
     /// Whether an urgent problem may remain from something that the model no longer tracks.
     pub may_need_person: bool,
+}
+
+/// How a node's earlier state was saved.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum SavedAs {
+    #[default]
+    Backup,
+    Snapshot,
+    SnapshotWithMemory,
+}
+
+/// A named token.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Token {
+    /// The serial number of the operation that created it.
+    pub serial: usize,
+    pub is_enabled: bool,
 }
 
 /// The redaction rules of the files in the job's dataset.
@@ -83,6 +102,7 @@ pub struct LocalState {
     pub job: Option<Job>,
     pub held: Option<Held>,
     pub source: Option<Source>,
+    pub token: Option<Token>,
     /// The serial numbers of the waiting submissions.
     pub submissions: Vec<usize>,
     /// The content of the job's export when the job last read it.
@@ -117,6 +137,8 @@ pub struct File {
     pub name: String,
     /// The editions that are kept, oldest first. They are in the trash unless the dataset is public.
     pub editions: Vec<EditionId>,
+    /// The editions that a removal has put into the trash, oldest first.
+    pub trashed: Vec<EditionId>,
     /// All editions since the file was last removed, including expired and held ones.
     pub past: BTreeSet<EditionId>,
     /// Whether a person, and not the job, chose the newest edition.
@@ -145,6 +167,8 @@ pub enum Reason {
     Closed,
     /// Its agency is revoked, which affects only the other nodes.
     Revoked,
+    /// It was removed, but its publisher may keep it in the trash.
+    Trashed,
     Removed,
     /// It was removed as personal data.
     Erased,

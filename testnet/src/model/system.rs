@@ -12,7 +12,9 @@ mod jobs;
 mod listings;
 pub mod machine;
 mod publishing;
+mod snapshots;
 mod storage;
+mod tokens;
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, HashMap};
@@ -70,6 +72,8 @@ pub struct Step<'a> {
 pub struct System {
     // The fields are dropped in this order: the processes, their volumes, and the folder of both.
     cluster: Cluster,
+    /// The process in each snapshot with memory, by its node.
+    frozen: BTreeMap<usize, snapshots::FrozenNode>,
     store_volumes: BTreeMap<usize, Volume>,
     _disks: Vec<Volume>,
     folder: tempfile::TempDir,
@@ -89,6 +93,8 @@ pub struct System {
     pub datasets: BTreeMap<(usize, usize), String>,
     /// The path of each submission's page, by its serial number.
     pub submissions: BTreeMap<usize, String>,
+    /// The secret of every named token so far, by its node and its serial number.
+    pub tokens: BTreeMap<(usize, usize), String>,
     /// The month that `next-month` has ended.
     pub last_month: String,
     /// The edition that each PNG was first served for, by the picture's hash.
@@ -128,6 +134,8 @@ impl System {
         let mut system = Self {
             apis: apis.map(|(member, node)| Api::new(node, member, settings.patience)).collect(),
             cluster,
+            frozen: BTreeMap::new(),
+            tokens: BTreeMap::new(),
             store_volumes: BTreeMap::new(),
             _disks: disks,
             folder,
@@ -163,7 +171,8 @@ impl System {
             Kind::UploadPage => self.upload_page(step)?,
             Kind::Redact | Kind::MaskMore => self.redact(step)?,
             Kind::Revert => self.revert(step)?,
-            Kind::Remove | Kind::Erase | Kind::EraseEdition => self.remove(step)?,
+            Kind::Remove | Kind::Trash | Kind::Erase | Kind::EraseEdition => self.remove(step)?,
+            Kind::Untrash => self.undo_removal(step)?,
             Kind::EmptyTrash => self.empty_trash(node)?,
             Kind::Run
             | Kind::RunShort
@@ -186,6 +195,10 @@ impl System {
             Kind::BackUp => self.back_up(step)?,
             Kind::BackUpDuringRun => self.back_up_during_run(step)?,
             Kind::Restore => self.restore(step)?,
+            Kind::Snapshot => self.take_snapshot(node)?,
+            Kind::SnapshotMemory => self.take_snapshot_with_memory(step)?,
+            Kind::RollBack => self.roll_back(step)?,
+            Kind::AddToken | Kind::RevokeToken | Kind::EnableToken => self.change_token(step)?,
             Kind::Stop => self.stop(node, step.before)?,
             Kind::Kill => self.cluster.members[node].kill()?,
             Kind::Start => self.launch(node, step.after)?,

@@ -3,7 +3,7 @@
 use super::Check;
 use crate::model::edition::{Edition, EditionId, markers};
 use crate::model::operation::NODES;
-use crate::model::state::{Access, File, Held, Job, Source};
+use crate::model::state::{Access, File, Held, Job, Source, Token};
 use crate::model::system::{is_portal, items};
 use crate::model::violation::Invariant;
 
@@ -12,6 +12,9 @@ impl Check<'_> {
         let datasets = self.model.nodes[self.node].catalogue.datasets.iter().enumerate();
         for (index, dataset) in datasets {
             for file in &dataset.files {
+                for id in &file.trashed {
+                    self.lists("/api/v1/trash", *id, Edition::hash)?;
+                }
                 if dataset.is_closed() {
                     file.editions
                         .iter()
@@ -101,6 +104,24 @@ impl Check<'_> {
                     .require(page.is_success(), || format!("a submission is gone: {page}"))
             })
         })
+    }
+
+    /// Checks that the node's current token works unless it is disabled, and that no earlier one does.
+    pub(super) fn tokens(self) -> anyhow::Result<()> {
+        let current = self.model.nodes[self.node].local.token;
+        for (&(node, serial), secret) in
+            self.system.tokens.range((self.node, 0)..(self.node + 1, 0))
+        {
+            let is_valid = current == Some(Token { serial, is_enabled: true });
+            let invariant = if is_valid { Invariant::NothingLost } else { Invariant::LastWord };
+            self.system.wait(|| {
+                invariant.require(self.system.accepts_token(node, secret)? == is_valid, || {
+                    let verb = if is_valid { "refuses" } else { "accepts" };
+                    format!("{} {verb} the token from operation {serial}", NODES[node])
+                })
+            })?;
+        }
+        Ok(())
     }
 
     fn lists(

@@ -19,7 +19,7 @@ const QUOTED_CHARS_MAX: usize = 400;
 #[derive(Debug)]
 pub struct Api {
     node: &'static str,
-    url: String,
+    pub url: String,
     token_file: PathBuf,
     agent: Agent,
     patience: Duration,

@@ -63,16 +63,27 @@ impl System {
 
     pub(super) fn restore(&mut self, step: Step<'_>) -> anyhow::Result<()> {
         let node = step.operation.node;
-        if node != HUB && !step.before.is_alone(node) {
-            self.wait_for_replicas(step)?;
-        }
+        self.wait_for_replicas(step)?;
         self.cluster.members[node].kill()?;
         self.store_volumes.remove(&node);
         fs::remove_dir_all(self.data(node))?;
         let path = self.outside(node, "backup.tar");
         require_success(&self.delad(node, &["restore", &path.to_string_lossy()])?)?;
         self.launch(node, step.after)?;
+        self.continue_after_going_back(step)
+    }
+
+    /// Waits until the node says that it has gone back in time, and has its catalogue again.
+    pub(super) fn continue_after_going_back(&self, step: Step<'_>) -> anyhow::Result<()> {
+        let node = step.operation.node;
+        self.wait(|| {
+            let problems = self.apis[node].read("/api/v1/problems")?.to_string();
+            Invariant::NoFalseGreen.require(problems.contains("restore-went-back"), || {
+                format!("{} does not say that it has gone back in time", NODES[node])
+            })
+        })?;
         self.wait_until_ready(node)?;
+
         let local = &step.after.nodes[node].local;
         // An operator with nothing to check clears the flag. Jobs and sources are left waiting.
         if local.job.is_none() && local.source.is_none() {
@@ -82,8 +93,12 @@ impl System {
     }
 
     /// Waits until the hub holds a leaf's public files, so that the leaf's disk can be lost.
-    fn wait_for_replicas(&self, step: Step<'_>) -> anyhow::Result<()> {
+    pub(super) fn wait_for_replicas(&self, step: Step<'_>) -> anyhow::Result<()> {
         let node = step.operation.node;
+        if node == HUB || step.before.is_alone(node) {
+            return Ok(());
+        }
+
         let path = format!("/api/v1/replicas/copies?agency={}&limit=100", self.agencies[node]);
         let datasets = step.before.nodes[node].catalogue.datasets.iter();
         let public = datasets.filter(|dataset| dataset.access == Access::Public);

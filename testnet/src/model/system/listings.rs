@@ -8,6 +8,7 @@ use super::{AGENCIES, Step, System, items, text};
 use crate::model::listing::OWNER;
 use crate::model::operation::Kind;
 use crate::model::state::HUB;
+use crate::model::violation::Invariant;
 
 const SPECIFICATION: &str = "https://specifications.example/listed-grants";
 const CATALOGUE_PATH: &str = "/portal.ttl";
@@ -140,6 +141,15 @@ impl System {
             self.harvest_portal(lister)?;
             let link = json!({"link": url});
             self.wait(|| self.apis[lister].change("POST", "/api/v1/links/fetch", &link))?;
+
+            // After a restart, the link would wait for its daily check.
+            let dataset = format!("/api/v1/datasets/{}", self.listings[&(lister, 1)]);
+            self.wait(|| {
+                let files = self.apis[lister].read(&dataset)?["files"].take();
+                Invariant::NothingPrivate.require(items(&files).is_empty(), || {
+                    format!("{dataset} keeps a file that its owner has removed")
+                })
+            })?;
         }
         Ok(())
     }

@@ -178,6 +178,11 @@ impl System {
         Invariant::NothingLost.require(response.is_success(), || response.to_string())
     }
 
+    pub(super) fn undo_removal(&self, step: Step<'_>) -> anyhow::Result<()> {
+        let newest = step.file(step.before).trashed.last().context("nothing is in the trash")?;
+        self.restore_from_trash(step.operation.node, &step.before.editions[*newest].hash())
+    }
+
     pub(super) fn empty_trash(&self, node: usize) -> anyhow::Result<()> {
         self.apis[node].change("DELETE", "/api/v1/trash", &Value::Null).map(drop)
     }
@@ -234,10 +239,11 @@ impl System {
 
     pub(super) fn remove(&self, step: Step<'_>) -> anyhow::Result<()> {
         let file = step.file(step.before);
-        let newest = file.editions.last().context("the file has no edition")?;
         let options = match step.operation.kind {
+            Kind::Trash => "&trash=true".to_owned(),
             Kind::Erase => "&personal_data=true".to_owned(),
             Kind::EraseEdition => {
+                let newest = file.editions.last().context("the file has no edition")?;
                 format!("&personal_data=true&edition={}", step.before.editions[*newest].hash())
             }
             _ => String::new(),
