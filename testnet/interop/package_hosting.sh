@@ -43,6 +43,39 @@ try_first_installation() {
   if on journalctl --unit=dela | grep 'link?code='; then fail "the log contains a sign-in link"; fi
 }
 
+try_daily_backup() {
+  say "a first installation has private, dated backups"
+  on systemctl --quiet is-active dela-backup.timer || fail "the timer is not running"
+  for _ in 1 2; do
+    on systemctl start dela-backup.service || fail "$(on journalctl --unit=dela-backup)"
+  done
+  expect -000002- ls /var/backups/dela
+  expect '700 dela' stat -c '%a %U' /var/backups/dela
+  expect 'backed up' dela status
+}
+
+try_manual() {
+  say "the manual's links lead to installed files"
+  local page link count=0
+  on test -s /usr/share/dela/monitoring/alerts.yml || fail "the alert rules are missing"
+  while IFS=: read -r page link; do
+    on test -e "${page%/*}/$link" </dev/null || fail "$page links to $link"
+    count=$((count + 1))
+  done < <(on grep -roP --include='*.md' '\]\(\K[^):#]+(?=[)#])' /usr/share/doc/dela | sort -u)
+  [ "$count" -gt 100 ] || fail "only $count links were found"
+}
+
+try_move() {
+  say "an installation takes over the folders from a server with other user numbers"
+  local token
+  token=$(on dela token add nightly --role publish 2>/dev/null)
+  on dpkg --purge dela >/dev/null
+  on chown -R 4242:4242 /var/lib/dela /var/backups/dela
+  expect "Dela is running" env DEBIAN_FRONTEND=noninteractive dpkg --install /try/new.deb
+  on env DELA_TOKEN="$token" dela doctor >/dev/null || fail "$(on dela doctor)"
+  on systemctl start dela-backup.service || fail "$(on journalctl --unit=dela-backup)"
+}
+
 # Prints everything that dela-add-agency can change.
 host_state() {
   on sh -c 'cat /etc/passwd /etc/group /etc/dela/agencies/*/*
@@ -185,11 +218,12 @@ agency_ids() {
 try_backup() {
   say "back up and restore one agency, as several-agencies.md describes"
   local name=is-och-farled data=/var/lib/dela-agencies/is-och-farled
-  on sh -ec "umask 077; dela-agency $name delad backup - >/tmp/agency.tar
+  on sh -ec "systemctl is-active dela-backup@$name.timer
+    systemctl start dela-backup@$name.service
     systemctl stop dela@$name
     mv $data /tmp/before
     install -d -o dela-$name -g dela-$name -m 0700 $data
-    dela-agency $name delad restore - </tmp/agency.tar
+    cat /var/backups/dela-$name/*.tar | dela-agency $name delad restore -
     systemctl start dela@$name" >/dev/null
   eventually on dela-agency "$name" dela search djup
   eventually prints 200000 on dela-agency "$name" dela rows --count --csv \
