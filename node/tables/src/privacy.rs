@@ -3,7 +3,7 @@
 //! The cells of the file's tables are checked first, so that a finding can name a column and a
 //! row. A second pass covers all other text, independently of the table readers and their
 //! limits. If a schema may have skipped or renamed cells, the tables are also checked as they are
-//! read without it. docs/how-to/personal-data.md describes the rules.
+//! read without it. docs/reference/personal-data.md describes the rules.
 //!
 //! Invariants: a part of the file that was not searched is always reported, as a finding or as a
 //! warning; and no message repeats a number.
