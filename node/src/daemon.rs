@@ -124,6 +124,11 @@ enum Command {
     },
     Backup(BackupArgs),
     Restore(RestoreArgs),
+    /// Tell a stopped node that its machine has returned to a snapshot
+    ///
+    /// As after a restore, jobs and sources then wait for `dela resume`, and named tokens are
+    /// disabled. A node with peers usually notices a snapshot by itself. A node without peers cannot.
+    WentBack,
     /// Compact the store (the node's database) to free unused disk space
     ///
     /// The node must be stopped. The new store is written next to the old one, so no data is lost
@@ -258,6 +263,7 @@ pub fn main_until(
             print(backup::backup(Some(program), config, &surroundings, &args))
         }
         Some(Command::Restore(args)) => print(backup::restore(config, &args)),
+        Some(Command::WentBack) => print(offline_commands::went_back(config)),
         Some(Command::Compact) => print(offline_commands::compact(config)),
         Some(Command::Keys { what }) => print(keys::run(config, what.as_ref())),
         Some(Command::Recovery { what }) => print(recovery::run(config, &arguments.flags, &what)),

@@ -94,7 +94,7 @@ pub(super) struct BackupArgs {
     new_passphrase_file: Option<PathBuf>,
 }
 
-/// What the node needs from outside its data folder.
+/// The files that the node needs from outside its data folder.
 #[derive(Debug, Default)]
 pub(super) struct Surroundings {
     /// The settings file, which is backed up wherever it is.
@@ -212,7 +212,7 @@ pub(super) enum BackupError {
         free: u64,
     },
     /// The file is not a backup that can be restored.
-    #[error("{path} is not a backup that this version can restore: {why}; nothing was restored")]
+    #[error("cannot restore {path}: {why}; nothing was restored")]
     Unreadable {
         /// The file.
         path: PathBuf,
@@ -285,7 +285,8 @@ fn make(
     let current = config.passphrase_file.as_deref().and_then(|file| Passphrase::read(file).ok());
     let keys = Keys::read(data, current.as_ref(), new.as_ref())?;
     let (agency, label) = (&keys.agency, BackupMetadata::new(keys.agency.id(), surroundings));
-    let (settings, folder) = (surroundings.settings.as_deref(), Generations::open(args, &label)?);
+    let (settings, mut folder) =
+        (surroundings.settings.as_deref(), Generations::open(args, &label)?);
     let target = match &folder {
         Some(folder) => Some(folder.next().to_owned()),
         None => single_target(&args.file)?,
@@ -294,7 +295,8 @@ fn make(
     let replaces = target.map_or(Ok(false), |file| overwrite::check(file, agency))?;
     let replaced = target.filter(|_| replaces);
     replaced.map(|path| overwrite::check_ancestry(path, data)).transpose()?;
-    let earlier = replaced.or_else(|| folder.as_ref()?.newest());
+    let newest = folder.as_ref().and_then(Generations::newest).map(Path::to_owned);
+    let earlier = replaced.or(newest.as_deref());
     if let (Some(why), Some(path)) = (&keys.fault, earlier) {
         return Err(BackupError::WouldLoseKeys { path: path.to_owned(), why: why.clone() });
     }
@@ -313,6 +315,13 @@ fn make(
     let removals = dela_store::Removals::peek(data, &agency.id()).map_err(at(data))?;
     let editions = read.editions_without(removals.as_ref());
     let mut receipt = BackupReceipt::new(data, agency, label.made_at).every(args.every);
+    if let Some(folder) = &mut folder {
+        folder.set_aside(&supersedes, &mut receipt);
+    }
+    if let Some(file) = target {
+        // The copy of the receipt in the backup then tells a restored node where that backup is.
+        receipt.note_kept(file, label.made_at, folder.is_none().then_some(1));
+    }
     let parts = BackupContents {
         data,
         settings,
@@ -340,10 +349,8 @@ fn make(
         warnings += UNPUBLISHED_REMOVAL;
     }
     warnings += &passphrase_warnings(config, args);
-    match (&folder, target) {
-        (Some(folder), _) => warnings += &folder.prune(data, &supersedes, &mut receipt)?,
-        (None, Some(file)) => receipt.note_kept(file, label.made_at, Some(1)),
-        (None, None) => {}
+    if let Some(folder) = &folder {
+        warnings += &folder.prune(data, &supersedes, &mut receipt)?;
     }
     warnings += &save_receipt(&receipt, data);
     // If stderr is closed, `dela doctor` still reports the same files.

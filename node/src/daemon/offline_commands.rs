@@ -1,5 +1,5 @@
-//! Offline subcommands, which need no running node: `init`, `card`, `found`, `join`, `compact` and
-//! `man`.
+//! Offline subcommands, which need no running node: `init`, `card`, `found`, `join`, `went-back`,
+//! `compact` and `man`.
 
 use std::path::{Path, PathBuf};
 use std::{fs, io};
@@ -46,6 +46,9 @@ pub(super) enum CommandError {
          federation found`"
     )]
     Running,
+    /// A node is running on the data folder, and the command has no online form.
+    #[error("a node is running on this data folder: stop it, and repeat the command")]
+    NotStopped,
     /// The agency's card cannot be signed.
     #[error(transparent)]
     Card(#[from] CardError),
@@ -145,6 +148,21 @@ pub(super) fn join(config: &Config, invitation: &str) -> Result<String, CommandE
         "start the node to move it to {name} and apply for membership\nthen run `dela federation` \
          to see the status of the application\n"
     ))
+}
+
+/// Sets the flag that the data folder has gone back in time, and returns the text to print.
+pub(super) fn went_back(config: &Config) -> Result<String, CommandError> {
+    if !Identity::exists(&config.data) {
+        return Err(CommandError::NoAgency(config.data.clone()));
+    }
+    let _held = hold(config).map_err(|error| match error {
+        CommandError::Running => CommandError::NotStopped,
+        other => other,
+    })?;
+    data_folder::went_back::set(&config.data, None).map_err(at(&config.data))?;
+    Ok("jobs and sources now wait, and named tokens are disabled\nstart the node, and run `dela \
+        doctor` to see what to check\n"
+        .to_owned())
 }
 
 /// Compacts the store, and reports how much space that freed.

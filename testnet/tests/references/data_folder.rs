@@ -19,7 +19,7 @@ temporary.
   brings it back.
 - **Cells:** whether it can hold cells of shared files. A removal erases them, or deletes the whole
   name.
-- **If damaged:** the node rebuilds it, raises a [problem](../how-to/back-up.md#damaged-state), or
+- **If damaged:** the node rebuilds it, raises a [problem](recovery.md#damaged-state), or
   refuses to start. Damage to `token` and `delad.toml` is noticed only if it makes them invalid.
 
 Secret files must be readable only by their owner; `delad` refuses them otherwise. A passphrase file

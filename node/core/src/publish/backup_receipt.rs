@@ -6,6 +6,7 @@
 use std::fs::{self, File};
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
+use std::time::UNIX_EPOCH;
 
 use core::time::Duration;
 use dela_os::{atomic_file, data_folder};
@@ -42,6 +43,9 @@ pub struct BackupReceipt {
     /// The backups that existed after it, as far as the command could see them.
     #[serde(default)]
     kept: Vec<KeptBackup>,
+    /// Those of them that the data folder does not continue, as after a return to a snapshot.
+    #[serde(default)]
+    ahead: Vec<KeptBackup>,
 }
 
 /// How many earlier backups show the schedule: a week of nightly ones, with its weekend.
@@ -67,7 +71,8 @@ impl BackupReceipt {
     pub fn new(folder: &Path, agency: &Agency, made_at: Timestamp) -> Self {
         let home = CurrentFederation::of(folder).ok().flatten();
         let federation = home.map(|home| home.federation.id());
-        let (key, before) = (agency.current().key.to_string(), Self::read(folder));
+        let key = agency.current().key.to_string();
+        let before = Self::read(folder);
         let mut receipt = Self {
             made_at,
             key,
@@ -75,6 +80,7 @@ impl BackupReceipt {
             earlier: Vec::new(),
             every_hours: None,
             kept: Vec::new(),
+            ahead: Vec::new(),
         };
         if let Some(before) = before {
             let times = [before.made_at].into_iter().chain(before.earlier);
@@ -83,6 +89,7 @@ impl BackupReceipt {
             let is_kept = |every: &u32| made_at.since(before.made_at) <= grace(hours(*every));
             receipt.every_hours = before.every_hours.filter(is_kept);
             receipt.kept = before.kept;
+            receipt.ahead = before.ahead;
         }
         receipt
     }
@@ -109,11 +116,26 @@ impl BackupReceipt {
     pub fn note_kept(&mut self, path: &Path, made_at: Timestamp, outlasts: Option<u32>) {
         let until =
             self.interval().zip(outlasts).map(|(every, count)| self.made_at.after(every * count));
-        let path = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
-        let backup = KeptBackup::new(path.display().to_string(), made_at, until);
-        self.kept.retain(|other| other.path != backup.path && Path::new(&other.path).exists());
-        self.kept.insert(0, backup);
-        self.kept.truncate(KEPT_MAX);
+        insert(&mut self.kept, path, made_at, until);
+    }
+
+    /// Returns whether the backup from this time has a state that the data folder never reached.
+    /// The answer is unknown if the folder has no record of any backup.
+    pub fn is_ahead(&self, made_at: Timestamp) -> Option<bool> {
+        let is_in = |list: &[KeptBackup]| list.iter().any(|backup| backup.made_at == made_at);
+        let is_later = made_at > *self.earlier.first()?;
+        Some(is_in(&self.ahead) || is_later && !is_in(&self.kept))
+    }
+
+    /// Notes a backup that is never deleted, because it may have something that the node has lost.
+    pub fn note_ahead(&mut self, path: &Path, made_at: Timestamp) {
+        insert(&mut self.ahead, path, made_at, None);
+        self.note_kept(path, made_at, None);
+    }
+
+    /// Returns the backups that are ahead of the data folder and still exist.
+    pub(crate) fn ahead(&self) -> impl Iterator<Item = &KeptBackup> {
+        self.ahead.iter().filter(|backup| Path::new(&backup.path).exists())
     }
 
     pub(crate) fn read(folder: &Path) -> Option<Self> {
@@ -129,9 +151,41 @@ impl BackupReceipt {
     }
 }
 
+/// Puts a backup first in a list, and drops those that no longer exist.
+fn insert(list: &mut Vec<KeptBackup>, path: &Path, made_at: Timestamp, until: Option<Timestamp>) {
+    let path = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
+    let backup = KeptBackup::new(path.display().to_string(), made_at, until);
+    list.retain(|other| other.path != backup.path && Path::new(&other.path).exists());
+    list.insert(0, backup);
+    list.truncate(KEPT_MAX);
+}
+
+/// Returns the agency's other dated backups in the folder of the latest known one. A node that has
+/// gone back in time has no record of the later ones.
+fn unrecorded(known: &[KeptBackup]) -> Option<Vec<KeptBackup>> {
+    let (folder, agency) = known.iter().find_map(|backup| {
+        let path = Path::new(&backup.path);
+        let (agency, _) = path.file_name()?.to_str()?.strip_prefix("dela-")?.split_once('-')?;
+        Some((path.parent()?, agency))
+    })?;
+    let prefix = format!("dela-{agency}-");
+    let describe = |entry: io::Result<fs::DirEntry>| {
+        let entry = entry.ok()?;
+        let path = entry.path();
+        let is_dated =
+            entry.file_name().to_str()?.starts_with(&prefix) && path.extension()? == "tar";
+        let is_known = known.iter().any(|backup| Path::new(&backup.path) == path);
+        let written = entry.metadata().ok()?.modified().ok()?.duration_since(UNIX_EPOCH).ok()?;
+        let made_at = Timestamp::default().after(written);
+        (is_dated && !is_known).then(|| KeptBackup::new(path.display().to_string(), made_at, None))
+    };
+    Some(fs::read_dir(folder).ok()?.filter_map(describe).take(KEPT_MAX).collect())
+}
+
 /// Returns the known backups that were made at or after a time, oldest first.
 pub fn kept_since(folder: &Path, time: Timestamp) -> Vec<KeptBackup> {
     let mut kept = BackupReceipt::read(folder).map(|receipt| receipt.kept).unwrap_or_default();
+    kept.extend(unrecorded(&kept).unwrap_or_default());
     kept.retain(|backup| backup.made_at >= time);
     kept.sort_by_key(|backup| backup.made_at);
     kept
@@ -204,8 +258,15 @@ mod tests {
             let mut earlier: Vec<_> =
                 times.iter().map(|it| Timestamp::default().after(hours(*it))).collect();
             let (made_at, key, kept) = (earlier.remove(0), String::new(), Vec::new());
-            let receipt =
-                BackupReceipt { made_at, key, federation: None, earlier, every_hours: None, kept };
+            let receipt = BackupReceipt {
+                made_at,
+                key,
+                federation: None,
+                earlier,
+                every_hours: None,
+                kept,
+                ahead: Vec::new(),
+            };
             assert_eq!(receipt.interval(), interval.map(hours), "{times:?}");
             assert_eq!(receipt.every(Some(6)).interval(), Some(hours(6)));
         }

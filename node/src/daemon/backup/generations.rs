@@ -2,6 +2,7 @@
 //!
 //! Invariants:
 //! - A backup is deleted only if the new one could have replaced it.
+//! - A backup that the data folder does not continue is never deleted.
 //! - Nothing is deleted while the node has gone back in time, and no other agency's backup ever is.
 //! - The order comes from the numbers in the names, so a wrong clock cannot change it.
 
@@ -31,6 +32,8 @@ pub(super) struct Generations {
     keep: u32,
     /// The agency's earlier backups, newest first.
     earlier: Vec<PathBuf>,
+    /// Those of them that have a state which the data folder never reached.
+    ahead: Vec<PathBuf>,
     next: PathBuf,
 }
 
@@ -65,7 +68,24 @@ impl Generations {
         let number = numbered.first().map_or(1, |(newest, _)| newest.saturating_add(1));
         let next = folder.join(format!("{prefix}{number:06}-{}.tar", Day::of(label.made_at)));
         let earlier = numbered.into_iter().map(|(_, name)| folder.join(name)).collect();
-        Ok(Some(Self { folder, keep: args.keep.unwrap_or(KEPT_BY_DEFAULT), earlier, next }))
+        let keep = args.keep.unwrap_or(KEPT_BY_DEFAULT);
+        Ok(Some(Self { folder, keep, earlier, ahead: Vec::new(), next }))
+    }
+
+    /// Takes the backups that are ahead of the data folder out of the rotation.
+    pub(super) fn set_aside(&mut self, supersedes: Supersedes<'_>, receipt: &mut BackupReceipt) {
+        for path in &self.earlier {
+            let Some(made_at) = overwrite::made_at(path) else { continue };
+            if receipt.is_ahead(made_at).unwrap_or_else(|| supersedes(path).is_err()) {
+                receipt.note_ahead(path, made_at);
+                self.ahead.push(path.clone());
+            }
+        }
+    }
+
+    /// Returns the earlier backups that are deleted in turn, newest first.
+    fn rotating(&self) -> impl Iterator<Item = &PathBuf> {
+        self.earlier.iter().filter(|path| !self.ahead.contains(path))
     }
 
     /// Returns the path of the new backup.
@@ -80,7 +100,7 @@ impl Generations {
 
     /// Returns the earlier backups that the new one makes one too many.
     fn surplus(&self) -> impl Iterator<Item = &PathBuf> {
-        self.earlier.iter().skip(self.keep as usize - 1).filter(|path| path.exists())
+        self.rotating().skip(self.keep as usize - 1).filter(|path| path.exists())
     }
 
     /// Fails unless the disk has room for `bytes`. If necessary, it first deletes the backups that would
@@ -114,6 +134,14 @@ impl Generations {
         receipt: &mut BackupReceipt,
     ) -> Result<String, BackupError> {
         let (mut warnings, is_pruned) = (String::new(), !has_gone_back(data));
+        for path in &self.ahead {
+            let _ = writeln!(
+                warnings,
+                "warning: {} is kept, because it is newer than the state that this node has gone \
+                 back to. Restore it with `delad restore`, or move it away",
+                path.display()
+            );
+        }
         for path in self.surplus() {
             if !is_pruned {
                 warnings += "note: no earlier backup is deleted until you run `dela resume`\n";
@@ -126,7 +154,7 @@ impl Generations {
                 }
             }
         }
-        let all = (0..).zip([&self.next].into_iter().chain(&self.earlier));
+        let all = (0..).zip([&self.next].into_iter().chain(self.rotating()));
         for (age, path) in all.filter(|(_, path)| path.exists()) {
             let outlasts = self.keep.checked_sub(age).filter(|count| is_pruned && *count > 0);
             receipt.note_kept(

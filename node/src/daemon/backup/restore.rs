@@ -218,10 +218,17 @@ fn unpack(input: impl Read, draft: &Path) -> Result<(BackupMetadata, Option<Hash
         let target = draft.join(&path);
         let written = fs::create_dir_all(atomic_file::folder_of(&target))
             .and_then(|()| entry.unpack(&target));
-        written.map_err(|error| format!("{}: {error}", path.display()))?;
+        if let Err(error) = written {
+            let has_ended = entry.read(&mut [0]).is_ok_and(|count| count == 0);
+            let is_short = target.metadata().is_ok_and(|file| file.len() < entry.size());
+            let why = if has_ended && is_short { TRUNCATED } else { &error.to_string() };
+            return Err(format!("{why} ({})", path.display()));
+        }
     }
-    Err("it is truncated".to_owned())
+    Err(TRUNCATED.to_owned())
 }
+
+const TRUNCATED: &str = "it is truncated, so copy it again or choose another backup";
 
 fn read_label(first: Entry<'_, impl Read>) -> Result<BackupMetadata, String> {
     let is_label = first.path().is_ok_and(|path| path == Path::new(LABEL));

@@ -450,10 +450,38 @@ fn dated_backups_are_pruned_unless_the_node_has_gone_back_or_one_has_more() {
 
     let older = RestoreArgs { file: PathBuf::from(&listed[0].path), resume: false };
     restore(&machine.config("new"), &older).unwrap();
+    assert_eq!(receipts::kept_since(&machine.path("new"), listed[0].made_at).len(), 2);
     assert_eq!(machine.back_up_dated("new"), [2, 3, 4]);
     went_back::clear(&machine.path("new")).unwrap();
     // The third is newer than the one that was restored, so it may have what the node lacks.
     assert_eq!(machine.back_up_dated("new"), [3, 4, 5]);
+}
+
+#[test]
+fn backups_from_after_a_snapshot_are_kept_without_an_end_date() {
+    let machine = Machine::new();
+    let receipt = machine.path("data").join(receipts::RECEIPT);
+    machine.back_up_dated("data");
+    let snapshot = fs::read(&receipt).unwrap();
+    machine.back_up_dated("data");
+    fs::write(&receipt, snapshot).unwrap();
+
+    let kept: Vec<_> = (0..3).map(|_| machine.back_up_dated("data")).collect();
+    assert_eq!(kept, [[1, 2, 3], [2, 3, 4], [2, 4, 5]]);
+    let listed = receipts::kept_since(&machine.path("data"), Timestamp::default());
+    let has_end: Vec<_> = listed.iter().map(|backup| backup.until.is_some()).collect();
+    assert_eq!(has_end, [false, true, true]);
+}
+
+#[test]
+fn a_backup_that_ends_within_a_file_is_called_truncated() {
+    let machine = Machine::new();
+    fs::write(machine.path("data/sources/large"), vec![b' '; 400_000]).unwrap();
+    machine.back_up(None).unwrap();
+    let file = File::options().write(true).open(machine.path("backup.tar")).unwrap();
+    file.set_len(200_000).unwrap();
+    let error = machine.restore("new").unwrap_err().to_string();
+    assert!(error.contains("it is truncated"), "{error}");
 }
 
 #[test]

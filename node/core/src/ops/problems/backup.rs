@@ -58,6 +58,7 @@ pub(crate) fn find(
     found.extend(agency.and_then(|agency| old_keys(agency, made_at, receipt.as_ref(), say)));
     let interval = receipt.as_ref().and_then(BackupReceipt::interval);
     let age_max = interval.map_or(AGE_MAX, |interval| backup::grace(interval).min(AGE_MAX));
+    found.extend(receipt.as_ref().and_then(|receipt| ahead(receipt, say)));
     found.extend(receipt.and_then(|receipt| other_federation(folder, &receipt, say)));
     let is_marked = backup::is_misdated(folder, made_at);
     if is_marked || SteadyClock::of(folder).bounds(now).is_future(made_at) {
@@ -98,6 +99,28 @@ fn failed(folder: &Path, say: Localiser) -> Option<Problem> {
         "Fix the error and run `delad backup` again.",
     );
     Some(Problem::new(KIND, "failed", cause, remedy).since(at).with_detail(error))
+}
+
+fn ahead(receipt: &BackupReceipt, say: Localiser) -> Option<Problem> {
+    let paths: Vec<&str> = receipt.ahead().map(|backup| backup.path.as_str()).collect();
+    let count = Some(paths.len()).filter(|count| *count > 0)?;
+    let cause = say.of(
+        format!(
+            "Webbplatsen har gått tillbaka i tiden. Nyare säkerhetskopior ({count}) kan ha sådant \
+             som den saknar, så de raderas aldrig automatiskt."
+        ),
+        format!(
+            "The node has gone back in time. Newer backups ({count}) may have something that it \
+             lacks, so they are never deleted automatically."
+        ),
+    );
+    let remedy = say.of(
+        "Återställ den nyaste av dem, eller flytta bort dem. Om maskinen har gått tillbaka till en \
+         ögonblicksbild: stoppa webbplatsen och kör `delad went-back`.",
+        "Restore the newest of them, or move them away. If the machine has returned to a snapshot, \
+         stop the node and run `delad went-back`.",
+    );
+    Some(Problem::new(KIND, "ahead", cause, remedy).with_detail(paths.join(", ")))
 }
 
 fn old_keys(
