@@ -43,6 +43,7 @@ mod entry;
 mod erasure;
 mod error;
 mod fetch;
+mod file_names;
 mod folder;
 #[cfg(feature = "fuzz")]
 #[doc(hidden)]

@@ -4,6 +4,7 @@
 
 mod capabilities;
 mod fields;
+mod ordinary;
 
 use dela_tables::collect::{
     Api, Collected, Failure, FileFormat, PageRequest, PageResponse, Task, collect,

@@ -17,6 +17,7 @@ use super::requests::call;
 use super::site::Site;
 use super::{get, write};
 
+mod apis;
 mod contracts;
 mod freshness;
 mod redaction;

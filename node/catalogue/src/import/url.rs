@@ -5,26 +5,7 @@
 
 use std::borrow::Cow;
 
-/// The query parameters that hold a page number, in lower case.
-const PAGE_NUMBERS: [&str; 6] =
-    ["page", "_page", "page[number]", "pagenumber", "page_number", "pageindex"];
-
-/// The query parameters that hold the number of items to skip, in lower case.
-const OFFSETS: [&str; 7] =
-    ["offset", "_offset", "page[offset]", "start", "startindex", "skip", "$skip"];
-
-/// The query parameters that hold the size of a page, in lower case.
-const LIMITS: [&str; 9] = [
-    "limit",
-    "_limit",
-    "rows",
-    "per_page",
-    "page_size",
-    "pagesize",
-    "page[size]",
-    "hitsperpage",
-    "$top",
-];
+use dela_tables::collect::PageParameter;
 
 /// An absolute or relative URL, without its fragment.
 #[derive(Debug, Clone, Copy)]
@@ -71,20 +52,20 @@ impl<'a> Url<'a> {
     }
 
     pub(super) fn position(self) -> Option<Position> {
-        let find = |names, is_offset| {
-            self.number(names).map(|(name, value)| Position { name, value, is_offset })
+        let find = |meaning, is_offset| {
+            self.number(meaning).map(|(name, value)| Position { name, value, is_offset })
         };
-        find(&PAGE_NUMBERS[..], false).or_else(|| find(&OFFSETS[..], true))
+        find(PageParameter::Number, false).or_else(|| find(PageParameter::Offset, true))
     }
 
     /// Returns the page size that the URL requests.
     pub(super) fn limit(self) -> Option<u64> {
-        self.number(&LIMITS).map(|(_, value)| value)
+        self.number(PageParameter::Size).map(|(_, value)| value)
     }
 
-    fn number(self, names: &[&str]) -> Option<(String, u64)> {
+    fn number(self, meaning: PageParameter) -> Option<(String, u64)> {
         let mut named =
-            self.parameters().filter(|(name, _)| names.contains(&name.to_lowercase().as_str()));
+            self.parameters().filter(|(name, _)| PageParameter::from_name(name) == Some(meaning));
         named.find_map(|(name, value)| Some((name.into_owned(), value.trim().parse().ok()?)))
     }
 

@@ -95,6 +95,22 @@ pub struct Web {
     explanation: Mutex<Option<String>>,
 }
 
+/// Returns the number of rows on all pages, if a header states it.
+fn stated_rows(headers: &HeaderMap) -> Option<u64> {
+    const TOTALS: [&str; 5] =
+        ["x-total-count", "x-total", "total-count", "x-pagination-total-count", "x-wp-total"];
+    let text = |name: &str| headers.get(name)?.to_str().ok();
+    // PostgREST sends `0-99/250`, and others `items 0-99/250`.
+    let range = text("content-range").filter(|range| !range.starts_with("bytes"));
+    let of_range = range.and_then(|range| range.rsplit('/').next());
+    TOTALS
+        .into_iter()
+        .filter_map(text)
+        .chain(of_range)
+        .filter_map(|total| total.trim().parse().ok())
+        .max()
+}
+
 /// The paging information in the headers of a response.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct PageLinks {
@@ -194,10 +210,15 @@ impl Web {
         json_body: Option<&str>,
         to: &mut dyn Write,
     ) -> Result<(Answer, PageLinks), FetchError> {
-        let (answer, headers) = self.follow_patiently(request, json_body, to)?;
+        let (mut answer, headers) = self.follow_patiently(request, json_body, to)?;
         let (next, has_previous) = adjacent_pages(&links(&headers));
-        let total = text(&headers, header::HeaderName::from_static("x-total-count"));
-        let total = total.and_then(|total| total.trim().parse().ok());
+        let total = stated_rows(&headers);
+        // A first page and its validators may stay the same while the table grows.
+        if total.is_some()
+            && let Answer::Found(document) = &mut answer
+        {
+            document.validators = Validators::default();
+        }
         Ok((answer, PageLinks { next, has_previous, total }))
     }
 

@@ -9,6 +9,7 @@ use dela_protocol::id::FileId;
 use super::decision::{Baseline, Decision};
 use super::entry::JobEntry;
 use super::fetch::{Previous, cancelled};
+use super::file_names::NamedPeriod;
 use super::interruption::{Interruption, editions_of};
 use super::source::{is_folder, not_a_folder};
 use super::target::{Delivery, Target};
@@ -181,6 +182,7 @@ impl Jobs {
             validators: fetched.validators.clone(),
             fetched_at: now(),
             modified_at: fetched.modified_at,
+            name: fetched.name.clone(),
             original: None,
             rules_changed_at: baseline.rules_changed_at,
         };
@@ -266,7 +268,20 @@ impl Jobs {
         {
             return Some(concerns::overruled());
         }
-        let is_older = fetched.modified_at? < target.state.delivered.as_ref()?.modified_at?;
+
+        let last = target.state.delivered.as_ref()?;
+        let period = |name: &Option<String>| NamedPeriod::of(name.as_ref()?);
+        let is_older = match period(&fetched.name).zip(period(&last.name)) {
+            Some((new, old)) if new.is_before(&old) => true,
+            Some((new, old)) if old.is_before(&new) => false,
+            _ => {
+                let is_other_file = last.name.is_some() && fetched.name != last.name;
+                let repeats_edition = is_other_file
+                    && hash != last.file
+                    && is_among(editions_of(attempt.files, &target.name));
+                repeats_edition || fetched.modified_at? < last.modified_at?
+            }
+        };
         is_older.then(concerns::older_file)
     }
 

@@ -1,6 +1,6 @@
 //! Fetches a job's file from any source, on a thread of its own and within the time limit.
 
-use std::io::Write as _;
+use std::io::{self, Write as _};
 use std::time::{Duration, Instant};
 
 use dela_catalogue::fetch::{Answer, Request, Validators};
@@ -8,17 +8,18 @@ use dela_files::Received;
 use dela_protocol::api::{JobProgress, NewJob};
 use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
 use dela_protocol::time::Timestamp;
-use dela_tables::collect::{Collected, Task};
+use dela_tables::collect::{Collected, FileFormat};
 use dela_tables::schema::TableSchema;
 use tokio_util::sync::CancellationToken;
 
+use super::file_names::require_fitting_name;
 use super::folder::{Folder, Listing};
-use super::source::{Source, format_of, not_a_folder, url_of};
+use super::source::{Source, not_a_folder, url_of};
 use super::{JobError, Jobs, Reason, command, postgres};
 use crate::fetch::spool::{Progress, Spool};
 use crate::fetch::{Limits, Web};
 use crate::links::paging::is_paged;
-use crate::sandbox::collect::{api_of_download, require_only_page};
+use crate::sandbox::collect::{Download, require_only_page};
 use crate::sandbox::on_thread;
 
 /// Follows or stops a run. Clones share it.
@@ -64,6 +65,15 @@ impl Fetched {
             digest: None,
             modified_at: None,
         }
+    }
+
+    fn from_pages(
+        spool: Spool,
+        mut table: Collected,
+        previous: &Previous,
+    ) -> Result<Self, JobError> {
+        table.or_columns(&previous.columns);
+        Self::from_table(spool, &table, table.schema())
     }
 
     fn from_table(spool: Spool, table: &Collected, schema: TableSchema) -> Result<Self, JobError> {
@@ -133,7 +143,7 @@ impl Jobs {
     ) -> Result<Option<Fetched>, JobError> {
         let folder = self.folder_of(job)?;
         self.isolated(run, |jobs, run| async move {
-            let spool = Spool::new(jobs.0.publisher.files(), SHARED_FILE_BYTES_MAX, run.progress)?;
+            let spool = jobs.spool(&run)?;
             folder.copy(name.as_ref(), known.as_ref(), &jobs.0.access, spool).await
         })
         .await
@@ -178,9 +188,6 @@ impl Jobs {
         run: &RunHandle,
     ) -> Result<Option<Fetched>, JobError> {
         let access = &self.0.access;
-        let publisher = &self.0.publisher;
-        let new_spool =
-            || Spool::new(publisher.files(), SHARED_FILE_BYTES_MAX, run.progress.clone());
         let limits = Limits { document: self.timeout(), ..Limits::default() };
         let deadline = Instant::now() + self.timeout();
         let contact = access.contact.as_deref();
@@ -193,53 +200,85 @@ impl Jobs {
             contact,
         );
         let web = web.with_outbound(&access.outbound_for(url_of(&job.from))?).for_source();
-        let collect = |task: &Task, mut spool: Spool| {
-            let collected = publisher.readers().collect(task, &web, Duration::ZERO, &mut spool);
-            let mut table =
-                collected.map_err(|error| JobError::from(error).quoting(web.explanation()))?;
-            table.or_columns(&previous.columns);
-            Fetched::from_table(spool, &table, table.schema())
-        };
-        let mut spool = new_spool()?;
-        let source = Source::parse(job, access)?;
-        let may_collect = matches!(source, Source::File(_));
-        Ok(Some(match source {
-            Source::Pages(task) => collect(&task, spool)?,
-            Source::File(url) | Source::Download(url) => {
-                let known = previous.validators.as_ref().filter(|_| !is_paged(&url));
-                let bytes_max = usize::try_from(SHARED_FILE_BYTES_MAX).unwrap_or(usize::MAX);
-                let request = Request { address: &url, accept: "*/*", bytes_max, known };
-                let answer = web.save_page(&request, None, &mut spool);
-                spool.flush()?;
-                let answer =
-                    answer.map_err(|error| JobError::from(error).quoting(web.explanation()))?;
-                let (Answer::Found(document), links) = answer else { return Ok(None) };
-                if may_collect && let Some(api) = api_of_download(&url, spool.draft.path(), &links)?
-                {
-                    collect(&Task::Pages(api, url, format_of(&job.file)?), new_spool()?)?
-                } else {
-                    require_only_page(&links)?;
-                    let validators = document.validators;
-                    Fetched {
-                        is_paged: is_paged(&url),
-                        validators,
-                        ..Fetched::new(spool.finish()?)
-                    }
-                }
+
+        let mut spool = self.spool(run)?;
+        let fetched = match Source::parse(job, access)? {
+            Source::Pages(task) => {
+                let table =
+                    self.0.publisher.readers().collect(&task, &web, Duration::ZERO, &mut spool);
+                Some(Fetched::from_pages(spool, explained(table, &web)?, previous)?)
             }
+            Source::File(url) => self.download(&url, Some(&job.file), &web, previous, spool)?,
+            Source::Download(url) => self.download(&url, None, &web, previous, spool)?,
             Source::Database { database, is_defined, query, format } => {
                 let client = postgres::connect(&database, is_defined, access).await?;
                 let (table, schema) = postgres::copy(&client, &query, format, &mut spool).await?;
-                Fetched::from_table(spool, &table, schema)?
+                Some(Fetched::from_table(spool, &table, schema)?)
             }
             Source::Folder(folder) => {
                 let listing = folder.list(access)?;
-                let newest = listing.files.last().ok_or_else(|| listing.no_match())?;
-                return folder.copy(&newest.stored_name, None, access, spool).await;
+                folder.copy(&listing.newest()?.stored_name, None, access, spool).await?
             }
             Source::Command(name, command) => {
-                Fetched::new(command::run(&name, &command, access, spool).await?)
+                Some(Fetched::new(command::run(&name, &command, access, spool).await?))
             }
+        };
+
+        if let Some(Fetched { received, declared: None, .. }) = &fetched {
+            require_fitting_name(&job.file, received.draft.path())?;
+        }
+        Ok(fetched)
+    }
+
+    fn spool(&self, run: &RunHandle) -> io::Result<Spool> {
+        Spool::new(self.0.publisher.files(), SHARED_FILE_BYTES_MAX, run.progress.clone())
+    }
+
+    /// Downloads a URL. With `table_name`, a first page is completed, in the format of that name.
+    fn download(
+        &self,
+        url: &str,
+        table_name: Option<&str>,
+        web: &Web,
+        previous: &Previous,
+        mut spool: Spool,
+    ) -> Result<Option<Fetched>, JobError> {
+        let is_paged = is_paged(url);
+        let known = if is_paged { None } else { previous.validators.as_ref() };
+        let bytes_max = usize::try_from(SHARED_FILE_BYTES_MAX).unwrap_or(usize::MAX);
+        let request = Request { address: url, accept: "*/*", bytes_max, known };
+        let answer = web.save_page(&request, None, &mut spool);
+        spool.flush()?;
+        let (Answer::Found(document), links) = explained(answer, web)? else { return Ok(None) };
+
+        if let Some(name) = table_name {
+            let download = Download {
+                url,
+                served_url: &document.address,
+                path: spool.draft.path(),
+                links: &links,
+                format: FileFormat::of_name(name),
+                converts: true,
+            };
+            let publisher = &self.0.publisher;
+            let mut rows =
+                Spool::new(publisher.files(), SHARED_FILE_BYTES_MAX, spool.progress.clone())?;
+            let table = publisher.readers().complete(&download, web, Duration::ZERO, &mut rows);
+            if let Some(table) = explained(table, web)? {
+                return Fetched::from_pages(rows, table, previous).map(Some);
+            }
+        }
+
+        require_only_page(&links)?;
+        Ok(Some(Fetched {
+            is_paged,
+            validators: document.validators,
+            ..Fetched::new(spool.finish()?)
         }))
     }
+}
+
+/// Adds the server's own words to an error.
+fn explained<T>(result: Result<T, impl Into<JobError>>, web: &Web) -> Result<T, JobError> {
+    result.map_err(|error| error.into().quoting(web.explanation()))
 }

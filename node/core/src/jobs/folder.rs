@@ -15,6 +15,7 @@ use dela_os::atomic_file::open_beneath;
 use dela_protocol::time::Timestamp;
 use glob::Pattern;
 
+use super::file_names::NamedPeriod;
 use super::{Fetched, JobAccess, JobError, Reason};
 use crate::fetch::spool::Spool;
 use crate::publish::grouping::MATCHING;
@@ -50,6 +51,18 @@ impl Listing {
             .iter()
             .filter_map(|file| Some((&*file.name, timestamp(file.modified?))))
             .collect()
+    }
+
+    /// Returns the file that was modified last, among those whose names show no later export. An old
+    /// export may have been opened and saved again.
+    pub(super) fn newest(&self) -> Result<&ListedFile, JobError> {
+        let latest = self.files.iter().filter_map(|file| NamedPeriod::of(&file.name)).max();
+        let is_outdated = |file: &ListedFile| {
+            NamedPeriod::of(&file.name)
+                .zip(latest.as_ref())
+                .is_some_and(|(own, latest)| own.is_before(latest))
+        };
+        self.files.iter().rfind(|file| !is_outdated(file)).ok_or_else(|| self.no_match())
     }
 
     pub(super) fn no_match(&self) -> JobError {

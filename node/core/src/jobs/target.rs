@@ -54,6 +54,9 @@ pub(super) struct Delivery {
     /// When the file in a folder was last modified.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) modified_at: Option<Timestamp>,
+    /// Its name in that folder.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) name: Option<String>,
     /// The file that was fetched, if `file` is its redacted form.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) original: Option<FileId>,
@@ -71,6 +74,7 @@ impl Delivery {
             validators: Validators::default(),
             fetched_at,
             modified_at: None,
+            name: None,
             original: None,
             rules_changed_at: None,
         }

@@ -1,40 +1,17 @@
 //! Recognises the URL of an API that returns its rows in pages.
 
-use dela_tables::collect::{Api, FileFormat};
-
-/// The parameters that select a page, in lower case and without a leading `_` or `$`.
-const PAGE_PARAMETERS: [&str; 13] = [
-    "limit",
-    "offset",
-    "page",
-    "pagesize",
-    "page_size",
-    "per_page",
-    "top",
-    "skip",
-    "startindex",
-    "maxfeatures",
-    "resultoffset",
-    "resultrecordcount",
-    "rows",
-];
+use dela_tables::collect::{Api, FileFormat, PageParameter};
 
 /// Returns whether a response from this URL may be only the first page of a table.
 pub(crate) fn is_paged(address: &str) -> bool {
     let address = address.split('#').next().unwrap_or_default().to_lowercase();
-    let (place, query) = address.split_once('?').unwrap_or((&address, ""));
+    let place = address.split('?').next().unwrap_or_default();
     let path: Vec<&str> = place.split('/').skip(3).filter(|part| !part.is_empty()).collect();
     let last = path.last().and_then(|last| last.split('.').next()).unwrap_or_default();
     let is_paged_route = last == "items" && path.contains(&"collections")
         || last != "export" && path.windows(2).any(|pair| pair == ["rowstore", "dataset"])
         || last.starts_with("datastore_search");
-    let selects_page =
-        query.split('&').filter_map(|pair| pair.split_once('=')).any(|(name, value)| {
-            let name = name.trim_start_matches("%24").trim_start_matches(['_', '$']);
-            // Opendatasoft exports all rows with `limit=-1`.
-            PAGE_PARAMETERS.contains(&name) && value.parse::<u64>().is_ok()
-        });
-    is_paged_route || selects_page
+    is_paged_route || PageParameter::is_in(&address)
 }
 
 /// Returns the format in which a link's pages are joined, unless its file's name promises another.

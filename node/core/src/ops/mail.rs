@@ -31,6 +31,13 @@ pub use settings::MailSettings;
 
 pub(crate) const KIND: &str = "mail";
 
+/// How long a relay may take to acknowledge a message (RFC 5321, section 4.5.3.2.6). A client that gives
+/// up earlier sends the message again, although it was delivered.
+const REPLY_TIMEOUT: Duration = Duration::from_secs(10 * 60);
+
+/// The same for a test message, for which a person is waiting.
+const TEST_TIMEOUT: Duration = Duration::from_secs(20);
+
 /// The file with the problems that each recipient knows of.
 const FILE_NAME: &str = "mailed";
 const MAILED: StateFile<BTreeMap<String, Reported>> = StateFile::declared(FILE_NAME);
@@ -47,6 +54,7 @@ struct DigestState {
 #[derive(Debug)]
 pub struct Mailer {
     transport: SmtpTransport,
+    test_transport: SmtpTransport,
     from: Mailbox,
     recipients: Vec<(Mailbox, Language)>,
     delay: Duration,
@@ -65,9 +73,14 @@ impl Mailer {
         site: &str,
         outbound: &Outbound,
     ) -> Result<Option<Self>, String> {
-        let Some(transport) = settings.transport(data, site, outbound)? else { return Ok(None) };
+        let connect = |timeout| settings.transport(data, site, outbound, timeout);
+        let Some((transport, test_transport)) = connect(REPLY_TIMEOUT)?.zip(connect(TEST_TIMEOUT)?)
+        else {
+            return Ok(None);
+        };
         Ok(Some(Self {
             transport,
+            test_transport,
             from: settings.sender()?,
             recipients: settings.recipients()?,
             delay: Duration::from_secs(settings.delay_seconds.into()),
@@ -90,13 +103,24 @@ impl Mailer {
                 format!("E-posten fungerar. Du får ett meddelande när {site} behöver dig."),
                 format!("E-mail works. You will get a message when {site} needs you."),
             );
-            self.send(to, say.of("Dela: testmeddelande", "Dela: test message"), text)
+            self.send(
+                &self.test_transport,
+                to,
+                say.of("Dela: testmeddelande", "Dela: test message"),
+                text,
+            )
         });
         let errors: Vec<String> = sent.filter_map(Result::err).collect();
         if errors.is_empty() { Ok(()) } else { Err(errors.join("; ")) }
     }
 
-    fn send(&self, to: &Mailbox, subject: String, text: String) -> Result<(), String> {
+    fn send(
+        &self,
+        transport: &SmtpTransport,
+        to: &Mailbox,
+        subject: String,
+        text: String,
+    ) -> Result<(), String> {
         let id =
             format!("<{:x}@{}>", getrandom::u64().unwrap_or_default(), self.from.email.domain());
         // This header stops out-of-office replies.
@@ -107,7 +131,7 @@ impl Mailer {
         let message = Message::builder().from(self.from.clone()).to(to.clone()).subject(subject);
         let message = message.message_id(Some(id)).raw_header(automatic);
         let message = message.singlepart(SinglePart::plain(text)).map_err(|it| it.to_string())?;
-        let sent = self.transport.send(&message).map(drop);
+        let sent = transport.send(&message).map(drop);
         let sent = sent.map_err(|error| {
             format!("cannot send e-mail to {}: {:.300}", to.email, error.to_string())
         });
@@ -152,7 +176,7 @@ impl Mailer {
             return;
         }
         // `send` turns a failure into a problem.
-        if let Err(error) = self.send(to, digest.subject, digest.text) {
+        if let Err(error) = self.send(&self.transport, to, digest.subject, digest.text) {
             tracing::warn!("{error}; will retry");
             return;
         }

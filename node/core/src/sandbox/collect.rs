@@ -2,7 +2,7 @@
 //! the node makes its requests and stores its rows.
 
 use std::fs::File;
-use std::io::{self, BufWriter, Read as _, Seek as _, SeekFrom, Write};
+use std::io::{self, BufReader, BufWriter, Read as _, Seek as _, SeekFrom, Write};
 use std::path::Path;
 use std::process::{Child, ExitCode, Stdio};
 use std::time::Duration;
@@ -41,22 +41,70 @@ pub(crate) fn pxweb_task(url: &str, requests_max: usize, format: Option<FileForm
     }
 }
 
-/// Returns the paged API that a download comes from, if its content or its headers show that.
-/// An unknown API can be followed only from its first page.
-pub(crate) fn api_of_download(
-    url: &str,
-    path: &Path,
-    links: &PageLinks,
-) -> io::Result<Option<Api>> {
-    const END_BYTES: u64 = 4_096;
-    let (mut ends, mut file) = (read_prefix(path, END_BYTES)?, File::open(path)?);
-    file.seek(SeekFrom::Start(file.metadata()?.len().saturating_sub(END_BYTES)))?;
-    file.read_to_end(&mut ends)?;
-    // Web pages have such links too.
-    let is_markup = ends.trim_ascii_start().starts_with(b"<");
-    let is_first_page = links.next.is_some() && !links.has_previous && !is_markup;
-    Ok(Api::of_response(url, &String::from_utf8_lossy(&ends))
-        .or(is_first_page.then_some(Api::Linked)))
+/// A response from a URL of no known API.
+pub(crate) struct Download<'a> {
+    pub(crate) url: &'a str,
+    /// The URL after redirects.
+    pub(crate) served_url: &'a str,
+    pub(crate) path: &'a Path,
+    pub(crate) links: &'a PageLinks,
+    /// The format that the file's name promises, if the node can write it.
+    pub(crate) format: Option<FileFormat>,
+    /// Whether a whole table in another format is converted. A link's copy keeps its bytes.
+    pub(crate) converts: bool,
+}
+
+impl Download<'_> {
+    /// Returns the task that completes or converts it, unless it is plainly a file. Nothing is parsed.
+    fn task(&self) -> Result<Option<Task>, CollectError> {
+        const END_BYTES: u64 = 4_096;
+        let mut ends = read_prefix(self.path, END_BYTES)?;
+        let mut file = File::open(self.path)?;
+        let bytes = file.metadata()?.len();
+        file.seek(SeekFrom::Start(bytes.saturating_sub(END_BYTES)))?;
+        file.read_to_end(&mut ends)?;
+        let ends = String::from_utf8_lossy(&ends);
+
+        let url = self.url.to_owned();
+        if let Some((api, format)) = Api::of_response(&url, &ends).zip(self.format) {
+            return Ok(Some(Task::Pages(api, url, format)));
+        }
+
+        let first = ends.trim_start_matches('\u{feff}').trim_start().chars().next();
+        let is_json = matches!(first, Some('{' | '['));
+        // Web pages have links to next pages too.
+        if first == Some('<') || ends.contains('\0') || self.links.has_previous {
+            return Ok(None);
+        }
+        if bytes > PAGE_BYTES_MAX as u64 {
+            return self.require_room_for_total(is_json).map(|()| None);
+        }
+        let may_be_page =
+            first == Some('{') || self.links.next.is_some() || self.links.total.is_some();
+        let is_misnamed = self.converts
+            && self.format.is_some_and(|format| (format == FileFormat::Csv) == is_json);
+        Ok((may_be_page || is_misnamed).then_some(Task::Download {
+            url,
+            format: self.format,
+            converts: self.converts,
+        }))
+    }
+
+    /// Checks a file that is too large for the pager: each stated row needs a line or a bracket.
+    fn require_room_for_total(&self, is_json: bool) -> Result<(), CollectError> {
+        let Some(total) = self.links.total else { return Ok(()) };
+        let marks: &[u8] = if is_json { b"{[" } else { b"\n" };
+        let mut rows_max = 0;
+        for byte in BufReader::new(File::open(self.path)?).bytes() {
+            rows_max += u64::from(marks.contains(&byte?));
+        }
+        if rows_max < total {
+            return Err(CollectError::Incomplete(format!(
+                "the server states {total} rows, but returned at most {rows_max}"
+            )));
+        }
+        Ok(())
+    }
 }
 
 /// Fails if a download that is not collected is one page of several.
@@ -78,8 +126,44 @@ impl Sandbox {
         pause: Duration,
         spool: &mut Spool,
     ) -> Result<Collected, CollectError> {
-        let (progress, mut last_error) = (spool.progress.clone(), None);
+        Ok(self.run_collector(task, None, web, pause, spool)?.ok_or_else(unexpected)?)
+    }
+
+    /// Like [`Self::collect`], for the table that a download begins. Returns `None` if the download is
+    /// the file.
+    pub(crate) fn complete(
+        &self,
+        download: &Download<'_>,
+        web: &Web,
+        pause: Duration,
+        spool: &mut Spool,
+    ) -> Result<Option<Collected>, CollectError> {
+        let Some(task) = download.task()? else { return Ok(None) };
+        let mut first = None;
+        if matches!(task, Task::Download { .. }) {
+            let body = std::fs::read(download.path)?;
+            first =
+                Some(page_response(download.served_url.to_owned(), download.links.clone(), body));
+        }
+        self.run_collector(&task, first, web, pause, spool)
+    }
+
+    /// `first` is the response to the first request, if that has been made already.
+    fn run_collector(
+        &self,
+        task: &Task,
+        mut first: Option<PageResponse>,
+        web: &Web,
+        pause: Duration,
+        spool: &mut Spool,
+    ) -> Result<Option<Collected>, CollectError> {
+        let progress = spool.progress.clone();
+        let mut last_error = None;
         let mut server = |page: &PageRequest| {
+            if let Some(first) = first.take() {
+                return Ok(first);
+            }
+
             let mut shown = progress.lock();
             (shown.rows, shown.rows_total) = page.progress;
             drop(shown);
@@ -93,9 +177,7 @@ impl Sandbox {
             let mut body = Vec::new();
             match web.save_page(&request, page.body.as_deref(), &mut body) {
                 Ok((Answer::Found(document), links)) => {
-                    let mut response = PageResponse::new(document.address, links.next, body);
-                    response.total = links.total;
-                    Ok(response)
+                    Ok(page_response(document.address, links, body))
                 }
                 Ok((Answer::NotModified, _)) => Err(Failure::Request(None)),
                 Err(error) => Err(Failure::Request(match last_error.insert(error) {
@@ -117,11 +199,20 @@ impl Sandbox {
         } else {
             collect(task, &mut server, spool)
         };
-        result.map_err(|failure| match failure {
-            Failure::Content(reason) => CollectError::Incomplete(reason),
-            _ => last_error.map_or_else(|| unexpected().into(), CollectError::Fetch),
-        })
+
+        match result {
+            Ok(table) => Ok(Some(table)),
+            Err(Failure::NotNeeded) => Ok(None),
+            Err(Failure::Content(reason)) => Err(CollectError::Incomplete(reason)),
+            Err(_) => Err(last_error.map_or_else(|| unexpected().into(), CollectError::Fetch)),
+        }
     }
+}
+
+fn page_response(url: String, links: PageLinks, body: Vec<u8>) -> PageResponse {
+    let mut response = PageResponse::new(url, links.next, body);
+    response.total = links.total;
+    response
 }
 
 fn serve_worker(

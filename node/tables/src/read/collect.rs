@@ -14,10 +14,12 @@ mod document;
 mod fields;
 mod gml;
 mod instant;
+mod labels;
 mod linked;
 mod notation;
 mod page;
 mod pager;
+mod parameters;
 mod wfs;
 mod writer;
 
@@ -27,6 +29,8 @@ use std::io::Write;
 use serde::{Deserialize, Serialize};
 
 pub use self::api::Api;
+#[doc(hidden)]
+pub use self::parameters::PageParameter;
 pub use self::writer::{Cell, Collected, FileFormat, RowWriter};
 
 /// The size limit of a page: a thousand detailed polygons.
@@ -38,6 +42,16 @@ pub const PAGE_BYTES_MAX: usize = 64 * 1024 * 1024;
 pub enum Task {
     /// The rows behind a URL, in a format.
     Pages(Api, String, FileFormat),
+    /// The rows behind a URL of no known API, unless its first response can be the file as it is.
+    #[doc(hidden)]
+    Download {
+        /// The URL.
+        url: String,
+        /// The format in which pages are joined, if the file's name allows one.
+        format: Option<FileFormat>,
+        /// Whether a whole table in another format is converted.
+        converts: bool,
+    },
     /// A PxWeb table.
     PxWeb {
         /// The URLs of the table, its description, its numbers and its server's limits.
@@ -73,6 +87,9 @@ pub enum Failure {
     Request(Option<u16>),
     /// The responses are not a whole table, for this reason.
     Content(String),
+    /// The first response of a [`Task::Download`] is the file.
+    #[doc(hidden)]
+    NotNeeded,
 }
 
 impl Failure {
@@ -95,7 +112,7 @@ pub struct PageResponse {
     pub url: String,
     /// The next page, according to the `Link` header.
     pub next: Option<String>,
-    /// The number of rows on all pages, according to the `X-Total-Count` header.
+    /// The number of rows on all pages, according to a header such as `X-Total-Count`.
     pub total: Option<u64>,
     /// The body, which is sent to a worker on its own.
     #[serde(skip)]
@@ -120,6 +137,10 @@ pub(super) fn optional<T>(response: Result<T, Failure>) -> Result<Option<T>, Fai
     }
 }
 
+fn parse_url(url: &str) -> Result<url::Url, Failure> {
+    url.parse().map_err(|error| Failure::new(format!("the URL is invalid: {error}")))
+}
+
 /// Collects a table into `spool`, from which [`Collected::assemble`] makes the file.
 pub fn collect(
     task: &Task,
@@ -128,7 +149,23 @@ pub fn collect(
 ) -> Result<Collected, Failure> {
     match task {
         Task::Pages(api, url, format) => {
-            pager::collect(*api, url, server, RowWriter::new(*format, spool))
+            pager::collect(*api, &parse_url(url)?, server, RowWriter::new(*format, spool))
+        }
+        Task::Download { url, format, converts } => {
+            let download = server(&PageRequest { url: url.clone(), ..PageRequest::default() })?;
+            let url = parse_url(url)?;
+            let required = if *converts { *format } else { None };
+            if !linked::needs_collecting(&download, &url, required)? {
+                return Err(Failure::NotNeeded);
+            }
+
+            let reason =
+                "the response is one page of several, which only a .csv or .json file can join";
+            let format = format.ok_or_else(|| Failure::new(reason))?;
+            let mut first = Some(download);
+            let mut pages =
+                |request: &PageRequest| first.take().map_or_else(|| server(request), Ok);
+            pager::collect(Api::Linked, &url, &mut pages, RowWriter::new(format, spool))
         }
         Task::PxWeb { urls, requests_max, format } => {
             let (file, rows) = super::pxweb::whole::fetch(urls, *requests_max, server)?;

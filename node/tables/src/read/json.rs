@@ -4,7 +4,7 @@
 //! converted. Columns keep the order of the file.
 
 pub(super) mod esri;
-mod paging;
+pub(super) mod paging;
 pub(super) mod raw;
 mod stat;
 mod syntax;

@@ -455,3 +455,21 @@ async fn a_job_adds_each_month_to_its_table() {
         assert_eq!(rows["total"], 20 * month);
     }
 }
+
+#[tokio::test]
+async fn an_old_export_that_is_saved_again_does_not_replace_the_newest() {
+    let ledger = Ledger::without_job().await;
+    let export =
+        |name: &str, rows| fs::write(ledger.folder.path().join(name), table(rows, 0)).unwrap();
+    export("lista_20250302.csv", 21);
+    ledger.add("m-01.csv", "lista_*.csv").await.unwrap();
+    export("lista_20250301.csv", 20);
+    ledger.run().await;
+    assert_eq!(ledger.public(1).await, Some(table(21, 0)));
+
+    // Nor does it when the newest is deleted.
+    fs::remove_file(ledger.folder.path().join("lista_20250302.csv")).unwrap();
+    ledger.run().await;
+    assert_eq!(ledger.public(1).await, Some(table(21, 0)));
+    only_waiting(&ledger.node).await;
+}

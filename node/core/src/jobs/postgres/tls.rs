@@ -100,7 +100,9 @@ impl ServerCertVerifier for Verifier {
         let is_named = (is_pinned || self.has_own_roots)
             && content.is_some_and(|content| has_only_name(&content, &server_name.to_str()));
         if self.checks_name && !is_named {
-            verify_server_name(&parsed, server_name)?;
+            verify_server_name(&parsed, server_name).map_err(|error| {
+                with_hint(&error, "`sslmode=verify-ca` with `sslrootcert` accepts another name")
+            })?;
         }
         Ok(ServerCertVerified::assertion())
     }

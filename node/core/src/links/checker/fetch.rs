@@ -17,7 +17,7 @@ use dela_catalogue::links::LeadsTo;
 use dela_files::{Draft, Files};
 use dela_os::atomic_file::read_prefix;
 use dela_protocol::time::Timestamp;
-use dela_tables::collect::Task;
+use dela_tables::collect::{Collected, Task};
 
 use self::pxweb::PxWebClient;
 use super::share::FetchedFile;
@@ -27,7 +27,7 @@ use crate::links::Links;
 use crate::links::entry::LinkEntry;
 use crate::links::paging::{is_paged, joinable, joined_format};
 use crate::publish::review::content_kind::ContentKind;
-use crate::sandbox::collect::{CollectError, api_of_download, require_only_page};
+use crate::sandbox::collect::{self, CollectError, require_only_page};
 use crate::sandbox::{Sandbox, on_thread};
 
 /// How much of a file shows whether it describes a PxWeb table.
@@ -118,10 +118,8 @@ impl LinkRequest {
         if let Some(failure) = failure.filter(|_| !is_csv || !is_paged(address)) {
             return Ok(failure);
         }
-        if let Some((api, format)) =
-            api_of_download(address, draft.path(), &links)?.zip(joined_format(name))
-        {
-            return visit.collect(Task::Pages(api, address.clone(), format), readers).await;
+        if let Some(completed) = visit.complete(&draft, &document, &links, readers).await? {
+            return Ok(completed);
         }
         let beginning = beginning(&draft)?;
         // In place of a shared file, such content is held for review.
@@ -154,20 +152,60 @@ impl LinkRequest {
         task: Task,
         readers: &Sandbox,
     ) -> io::Result<Result<LinkContent, FetchError>> {
-        let (visit, readers) = (Arc::clone(self), readers.clone());
+        let readers = readers.clone();
+        let joined = self.join(move |visit, pause, spool| {
+            readers.collect(&task, &visit.web, pause, spool).map(Some)
+        });
+        joined.await?.ok_or_else(|| io::Error::other("the collector returned no table"))
+    }
+
+    /// Fetches the other pages of a download. Returns `None` if the download is the file.
+    async fn complete(
+        self: &Arc<Self>,
+        draft: &Draft,
+        document: &Document,
+        links: &PageLinks,
+        readers: &Sandbox,
+    ) -> io::Result<Option<Result<LinkContent, FetchError>>> {
+        let readers = readers.clone();
+        let path = draft.path().to_owned();
+        let served_url = document.address.clone();
+        let links = links.clone();
+        self.join(move |visit, pause, spool| {
+            let download = collect::Download {
+                url: &visit.address,
+                served_url: &served_url,
+                path: &path,
+                links: &links,
+                format: joined_format(&visit.entry.wanted.file_name),
+                converts: false,
+            };
+            readers.complete(&download, &visit.web, pause, spool)
+        })
+        .await
+    }
+
+    /// Makes one file of the rows that `write` collects, if it collects any.
+    async fn join(
+        self: &Arc<Self>,
+        write: impl FnOnce(&Self, Duration, &mut Spool) -> Result<Option<Collected>, CollectError>
+        + Send
+        + 'static,
+    ) -> io::Result<Option<Result<LinkContent, FetchError>>> {
+        let visit = Arc::clone(self);
         let collect = move || {
             let mut spool = Spool::new(&visit.files, visit.bytes_max, Progress::default())?;
-            let table = readers.collect(&task, &visit.web, visit.pause / 10, &mut spool)?;
-            let (media_type, joined) = (Some(table.media_type().to_owned()), Some(table.schema()));
-            Ok(FetchedFile {
+            let Some(table) = write(&visit, visit.pause / 10, &mut spool)? else { return Ok(None) };
+            Ok(Some(FetchedFile {
                 received: spool.assemble(&table)?,
-                media_type,
+                media_type: Some(table.media_type().to_owned()),
                 validators: Validators::default(),
-                joined,
-            })
+                joined: Some(table.schema()),
+            }))
         };
-        Ok(match on_detached_thread(move || Ok(collect())).await? {
-            Ok(file) => Ok(LinkContent::File(Box::new(file))),
+        Ok(Some(match on_detached_thread(move || Ok(collect())).await? {
+            Ok(None) => return Ok(None),
+            Ok(Some(file)) => Ok(LinkContent::File(Box::new(file))),
             Err(CollectError::Incomplete(reason)) => Ok(LinkContent::Failed(reason)),
             Err(CollectError::Fetch(error)) => Err(error),
             Err(CollectError::Local(error)) if error.kind() == io::ErrorKind::FileTooLarge => {
@@ -175,7 +213,7 @@ impl LinkRequest {
                 Err(FetchError::TooLong { address: self.address.clone(), bytes_max })
             }
             Err(CollectError::Local(error)) => return Err(error),
-        })
+        }))
     }
 
     /// Downloads the file, unless it has not changed.

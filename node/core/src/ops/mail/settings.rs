@@ -105,6 +105,7 @@ impl MailSettings {
         data: &Path,
         site: &str,
         outbound: &Outbound,
+        timeout: Duration,
     ) -> Result<Option<SmtpTransport>, String> {
         let host = match (&self.host, self.to.is_empty()) {
             (None, true) => return Ok(None),
@@ -126,7 +127,7 @@ impl MailSettings {
             .hello_name(ClientId::Domain(self.hello_name(site)?))
             .tls(tls)
             .port(self.port.unwrap_or(port))
-            .timeout(Some(Duration::from_secs(20)));
+            .timeout(Some(timeout));
         Ok(Some(match (&self.user, &self.password_file) {
             (None, None) => builder.build(),
             (Some(user), Some(file)) if self.security != Security::None => {

@@ -307,7 +307,15 @@ impl Publisher {
         let joining = self.plan_joining(options.dataset, names, options.language).await?;
 
         self.blocking(move |this| {
-            let content = ContentKind::from_file(file.submitted().draft.path())?;
+            let content = match ContentKind::from_file(file.submitted().draft.path())? {
+                // The node has written these rows itself, so none of them is an error message.
+                ContentKind::BrokenOff | ContentKind::ErrorDocument
+                    if options.declared.is_some() =>
+                {
+                    ContentKind::Other
+                }
+                content => content,
+            };
             let hash = file.edition.file;
             let mut is_linked = options.submitter.is_link();
             if is_submitted && this.is_removed_as_personal_data(&hash) {

@@ -512,6 +512,9 @@ fn follow_source(confirmed: &mut TableSchema, declared: TableSchema) {
     let stated: BTreeMap<_, _> =
         declared.columns.iter().map(|column| (column.name.to_lowercase(), column)).collect();
     for column in &mut confirmed.columns {
+        // An empty cell from a database is NULL, and not the label above it.
+        column.meaning.convention = None;
+
         let mut names = column.header.iter().chain([&column.name]);
         let Some(stated) = names.find_map(|name| stated.get(&name.to_lowercase())) else {
             continue;

@@ -24,7 +24,7 @@ pub enum Api {
     ArcGis,
     /// OData 4.
     OData,
-    /// JSON or CSV whose `Link` header names the next page.
+    /// JSON or CSV whose headers or body lead to the next page.
     Linked,
 }
 
@@ -35,7 +35,7 @@ pub(super) fn parameter(url: &Url, name: &str) -> Option<String> {
 /// Replaces parameters. An empty value removes one.
 pub(super) fn with(url: &Url, pairs: &[(&str, &str)]) -> Url {
     let is_kept = |pair: &&str| {
-        let key = pair.split('=').next().unwrap_or_default().replace("%24", "$");
+        let (key, _) = url::form_urlencoded::parse(pair.as_bytes()).next().unwrap_or_default();
         !key.is_empty() && pairs.iter().all(|(name, _)| !key.eq_ignore_ascii_case(name))
     };
     let kept = url.query().unwrap_or_default().split('&').filter(is_kept).map(str::to_owned);
@@ -118,9 +118,9 @@ impl Api {
     }
 
     /// Returns the URL of the first page, without its offset.
-    pub(super) fn start(self, url: &Url) -> Url {
-        let (rows, given) =
-            (&*PAGE_ROWS.to_string(), |name| parameter(url, name).filter(|it| !it.is_empty()));
+    pub(super) fn start(self, url: &Url, page_rows: u64) -> Url {
+        let rows = &*page_rows.to_string();
+        let given = |name| parameter(url, name).filter(|it| !it.is_empty());
         match self {
             Self::RowStore => with(&with_end(url, &["/html", "/info"], ""), &[("_limit", rows)]),
             Self::DataStore => {

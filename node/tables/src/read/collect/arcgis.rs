@@ -5,8 +5,9 @@ use std::collections::BTreeSet;
 use url::Url;
 
 use super::Failure;
-use super::api::{PAGE_ROWS, parameter, with, with_end};
+use super::api::{parameter, with, with_end};
 use super::fields::{self, Fields};
+use super::labels::Labels;
 use super::page::{members, number};
 use crate::read::json::esri::{self, Zone};
 use crate::read::json::raw::Members;
@@ -17,6 +18,7 @@ pub(super) struct Layer {
     /// The column that identifies a row.
     pub(super) id: String,
     pub(super) fields: Fields,
+    pub(super) labels: Labels,
     pub(super) dates: BTreeSet<String>,
     pub(super) zone: Option<Zone>,
     pub(super) page_rows: u64,
@@ -35,7 +37,7 @@ pub(super) fn summary_url(query: &Url, flag: &str) -> Url {
 }
 
 impl Layer {
-    pub(super) fn parse(description: &str, query: &Url) -> Result<Self, Failure> {
+    pub(super) fn parse(description: &str, query: &Url, rows_max: u64) -> Result<Self, Failure> {
         let layer = members(description);
         let fields: Vec<_> = layer.items("fields").into_iter().filter_map(Members::of).collect();
         if fields.is_empty() {
@@ -48,8 +50,7 @@ impl Layer {
             if dates.is_empty() { None } else { Zone::of_layer(&layer).map_err(Failure::new)? };
         let supports = |name| layer.object("advancedQueryCapabilities").text(name) != "false";
         let is_paged = supports("supportsPagination");
-        let page_rows =
-            number(&layer, &["maxRecordCount"]).unwrap_or(PAGE_ROWS).clamp(1, PAGE_ROWS);
+        let page_rows = number(&layer, &["maxRecordCount"]).unwrap_or(rows_max).clamp(1, rows_max);
         let formats = layer.text("supportedQueryFormats").to_lowercase();
         let format =
             if formats.is_empty() || formats.contains("geojson") { "geojson" } else { "json" };
@@ -64,6 +65,16 @@ impl Layer {
                 ("f", format),
             ],
         );
-        Ok(Self { query, id, fields: fields::of_arcgis(&fields), dates, zone, page_rows, is_paged })
+        let labels = Labels::of_layer(&layer, &fields);
+        Ok(Self {
+            query,
+            id,
+            labels,
+            fields: fields::of_arcgis(&fields),
+            dates,
+            zone,
+            page_rows,
+            is_paged,
+        })
     }
 }

@@ -11,12 +11,14 @@ use super::api::{PAGE_ROWS, lower_ignored_limit, parameter, with, with_end};
 use super::capabilities::Capabilities;
 use super::fields::{self, FieldType};
 use super::instant::in_swedish_time;
+use super::labels::Labels;
+use super::linked::LinkedPage;
 use super::notation::Notations;
 use super::page::{Page, decode, members, no_rows, number};
 use super::writer::hash;
 use super::{
-    Api, Cell, Collected, Failure, PageRequest, PageResponse, RowWriter, Server, arcgis, linked,
-    optional, wfs,
+    Api, Cell, Collected, Failure, PageParameter, PageRequest, PageResponse, RowWriter, Server,
+    arcgis, optional, wfs,
 };
 use crate::model::crs::Crs;
 use crate::read::geometry;
@@ -31,6 +33,10 @@ const STALLS_MAX: u32 = 50;
 
 /// The most ids in one request, which keeps its URL below the 2 kB that IIS allows.
 const IDS_AT_ONCE: u64 = 100;
+
+/// A smaller page size is usually copied from an example, such as CKAN's `limit=5`, and would take
+/// hundreds of times as many requests. It is used only if the server fails on a full page.
+const SAMPLE_ROWS_BELOW: u64 = 20;
 
 struct Pager<'a, 'w> {
     api: Api,
@@ -48,6 +54,7 @@ struct Pager<'a, 'w> {
     /// The column that identifies a row, and the columns with ArcGIS's times.
     id: String,
     dates: BTreeSet<String>,
+    labels: Labels,
     zone: Option<esri::Zone>,
     /// The system of a WFS whose pages name none, once it has been looked up.
     unnamed_crs: Option<Crs>,
@@ -59,57 +66,33 @@ struct Pager<'a, 'w> {
 
 pub(super) fn collect(
     api: Api,
-    url: &str,
+    url: &Url,
     server: Server<'_>,
     writer: RowWriter<'_>,
 ) -> Result<Collected, Failure> {
-    let url =
-        Url::parse(url).map_err(|error| Failure::new(format!("the URL is invalid: {error}")))?;
-    let mut pager = Pager {
-        api,
-        start: api.start(&url),
-        server,
-        writer,
-        total: None,
-        rows_min: None,
-        offset_parameter: api.offset_parameter(),
-        zone: None,
-        unnamed_crs: None,
-        notations: Notations::new(api),
-        offset: 0,
-        page_rows: PAGE_ROWS,
-        id: "_id".to_owned(),
-        dates: BTreeSet::new(),
-        seen: HashSet::new(),
-        stalls: 0,
-    };
-    pager.negotiate()?;
-    let counted = pager.count()?;
-    pager.total = counted.filter(|_| api == Api::ArcGis);
-    // RowStore's count ignores filters.
-    pager.rows_min = counted.filter(|_| api == Api::Wfs);
-    if api == Api::ArcGis && pager.offset_parameter.is_none() {
-        pager.follow_ids()?;
-    } else {
-        pager.follow()?;
+    let wfs_count = || parameter(url, "count").filter(|_| api == Api::Wfs)?.parse().ok();
+    let stated = PageParameter::Size.find(url).map(|(_, rows)| rows).or_else(wfs_count);
+    let stated = stated.filter(|rows| (1..PAGE_ROWS).contains(rows)).unwrap_or(PAGE_ROWS);
+    let may_be_sample = stated < SAMPLE_ROWS_BELOW && api != Api::Linked;
+
+    let mut pager =
+        Pager::new(api, url, if may_be_sample { PAGE_ROWS } else { stated }, server, writer);
+    let mut result = pager.run();
+    if result.is_err() && may_be_sample && pager.writer.rows() == 0 {
+        pager = Pager::new(api, url, stated, pager.server, pager.writer);
+        result = pager.run();
     }
-    let rows = pager.writer.rows();
-    if let Some((before, after)) =
-        counted.zip(pager.count()?).filter(|(before, after)| before != after)
-    {
-        return Err(changed(before, after));
-    }
-    let missed = pager.rows_min.filter(|count| *count > rows);
-    if let Some(total) = pager.total.or(missed).filter(|total| *total != rows) {
-        return Err(Failure::new(format!("the server states {total} rows, but returned {rows}")));
-    }
-    Ok(pager.notations.declare(pager.writer.finish()))
+    result.map(|()| pager.notations.declare(pager.writer.finish()))
 }
 
 fn changed(before: u64, after: u64) -> Failure {
     Failure::new(format!(
         "the total changed from {before} to {after} rows while the pages were fetched"
     ))
+}
+
+fn too_many_pages() -> Failure {
+    Failure::new(format!("the table has more than {PAGES_MAX} pages"))
 }
 
 fn repeated() -> Failure {
@@ -123,7 +106,60 @@ fn unproved() -> Failure {
     )
 }
 
-impl Pager<'_, '_> {
+impl<'a, 'w> Pager<'a, 'w> {
+    fn new(api: Api, url: &Url, page_rows: u64, server: Server<'a>, writer: RowWriter<'w>) -> Self {
+        Self {
+            api,
+            start: api.start(url, page_rows),
+            server,
+            writer,
+            total: None,
+            rows_min: None,
+            offset_parameter: api.offset_parameter(),
+            zone: None,
+            unnamed_crs: None,
+            notations: Notations::new(api),
+            offset: 0,
+            page_rows,
+            id: "_id".to_owned(),
+            dates: BTreeSet::new(),
+            labels: Labels::default(),
+            seen: HashSet::new(),
+            stalls: 0,
+        }
+    }
+
+    fn run(&mut self) -> Result<(), Failure> {
+        self.negotiate()?;
+        let counted = self.count()?;
+        // RowStore's count ignores filters.
+        match self.api {
+            Api::ArcGis => self.total = counted,
+            Api::Wfs => self.rows_min = counted,
+            _ => {}
+        }
+
+        match self.api {
+            Api::ArcGis if self.offset_parameter.is_none() => self.follow_ids()?,
+            Api::Linked => self.follow_links()?,
+            _ => self.follow()?,
+        }
+
+        if let Some((before, after)) = counted.zip(self.count()?)
+            && before != after
+        {
+            return Err(changed(before, after));
+        }
+        let rows = self.writer.rows();
+        let missed = self.rows_min.filter(|count| *count > rows);
+        match self.total.or(missed) {
+            Some(total) if total != rows => {
+                Err(Failure::new(format!("the server states {total} rows, but returned {rows}")))
+            }
+            _ => Ok(()),
+        }
+    }
+
     fn request(&mut self, url: &Url) -> Result<PageResponse, Failure> {
         let (accept, progress) = (self.api.accept().to_owned(), (self.writer.rows(), self.total));
         (self.server)(&PageRequest {
@@ -147,16 +183,17 @@ impl Pager<'_, '_> {
         let mut is_paged = true;
         if self.api == Api::ArcGis {
             let description = decode(self.request(&arcgis::description_url(&start))?.body, None)?;
-            let layer = arcgis::Layer::parse(&description, &start)?;
+            let layer = arcgis::Layer::parse(&description, &start, self.page_rows)?;
             self.start = layer.query;
             self.id = layer.id;
             self.notations.fields = layer.fields;
+            self.labels = layer.labels;
             self.dates = layer.dates;
             self.zone = layer.zone;
             self.page_rows = layer.page_rows;
             is_paged = layer.is_paged;
         } else if self.api == Api::Wfs {
-            let query = wfs::negotiate(&start, |url| Ok(self.request(url)?.body))?;
+            let query = wfs::negotiate(&start, self.page_rows, |url| Ok(self.request(url)?.body))?;
             self.start = query.url;
             is_paged = query.is_paged;
         }
@@ -212,7 +249,6 @@ impl Pager<'_, '_> {
 
     fn follow(&mut self) -> Result<(), Failure> {
         let mut url = self.start.clone();
-        let mut form = None;
         for index in 0..PAGES_MAX {
             if let Some(name) = self.offset_parameter {
                 url = with(&url, &[(name, &self.offset.to_string())]);
@@ -225,10 +261,7 @@ impl Pager<'_, '_> {
                 }
                 response => response?,
             };
-            let json = match self.api {
-                Api::Linked => linked::to_json(response.body, &mut form)?,
-                _ => decode(response.body, self.zone)?,
-            };
+            let json = decode(response.body, self.zone)?;
             let mut page = Page::parse(self.api, &json)?;
             if index == 0 {
                 let stated =
@@ -236,10 +269,10 @@ impl Pager<'_, '_> {
                 self.notations.fields.extend(stated);
             }
             page.next = page.next.or(response.next);
-            self.rows_min = self.rows_min.max(response.total.filter(|_| self.api == Api::Linked));
+            self.rows_min = self.rows_min.max(response.total);
             if self.api == Api::Wfs && index == 1 && self.has_seen(&page) {
                 // The server ignores `startIndex`.
-                return self.prove_only_page(self.writer.rows() == PAGE_ROWS);
+                return self.prove_only_page(self.writer.rows() == self.page_rows);
             }
             if self.api == Api::Wfs && page.crs.is_none() {
                 page.crs = self.find_unnamed_crs(&page)?;
@@ -256,14 +289,38 @@ impl Pager<'_, '_> {
                 return Ok(());
             }
             if let Some(link) = page.next.filter(|_| self.offset_parameter.is_none()) {
-                self.seen.insert(hash(&url.as_str()));
-                url = resolve(&response.url, &link)?;
-                if self.seen.contains(&hash(&url.as_str())) {
-                    return Err(Failure::new("the link to the next page leads to an earlier page"));
-                }
+                url = self.advance(&url, &response.url, &link)?;
             }
         }
-        Err(Failure::new(format!("the table has more than {PAGES_MAX} pages")))
+        Err(too_many_pages())
+    }
+
+    /// Follows an API of no known kind.
+    fn follow_links(&mut self) -> Result<(), Failure> {
+        let mut url = self.start.clone();
+        let mut form = None;
+        for index in 0..PAGES_MAX {
+            let response = self.request(&url)?;
+            let page = LinkedPage::read(&response, &mut form)?;
+            let served_url = Url::parse(&response.url).unwrap_or_else(|_| url.clone());
+            let next = page.next(&served_url, index, self.writer.rows())?;
+            self.rows_min = self.rows_min.max(page.others.total);
+            self.add(&Page::parse(self.api, &page.json)?)?;
+
+            let Some(link) = next else { return Ok(()) };
+            url = self.advance(&url, &response.url, &link)?;
+        }
+        Err(too_many_pages())
+    }
+
+    /// Returns the target of a link in the page that was requested at `url`, and served at `base`.
+    fn advance(&mut self, url: &Url, base: &str, link: &str) -> Result<Url, Failure> {
+        self.seen.insert(hash(&url.as_str()));
+        let next = resolve(base, link)?;
+        if self.seen.contains(&hash(&next.as_str())) {
+            return Err(Failure::new("the link to the next page leads to an earlier page"));
+        }
+        Ok(next)
     }
 
     /// Accepts the one page of a server that cannot page, if there is a count to compare it with.
@@ -401,6 +458,7 @@ impl Pager<'_, '_> {
             row.0.retain(|(name, _)| !name.contains('@'));
         }
         let shape = row.0.pop_if(|_| has_geometry);
+        let row = self.labels.add_to(row);
         let times: Vec<_> =
             row.0.iter().map(|(name, value)| self.local_time(name, value)).collect();
         let cells =

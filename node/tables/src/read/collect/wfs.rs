@@ -5,7 +5,7 @@
 use roxmltree::Document;
 use url::Url;
 
-use super::api::{PAGE_ROWS, parameter, with};
+use super::api::{parameter, with};
 use super::page::{Page, decode};
 use super::{Api, Failure, gml, optional};
 
@@ -24,6 +24,7 @@ pub(super) struct Query {
 
 pub(super) fn negotiate(
     url: &Url,
+    page_rows: u64,
     mut get: impl FnMut(&Url) -> Result<Vec<u8>, Failure>,
 ) -> Result<Query, Failure> {
     let written = parameter(url, "version").filter(|version| !version.is_empty());
@@ -45,7 +46,7 @@ pub(super) fn negotiate(
             is_paged = can_page(&query, &mut get)?;
         }
         if is_paged {
-            return Ok(Query { url: limited(&query, PAGE_ROWS), is_paged });
+            return Ok(Query { url: limited(&query, page_rows), is_paged });
         }
     }
     Ok(Query { url: request(url, old.unwrap_or("2.0.0")), is_paged: false })

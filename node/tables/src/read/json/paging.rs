@@ -7,6 +7,8 @@ use std::collections::BTreeMap;
 
 use serde_json::value::RawValue;
 
+pub(in crate::read) mod page;
+
 use super::raw::{self, Members};
 use super::{ABOUT, List};
 use crate::text::sentence::{is_listed, sentence};
@@ -26,7 +28,7 @@ const ENVELOPE_DEPTH_MAX: usize = 3;
 /// The names of the number of rows on all pages.
 const TOTALS: &str = "resultcount numbermatched totalfeatures odatacount totalcount totalrecords \
     totalrecordcount totalresults totalitems totalitemcount totalelements totalrows totalentries \
-    totalhits totalsize recordstotal numfound nhits matched traffar";
+    totalhits totalsize recordstotal numfound nhits matched traffar filteredtablerowscount";
 
 /// The names of the number of pages.
 const PAGE_COUNTS: &str = "totalpages pagecount lastpage numpages";
@@ -39,7 +41,7 @@ const CURSORS: &str = "odatanextlink nextlink nexturl nextpage nextpageurl nextp
     nextpagetoken nexttoken nextcursor nextoffset nextrecordsurl continuationtoken nastasida";
 
 /// The names of flags that are true if rows are left out.
-const FLAGS: &str = "exceededtransferlimit hasmore hasnext hasnextpage haspreviouspage istruncated";
+const FLAGS: &str = "exceededtransferlimit hasmore hasnext hasnextpage istruncated truncated";
 
 /// The relations of links to other pages.
 const RELATIONS: &str = "next prev previous";
@@ -75,6 +77,9 @@ struct Paging {
     bare_count: Option<usize>,
     limit: Option<usize>,
     offset: usize,
+    /// The URL of the next page.
+    next: Option<String>,
+    pages: Option<usize>,
     signs: Vec<Sign>,
 }
 
@@ -89,6 +94,12 @@ enum Sign {
     Link,
     /// It states that rows are left out.
     More,
+    /// It has a link, a token or a number for the next page.
+    Next,
+    /// It states that there is an earlier page.
+    Previous,
+    /// It is from a node that lacks some of the table's rows.
+    Incomplete,
     /// Its total is an estimate.
     Estimate,
 }
@@ -130,26 +141,62 @@ impl Paging {
             "page" | "currentpage" | "pagenumber" => self.mark(Sign::Paged, count(value).is_some()),
             "pagination" | "paging" => self.mark(Sign::Paged, true),
             "totalwasestimated" => self.mark(Sign::Estimate, is_true),
+            "haspreviouspage" => {
+                self.mark(Sign::Previous, is_true);
+                self.mark(Sign::Link, is_true);
+            }
+            "partial" => self.mark(Sign::Incomplete, is_true),
             "links" => {
                 let links = raw::items(value).into_iter().flatten().filter_map(Members::of);
-                let mut links = links.filter(|link| !link.text("href").is_empty());
-                self.mark(Sign::Link, links.any(|link| is_listed(&link.text("rel"), RELATIONS)));
+                let mut links: Vec<_> =
+                    links.filter(|link| is_listed(&link.text("rel"), RELATIONS)).collect();
+                links.sort_by_key(|link| !link.text("type").contains("json"));
+                for link in links.iter().filter(|link| !link.text("href").is_empty()) {
+                    self.mark(Sign::Link, true);
+                    self.read_relation(&link.text("rel"), link.text("href").into_owned());
+                }
             }
             _ if is_listed(name, RELATIONS) => {
                 let Some(target) = target(value) else { return };
-                let is_url = target.starts_with(['/', '?']) || target.contains("://");
-                self.mark(
-                    if is_url || target.contains('=') { Sign::Link } else { Sign::Token },
-                    true,
-                );
+                self.read_relation(name, target);
             }
             _ if is_listed(name, TOTALS) => self.total = self.total.max(count(value)),
             _ if is_listed(name, LIMITS) => self.limit = count(value),
-            _ if is_listed(name, PAGE_COUNTS) => self.mark(Sign::Link, count(value) > Some(1)),
-            _ if is_listed(name, CURSORS) => self.mark(Sign::Link, target(value).is_some()),
+            _ if is_listed(name, PAGE_COUNTS) => {
+                self.pages = count(value);
+                self.mark(Sign::Link, self.pages > Some(1));
+            }
+            _ if is_listed(name, CURSORS) => {
+                let Some(target) = target(value) else { return };
+                self.mark(Sign::Link, true);
+                self.read_relation("next", target);
+            }
             _ if is_listed(name, FLAGS) => self.mark(Sign::More, is_true),
             _ => {}
         }
+    }
+
+    fn read_relation(&mut self, relation: &str, target: String) {
+        let is_url = target.starts_with('/') || target.contains('?') || target.contains("://");
+        self.mark(if is_url || target.contains('=') { Sign::Link } else { Sign::Token }, true);
+        self.mark(if relation == "next" { Sign::Next } else { Sign::Previous }, true);
+        if relation == "next" && is_url {
+            self.next.get_or_insert(target);
+        }
+    }
+
+    /// Reads the objects that contain a list.
+    fn around(root: &Members<'_>, list: &List<'_>) -> Self {
+        let mut paging = Self::default();
+        let Some((_, parents)) = list.path.split_last() else { return paging };
+        paging.read(root, 0);
+        let mut parent: Option<Members<'_>> = None;
+        for name in parents {
+            let object = parent.as_ref().unwrap_or(root).object(name);
+            paging.read(&object, 0);
+            parent = Some(object);
+        }
+        paging
     }
 
     fn is_paged(&self) -> bool {
@@ -207,14 +254,7 @@ pub(super) fn partial_list(root: &Members<'_>, lists: &[List<'_>]) -> Option<(us
     let is_data = |list: &List<'_>| list.path.last().is_some_and(|it| !ABOUT.contains(&&**it));
     let index = lists.iter().position(has_usual_name).or_else(|| lists.iter().position(is_data))?;
     let list = lists.get(index)?;
-    let mut paging = Paging::default();
-    paging.read(root, 0);
-    let mut parent: Option<Members<'_>> = None;
-    for name in list.path.split_last()?.1 {
-        let object = parent.as_ref().unwrap_or(root).object(name);
-        paging.read(&object, 0);
-        parent = Some(object);
-    }
+    let paging = Paging::around(root, list);
     let (rows, total) = (list.items.len(), paging.stated_total(list));
     // The total may count the rows of several lists.
     let all_rows: usize = lists.iter().filter(|it| is_data(it)).map(|it| it.items.len()).sum();

@@ -27,6 +27,7 @@ pub(super) struct ReturnedVariable {
     code: Option<String>,
     /// The codes of its values, or else their labels.
     pub(super) values: Vec<String>,
+    pub(super) has_codes: bool,
 }
 
 /// One statement: `VALUES`, `en`, and `("year")="2024";` with its line break.
@@ -79,6 +80,7 @@ pub(super) fn variables(head: &str) -> Vec<ReturnedVariable> {
         let values = codes.unwrap_or_else(|| keywords.values("VALUES", name));
         ReturnedVariable {
             name: name.to_owned(),
+            has_codes: codes.is_some(),
             code: keywords.first("VARIABLECODE", name).map(str::to_owned),
             values: values.iter().map(ToString::to_string).collect(),
         }

@@ -2,7 +2,8 @@
 //!
 //! Invariant: every cell comes from exactly one response, and is placed by the codes in it.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashMap, HashSet};
+use std::iter::repeat;
 
 use super::description::Description;
 use super::response::{Response, statements, variables};
@@ -48,7 +49,11 @@ pub(in crate::read) fn fetch(
         description.variables.iter_mut().enumerate().filter(|it| it.1.values.is_none())
     {
         let returned = post(queries.next().ok_or_else(mismatch)?, (0, None))?.variables(&wanted);
-        unlisted.values = Some(returned.into_iter().nth(at).flatten().ok_or_else(mismatch)?.values);
+        let returned = returned.into_iter().nth(at).flatten().ok_or_else(mismatch)?;
+        // A table without codes is queried by the positions of its values.
+        let positions = (0..returned.values.len()).map(|position| position.to_string());
+        unlisted.values =
+            Some(if returned.has_codes { returned.values } else { positions.collect() });
     }
     let plan = Plan::select(description, CELLS_MAX, &[]);
     let mut block_cells = limits.cells_max().unwrap_or(BLOCK_CELLS).min(BLOCK_CELLS);
@@ -166,7 +171,9 @@ fn merge(parts: &[Response], cells: u64) -> Option<String> {
 /// Returns the keywords of all parts, with the lists of values joined.
 fn merge_keywords(parts: &[Response]) -> Option<String> {
     let (mut order, mut merged) = (Vec::new(), BTreeMap::<_, Vec<&str>>::new());
-    for statement in parts.iter().flat_map(|part| statements(&part.head)) {
+    let mut seen = HashSet::new();
+    for (part, statement) in parts.iter().flat_map(|part| repeat(part).zip(statements(&part.head)))
+    {
         let end = if statement.rest.starts_with('(') { statement.rest.find("\")")? } else { 0 };
         let (subject, value) =
             statement.rest.split_at(end + statement.rest.get(end..)?.find('=')? + 1);
@@ -176,7 +183,14 @@ fn merge_keywords(parts: &[Response]) -> Option<String> {
             order.push(key);
             Vec::new()
         });
-        if !values.contains(&value) {
+        // Two blocks can have the same labels for different codes.
+        let mut codes = None;
+        if statement.keyword == "VALUES" {
+            codes = statements(&part.head)
+                .into_iter()
+                .find(|other| other.keyword == "CODES" && other.rest.starts_with(subject));
+        }
+        if seen.insert((key, value, codes.map(|codes| codes.rest))) {
             values.push(value);
         }
     }
@@ -202,7 +216,7 @@ fn merge_keywords(parts: &[Response]) -> Option<String> {
         let language = language.map(|it| format!("[{it}]")).unwrap_or_default();
         head.extend([keyword, &language, subject, &value, ";\r\n"]);
     }
-    // Two blocks with the same labels would have been joined as one.
+    // A response may have fewer labels than codes.
     let text = format!("{head}DATA=");
     let (keywords, _) = crate::read::px::syntax::Keywords::parse(&text)?;
     let is_labelled = variables(&head)
