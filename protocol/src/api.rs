@@ -39,6 +39,7 @@ mod quality;
 mod removals;
 mod replicas;
 mod report;
+mod short_forms;
 mod sources;
 mod specifications;
 mod sql;
@@ -132,7 +133,7 @@ pub use sql::{SqlQuery, SqlSource, SqlTable};
 pub use status::{FederationStatus, NodeState, RecoveryStatus, Status, Trouble, TroubleKind};
 pub use tables::{DataUrls, DatasetTables, MultiFileTableView, TableChange};
 pub use token::{
-    Deed, MadeToken, NamedToken, NewToken, Resumed, Role, SessionList, TokenFile, TokenList, Trace,
-    UserAccess, WebSession,
+    CurrentToken, Deed, MadeToken, NamedToken, NewToken, Resumed, Role, SessionList, TokenFile,
+    TokenList, TokenScope, Trace, UserAccess, WebSession,
 };
 pub use trash::{TrashList, TrashedFile};

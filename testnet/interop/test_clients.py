@@ -16,16 +16,14 @@ import pandas as pd
 import pyogrio.raw
 import pytest
 from publisher import ROWS, Publisher, feature
-from trial import TARGET, require
+from trial import ROOT, TARGET, require, run
 
 TABLE = "plats,djup\nViken,1\nUdden,2\nNäset,3\nHolmen,4\n"
 
 
 @pytest.fixture(scope="module")
 def node(module_trial):
-    node = Publisher(module_trial, "clients", "sql.seconds = 120\n")
-    Path("openapi.json").write_text(json.dumps(node.api("openapi.json")))
-    return node
+    return Publisher(module_trial, "clients", "sql.seconds = 120\n")
 
 
 @pytest.fixture(scope="module")
@@ -38,7 +36,19 @@ def places(node):
     return f"/api/v1/datasets/{dataset}/rows"
 
 
-def test_a_client_from_openapi_python_client(node, monkeypatch):
+@pytest.fixture(params=["current", "0.4.0"])
+def document(request, node):
+    """Writes the document that a client is generated from, and returns it."""
+    released = ROOT / "testnet/tests/fixtures" / request.param / "openapi.json"
+    text = released.read_text() if released.exists() else json.dumps(node.api("openapi.json"))
+    Path("openapi.json").write_text(text)
+    yield json.loads(text)
+    shutil.rmtree("dela_client", ignore_errors=True)
+    for name in [name for name in sys.modules if name.startswith("dela_client")]:
+        del sys.modules[name]
+
+
+def test_a_client_from_openapi_python_client(node, document, monkeypatch):
     # The hooks only format the generated code.
     Path("generator.json").write_text('{"post_hooks": []}')
     generator = Path(sys.executable).with_name("openapi-python-client")
@@ -51,7 +61,7 @@ def test_a_client_from_openapi_python_client(node, monkeypatch):
     from dela_client.types import File
 
     generated = {path.stem.rstrip("_") for path in Path("dela_client/api").glob("*/*.py")}
-    paths = node.api("openapi.json")["paths"].values()
+    paths = document["paths"].values()
     described = {operation["operationId"] for path in paths for operation in path.values()}
     assert described - generated == {"go_on"}, "only tus needs a client of its own"
 
@@ -76,7 +86,8 @@ def test_a_client_from_openapi_python_client(node, monkeypatch):
     assert pd.read_parquet(rows_parquet.sync(target, client=client).payload)["djup"].sum() == 10
 
 
-def test_a_client_from_openapi_typescript(node):
+def test_a_client_from_openapi_typescript(node, document):
+    Path("node_modules").unlink(missing_ok=True)
     Path("node_modules").symlink_to(TARGET / "interop-typescript/node_modules")
     shutil.copy(Path(__file__).with_name("generated_client.mts"), "client.mts")
     for command in [
@@ -129,6 +140,14 @@ def test_the_api_page_has_every_path_and_examples_that_work(node, places):
     assert [path for path in node.api("openapi.json")["paths"] if path not in page] == []
     assert not re.search(r'(src|<link[^>]*stylesheet[^>]*href)="(https?:)?//', page)
     examples = re.findall(r"curl '([^']+)'", page)
-    assert len(examples) == 6
+    assert len(examples) == 7
     for url in examples:
         assert node.request(url.removeprefix(node.url)).status == 200, url
+
+    Path("bad.csv").write_text(TABLE)
+    create, *others = re.findall(r"curl -H [^<]+", page)
+    dataset = require(run("sh", "-c", create, TOKEN=node.token)).json()["id"]
+    assert len(others) == 4
+    for command in others:
+        command = command.replace("ID", dataset) + " --fail-with-body"
+        require(run("sh", "-c", command, TOKEN=node.token))

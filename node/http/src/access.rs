@@ -10,7 +10,7 @@ use axum::http::header::{AUTHORIZATION, WWW_AUTHENTICATE};
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
 use dela_core::fetch::Networks;
 use dela_core::identity::audit_log::AuditLog;
-use dela_core::identity::tokens::{OPERATOR, TokenHolder, Tokens};
+use dela_core::identity::tokens::{DatasetToken, OPERATOR, TokenHolder, Tokens};
 use dela_os::clock::now;
 use dela_protocol::api::{Deed, Role};
 
@@ -19,6 +19,7 @@ use crate::session::Credential;
 
 mod audit_actions;
 pub mod audit_sentence;
+pub(crate) mod dataset_token;
 pub mod users;
 
 /// The address of the peer of a connection.
@@ -142,26 +143,18 @@ impl Access {
         });
     }
 
-    /// Authenticates a request by its bearer token.
+    /// Returns the request's token, if it is a valid one for one dataset.
+    pub(crate) fn dataset_token(&self, headers: &HeaderMap) -> Option<DatasetToken> {
+        self.inner.tokens.dataset_token(&hash(bearer_token(headers).ok()?), now())
+    }
+
+    /// Authenticates a request by its bearer token. A token for one dataset is refused.
     pub fn authenticate(&self, headers: &HeaderMap) -> ApiResult<TokenHolder> {
-        let sent = headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok());
-        let Some(sent) = sent else {
-            return Err(ApiError::new(Kind::Unauthorized, "no token was sent", HINT_TOKEN)
-                .with(WWW_AUTHENTICATE, HeaderValue::from_static("Bearer")));
-        };
-        let token = sent
-            .split_once(' ')
-            .filter(|(scheme, _)| scheme.eq_ignore_ascii_case("bearer"))
-            .map(|(_, token)| token.trim());
-        let Some(token) = token else {
-            return Err(ApiError::new(
-                Kind::Unauthorized,
-                "the Authorization header does not contain a Bearer token",
-                HINT_TOKEN,
-            )
-            .with(WWW_AUTHENTICATE, HeaderValue::from_static("Bearer")));
-        };
+        let token = bearer_token(headers)?;
         self.holder(&hash(token)).ok_or_else(|| {
+            if let Some(limited) = self.dataset_token(headers) {
+                return dataset_token::refusal(&limited);
+            }
             if self.inner.tokens.has_disabled(&hash(token)) {
                 let detail = "the token is disabled, because the node has gone back in time";
                 let hint = "ask the node's operator to run `dela token enable NAME`";
@@ -188,6 +181,18 @@ impl Access {
         }
         let name = name.trim_end_matches('.').to_ascii_lowercase();
         name == "localhost" || name.ends_with(".localhost") || self.inner.hosts.contains(&name)
+    }
+}
+
+fn bearer_token(headers: &HeaderMap) -> ApiResult<&str> {
+    let missing = |detail| {
+        ApiError::new(Kind::Unauthorized, detail, HINT_TOKEN)
+            .with(WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"))
+    };
+    let sent = headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok());
+    match sent.ok_or_else(|| missing("no token was sent"))?.split_once(' ') {
+        Some((scheme, token)) if scheme.eq_ignore_ascii_case("bearer") => Ok(token.trim()),
+        _ => Err(missing("the Authorization header does not contain a Bearer token")),
     }
 }
 

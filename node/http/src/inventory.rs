@@ -2,7 +2,7 @@
 //!
 //! Invariant: every cell of a workbook is a string in text format, so none is a formula.
 
-use axum::http::header::{CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_TYPE};
+use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use axum::response::{IntoResponse as _, Response};
 use dela_catalogue::inventory::{self, INSTRUCTIONS_SHEET, LISTS_SHEET, ROWS_MAX, TemplateColumn};
 use dela_catalogue::language::{Language, Words, words};
@@ -77,11 +77,7 @@ pub async fn download(app: &App, wanted: Download) -> ApiResult<Response> {
     let name = if is_template { words("mall", "template") } else { words("katalog", "inventory") };
     let (extension, media_type) = if is_csv { ("csv", csv::MEDIA_TYPE) } else { ("xlsx", XLSX) };
     let disposition = format!("attachment; filename=\"{}.{extension}\"", name.text(language));
-    let headers = [
-        (CONTENT_TYPE, media_type.to_owned()),
-        (CONTENT_DISPOSITION, disposition),
-        (CACHE_CONTROL, "no-store".to_owned()),
-    ];
+    let headers = [(CONTENT_TYPE, media_type.to_owned()), (CONTENT_DISPOSITION, disposition)];
     Ok((headers, file).into_response())
 }
 

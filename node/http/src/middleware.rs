@@ -2,9 +2,11 @@
 
 pub mod audit;
 pub mod auth;
+pub mod caching;
 pub(crate) mod compression;
 pub(crate) mod cors;
 pub(crate) mod gaps;
+pub(crate) mod header_size;
 pub(crate) mod moved;
 pub(crate) mod panics;
 pub mod request_context;

@@ -5,6 +5,7 @@
 //! Invariant: an unknown or invalid parameter is rejected with a hint, never ignored. Ignoring it
 //! would return a plausible result for a different query.
 
+pub(crate) mod json_body;
 pub mod lists;
 pub(crate) mod openapi;
 pub(crate) mod preconditions;
@@ -28,6 +29,7 @@ use dela_protocol::time::Timestamp;
 use futures::StreamExt as _;
 use serde::de::DeserializeOwned;
 
+pub use self::json_body::json;
 pub use crate::error::shown;
 use crate::error::{
     ApiError, ApiResult, Cause, HINT_API, HINT_SPLIT, Kind, ParameterFault, Situation,
@@ -441,24 +443,6 @@ impl From<Infallible> for ApiError {
     fn from(never: Infallible) -> Self {
         match never {}
     }
-}
-
-/// Parses a JSON object. Invalid syntax gets status 400, and JSON of the wrong shape gets 422.
-pub fn json<T: DeserializeOwned>(bytes: &[u8]) -> ApiResult<T> {
-    // serde would also accept an array for a struct, and give its missing fields their defaults.
-    let first = bytes.iter().find(|byte| !byte.is_ascii_whitespace());
-    if first.is_some_and(|first| b"[\"0123456789-tfn".contains(first)) {
-        return Err(ApiError::new(
-            Kind::BadContent,
-            "the request body is not a JSON object",
-            HINT_API,
-        ));
-    }
-    serde_json::from_slice(bytes).map_err(|error| {
-        let line = u64::try_from(error.line()).ok();
-        let kind = if error.is_data() { Kind::BadContent } else { Kind::BadRequest };
-        ApiError::new(kind, format!("invalid JSON: {error}"), HINT_API).at_line(line)
-    })
 }
 
 /// The timeout for each chunk of a request body.

@@ -207,10 +207,13 @@ pub fn router(app: App, web: WebUi) -> Router {
         .merge(web.slow_pages.layer(timeout(RUN_TIMEOUT)));
     let requirements = Arc::new(description::requirements(&document));
     let middleware_stack = ServiceBuilder::new()
-        // It comes first, so that the limits on memory see the size of the uncompressed body.
+        .map_response(middleware::header_size::omit_long_links)
+        // It comes before the limits on memory, so that they see the size of the uncompressed body.
         .map_request(compression::skip_for_http_10)
+        .layer(from_fn(compression::adjust_validators))
         .layer(compression::layer())
         .layer(from_fn(compression::mark_public_text))
+        .layer(from_fn(middleware::caching::set))
         // This one covers the outer layers. The inner one lets them log and explain other panics.
         .layer(from_fn(middleware::panics::recover))
         .layer(from_fn_with_state(app.clone(), request_log::trace))

@@ -114,7 +114,7 @@ pub use text::warning::{PARTIAL_TABLE, Remedy, Warning, WarningCode};
 pub use write::{
     Csv, Export, ExportFormat, check_export_size, check_text_size, csv_field, decimal_to_float,
     export_type, plain_cell, spreadsheet_field, write_csv, write_csv_rows, write_json,
-    write_json_lines, write_json_value, write_spreadsheet_csv,
+    write_json_lines, write_json_value, write_spreadsheet_csv, write_typed_json,
 };
 #[doc(hidden)]
 pub use {

@@ -3,7 +3,7 @@
 //!
 //! Invariant: every value is written exactly as stored, except that numbers use the output format's
 //! decimal mark and have no thousands separators or unit. Percentages, odd cells and markers for
-//! missing values are written unchanged.
+//! missing values are written unchanged. The typed formats are the exception.
 //!
 //! CSV for spreadsheets also prefixes an apostrophe to text that would run as a formula. Standard
 //! CSV does not, because a program would read the apostrophe as part of the value.
@@ -20,16 +20,20 @@ mod parquet;
 mod tests;
 mod text;
 pub(crate) mod typed;
+mod typed_text;
 
 use std::borrow::Cow;
 use std::io::{self, Write};
 
 use crate::model::column::Column;
+use crate::model::value::Value;
 use crate::query::Page;
+use crate::store::field::Field;
 
 pub use csv_field::{csv_field, spreadsheet_field};
 pub use export::{Export, ExportFormat, check_export_size, check_text_size};
 pub use typed::{decimal_to_float, export_type};
+pub use typed_text::write_typed_json;
 
 /// A variant of CSV.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -151,6 +155,19 @@ impl Dialect {
             None if is_alone && value.is_empty() => "\"\"".into(),
             None if is_percentage(column, value) => csv_field(value, self.form.delimiter()),
             None => self.text_field(value),
+        }
+    }
+
+    /// Like [`Self::field`], for the cell's value in the type of its column.
+    fn typed_field(self, field: &Field, cell: &str, is_alone: bool) -> String {
+        let text = typed_text::typed_text(field, cell);
+        let is_number =
+            matches!(field.value(cell), Value::Integer(_) | Value::Decimal(_) | Value::Float(_));
+        match self.form {
+            Csv::Semicolon if is_number => text.replace('.', ","),
+            _ if is_number => text.into_owned(),
+            _ if is_alone && text.is_empty() => "\"\"".to_owned(),
+            _ => self.text_field(&text).into_owned(),
         }
     }
 

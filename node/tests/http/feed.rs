@@ -89,19 +89,16 @@ async fn a_copy_of_the_feed_matches_the_index_and_has_the_withdrawals() {
 }
 
 #[tokio::test]
-async fn a_full_page_is_cached_for_ever_and_the_open_one_is_not() {
+async fn even_a_full_page_is_revalidated_because_a_withdrawal_changes_it() {
     let node = empty_node();
     let many: String = (0..250).map(dataset).collect();
     node.world.lock().unwrap().other_publishes(&many);
     let stretch = follow(&get(&node, "/feed").await.text()).remove(0);
     let pages = follow(&get(&node, &stretch).await.text());
     assert_eq!(pages.len(), 3, "{pages:?}");
-    let mut cached = Vec::new();
     for page in &pages {
-        let answer = get(&node, page).await;
-        cached.push(answer.header("cache-control").contains("immutable"));
+        assert_eq!(get(&node, page).await.header("cache-control"), "no-cache");
     }
-    assert_eq!(cached, [true, true, false]);
     assert_eq!(copy(&node).await.len(), 250);
     // A page that does not exist yet, and a page of another log.
     let next = pages[2].replace(".p2", ".p3");

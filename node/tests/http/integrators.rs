@@ -1,6 +1,9 @@
 //! The guarantees that programs rely on: safe writes, exact reads and complete events.
 
+mod caching;
+mod dataset_tokens;
 mod events;
+mod first_requests;
 mod reads;
 mod writes;
 

@@ -156,7 +156,7 @@ async fn a_lone_node_states_its_shortfall_without_a_warning() {
 }
 
 #[tokio::test]
-async fn holders_and_shortfalls_are_reported_and_never_cached() {
+async fn holders_and_shortfalls_are_reported_and_never_reused_from_a_cache() {
     let (node, _) = start();
     other_offers_room(&node);
     let id = put(&node, "prover.csv", SAMPLES).await;
@@ -166,7 +166,7 @@ async fn holders_and_shortfalls_are_reported_and_never_cached() {
     let full = &until(&node, &path, "/files/1/others/0/state", json!("full")).await["files"][1];
     assert_eq!((&full["replicas"], &full["shortfall"]), (&json!(0), &json!("no-room")));
     let public = get(&node, &format!("/api/v1/{path}")).await;
-    assert_eq!((public.header("cache-control"), public.header("etag")), ("no-store", ""));
+    assert_eq!((public.header("cache-control"), public.header("etag")), ("no-cache", ""));
 
     let page =
         Browser::sign_in(&node).await.get(&format!("/share/files?dataset={id}&lang=sv")).await;

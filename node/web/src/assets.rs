@@ -1,10 +1,12 @@
 //! Static assets: the script, the style sheet, the icon and the agency's logo.
 
-use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE};
+use axum::Extension;
+use axum::http::header::CONTENT_TYPE;
 use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use dela_core::site::Site;
 use dela_http::app::App;
+use dela_http::middleware::caching::StaticAsset;
 
 use crate::page::{PageRequest, not_found};
 
@@ -82,5 +84,5 @@ pub(crate) async fn logo(app: App, request: PageRequest) -> Response {
 
 /// Responds with an asset that is the same for all visitors, and may be cached for an hour.
 fn cacheable(media_type: &'static str, body: impl IntoResponse) -> Response {
-    ([(CONTENT_TYPE, media_type), (CACHE_CONTROL, "max-age=3600")], body).into_response()
+    ([(CONTENT_TYPE, media_type)], Extension(StaticAsset), body).into_response()
 }

@@ -31,7 +31,6 @@ use crate::public::specification::comparison::Comparison;
 use crate::public::table::picture::{Picture, Purpose};
 use crate::public::table::sheet::TableView;
 use crate::public::table::{Contents, left_out_text};
-use crate::specification_page::uncached;
 use crate::table_page::{Opened, cached, cached_page, contents};
 
 #[derive(Clone, Copy)]
@@ -60,10 +59,10 @@ pub(crate) fn routes() -> Router<App> {
             let handler = move |app, Segment(id), request| async move {
                 let compute = move |app, id, request| Box::pin(serve(app, id, request, tab, form));
                 match form {
-                    Form::Page => uncached(cached_page(app, id, tab, request, compute).await),
-                    _ => uncached(
-                        cached(app, (id, tab), request, Version::of("figure"), compute).await,
-                    ),
+                    Form::Page => cached_page(app, id, tab, request, compute).await.into_response(),
+                    _ => cached(app, (id, tab), request, Version::of("figure"), compute)
+                        .await
+                        .into_response(),
                 }
             };
             router = router.route(&format!("{base}/{name}"), get(handler));

@@ -5,8 +5,7 @@
 use std::sync::Arc;
 
 use axum::Extension;
-use axum::http::header::CACHE_CONTROL;
-use axum::response::{IntoResponse, Redirect, Response};
+use axum::response::{IntoResponse as _, Redirect, Response};
 use dela_catalogue::calendar::Day;
 use dela_core::combined::CombinedTable;
 use dela_core::query::Index;
@@ -35,10 +34,9 @@ pub(crate) async fn all(app: App, request: PageRequest) -> PageResult {
 
 /// Serves the rows and the map of a combined table.
 pub(crate) async fn rows(app: App, id: PathId, request: PageRequest) -> Response {
-    uncached(
-        Box::pin(async { cached_page(app, id?.0, Some(Tab::Rows), request, show_rows).await })
-            .await,
-    )
+    Box::pin(async { cached_page(app, id?.0, Some(Tab::Rows), request, show_rows).await })
+        .await
+        .into_response()
 }
 
 async fn show_rows(app: App, id: String, mut request: PageRequest) -> PageResult {
@@ -62,7 +60,7 @@ async fn show_rows(app: App, id: String, mut request: PageRequest) -> PageResult
 pub(crate) async fn compare(app: App, id: PathId, request: PageRequest) -> Response {
     let page =
         async { cached_page(app, id?.0, Some(Tab::Comparison), request, show_comparison).await };
-    uncached(Box::pin(page).await)
+    Box::pin(page).await.into_response()
 }
 
 async fn show_comparison(app: App, id: String, mut request: PageRequest) -> PageResult {
@@ -90,7 +88,7 @@ pub(crate) async fn coverage(app: App, id: PathId, request: PageRequest) -> Resp
     let make = move |_: &Index, frame: &Frame, (after, source): (usize, Arc<CombinedTable>)| {
         Ok(coverage::page(frame, &source, after, today))
     };
-    uncached(request.show_parsed(app, parsed, make).await)
+    request.show_parsed(app, parsed, make).await.into_response()
 }
 
 /// Serves the page about one dataset's part in a combined table.
@@ -110,7 +108,7 @@ pub(crate) async fn participant(
         let (after, dataset, source) = parsed;
         participant::page(frame, &source, dataset, after).ok_or_else(not_joined)
     };
-    uncached(request.show_parsed(app, parsed, make).await)
+    request.show_parsed(app, parsed, make).await.into_response()
 }
 
 /// Serves the columns of a specification.
@@ -131,9 +129,4 @@ fn not_joined() -> ApiError {
 fn after(request: &PageRequest) -> Result<usize, ApiError> {
     let after = Parameters::read(&request.query)?.parsed("after", "a number of items to skip")?;
     Ok(after.unwrap_or(0))
-}
-
-/// Marks a page that changes whenever a participant publishes or becomes reachable.
-pub(super) fn uncached(response: impl IntoResponse) -> Response {
-    ([(CACHE_CONTROL, "no-cache")], response).into_response()
 }

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::short_forms;
 use crate::dcat::{Resource, Text};
 use crate::edition::DataFile;
 use crate::id::{AgencyId, EntityId, RecordId};
@@ -252,18 +253,20 @@ pub struct NewDataset {
     #[serde(default)]
     pub iri: Option<String>,
     /// Its titles; at least one.
+    #[serde(deserialize_with = "short_forms::list")]
     pub title: Vec<Text>,
     /// Its descriptions; at least one.
+    #[serde(deserialize_with = "short_forms::list")]
     pub description: Vec<Text>,
     /// Its keywords.
-    #[serde(default)]
+    #[serde(default, deserialize_with = "short_forms::list")]
     pub keyword: Vec<Text>,
     /// Its themes, as EU codes (`ENVI`) or IRIs.
-    #[serde(default)]
+    #[serde(default, deserialize_with = "short_forms::list")]
     pub theme: Vec<String>,
     /// The licence of all its distributions: a known short name (`CC0-1.0`,
     /// `CC-BY-4.0`) or an IRI.
-    #[serde(default)]
+    #[serde(default, alias = "license")]
     pub licence: Option<String>,
     /// The name of the contact point.
     #[serde(default)]
@@ -293,6 +296,6 @@ pub struct NewDistribution {
     #[serde(default)]
     pub format: Option<String>,
     /// Its title.
-    #[serde(default)]
+    #[serde(default, deserialize_with = "short_forms::list")]
     pub title: Vec<Text>,
 }

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Deserializer, Serialize};
 
 use super::NewDistribution;
+use super::short_forms;
 use crate::dcat::Text;
 use crate::id::EntityId;
 
@@ -14,31 +15,57 @@ use crate::id::EntityId;
 #[non_exhaustive]
 pub struct DatasetPatch {
     /// The titles to change. Other languages keep theirs, and an empty text removes one language.
-    #[serde(default, deserialize_with = "null_as_empty", skip_serializing_if = "Option::is_none")]
+    #[serde(
+        default,
+        deserialize_with = "short_forms::present_list",
+        skip_serializing_if = "Option::is_none"
+    )]
     pub title: Option<Vec<Text>>,
     /// The descriptions to change, in the same way as the titles.
-    #[serde(default, deserialize_with = "null_as_empty", skip_serializing_if = "Option::is_none")]
+    #[serde(
+        default,
+        deserialize_with = "short_forms::present_list",
+        skip_serializing_if = "Option::is_none"
+    )]
     pub description: Option<Vec<Text>>,
     /// All its keywords.
-    #[serde(default, deserialize_with = "null_as_empty", skip_serializing_if = "Option::is_none")]
+    #[serde(
+        default,
+        deserialize_with = "short_forms::present_list",
+        skip_serializing_if = "Option::is_none"
+    )]
     pub keyword: Option<Vec<Text>>,
     /// Keywords to add.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(
+        default,
+        skip_serializing_if = "Vec::is_empty",
+        deserialize_with = "short_forms::list"
+    )]
     pub add_keyword: Vec<Text>,
     /// Keywords to remove. One without a language is removed in every language.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(
+        default,
+        skip_serializing_if = "Vec::is_empty",
+        deserialize_with = "short_forms::list"
+    )]
     pub remove_keyword: Vec<Text>,
     /// All its themes, as EU codes (`ENVI`) or IRIs.
-    #[serde(default, deserialize_with = "null_as_empty", skip_serializing_if = "Option::is_none")]
+    #[serde(
+        default,
+        deserialize_with = "short_forms::present_list",
+        skip_serializing_if = "Option::is_none"
+    )]
     pub theme: Option<Vec<String>>,
     /// The licence of all its distributions: a known short name (`CC0-1.0`) or an IRI.
     #[serde(default, deserialize_with = "null_as_empty", skip_serializing_if = "Option::is_none")]
+    #[serde(alias = "license")]
     pub licence: Option<String>,
     /// Its access rights: `public`, `restricted` or `non-public`. Only `public` lifts a restriction.
     #[serde(default, deserialize_with = "null_as_empty", skip_serializing_if = "Option::is_none")]
     pub access_rights: Option<String>,
     /// How often it is updated, such as `daily`, `monthly` or `annual`.
     #[serde(default, deserialize_with = "null_as_empty", skip_serializing_if = "Option::is_none")]
+    #[serde(alias = "accrual_periodicity")]
     pub frequency: Option<String>,
     /// The name of the contact point.
     #[serde(default, deserialize_with = "null_as_empty", skip_serializing_if = "Option::is_none")]
@@ -50,7 +77,11 @@ pub struct DatasetPatch {
     #[serde(default, deserialize_with = "null_as_empty", skip_serializing_if = "Option::is_none")]
     pub landing_page: Option<String>,
     /// All specifications that it conforms to, each as an IRI or a specification's id.
-    #[serde(default, deserialize_with = "null_as_empty", skip_serializing_if = "Option::is_none")]
+    #[serde(
+        default,
+        deserialize_with = "short_forms::present_list",
+        skip_serializing_if = "Option::is_none"
+    )]
     pub conforms_to: Option<Vec<String>>,
     /// All its distributions. Shared files are not affected.
     #[serde(default, deserialize_with = "null_as_empty", skip_serializing_if = "Option::is_none")]
@@ -59,7 +90,11 @@ pub struct DatasetPatch {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub add_distribution: Vec<NewDistribution>,
     /// The URLs of distributions to remove.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(
+        default,
+        skip_serializing_if = "Vec::is_empty",
+        deserialize_with = "short_forms::list"
+    )]
     pub remove_distribution: Vec<String>,
 }
 

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::short_forms;
 use super::{ChangeKind, DatasetSummary, Finding};
 use crate::dcat::Text;
 use crate::id::{AgencyId, EntityId};
@@ -116,14 +117,14 @@ pub struct NewNote {
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub iri: Option<String>,
     /// The title in each language. Optional for an answer.
-    #[serde(default)]
+    #[serde(default, deserialize_with = "short_forms::list")]
     pub title: Vec<Text>,
     /// The text in each language.
-    #[serde(default)]
+    #[serde(default, deserialize_with = "short_forms::list")]
     pub text: Vec<Text>,
     /// The subjects: IRIs or ids of datasets, notes or agencies, or theme codes. The agencies and
     /// themes of the datasets are added automatically.
-    #[serde(default)]
+    #[serde(default, deserialize_with = "short_forms::list")]
     pub about: Vec<String>,
     /// The author, if not the agency itself.
     #[serde(skip_serializing_if = "Option::is_none", default)]

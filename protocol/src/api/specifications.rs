@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::short_forms;
 use super::{ChangeKind, Finding};
 use crate::id::{AgencyId, EntityId};
 use crate::time::Timestamp;
@@ -149,7 +150,11 @@ pub struct DatasetSpecifications {
 #[non_exhaustive]
 pub struct NewDatasetDetails {
     /// The specifications that it conforms to, each as an IRI or a specification's id.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(
+        default,
+        skip_serializing_if = "Vec::is_empty",
+        deserialize_with = "short_forms::list"
+    )]
     pub conforms_to: Vec<String>,
     /// The name of its publisher, if the agency publishes it for another organisation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -165,7 +170,7 @@ pub struct NewDatasetDetails {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub access_rights: Option<String>,
     /// How often it is updated, such as `daily`, `monthly` or `annual`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "Option::is_none", alias = "accrual_periodicity")]
     pub frequency: Option<String>,
 }
 
@@ -175,7 +180,8 @@ impl NewDatasetDetails {
 
     /// Returns whether one of the fields has this name in JSON.
     pub fn has_field(name: &str) -> bool {
-        Self::FIELDS.contains(&name) || matches!(name, "access_rights" | "frequency")
+        Self::FIELDS.contains(&name)
+            || matches!(name, "access_rights" | "frequency" | "accrual_periodicity")
     }
 }
 

@@ -96,6 +96,48 @@ pub struct NamedToken {
     pub has_ended: bool,
 }
 
+/// The limit of a token to one dataset, in addition to [`NewToken`] and [`NamedToken`].
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct TokenScope {
+    /// The id of the only dataset that the token can upload files to. Such a token has the role
+    /// `publish`, and can do nothing else.
+    #[serde(skip_serializing_if = "Option::is_none", default)]
+    pub dataset: Option<String>,
+}
+
+impl TokenScope {
+    /// The start of the secret of a token for one dataset, by which a client recognises one.
+    pub const SECRET_PREFIX: &str = "dataset-";
+
+    /// Creates the limit to a dataset, or no limit.
+    pub const fn new(dataset: Option<String>) -> Self {
+        Self { dataset }
+    }
+}
+
+/// `GET /api/v1/token`: the token that the request has.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct CurrentToken {
+    /// Its name.
+    pub name: String,
+    /// Its role.
+    pub role: Role,
+    /// Its limit to one dataset.
+    #[serde(flatten)]
+    pub scope: TokenScope,
+}
+
+impl CurrentToken {
+    /// Describes a token.
+    pub const fn new(name: String, role: Role, scope: TokenScope) -> Self {
+        Self { name, role, scope }
+    }
+}
+
 /// `POST /api/v1/resume`: the result.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]

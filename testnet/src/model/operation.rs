@@ -121,7 +121,7 @@ pub enum Kind {
     SnapshotMemory,
     /// Return to the snapshot
     RollBack,
-    /// Create a named token
+    /// Create a named token, sometimes for one dataset
     AddToken,
     /// Revoke it
     RevokeToken,

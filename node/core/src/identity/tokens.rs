@@ -7,6 +7,7 @@
 //!   every request is checked here.
 //! - A token that is created from a work account, directly or through other tokens, expires and can
 //!   be traced to that account.
+//! - A token for one dataset has no [`Tokens::holder`], so nothing that checks a role accepts it.
 //! - The file is written atomically, and the node refuses to start if it is unreadable.
 
 use core::time::Duration;
@@ -19,7 +20,8 @@ use std::sync::Arc;
 use data_encoding::HEXLOWER;
 use dela_catalogue::calendar::Day;
 use dela_os::{atomic_file, data_folder, disk};
-use dela_protocol::api::{MadeToken, NamedToken, NewToken, Role, TokenList};
+use dela_protocol::api::{MadeToken, NamedToken, NewToken, Role, TokenList, TokenScope};
+use dela_protocol::id::EntityId;
 use dela_protocol::time::Timestamp;
 use parking_lot::{Mutex, RwLock};
 use serde::{Deserialize, Serialize};
@@ -53,6 +55,16 @@ pub struct TokenHolder {
     pub role: Role,
 }
 
+/// A token that can only upload files to one dataset.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct DatasetToken {
+    /// The name of the token.
+    pub name: String,
+    /// The dataset.
+    pub dataset: EntityId,
+}
+
 /// The named tokens. Clones share them.
 #[derive(Debug, Clone, Default)]
 pub struct Tokens {
@@ -82,6 +94,10 @@ struct StoredToken {
     /// Its creator, as named in the audit log, unless that was the operator.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     made_by: Option<String>,
+    /// The only dataset that it can upload to. A release that does not know this field refuses the
+    /// file, and so never takes the token for an unlimited one.
+    #[serde(skip_serializing_if = "Option::is_none", default)]
+    dataset: Option<EntityId>,
     #[serde(with = "as_text")]
     hash: blake3::Hash,
 }
@@ -138,8 +154,12 @@ impl Tokens {
             policy::read_list(file.clone(), "to revoke all tokens except the operator's")?;
         let all = |_| stored.iter().map(|one| one.name.clone()).collect();
         let disabled = WentBack::read(data).map_or_else(all, |flag| flag.disabled_tokens);
-        let (stored, disabled) = (RwLock::new(stored), RwLock::new(disabled));
-        let inner = Inner { file: Some(file), stored, disabled, changing: Mutex::default() };
+        let inner = Inner {
+            file: Some(file),
+            stored: RwLock::new(stored),
+            disabled: RwLock::new(disabled),
+            changing: Mutex::default(),
+        };
         Ok(Self { inner: Arc::new(inner) })
     }
 
@@ -181,12 +201,29 @@ impl Tokens {
         })
     }
 
-    /// Returns the holder of the token with this hash, unless it is unknown, expired or disabled.
+    /// Returns the holder of the token with this hash, unless it is unknown, expired, disabled or only
+    /// for one dataset.
     pub fn holder(&self, hash: &blake3::Hash, now: Timestamp) -> Option<TokenHolder> {
-        let stored = self.inner.stored.read();
-        let found = stored.iter().find(|one| one.hash == *hash && !one.has_ended(now))?;
-        let holder = TokenHolder { name: found.name.clone(), role: found.role };
-        Some(holder).filter(|holder| !self.is_disabled(&holder.name))
+        let StoredToken { name, role, dataset, .. } = self.valid(hash, now)?;
+        dataset.is_none().then_some(TokenHolder { name, role })
+    }
+
+    /// Returns the valid token for one dataset that has this hash.
+    #[doc(hidden)]
+    pub fn dataset_token(&self, hash: &blake3::Hash, now: Timestamp) -> Option<DatasetToken> {
+        let StoredToken { name, dataset, .. } = self.valid(hash, now)?;
+        Some(DatasetToken { name, dataset: dataset? })
+    }
+
+    fn valid(&self, hash: &blake3::Hash, now: Timestamp) -> Option<StoredToken> {
+        let found = self.inner.stored.read().iter().find(|one| one.hash == *hash)?.clone();
+        (!found.has_ended(now) && !self.is_disabled(&found.name)).then_some(found)
+    }
+
+    /// Returns the dataset that a token is limited to.
+    #[doc(hidden)]
+    pub fn dataset_of(&self, name: &str) -> Option<EntityId> {
+        self.inner.stored.read().iter().find(|one| one.name == name)?.dataset
     }
 
     /// Returns whether a token is disabled, because the node has gone back in time.
@@ -243,6 +280,18 @@ impl Tokens {
         creator: Actor<'_>,
         now: Timestamp,
     ) -> Result<MadeToken, TokenFault> {
+        self.add_for(None, new, creator, now)
+    }
+
+    /// Like [`Self::add_by`]. With a dataset, the token can only upload files to that.
+    #[doc(hidden)]
+    pub fn add_for(
+        &self,
+        dataset: Option<EntityId>,
+        new: NewToken,
+        creator: Actor<'_>,
+        now: Timestamp,
+    ) -> Result<MadeToken, TokenFault> {
         let made_by = (creator != Actor::Operator).then(|| creator.to_string());
         let name = new.name.trim().to_owned();
         let is_shown = |c: char| c.is_alphanumeric() || " -_.@".contains(c);
@@ -256,7 +305,8 @@ impl Tokens {
                 .ok_or_else(|| TokenFault::BadEnd(typed.chars().take(NAME_CHARS_MAX).collect()))
         });
         let until = until.transpose()?;
-        let token = HEXLOWER.encode(&random_bytes::<32>()?);
+        let prefix = if dataset.is_some() { TokenScope::SECRET_PREFIX } else { "" };
+        let token = format!("{prefix}{}", HEXLOWER.encode(&random_bytes::<32>()?));
         let hash = blake3::hash(token.as_bytes());
         let named = self.change(|stored| {
             // The creator's token may have been revoked since the request began.
@@ -266,7 +316,8 @@ impl Tokens {
                 return Err(TokenFault::NotFound(own.to_owned()));
             }
             let until = until.into_iter().chain(latest_expiry(stored, creator, now)).min();
-            let made = StoredToken { name, role: new.role, made_at: now, until, made_by, hash };
+            let made =
+                StoredToken { name, role: new.role, made_at: now, until, made_by, dataset, hash };
             let named = made.named(now);
             if stored.iter().any(|one| one.name == made.name) {
                 return Err(TokenFault::Known(made.name));

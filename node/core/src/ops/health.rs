@@ -100,7 +100,7 @@ impl DataFolder {
     }
 }
 
-/// What was found about one part of the node. Each variant has a message, and then a hint.
+/// The state of one part of the node. Each variant has a message, and then a hint.
 #[derive(Debug, Clone)]
 pub(crate) enum Observation {
     /// Nothing is wrong.

@@ -212,7 +212,7 @@ pub(crate) struct Survey {
     pub(crate) found: Vec<Problem>,
     /// Problems that need nobody. They are shown in their health checks, but not listed or announced.
     pub(super) advice: Vec<Problem>,
-    /// What each health check shows if it has no problem.
+    /// The result of each health check, if it has no problem.
     pub(super) facts: Vec<HealthCheck>,
     /// The prefixes of the ids of problems that cannot be checked now.
     pub(crate) unchecked: Vec<String>,

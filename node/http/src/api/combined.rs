@@ -27,7 +27,9 @@ use crate::public_url::PublicAddress;
 use crate::request::Segment;
 use crate::request::openapi::SpecificationPath;
 use crate::request::table::{TableRequest, VERSION};
-use crate::response::openapi::{CsvTable, GeoJsonTable, MatchingRows, ParquetTable};
+use crate::response::openapi::{
+    CsvTable, GeoJsonTable, MatchingRows, NotModified, ParquetTable, WorkbookTable,
+};
 use crate::tables::combined_path;
 use crate::tables::comparison::COMPARED_AS;
 use crate::url;
@@ -52,6 +54,8 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
         .routes(routes!(combined_parquet))
         .routes(routes!(combined_csv))
         .routes(routes!(combined_geojson))
+        .routes(routes!(combined_json))
+        .routes(routes!(combined_xlsx))
         .routes(routes!(coverage::coverage))
         .routes(routes!(comparison::comparison))
 }
@@ -194,6 +198,47 @@ async fn combined_csv(
     responses(GeoJsonTable)
 )]
 async fn combined_geojson(
+    app: App,
+    id: Segment,
+    here: PublicAddress,
+    parts: Parts,
+) -> ApiResult<Response> {
+    combined_rows(app, id, here, parts).await
+}
+
+/// Query a combined table as JSON
+///
+/// The same as `rows`, at a URL that programs recognise by its extension. It returns one page, so follow
+/// `next` to get all rows.
+#[utoipa::path(
+    get,
+    path = "/api/v1/specifications/{id}/rows.json",
+    operation_id = "combined_rows_json",
+    tag = "specifications",
+    params(SpecificationPath, RowParameters, ConditionParameters),
+    responses((status = 200, body = CombinedRowPage, description = "The matching rows"), NotModified)
+)]
+async fn combined_json(
+    app: App,
+    id: Segment,
+    here: PublicAddress,
+    parts: Parts,
+) -> ApiResult<Response> {
+    combined_rows(app, id, here, parts).await
+}
+
+/// Download a combined table as a workbook
+///
+/// The same as `rows` with `_format=xlsx`. It takes the same filters.
+#[utoipa::path(
+    get,
+    path = "/api/v1/specifications/{id}/rows.xlsx",
+    operation_id = "combined_rows_xlsx",
+    tag = "specifications",
+    params(SpecificationPath, RowParameters, ConditionParameters),
+    responses(WorkbookTable)
+)]
+async fn combined_xlsx(
     app: App,
     id: Segment,
     here: PublicAddress,

@@ -1,7 +1,7 @@
 //! API endpoints for searching and reading datasets.
 
 use axum::Json;
-use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE, ETAG};
+use axum::http::header::{CONTENT_TYPE, ETAG};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use dela_core::publish::dataset_version;
@@ -137,7 +137,7 @@ pub(crate) async fn dataset(
     .await?;
     let changed = || ApiError::new(Kind::Precondition, "the dataset has changed", "omit If-Match");
     let is_current = check_file_conditions(&mut headers, &dataset.tag, changed)?;
-    let validators = [(ETAG, dataset.tag), (CACHE_CONTROL, "no-cache".to_owned())];
+    let validators = [(ETAG, dataset.tag)];
     Ok(if is_current {
         (StatusCode::NOT_MODIFIED, validators).into_response()
     } else {

@@ -6,10 +6,7 @@
 use axum::Json;
 use axum::body::Body;
 use axum::extract::Request;
-use axum::http::header::{
-    CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_LENGTH, CONTENT_SECURITY_POLICY, ETAG, IF_MATCH,
-    IF_UNMODIFIED_SINCE,
-};
+use axum::http::header::{CONTENT_DISPOSITION, CONTENT_LENGTH, CONTENT_SECURITY_POLICY, ETAG};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use dela_core::files::uploads::UploadId;
@@ -214,17 +211,11 @@ pub(crate) async fn file(
     if check_file_conditions(headers, &tag, changed)? {
         return Ok((StatusCode::NOT_MODIFIED, [(ETAG, tag)]).into_response());
     }
-    // `ServeFile` would compare `If-Match` with a tag of its own.
-    if headers.remove(IF_MATCH).is_some() {
-        headers.remove(IF_UNMODIFIED_SINCE);
-    }
     let mut response = Box::pin(app.send_file(&shared, request)).await?;
     let mut set = |header, value: &str| set_header(&mut response, header, value);
     set(CONTENT_DISPOSITION, &attachment_disposition(&shared.name));
     set(CONTENT_SECURITY_POLICY, "sandbox; default-src 'none'");
     set(ETAG, &tag);
-    // An edition never changes, but it can be taken back: caches must revalidate.
-    set(CACHE_CONTROL, "no-cache");
     // It is streamed from the disk, so it does not count against the client's memory.
     response.extensions_mut().insert(Accounted);
     UsageRecorder::here().put(Use::Of(shared.named.dataset, UsageKind::File));

@@ -3,7 +3,7 @@
 use std::io::{self, BufWriter, Seek as _};
 
 use axum::body::Body;
-use axum::http::header::{CACHE_CONTROL, CONTENT_LENGTH, CONTENT_TYPE};
+use axum::http::header::{CONTENT_LENGTH, CONTENT_TYPE};
 use axum::response::{IntoResponse as _, Response};
 use dela_core::ops::backup;
 use dela_core::publish::own_records;
@@ -52,7 +52,6 @@ pub(crate) async fn export_records(app: App, _: NoParameters) -> ApiResult<Respo
     let headers = [
         (CONTENT_TYPE, "application/octet-stream".to_owned()),
         (CONTENT_LENGTH, bytes.to_string()),
-        (CACHE_CONTROL, "no-store".to_owned()),
     ];
     let body = Body::from_stream(ReaderStream::new(tokio::fs::File::from_std(file)));
     let mut response = (headers, body).into_response();

@@ -30,6 +30,7 @@ use crate::app::App;
 use crate::error::{ApiError, ApiResult};
 use crate::limits::JSON_BYTES_MAX;
 use crate::middleware::auth::About;
+use crate::request::json_body::is_plain_object;
 use crate::request::openapi::{DatasetPath, DryRunParameter, LanguageParameter};
 use crate::request::preconditions::{self, PreconditionHeaders};
 use crate::request::{
@@ -41,7 +42,8 @@ const REASON_CHARS_MAX: usize = 1_000;
 
 /// Publish a dataset
 ///
-/// Send JSON, or RDF that describes a single entry. Other entries are not changed.
+/// Send JSON, or RDF that describes a single entry. Other entries are not changed. A text can be a
+/// plain string, and a list can be its only item: `{"title": "Badplatser", "description": "Alla bad"}`.
 ///
 /// If the dataset exists, RDF replaces its whole description. JSON replaces its texts, keywords,
 /// themes, licence, contact and links, even if it omits them, and keeps all other properties.
@@ -95,19 +97,24 @@ pub(crate) async fn publish(
     mut parameters: Parameters,
     stream: Body,
 ) -> ApiResult<Response> {
-    let is_json =
-        media_type(&headers).is_some_and(|found| found.eq_ignore_ascii_case("application/json"));
     let options = write_options(&mut parameters, &headers)?;
+    let bytes = body(&headers, stream, JSON_BYTES_MAX).await?;
+    let is_json = match media_type(&headers).map(str::to_ascii_lowercase).as_deref() {
+        Some("application/json") => true,
+        // Clients send these when their user has named no type, as with `curl -d`.
+        None | Some("application/x-www-form-urlencoded" | "text/plain") => is_plain_object(&bytes),
+        Some(_) => false,
+    };
+
     let (written, notices) = if is_json {
         let file = AttachedFile::read(&mut parameters, &options)?;
         parameters.finish()?;
-        let (dataset, details) = new_dataset(&body(&headers, stream, JSON_BYTES_MAX).await?)?;
+        let (dataset, details) = new_dataset(&bytes)?;
         let fields = app.publisher.dataset_fields(dataset, details).await?;
         run_to_completion(Box::pin(publish_fields(app.clone(), fields, file, options))).await?
     } else {
         let (form, base) = format_and_base(&mut parameters, &headers)?;
         parameters.finish()?;
-        let bytes = body(&headers, stream, JSON_BYTES_MAX).await?;
         let place = Place::File { form, base, is_whole: true };
         let publisher = app.publisher.clone();
         let work = async move {

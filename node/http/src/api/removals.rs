@@ -24,7 +24,8 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
 /// Remove a file from a dataset
 ///
 /// Deletes all its editions, or the one named by `edition`, also from the trash of a withdrawn
-/// dataset. With `trash`, they move to the agency's trash instead. The node stops serving them at once, even if it cannot publish, and signs a removal.
+/// dataset. With `trash`, they move to the agency's trash instead. The node stops serving them at
+/// once, even if it cannot publish, and signs a removal.
 /// Other nodes delete their copies when they receive it, and `GET /api/v1/replicas/removals` shows
 /// which have confirmed. A link that delivered the file is paused.
 #[utoipa::path(

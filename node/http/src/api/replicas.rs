@@ -6,8 +6,6 @@
 
 use core::time::Duration;
 
-use axum::http::HeaderName;
-use axum::http::header::CACHE_CONTROL;
 use axum::{Extension, Json};
 use dela_catalogue::language::Language;
 use dela_core::query::DatasetName;
@@ -34,13 +32,6 @@ const FIRST_CHECK_WAIT: Duration = Duration::from_secs(3);
 /// The default and the maximum number of items on a page.
 const LIMIT_DEFAULT: usize = 50;
 const LIMIT_MAX: usize = 100;
-
-/// A JSON response that no cache may store.
-type Fresh<T> = ([(HeaderName, &'static str); 1], Json<T>);
-
-fn fresh<T>(body: T) -> Fresh<T> {
-    ([(CACHE_CONTROL, "no-store")], Json(body))
-}
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new()
@@ -70,7 +61,7 @@ async fn dataset_replicas(
     app: App,
     Segment(id): Segment,
     mut parameters: Parameters,
-) -> ApiResult<Fresh<DatasetReplicas>> {
+) -> ApiResult<Json<DatasetReplicas>> {
     let language = parameters.language()?;
     parameters.finish()?;
     let name = id.parse::<DatasetName>()?;
@@ -79,7 +70,7 @@ async fn dataset_replicas(
         let view = app.index.dataset(&name)?;
         Ok::<_, ApiError>(app.replica_reporter(language)?.dataset(&view, Coverage::All)?)
     });
-    report.await.map(fresh)
+    report.await.map(Json)
 }
 
 /// Summarise this node's replicas
@@ -98,11 +89,11 @@ async fn dataset_replicas(
 async fn replica_overview(
     app: App,
     mut parameters: Parameters,
-) -> ApiResult<Fresh<ReplicaOverview>> {
+) -> ApiResult<Json<ReplicaOverview>> {
     let language = parameters.language()?;
     parameters.finish()?;
     let report = move || Ok::<_, ApiError>(app.replica_reporter(language)?.overview(now())?);
-    blocking(report).await.map(fresh)
+    blocking(report).await.map(Json)
 }
 
 /// The parameters that all lists accept.
@@ -147,14 +138,14 @@ fn list_request(mut parameters: Parameters) -> ApiResult<(PageRequest, Language)
     ),
     responses((status = 200, body = ReplicaCopyList, description = "A page of copies"))
 )]
-async fn list_copies(app: App, mut parameters: Parameters) -> ApiResult<Fresh<ReplicaCopyList>> {
+async fn list_copies(app: App, mut parameters: Parameters) -> ApiResult<Json<ReplicaCopyList>> {
     let agency = parameters.one("agency")?;
     let (request, language) = list_request(parameters)?;
     let report = blocking(move || {
         let agency = agency.map(|name| app.index.agency_named(&name)).transpose()?;
         Ok::<_, ApiError>(app.replica_reporter(language)?.copies(agency, &request)?)
     });
-    report.await.map(fresh)
+    report.await.map(Json)
 }
 
 /// List this agency's files that are below the target
@@ -169,10 +160,10 @@ async fn list_copies(app: App, mut parameters: Parameters) -> ApiResult<Fresh<Re
     params(ListParameters),
     responses((status = 200, body = ShortfallList, description = "A page of files"))
 )]
-async fn list_shortfalls(app: App, parameters: Parameters) -> ApiResult<Fresh<ShortfallList>> {
+async fn list_shortfalls(app: App, parameters: Parameters) -> ApiResult<Json<ShortfallList>> {
     let (request, language) = list_request(parameters)?;
     let report = move || Ok::<_, ApiError>(app.replica_reporter(language)?.shortfalls(&request)?);
-    blocking(report).await.map(fresh)
+    blocking(report).await.map(Json)
 }
 
 /// List this agency's removed files and their confirmations
@@ -194,7 +185,7 @@ async fn list_shortfalls(app: App, parameters: Parameters) -> ApiResult<Fresh<Sh
     ),
     responses((status = 200, body = RemovalList, description = "A page of removals"))
 )]
-async fn list_removals(app: App, mut parameters: Parameters) -> ApiResult<Fresh<RemovalList>> {
+async fn list_removals(app: App, mut parameters: Parameters) -> ApiResult<Json<RemovalList>> {
     let dataset = parameters.one("dataset")?.map(|name| name.parse::<DatasetName>()).transpose()?;
     let is_unconfirmed = parameters.flag("unconfirmed")?;
     let (request, language) = list_request(parameters)?;
@@ -204,7 +195,7 @@ async fn list_removals(app: App, mut parameters: Parameters) -> ApiResult<Fresh<
         let filter = RemovalFilter { dataset: dataset.transpose()?, is_unconfirmed };
         Ok::<_, ApiError>(reporter.removals(filter, &request)?)
     });
-    report.await.map(fresh)
+    report.await.map(Json)
 }
 
 /// Parses the rule in a request, and records it in the audit log.

@@ -24,7 +24,9 @@ use crate::error::ApiResult;
 use crate::public_url::PublicAddress;
 use crate::request::Segment;
 use crate::request::openapi::DatasetPath;
-use crate::response::openapi::{CsvTable, GeoJsonTable, MatchingRows, ParquetTable};
+use crate::response::openapi::{
+    CsvTable, GeoJsonTable, MatchingRows, NotModified, ParquetTable, WorkbookTable,
+};
 
 type DatasetRows = MatchingRows<RowPage<'static>>;
 
@@ -35,13 +37,15 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
         .routes(routes!(parquet))
         .routes(routes!(csv))
         .routes(routes!(geojson))
+        .routes(routes!(json))
+        .routes(routes!(xlsx))
 }
 
 /// Query a dataset's table
 ///
 /// Any parameter not listed here is a filter on a column: `Halt=5`, `Halt__greater=5`,
-/// `Halt__less=`, `Plats__contains=`, `Plats__in=a,b` or `Halt__isnull=`. Values are returned
-/// exactly as they appear in the file, and a column's type affects only comparison and sorting. The
+/// `Halt__less=`, `Plats__contains=`, `Plats__in=a,b` or `Halt__isnull=`. With `_typed=true`,
+/// values have the types of their columns. Without it, they appear as in the file. The
 /// `X-Total-Count` header has the total number of matching rows, and `Link` has the URL of the next
 /// page. That URL stays on the same file and edition, which every result names.
 ///
@@ -126,5 +130,36 @@ async fn csv(app: App, id: Segment, here: PublicAddress, parts: Parts) -> ApiRes
     responses(GeoJsonTable)
 )]
 async fn geojson(app: App, id: Segment, here: PublicAddress, parts: Parts) -> ApiResult<Response> {
+    rows(app, id, here, parts).await
+}
+
+/// Query a dataset's table as JSON
+///
+/// The same as `rows`, at a URL that programs recognise by its extension. It returns one page, so follow
+/// `next` to get all rows.
+#[utoipa::path(
+    get,
+    path = "/api/v1/datasets/{id}/rows.json",
+    operation_id = "rows_json",
+    tag = "datasets",
+    params(DatasetPath, TableParameters, RowParameters),
+    responses((status = 200, body = RowPage, description = "The matching rows"), NotModified)
+)]
+async fn json(app: App, id: Segment, here: PublicAddress, parts: Parts) -> ApiResult<Response> {
+    rows(app, id, here, parts).await
+}
+
+/// Download a dataset's table as a workbook
+///
+/// The same as `rows` with `_format=xlsx`. It takes the same filters.
+#[utoipa::path(
+    get,
+    path = "/api/v1/datasets/{id}/rows.xlsx",
+    operation_id = "rows_xlsx",
+    tag = "datasets",
+    params(DatasetPath, TableParameters, RowParameters),
+    responses(WorkbookTable)
+)]
+async fn xlsx(app: App, id: Segment, here: PublicAddress, parts: Parts) -> ApiResult<Response> {
     rows(app, id, here, parts).await
 }

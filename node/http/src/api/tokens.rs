@@ -5,13 +5,14 @@ use axum::extract::Extension;
 use axum::http::{HeaderMap, StatusCode};
 use dela_catalogue::language::Language;
 use dela_core::identity::actor::Actor;
+use dela_core::query::DatasetName;
 use dela_core::resume::resume as resume_node;
 use dela_os::clock::now;
 use dela_protocol::api::{
-    Deed, Extended, MadeToken, NamedToken, NewToken, Resumed, SessionList, TokenFile, TokenList,
-    Trace, UserAccess,
+    CurrentToken, Deed, Extended, MadeToken, NamedToken, NewToken, Resumed, Role, SessionList,
+    TokenFile, TokenList, TokenScope, Trace, UserAccess,
 };
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
@@ -61,13 +62,42 @@ pub(crate) struct TokenCreator {
 /// A [`TokenList`] whose tokens have creators.
 #[derive(Debug, Serialize)]
 pub(crate) struct TokensWithCreators {
-    tokens: Vec<Extended<NamedToken, TokenCreator>>,
+    tokens: Vec<Extended<Extended<NamedToken, TokenScope>, TokenCreator>>,
+}
+
+/// A [`NewToken`] with its [`TokenScope`]. A misspelt field must not give an unlimited token, and serde
+/// cannot refuse unknown fields in flattened structs.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct TokenRequest {
+    name: String,
+    role: Option<Role>,
+    until: Option<String>,
+    dataset: Option<String>,
+}
+
+impl TokenRequest {
+    fn role(&self) -> ApiResult<Role> {
+        match (self.role, &self.dataset) {
+            (Some(role), None) => Ok(role),
+            (None | Some(Role::Publish), Some(_)) => Ok(Role::Publish),
+            (Some(role), Some(_)) => {
+                let detail = format!("a token for one dataset cannot have the role `{role}`");
+                Err(ApiError::new(Kind::BadContent, detail, "omit the role, or use `publish`"))
+            }
+            (None, None) => {
+                let hint = r#"add "role": "publish", or the id of one dataset as "dataset""#;
+                Err(ApiError::new(Kind::BadContent, "invalid JSON: missing field `role`", hint))
+            }
+        }
+    }
 }
 
 /// Returns the routes of this part of the API.
 pub(crate) fn api() -> OpenApiRouter<App> {
     OpenApiRouter::new()
         .routes(routes!(token_file))
+        .routes(routes!(current))
         .routes(routes!(list, add))
         .routes(routes!(revoke))
         .routes(routes!(enable))
@@ -103,6 +133,33 @@ pub(crate) async fn token_file(
     ))
 }
 
+/// Describe the request's token
+///
+/// Returns the name and the role of the token in `Authorization`, and the dataset that it is limited to.
+#[utoipa::path(
+    get,
+    path = "/api/v1/token",
+    operation_id = "current_token",
+    tag = "node",
+    responses(
+        (status = 200, body = CurrentToken, description = "The token"),
+        (status = 401, description = "The request has no token"),
+        (status = 403, description = "The token is not valid"),
+    )
+)]
+pub(crate) async fn current(
+    app: App,
+    headers: HeaderMap,
+    _: NoParameters,
+) -> ApiResult<Json<CurrentToken>> {
+    if let Some(token) = app.access.dataset_token(&headers) {
+        let scope = TokenScope::new(Some(token.dataset.to_string()));
+        return Ok(Json(CurrentToken::new(token.name, Role::Publish, scope)));
+    }
+    let holder = app.access.authenticate(&headers)?;
+    Ok(Json(CurrentToken::new(holder.name, holder.role, TokenScope::default())))
+}
+
 /// List the named tokens
 ///
 /// Returns each token's name, role, expiry date and creator. The operator's token is not included.
@@ -119,14 +176,16 @@ pub(crate) async fn list(app: App, _: NoParameters) -> ApiResult<Json<TokensWith
     let tokens = stored.list(now()).tokens.into_iter().map(|base| {
         let is_disabled = stored.is_disabled(&base.name).then_some(true);
         let more = TokenCreator { made_by: stored.made_by(&base.name), is_disabled };
-        Extended { base, more }
+        let scope = TokenScope::new(stored.dataset_of(&base.name).map(|id| id.to_string()));
+        Extended { base: Extended { base, more: scope }, more }
     });
     Ok(Json(TokensWithCreators { tokens: tokens.collect() }))
 }
 
 /// Create a token
 ///
-/// Create one token for each person or program. The secret is returned only in this response.
+/// Create one token for each person or program. The secret is returned only in this response. With
+/// `dataset`, the token can only upload files to that dataset.
 #[utoipa::path(
     post,
     path = "/api/v1/tokens",
@@ -143,11 +202,21 @@ pub(crate) async fn add(
     app: App,
     Extension(about): Extension<About>,
     headers: HeaderMap,
-    JsonBody(new): JsonBody<NewToken>,
+    JsonBody(request): JsonBody<TokenRequest>,
 ) -> ApiResult<(StatusCode, Json<MadeToken>)> {
+    let new = NewToken { role: request.role()?, name: request.name, until: request.until };
     about.set_target(format_args!("{}: {}", new.name, new.role));
-    let (tokens, creator) = (app.access.tokens().clone(), app.access.authenticate(&headers)?);
-    let made = blocking(move || tokens.add_by(new, Actor::parse(&creator.name), now())).await?;
+    let mut dataset = None;
+    if let Some(name) = request.dataset {
+        let id = app.publisher.own_dataset(name.parse::<DatasetName>()?).await?;
+        about.set_target(format_args!("{}: {} ({})", new.name, new.role, id.short()));
+        dataset = Some(id);
+    }
+
+    let tokens = app.access.tokens().clone();
+    let creator = app.access.authenticate(&headers)?;
+    let made =
+        blocking(move || tokens.add_for(dataset, new, Actor::parse(&creator.name), now())).await?;
     Ok((StatusCode::CREATED, Json(made)))
 }
 

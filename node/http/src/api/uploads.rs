@@ -5,7 +5,7 @@
 
 use axum::body::{Body, to_bytes};
 use axum::extract::Request;
-use axum::http::header::{ALLOW, CACHE_CONTROL, CONTENT_LENGTH, LOCATION};
+use axum::http::header::{ALLOW, CONTENT_LENGTH, LOCATION};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
@@ -134,11 +134,7 @@ pub(crate) async fn offset(app: App, Segment(id): Segment) -> ApiResult<Response
     let bytes = id.bytes;
     let read = move || Ok::<_, UploadError>((uploads.arrived(&id)?, uploads.metadata(&id)?));
     let (arrived, metadata) = blocking(read).await?;
-    let headers = [
-        (OFFSET, arrived.to_string()),
-        (LENGTH, bytes.to_string()),
-        (CACHE_CONTROL, "no-store".to_owned()),
-    ];
+    let headers = [(OFFSET, arrived.to_string()), (LENGTH, bytes.to_string())];
     let mut response = headers.into_response();
     let metadata = HeaderValue::from_bytes(&metadata).ok().filter(|value| !value.is_empty());
     response.headers_mut().extend(metadata.map(|value| (METADATA, value)));

@@ -277,6 +277,8 @@ async fn feed(
         let offset = (page - 1).saturating_mul(ENTRIES);
         let mut selection = select(topic.condition.clone(), offset, ENTRIES);
         selection.order = vec![Order { key: Key::Signed, descending: true }];
+        // The time of the newest entry would stay the same, or go back, when one is withdrawn.
+        let state = app.index.now()?;
         let found = app.index.entries(&selection)?;
         let updates = found.entries.into_iter().map(|entry| Update::new(&app.index, entry));
         let updates = updates.collect::<Result<Vec<_>, _>>()?;
@@ -284,7 +286,7 @@ async fn feed(
             .with(address.of(&request.path))
             .with(&request.query)
             .with(found.total.to_be_bytes())
-            .modified_at(updates.iter().map(Update::at).max());
+            .modified_at(state.searchable_since());
         for Update { entry, file, .. } in &updates {
             version = version.with(entry.record.as_bytes()).with(&entry.agency.profile.name);
             if let Some(FileChange { name, at, is_new_edition, .. }) = file {

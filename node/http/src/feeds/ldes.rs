@@ -6,8 +6,8 @@
 //! before the start of the log are on separate pages, ordered by id.
 //!
 //! Invariants:
-//! - A full page never grows, so it can be cached indefinitely. It only loses activities that a
-//!   newer one on a later page replaces, as the feed's retention policy states.
+//! - A full page never grows. It only loses activities that a newer one on a later page replaces,
+//!   as the feed's retention policy states.
 //! - An activity's named graph holds the entity's complete description, including distributions and
 //!   contacts. Anything missing from the graph has been removed, and gets no activity of its own.
 //! - Each store has its own feed: the log's name is part of every URL except the root's.
@@ -100,7 +100,6 @@ async fn answer(
             .with(reach.origin.to_be_bytes())
             .with(reach.last.to_be_bytes())
             .modified_at(state.changed_at);
-        let version = if part.is_full(&reach) { version.immutable() } else { version };
         version.answer(&request, media_type(format), || {
             let mut feed = Feed::new(&here, reach, &part);
             feed.write(&app.index, &part)?;

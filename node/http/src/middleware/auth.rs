@@ -20,13 +20,14 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, Method};
 use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
+use dela_core::identity::tokens::TokenHolder;
 use dela_protocol::api::{Deed, Role};
 use dela_protocol::time::Timestamp;
 
 pub use super::audit::About;
 use super::audit::PendingAuditEntry;
 use super::signed_in::signed_in_user;
-use crate::access::{ClientAddress, lacks, without_port};
+use crate::access::{ClientAddress, dataset_token, lacks, without_port};
 use crate::app::App;
 use crate::error::{ApiError, Kind};
 use crate::paths;
@@ -117,29 +118,32 @@ pub(crate) async fn authorise(
     let path = path.unwrap_or_default();
     let requirement = requirements.of(request.method(), &path);
     let headers = request.headers();
-    let holder = match requirement {
-        Some(_) => match app.access.authenticate(headers) {
+    let limited = requirement.and_then(|_| app.access.dataset_token(headers));
+    let holder = match (requirement, &limited) {
+        (_, Some(token)) => Some(TokenHolder { name: token.name.clone(), role: Role::Publish }),
+        (Some(_), None) => match app.access.authenticate(headers) {
             Ok(holder) => Some(holder),
             Err(refusal) => return refusal.into_response(),
         },
         // A sign-in is recorded under the new user, by its handler.
-        None if path.starts_with("/share/sign-in/") => None,
-        None if paths::is_audited_form(&path) => signed_in_user(&app, headers),
-        None => None,
+        _ if path.starts_with("/share/sign-in/") => None,
+        _ if paths::is_audited_form(&path) => signed_in_user(&app, headers),
+        _ => None,
     };
+
     let about = About::default();
     request.extensions_mut().insert(about.clone());
     let (mut parts, body) = request.into_parts();
+    let named = RawPathParams::from_request_parts(&mut parts, &app).await;
+    let named: Vec<&str> = named.iter().flatten().map(|(_, value)| value).collect();
     let mut audit_entry = None;
     if let Some(holder) = holder.as_ref().filter(|_| !parts.method.is_safe()) {
-        let named = RawPathParams::from_request_parts(&mut parts, &app).await;
-        let named: Vec<&str> = named.iter().flatten().map(|(_, value)| value).collect();
         let deed = Deed {
             number: 0,
             at: Timestamp::default(),
             who: holder.name.clone(),
             method: parts.method.to_string(),
-            path,
+            path: path.clone(),
             about: Some(named.join(" ")),
             dry_run: requirement.is_some_and(|one| one.has_dry_run && is_dry_run(&parts)),
             status: None,
@@ -148,14 +152,24 @@ pub(crate) async fn authorise(
         about.read_parameters(parts.uri.query().unwrap_or_default());
         about.find_title(&app).await;
     }
-    let write = requirement.filter(|_| !parts.method.is_safe());
-    let misread = write.and_then(|route| writes::check(&parts, &route.parameters).err());
-    let response = match (holder, requirement, misread) {
-        (Some(holder), Some(one), _) if holder.role < one.role => {
-            lacks(&holder, one.role).into_response()
+
+    let permitted = match (&limited, holder, requirement) {
+        (Some(token), ..) => {
+            let first = named.first().copied().unwrap_or_default();
+            Box::pin(dataset_token::authorise(&app, token, &parts, &path, first)).await
         }
-        (_, _, Some(refusal)) => refusal.into_response(),
-        _ => next.run(Request::from_parts(parts, body)).await,
+        (None, Some(holder), Some(route)) if holder.role < route.role => {
+            Err(lacks(&holder, route.role))
+        }
+        _ => Ok(()),
+    };
+    let checked = permitted.and_then(|()| match requirement {
+        Some(route) if !parts.method.is_safe() => writes::check(&parts, &route.parameters),
+        _ => Ok(()),
+    });
+    let response = match checked {
+        Ok(()) => next.run(Request::from_parts(parts, body)).await,
+        Err(refusal) => refusal.into_response(),
     };
     if let Some(audit_entry) = audit_entry {
         audit_entry.set_result(&response);

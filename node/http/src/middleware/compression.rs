@@ -5,13 +5,16 @@
 
 use axum::extract::Request;
 use axum::http::header::{
-    ACCEPT_ENCODING, ACCEPT_RANGES, AUTHORIZATION, CACHE_CONTROL, CONTENT_TYPE, RANGE, SET_COOKIE,
+    ACCEPT_ENCODING, ACCEPT_RANGES, CACHE_CONTROL, CONTENT_ENCODING, CONTENT_TYPE, ETAG,
+    IF_NONE_MATCH, RANGE, VARY,
 };
-use axum::http::{Extensions, HeaderMap, Method, StatusCode, Version};
+use axum::http::{Extensions, HeaderMap, HeaderValue, Method, StatusCode, Version};
 use axum::middleware::Next;
 use axum::response::Response;
 use tower_http::compression::predicate::SizeAbove;
 use tower_http::compression::{CompressionLayer, CompressionLevel, Predicate};
+
+use crate::response::set_header;
 
 /// Marks a response that is worth compressing.
 #[derive(Debug, Clone, Copy)]
@@ -28,11 +31,10 @@ pub(crate) fn layer() -> CompressionLayer<impl Predicate> {
 
 /// Middleware that marks public text. Anything that has ranges keeps its bytes and its length.
 pub(crate) async fn mark_public_text(request: Request, next: Next) -> Response {
-    let is_plain_read = request.method() == Method::GET
-        && ![AUTHORIZATION, RANGE].iter().any(|name| request.headers().contains_key(name));
+    let is_plain_read = request.method() == Method::GET && !request.headers().contains_key(RANGE);
     let mut response = next.run(request).await;
     let header = |name| response.headers().get(name).and_then(|value| value.to_str().ok());
-    let is_private = header(SET_COOKIE).is_some() || header(CACHE_CONTROL) == Some("no-store");
+    let is_private = header(CACHE_CONTROL) == Some("no-store");
     if is_plain_read
         && !is_private
         && header(ACCEPT_RANGES) != Some("bytes")
@@ -41,6 +43,34 @@ pub(crate) async fn mark_public_text(request: Request, next: Next) -> Response {
         response.extensions_mut().insert(Compressible);
     }
     response
+}
+
+/// Middleware that tells caches apart the compressed and the plain form of a response. A strong entity
+/// tag promises the same bytes, so the compressed form gets a weak one (RFC 9110, section 8.8.3).
+pub(crate) async fn adjust_validators(request: Request, next: Next) -> Response {
+    let held: Vec<_> = request.headers().get_all(IF_NONE_MATCH).iter().cloned().collect();
+    let mut response = next.run(request).await;
+    let is_not_modified = response.status() == StatusCode::NOT_MODIFIED;
+    let headers = response.headers_mut();
+
+    if is_not_modified {
+        headers.append(VARY, HeaderValue::from(ACCEPT_ENCODING));
+    }
+    if let Some(weak) = headers.get(ETAG).and_then(weakened) {
+        // Status 304 must name the copy that the client has, in the form that it was sent with.
+        let is_held =
+            held.iter().filter_map(|tags| tags.to_str().ok()).any(|tags| tags.contains(&weak));
+        if headers.contains_key(CONTENT_ENCODING) || (is_not_modified && is_held) {
+            set_header(&mut response, ETAG, &weak);
+        }
+    }
+    response
+}
+
+/// Returns the weak form of a strong entity tag.
+fn weakened(tag: &HeaderValue) -> Option<String> {
+    let tag = tag.to_str().ok()?;
+    tag.starts_with('"').then(|| format!("W/{tag}"))
 }
 
 fn is_text(content_type: &str) -> bool {

@@ -5,7 +5,7 @@
 
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
-use axum::http::header::{CACHE_CONTROL, LOCATION};
+use axum::http::header::LOCATION;
 use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
 
@@ -42,11 +42,7 @@ pub(crate) async fn redirect(State(app): State<App>, request: Request, next: Nex
     let Ok(name) = id.parse() else { return response };
     match blocking(move || app.index.moved_to(&name)).await {
         Ok(Some(new)) => {
-            // A dataset can return, and a cached redirect would then form a circle.
-            let headers = [
-                (LOCATION, format!("{before}{new}{after}")),
-                (CACHE_CONTROL, "no-cache".to_owned()),
-            ];
+            let headers = [(LOCATION, format!("{before}{new}{after}"))];
             (StatusCode::MOVED_PERMANENTLY, headers).into_response()
         }
         Ok(None) => response,

@@ -57,7 +57,8 @@ pub(crate) async fn limit_per_client(
         )
         .into_response();
     }
-    let has_token = app.access.authenticate(headers).is_ok();
+    let has_token =
+        app.access.authenticate(headers).is_ok() || app.access.dataset_token(headers).is_some();
     // An assistant is always anonymous, so that it cannot use up the agency's own share.
     let is_of_agency = request.uri().path() != paths::MCP
         && (has_token || signed_in_user(&app, headers).is_some());

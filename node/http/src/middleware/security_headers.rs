@@ -1,5 +1,5 @@
 //! Security headers: the content security policy (CSP), the referrer policy, and protection
-//! against framing, content sniffing and the caching of private pages.
+//! against framing and content sniffing.
 
 use axum::extract::{Request, State};
 use axum::http::{HeaderName, HeaderValue, header};
@@ -42,10 +42,8 @@ pub async fn set(State(app): State<App>, mut request: Request, next: Next) -> Re
     set(header::X_CONTENT_TYPE_OPTIONS, "nosniff");
     set(header::REFERRER_POLICY, "no-referrer");
     if is_shared {
-        // Private pages must not be cached. Their forms need an `Origin` header, and under
-        // `no-referrer` a browser sends `Origin: null`.
+        // Their forms need an `Origin` header, and under `no-referrer` a browser sends `Origin: null`.
         set(header::REFERRER_POLICY, if has_code { "strict-origin" } else { "same-origin" });
-        set(header::CACHE_CONTROL, "no-store");
     }
     if is_page {
         let mut policy = CONTENT_SECURITY_POLICY.to_owned();

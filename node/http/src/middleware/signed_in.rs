@@ -13,10 +13,13 @@ use crate::app::App;
 use crate::error::ApiResult;
 use crate::session::{Secret, SessionKey};
 
+/// The start of the name of every session cookie.
+pub(super) const COOKIE_PREFIX: &str = "dela-session-";
+
 /// Returns the name of the session cookie. It includes the agency's id because cookies ignore
 /// ports, so two nodes on one host would otherwise overwrite each other's cookies.
 pub fn cookie_name(app: &App) -> String {
-    format!("dela-session-{}", app.index.own().short())
+    format!("{COOKIE_PREFIX}{}", app.index.own().short())
 }
 
 /// Finds the session that a request belongs to, as long as its credential is valid.

@@ -8,6 +8,7 @@ use crate::error::{ApiError, ApiResult, refused};
 use crate::request::{Parameters, shown};
 
 mod ignored;
+mod misspelt;
 
 /// The maximum number of parameters. A page's form has one for each column that it shows.
 const PARAMETERS_MAX: usize = 8_192;

@@ -1,7 +1,7 @@
 //! Files that a browser saves instead of showing them.
 
 use axum::extract::Request;
-use axum::http::header::{CACHE_CONTROL, CONTENT_DISPOSITION};
+use axum::http::header::CONTENT_DISPOSITION;
 use axum::response::Response;
 use dela_protocol::edition::is_bidi_control;
 
@@ -25,7 +25,6 @@ pub(crate) async fn send_private(
     let media_type = mime_guess::mime::APPLICATION_OCTET_STREAM;
     let mut response = Box::pin(super::stored_file::send(path, &media_type, request)).await?;
     set_header(&mut response, CONTENT_DISPOSITION, &attachment_disposition(name));
-    set_header(&mut response, CACHE_CONTROL, "no-store");
     // It is streamed from the disk, so it does not count against the client's memory.
     response.extensions_mut().insert(Accounted);
     Ok(response)

@@ -1,4 +1,4 @@
-//! Conditional requests and HTTP caching: `ETag`, `Last-Modified` and 304 responses.
+//! Conditional requests: `ETag`, `Last-Modified` and 304 responses.
 //!
 //! Harvesters poll nightly for data that seldom changes. A client that sends `If-None-Match` or
 //! `If-Modified-Since` gets a short 304 response if its copy is current, and a `HEAD` request gets
@@ -14,8 +14,8 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use axum::body::{Body, Bytes};
 use axum::extract::FromRequestParts;
 use axum::http::header::{
-    CACHE_CONTROL, CONTENT_TYPE, ETAG, IF_MATCH, IF_MODIFIED_SINCE, IF_NONE_MATCH, IF_RANGE,
-    LAST_MODIFIED, RANGE, VARY,
+    CONTENT_TYPE, ETAG, IF_MATCH, IF_MODIFIED_SINCE, IF_NONE_MATCH, IF_RANGE, LAST_MODIFIED, RANGE,
+    VARY,
 };
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderName, Method, StatusCode};
@@ -65,7 +65,6 @@ pub struct Version {
     modified: Option<SystemTime>,
     /// Whether the time may go backwards, so that `If-Modified-Since` must match it exactly.
     is_exact: bool,
-    cache: &'static str,
 }
 
 impl Version {
@@ -74,7 +73,7 @@ impl Version {
         let mut tag = blake3::Hasher::new();
         // Another release may render the same data differently.
         tag.update(dela_os::VERSION.as_bytes());
-        Self { tag, modified: None, is_exact: false, cache: "no-cache" }.with(kind)
+        Self { tag, modified: None, is_exact: false }.with(kind)
     }
 
     /// Adds an input of the response to the entity tag.
@@ -107,13 +106,6 @@ impl Version {
     #[must_use]
     pub fn signed_at(self, at: Timestamp) -> Self {
         Self { is_exact: true, ..self.modified_at(Some(at)) }
-    }
-
-    /// Marks the response as immutable.
-    #[must_use]
-    pub(crate) fn immutable(mut self) -> Self {
-        self.cache = "public, max-age=604800, immutable";
-        self
     }
 
     /// Responds with the body that `make` builds. `make` is not called for `HEAD`, or if the
@@ -163,7 +155,6 @@ impl Version {
         let mut set = |name, value: &str| set_header(&mut response, name, value);
         set(CONTENT_TYPE, media_type);
         set(ETAG, &tag);
-        set(CACHE_CONTROL, self.cache);
         set(VARY, "accept");
         if let Some(modified) = self.modified {
             set(LAST_MODIFIED, &httpdate::fmt_http_date(modified));

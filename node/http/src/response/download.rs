@@ -11,7 +11,7 @@ use std::ops::Range;
 
 use axum::Extension;
 use axum::body::Body;
-use axum::http::header::{CACHE_CONTROL, CONTENT_LENGTH, ETAG};
+use axum::http::header::{CONTENT_LENGTH, ETAG};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, Version};
 use axum::response::{IntoResponse as _, Response};
 use dela_core::tasks::spawn_blocking;
@@ -186,7 +186,6 @@ pub(crate) fn ranged(file: CheckedFile, tag: &str, mut headers: HeaderMap) -> Ap
         selection.respond(&APPLICATION_OCTET_STREAM, |range| verified_body(file, range))
     };
     set_header(&mut response, ETAG, tag);
-    set_header(&mut response, CACHE_CONTROL, "no-cache");
     response.extensions_mut().insert(Accounted);
     Ok(response)
 }

@@ -71,6 +71,17 @@ impl IntoResponses for ParquetTable {
     }
 }
 
+/// A table as a workbook.
+pub(crate) struct WorkbookTable;
+
+impl IntoResponses for WorkbookTable {
+    fn responses() -> Responses {
+        let mut responses = NotModified::responses();
+        responses.extend([response(200, "The matching rows", &[workbook::MEDIA_TYPE, BYTES])]);
+        responses
+    }
+}
+
 fn text_table(media_type: &str) -> Responses {
     let mut responses = NotModified::responses();
     responses.extend([

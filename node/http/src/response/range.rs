@@ -1,4 +1,4 @@
-//! Range requests for content that is verified as it is sent, and so cannot be given to `ServeFile`.
+//! Range requests (RFC 9110, section 14).
 //!
 //! Invariant: a response has a `Content-Length`, so a client can see that a body was cut short.
 
@@ -13,7 +13,7 @@ use mime_guess::Mime;
 /// The part of the content that a request selects.
 #[derive(Debug, Clone)]
 pub(crate) struct Selection {
-    /// `None` if the request has several ranges, or one that is invalid or beyond the end.
+    /// `None` if the request has a range that is invalid or beyond the end.
     range: Option<Range<u64>>,
     is_partial: bool,
     bytes: u64,
@@ -23,6 +23,8 @@ impl Selection {
     /// Parses the `Range` header of a request for content of length `bytes`.
     pub(crate) fn of(headers: &HeaderMap, bytes: u64) -> Self {
         let header = headers.get(RANGE).and_then(|value| value.to_str().ok());
+        // An unknown unit must be ignored, and several ranges may be.
+        let header = header.filter(|header| header.starts_with("bytes=") && !header.contains(','));
         let range = header.map_or(Some(0..bytes), |header| parse(header, bytes));
         Self { range, is_partial: header.is_some(), bytes }
     }

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use axum::body::Bytes;
-use axum::http::header::{CACHE_CONTROL, ETAG, IF_NONE_MATCH};
+use axum::http::header::{ETAG, IF_NONE_MATCH};
 use axum::http::response::Parts;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse as _, Response};
@@ -70,7 +70,6 @@ impl ResultCache {
         if response.status() == StatusCode::OK {
             // The tag is weak, because the same bytes may be sent with or without compression.
             set_header(&mut response, ETAG, &format!("W/{}", stored.tag));
-            set_header(&mut response, CACHE_CONTROL, "no-cache");
             if lists_tag(headers, &IF_NONE_MATCH, &stored.tag) {
                 *response.status_mut() = StatusCode::NOT_MODIFIED;
                 *response.body_mut() = omitted_body();

@@ -1,53 +1,76 @@
 //! Sends a file from the disk, or a range of it. A compressed edition is sent as its plain bytes.
+//!
+//! Invariant: a file has no `Last-Modified`. After a revert or a removal, the newest edition is an older
+//! file, and a client that compares times would keep the one that was taken down.
 
-use std::io;
+use std::fs::File;
+use std::io::{self, SeekFrom};
 use std::ops::Range;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 
 use axum::body::{Body, Bytes};
 use axum::extract::Request;
-use axum::http::StatusCode;
-use axum::http::header::LAST_MODIFIED;
-use axum::response::{IntoResponse as _, Response};
+use axum::response::Response;
 use dela_core::tasks::blocking;
 use dela_os::atomic_file::unless_missing;
 use dela_os::stored_file::{StoredFile, hash_in_name};
 use dela_protocol::pieces::PIECE_BYTES;
-use futures::StreamExt as _;
+use futures::{StreamExt as _, TryFutureExt as _};
 use mime_guess::Mime;
-use tower_http::services::ServeFile;
+use tokio::io::{AsyncReadExt as _, AsyncSeekExt as _};
+use tokio_util::io::ReaderStream;
 
 use super::range::Selection;
 use crate::error::{ApiError, ApiResult};
 
+/// The size of each read of a plain file.
+const READ_BYTES: usize = 64 * 1024;
+
+enum OpenFile {
+    Plain { file: File, length: u64 },
+    Compressed(StoredFile),
+}
+
+impl OpenFile {
+    fn open(path: &Path) -> io::Result<Self> {
+        let file = File::open(path)?;
+        if let Some(hash) = hash_in_name(path) {
+            let stored = StoredFile::new(file.try_clone()?, &hash)?;
+            if stored.is_compressed() {
+                return Ok(Self::Compressed(stored));
+            }
+        }
+        Ok(Self::Plain { length: file.metadata()?.len(), file })
+    }
+}
+
 pub(crate) async fn send(path: &Path, media_type: &Mime, request: Request) -> ApiResult<Response> {
-    let headers = request.headers().clone();
-    let before = open_compressed(path.to_owned()).await?;
-    let served = ServeFile::new_with_mime(path, media_type).try_call(request).await;
-    let served = served.map_err(|error| ApiError::internal(&error))?.into_response();
-    // It may have been compressed just before `ServeFile` opened it.
-    let compressed = before.or(open_compressed(path.to_owned()).await?);
-    let has_body =
-        !matches!(served.status(), StatusCode::NOT_MODIFIED | StatusCode::PRECONDITION_FAILED);
-    let Some(stored) = compressed.filter(|_| has_body) else { return Ok(served) };
+    let path = path.to_owned();
+    let opened = blocking(move || unless_missing(OpenFile::open(&path))).await;
+    let opened = opened.map_err(|error| ApiError::internal(&error))?;
 
-    let selection = Selection::of(&headers, stored.length());
-    let mut response = selection.respond(media_type, |range| body(stored.into(), range));
-    let modified = served.headers().get(LAST_MODIFIED).cloned();
-    response.headers_mut().extend(modified.map(|time| (LAST_MODIFIED, time)));
-    Ok(response)
+    let select = |length| Selection::of(request.headers(), length);
+    Ok(match opened.ok_or_else(ApiError::file_removed)? {
+        OpenFile::Plain { file, length } => {
+            select(length).respond(media_type, |range| plain_body(file, range))
+        }
+        OpenFile::Compressed(stored) => {
+            select(stored.length()).respond(media_type, |range| unpacked_body(stored.into(), range))
+        }
+    })
 }
 
-async fn open_compressed(path: PathBuf) -> ApiResult<Option<StoredFile>> {
-    let Some(hash) = hash_in_name(&path) else { return Ok(None) };
-    let stored = blocking(move || unless_missing(StoredFile::open(&path, &hash))).await;
-    let stored =
-        stored.map_err(|error| ApiError::internal(&error))?.ok_or_else(ApiError::file_removed)?;
-    Ok(stored.is_compressed().then_some(stored))
+fn plain_body(file: File, Range { start, end }: Range<u64>) -> Body {
+    let chunks = async move {
+        let mut file = tokio::fs::File::from_std(file);
+        file.seek(SeekFrom::Start(start)).await?;
+        Ok(ReaderStream::with_capacity(file.take(end - start), READ_BYTES))
+    };
+    Body::from_stream(chunks.try_flatten_stream())
 }
 
-fn body(stored: Arc<StoredFile>, Range { start, end }: Range<u64>) -> Body {
+fn unpacked_body(stored: Arc<StoredFile>, Range { start, end }: Range<u64>) -> Body {
     let read = move |number: u64| {
         let stored = Arc::clone(&stored);
         let within = move |offset: u64| {

@@ -8,7 +8,7 @@ use core::mem;
 
 use super::geojson::GeoJsonWriter;
 use super::parquet::{GeoColumn, ParquetWriter};
-use super::text::{FormattedBatch, Lines};
+use super::text::{FormattedBatch, Lines, TypedField};
 use super::{Csv, Dialect};
 use crate::limits::{
     EXPORT_BYTES_MIN, EXPORT_BYTES_PER_CELL, EXPORT_BYTES_PER_FILE_BYTE, EXPORT_COLUMN_CHUNKS_MAX,
@@ -37,6 +37,30 @@ pub enum ExportFormat {
     Parquet,
     /// A GeoJSON feature for each row, with typed properties.
     GeoJson,
+    /// Like [`Self::JsonLines`], with the values that the cells have in Parquet.
+    TypedJsonLines,
+    /// CSV with plain numbers, ISO 8601 dates, `true` and `false`, and no markers for missing values.
+    TypedCsv {
+        /// The variant of CSV.
+        form: Csv,
+        /// Whether text that a spreadsheet would run as a formula is escaped.
+        escapes_formulas: bool,
+    },
+}
+
+impl ExportFormat {
+    /// Returns the variant that writes each value by the type of its column.
+    #[must_use]
+    pub fn typed(self) -> Self {
+        match self {
+            Self::Csv(form) => {
+                Self::TypedCsv { form, escapes_formulas: Dialect::of(form).escapes_formulas }
+            }
+            Self::SpreadsheetCsv(form) => Self::TypedCsv { form, escapes_formulas: true },
+            Self::JsonLines => Self::TypedJsonLines,
+            Self::Parquet | Self::GeoJson | Self::TypedJsonLines | Self::TypedCsv { .. } => self,
+        }
+    }
 }
 
 /// A result that is being written.
@@ -49,7 +73,12 @@ pub struct Export {
 /// Converts batches to chunks.
 #[derive(Debug)]
 enum Encoder {
-    Text { lines: Lines, header: Vec<u8>, batch: Option<Box<FormattedBatch>> },
+    Text {
+        lines: Lines,
+        typed: Vec<TypedField>,
+        header: Vec<u8>,
+        batch: Option<Box<FormattedBatch>>,
+    },
     Parquet(Box<ParquetWriter<Vec<u8>>>),
     GeoJson(Box<GeoJsonWriter>),
     Finished,
@@ -107,7 +136,10 @@ impl Encoder {
             ExportFormat::SpreadsheetCsv(form) => {
                 Lines::Csv(Dialect { form, escapes_formulas: true })
             }
-            ExportFormat::JsonLines => Lines::Json,
+            ExportFormat::TypedCsv { form, escapes_formulas } => {
+                Lines::Csv(Dialect { form, escapes_formulas })
+            }
+            ExportFormat::JsonLines | ExportFormat::TypedJsonLines => Lines::Json,
             ExportFormat::GeoJson => {
                 return Ok(Self::GeoJson(Box::new(GeoJsonWriter::new(cursor, metadata)?)));
             }
@@ -127,7 +159,12 @@ impl Encoder {
             let columns = cursor.fields().iter().map(Field::column);
             dialect.write_header(columns, &mut header)?;
         }
-        Ok(Self::Text { lines, header, batch: None })
+        let typed = if format == format.typed() {
+            TypedField::from_fields(cursor.fields())
+        } else {
+            Vec::new()
+        };
+        Ok(Self::Text { lines, typed, header, batch: None })
     }
 
     fn next_chunk(
@@ -136,9 +173,9 @@ impl Encoder {
     ) -> Result<Option<Vec<u8>>, QueryError> {
         let last = match self {
             Self::Finished => return Ok(None),
-            Self::Text { lines, header, batch } => {
+            Self::Text { lines, typed, header, batch } => {
                 if batch.is_none() {
-                    let next = next_batch()?.map(|next| FormattedBatch::new(*lines, next));
+                    let next = next_batch()?.map(|next| FormattedBatch::new(*lines, typed, next));
                     *batch = next.transpose()?.map(Box::new);
                 }
                 let mut chunk = mem::take(header);
@@ -201,8 +238,9 @@ pub fn check_export_size(
         return Err(QueryError::Refused(too_wide(columns)));
     }
     let keys = cursor.fields().iter().map(|field| field.key().len());
-    let name_bytes =
-        if is_geojson || format == Some(ExportFormat::JsonLines) { keys.sum() } else { 0 };
+    let is_json_lines =
+        matches!(format, Some(ExportFormat::JsonLines | ExportFormat::TypedJsonLines));
+    let name_bytes = if is_geojson || is_json_lines { keys.sum() } else { 0 };
     check_text_size(cursor, Some(table).filter(|_| !request.is_grouped()), name_bytes, file_bytes)
 }
 

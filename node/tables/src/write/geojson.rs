@@ -8,13 +8,13 @@ use std::io::{self, Write as _};
 
 use serde_json::{Map, json};
 
+use super::typed_text::write_member_value;
 use crate::map::{Location, Locator, Shape};
 use crate::model::table::unique_key;
-use crate::model::value::{Value, ValueType};
+use crate::model::value::Value;
 use crate::query::{Batch, Cursor};
 use crate::store::QueryError;
 use crate::store::field::Field;
-use crate::text::date::{self, DAY};
 use crate::text::sentence::{Refusal, say};
 
 /// A feature collection that is being written.
@@ -134,40 +134,9 @@ impl GeoJsonWriter {
             // A geometry that could not be used keeps its text.
             let name = if property.is_geometry { &property.odd_name } else { &property.name };
             write!(out, "{name}:")?;
-            property.write(cell, value, out)?;
+            write_member_value(&property.field, cell, &property.odd_name, out)?;
         }
         out.write_all(b"}}")
-    }
-}
-
-impl Property {
-    fn write(&self, cell: &str, value: Value<'_>, out: &mut Vec<u8>) -> io::Result<()> {
-        let day = |days: i64| {
-            let (year, month, day) = date::year_month_day(days);
-            format!("{year:04}-{month:02}-{day:02}")
-        };
-        match value {
-            Value::Missing => out.write_all(b"null"),
-            Value::Text(text) => Ok(serde_json::to_writer(out, text)?),
-            Value::Odd(text) => write!(out, "null,{}:{}", self.odd_name, json!(text)),
-            Value::Boolean(is_true) => write!(out, "{is_true}"),
-            Value::Integer(number) => write!(out, "{number}"),
-            Value::Decimal(_) | Value::Float(_) => {
-                let plain = self.field.column().plain_number(cell);
-                out.write_all(plain.as_deref().unwrap_or("null").as_bytes())
-            }
-            Value::Day(days) => write!(out, "\"{}\"", day(days.into())),
-            Value::Moment(micros) => {
-                let (all, fraction) = (micros.div_euclid(1_000_000), micros.rem_euclid(1_000_000));
-                let (date, time) = (day(all.div_euclid(DAY)), all.rem_euclid(DAY));
-                write!(out, "\"{date}T{:02}:{:02}:{:02}", time / 3600, time / 60 % 60, time % 60)?;
-                if fraction > 0 {
-                    write!(out, ".{fraction:06}")?;
-                }
-                let is_utc = self.field.value_type() == ValueType::Moment { is_utc: true };
-                out.write_all(if is_utc { b"Z\"" } else { b"\"" })
-            }
-        }
     }
 }
 

@@ -1,14 +1,16 @@
 //! Writes batches of rows as CSV or JSON Lines, formatting each distinct value only once.
 //!
-//! Invariant: the bytes are those that [`write_csv`](super::write_csv) and
+//! Invariant: unless they are typed, the bytes are those that [`write_csv`](super::write_csv) and
 //! [`write_json_lines`](super::write_json_lines) write for the same rows.
 
 use core::ops::Range;
 use std::io;
 
+use super::typed_text::{odd_keys, write_member_value};
 use super::{Dialect, write_json_value};
 use crate::model::column::{AT_ONCE, Column, prefetch};
 use crate::query::Batch;
+use crate::store::field::Field;
 
 /// A value up to this length is copied as a block of this size, which needs no call.
 const SHORT: usize = 32;
@@ -18,6 +20,20 @@ const SHORT: usize = 32;
 pub(super) enum Lines {
     Csv(Dialect),
     Json,
+}
+
+/// A column that is written by its type.
+#[derive(Debug)]
+pub(super) struct TypedField {
+    field: Field,
+    odd_key: String,
+}
+
+impl TypedField {
+    pub(super) fn from_fields(fields: &[Field]) -> Vec<Self> {
+        let pairs = fields.iter().cloned().zip(odd_keys(fields));
+        pairs.map(|(field, odd_key)| Self { field, odd_key }).collect()
+    }
 }
 
 /// A batch whose values are formatted, and the next row to write.
@@ -42,7 +58,13 @@ struct FormattedColumn {
 }
 
 impl FormattedColumn {
-    fn new(lines: Lines, column: &Column, is_first: bool, is_alone: bool) -> io::Result<Self> {
+    fn new(
+        lines: Lines,
+        column: &Column,
+        typed: Option<&TypedField>,
+        is_first: bool,
+        is_alone: bool,
+    ) -> io::Result<Self> {
         let mut prefix = Vec::new();
         match lines {
             Lines::Csv(_) if is_first => {}
@@ -56,11 +78,19 @@ impl FormattedColumn {
         let (mut bytes, mut offsets) =
             (Vec::with_capacity(column.values.text.len() + SHORT), vec![0]);
         for value in column.different().chain([""]) {
-            match lines {
-                Lines::Csv(dialect) => {
+            match (lines, typed) {
+                (Lines::Csv(dialect), None) => {
                     bytes.extend_from_slice(dialect.field(column, value, is_alone).as_bytes());
                 }
-                Lines::Json => write_json_value(column, value, &mut bytes)?,
+                (Lines::Csv(dialect), Some(typed)) => {
+                    bytes.extend_from_slice(
+                        dialect.typed_field(&typed.field, value, is_alone).as_bytes(),
+                    );
+                }
+                (Lines::Json, None) => write_json_value(column, value, &mut bytes)?,
+                (Lines::Json, Some(typed)) => {
+                    write_member_value(&typed.field, value, &typed.odd_key, &mut bytes)?;
+                }
             }
             offsets.push(bytes.len());
         }
@@ -101,10 +131,12 @@ impl FormattedColumn {
 }
 
 impl FormattedBatch {
-    pub(super) fn new(lines: Lines, batch: Batch) -> io::Result<Self> {
+    /// Formats a batch. `typed` has all its columns, or none.
+    pub(super) fn new(lines: Lines, typed: &[TypedField], batch: Batch) -> io::Result<Self> {
         let all = batch.table().columns();
-        let format =
-            |(index, column)| FormattedColumn::new(lines, column, index == 0, all.len() == 1);
+        let format = |(index, column)| {
+            FormattedColumn::new(lines, column, typed.get(index), index == 0, all.len() == 1)
+        };
         let columns = all.iter().enumerate().map(format).collect::<io::Result<_>>()?;
         let line_end: &[u8] = match lines {
             Lines::Csv(_) => b"\r\n",

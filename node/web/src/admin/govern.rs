@@ -64,7 +64,7 @@ pub(super) async fn refused(
     )
 }
 
-/// What the page shows beside the council.
+/// The page's content, apart from the council.
 #[derive(Default)]
 struct State {
     done: String,

@@ -2,7 +2,7 @@
 
 use core::fmt::Display;
 
-use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE, LOCATION};
+use axum::http::header::{CONTENT_TYPE, LOCATION};
 use axum::http::{HeaderValue, Method, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use dela_catalogue::language::Words;
@@ -206,6 +206,6 @@ pub(super) fn redirect<'a>(
 
 /// Responds with an HTML fragment, for the script to insert.
 pub(super) fn fragment(part: Markup) -> Response {
-    let headers = [(CONTENT_TYPE, "text/html; charset=utf-8"), (CACHE_CONTROL, "no-store")];
+    let headers = [(CONTENT_TYPE, "text/html; charset=utf-8")];
     (headers, part.into_string()).into_response()
 }

@@ -317,7 +317,12 @@ fn table_of_tokens(ui: &AdminUi<'_>, tokens: &[NamedToken], stored: &Tokens) -> 
             @for one in tokens {
                 tr {
                     th scope="row" { (one.name) }
-                    td { (role_name(ui, one.role)) }
+                    td {
+                        @if let Some(dataset) = stored.dataset_of(&one.name) {
+                            (text(words("Får bara ladda upp filer till", "Can only upload files to"))) " "
+                            a href=(ui.path(&format!("/dataset/{dataset}"))) { (dataset.short()) }
+                        } @else { (role_name(ui, one.role)) }
+                    }
                     td {
                         (time::day(one.made_at))
                         @if let Some(who) = stored.made_by(&one.name) {

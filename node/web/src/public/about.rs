@@ -134,7 +134,7 @@ fn about(frame: &Frame, agency: Option<&AgencySummary>) -> Markup {
                 dd { a href=(path) { code { (path) } } }
             }
             dt { (frame.text(msg::API_ROWS)) }
-            dd { code { "/api/v1/datasets/{id}/rows" } }
+            dd { code { "/api/v1/datasets/{id}/rows?_typed=true" } }
             dt { (frame.text(msg::API_MCP)) }
             dd { code { (MCP) } }
         }

@@ -1,7 +1,7 @@
 //! Request handlers for the public pages. Each parses the request, queries the index and renders.
 
-use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE};
-use axum::http::{HeaderMap, HeaderValue};
+use axum::http::HeaderMap;
+use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use dela_catalogue::calendar::Day;
 use dela_catalogue::rdf::Format;
@@ -149,9 +149,7 @@ async fn dataset_page(app: App, name: DatasetName, request: PageRequest) -> Resp
         let freshness = Freshness::of(&view, index, loader.reporter().jobs, now());
         Ok(dataset::page(&frame, &view, &tables, parts, used, freshness))
     };
-    let mut response = request.show(app, make).await;
-    // Its use and its freshness change without any change to the dataset.
-    response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-cache"));
+    let response = request.show(app, make).await;
     if is_private { admin::mark_private(response) } else { response }
 }
 

@@ -4,6 +4,7 @@ use serde_json::{Value, json};
 
 use super::{Step, System, text};
 use crate::model::operation::Kind;
+use crate::model::state::Access;
 
 impl System {
     pub(super) fn change_token(&mut self, step: Step<'_>) -> anyhow::Result<()> {
@@ -11,11 +12,15 @@ impl System {
         let api = &self.apis[node];
         match step.operation.kind {
             Kind::AddToken => {
-                let made = api.change(
-                    "POST",
-                    "/api/v1/tokens",
-                    &json!({"name": "script", "role": "publish"}),
-                )?;
+                let mut new = json!({"name": "script", "role": "publish"});
+                let place = step.operation.dataset;
+                let is_public =
+                    step.before.nodes[node].catalogue.datasets[place].access == Access::Public;
+                if is_public && step.after.serial.is_multiple_of(2) {
+                    new["dataset"] = json!(self.datasets[&(node, place)].clone());
+                }
+
+                let made = api.change("POST", "/api/v1/tokens", &new)?;
                 self.tokens.insert((node, step.after.serial), text(&made["token"]).to_owned());
                 Ok(())
             }
@@ -30,7 +35,7 @@ impl System {
     pub fn accepts_token(&self, node: usize, secret: &str) -> anyhow::Result<bool> {
         let bearer = format!("Bearer {secret}");
         let response =
-            self.apis[node].send("GET", "/api/v1/jobs", &[("authorization", &bearer)], b"")?;
+            self.apis[node].send("GET", "/api/v1/token", &[("authorization", &bearer)], b"")?;
         if response.status == 403 { Ok(false) } else { response.json().map(|_| true) }
     }
 }

@@ -52,7 +52,8 @@ pub fn describe(flag: &WentBack, language: Language) -> [String; 2] {
             "The node has gone back to an older copy of its data folder.",
         ),
     }];
-    let (jobs, sources) = (flag.count(JOBS), flag.count(SOURCES));
+    let jobs = flag.count(JOBS);
+    let sources = flag.count(SOURCES);
     let kinds = [
         (jobs, say.of(format!("schemalagda hämtningar ({jobs})"), format!("jobs ({jobs})"))),
         (sources, say.of(format!("källor ({sources})"), format!("sources ({sources})"))),

@@ -9,7 +9,8 @@ use dela_protocol::api::{
     SourceReport, UploadNotices, Voted,
 };
 use dela_protocol::api::{
-    DatasetSummary, EntryListing, ListingSettings, NewSource, SourceChange, SourcePublishers,
+    DatasetSummary, EntryListing, ListingSettings, NewSource, NewToken, SourceChange,
+    SourcePublishers, TokenScope,
 };
 use dela_protocol::edition::DataFile;
 use utoipa::ToSchema;
@@ -41,6 +42,8 @@ pub(super) fn apply(components: &mut Components) {
     extend::<PeerList, NetworkRoles>(components);
     extend::<Deed, DeedSentence>(components);
     extend::<NamedToken, TokenCreator>(components);
+    extend::<NamedToken, TokenScope>(components);
+    extend::<NewToken, TokenScope>(components);
     extend::<NewDataset, NewDatasetDetails>(components);
     extend::<EditionReport, UploadNotices>(components);
     extend::<EditionReport, TableNotices>(components);

@@ -46,10 +46,16 @@ pub(crate) enum Format {
 }
 
 impl Format {
+    pub(super) const fn is_text(self) -> bool {
+        !matches!(self, Self::Xlsx | Self::Rows(ExportFormat::Parquet))
+    }
+
     /// Returns the media type and, unless the format is shown in place, the file name extension.
     const fn names(self) -> (&'static str, Option<&'static str>) {
         match self {
-            Self::Rows(ExportFormat::JsonLines) => ("application/x-ndjson", None),
+            Self::Rows(ExportFormat::JsonLines | ExportFormat::TypedJsonLines) => {
+                ("application/x-ndjson", None)
+            }
             Self::Rows(ExportFormat::Parquet) => {
                 ("application/vnd.apache.parquet", Some("parquet"))
             }

@@ -1,4 +1,4 @@
-//! The options of a table query that concern its response: the format and `_strict`.
+//! The options of a table query that concern its response: the format, `_typed` and `_strict`.
 
 use axum::http::Uri;
 use dela_tables::{Csv, ExportFormat};
@@ -27,6 +27,8 @@ pub(crate) struct RowOptions {
     pub(super) format: Option<Format>,
     /// Whether a result with a warning gives an error instead.
     pub(crate) is_strict: bool,
+    /// Whether values have the types of their columns, instead of the form that they have in the file.
+    pub(super) is_typed: bool,
 }
 
 impl RowOptions {
@@ -41,13 +43,17 @@ impl RowOptions {
         let mut question = TableRequest::read(uri.query().unwrap_or_default())?;
         let options = question.options(|given| {
             let escapes_formulas = given.flag(ESCAPE_FORMULAS)?;
-            let format = match given.word("_format", &allowed)?.unwrap_or(default) {
+            let is_typed = given.flag("_typed")?;
+            let mut format = match given.word("_format", &allowed)?.unwrap_or(default) {
                 Some(Format::Rows(ExportFormat::Csv(csv))) if escapes_formulas => {
                     Some(Format::Rows(ExportFormat::SpreadsheetCsv(csv)))
                 }
                 other => other,
             };
-            Ok(Self { format, is_strict: given.flag("_strict")? })
+            if is_typed && let Some(Format::Rows(rows)) = &mut format {
+                *rows = rows.typed();
+            }
+            Ok(Self { format, is_typed, is_strict: given.flag("_strict")? })
         });
         Ok((options?, question))
     }

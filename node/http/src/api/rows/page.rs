@@ -11,6 +11,7 @@ use dela_protocol::id::FileId;
 use dela_tables::schema::Status;
 use dela_tables::{
     Batch, Field, Kind, Request, Sentence, Value, Warning, write_json, write_json_value,
+    write_typed_json,
 };
 use serde::Serialize;
 use serde_json::value::RawValue;
@@ -65,7 +66,8 @@ struct ResultColumn<'a> {
     /// The unit of its numbers.
     #[serde(skip_serializing_if = "Option::is_none")]
     unit: Option<&'a str>,
-    /// The number of cells that are not of its type. They are returned as text.
+    /// The number of cells that are not of its type. They are returned as text, or with `_typed` as
+    /// `NAME__text`.
     #[serde(skip_serializing_if = "Option::is_none")]
     odd_cells: Option<usize>,
 }
@@ -264,6 +266,7 @@ pub(super) fn body(
     request: &Request,
     rows: Rows,
     next: Option<&str>,
+    is_typed: bool,
 ) -> ApiResult<Vec<u8>> {
     let warnings = rows.warnings().into_iter().map(ResultWarning::from);
     let notes: Vec<_> = rows.notes().into_iter().map(ResultWarning::from).collect();
@@ -286,13 +289,14 @@ pub(super) fn body(
         matching_rows: request.is_grouped().then(|| cursor.matching_rows()),
         basis: Some(rows.basis.publishers).filter(|basis| !basis.is_empty()),
     })?;
-    let as_lists = matches!(table.origin(), Origin::Sql(_)).then(|| cursor.fields().to_vec());
+    let fields = cursor.fields().to_vec();
     let batch = cursor.into_batch(ANSWER_BYTES_MAX)?.ok_or_else(|| too_long("_limit"))?;
     let mut body = Answer::default();
     write!(body, "{{{},{},\"rows\":", fields_of(&head), fields_of(&origin_json(table)?))
-        .and_then(|()| match as_lists {
-            Some(fields) => write_lists(&batch, &fields, &mut body),
-            None => write_json(&batch.page(), &mut body),
+        .and_then(|()| match table.origin() {
+            Origin::Sql(_) => write_lists(&batch, &fields, &mut body),
+            _ if is_typed => write_typed_json(&batch, &fields, &mut body),
+            _ => write_json(&batch.page(), &mut body),
         })
         .and_then(|()| body.write_all(b"}"))
         .map_err(|_| too_long("_limit"))?;

@@ -47,6 +47,10 @@ pub(crate) struct RowParameters {
     /// The number of rows to skip
     #[param(rename = "_after", required = false)]
     after: u64,
+    /// Return each value in the type of its column: booleans, plain numbers, ISO 8601 dates, and null
+    /// for a missing value. A cell of another type is null in JSON, with its text in `NAME__text`
+    #[param(rename = "_typed", required = false)]
+    typed: bool,
     /// With csv, put an apostrophe before text that a spreadsheet would run as a formula;
     /// csv-semicolon always does
     #[param(rename = "_escape_formulas", required = false)]

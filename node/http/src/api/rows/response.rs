@@ -4,7 +4,7 @@
 
 use std::sync::Arc;
 
-use axum::http::header::{ACCEPT, CACHE_CONTROL, CONTENT_TYPE, ETAG, LINK, RANGE};
+use axum::http::header::{ACCEPT, CONTENT_TYPE, ETAG, LINK, RANGE};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
 use axum::response::{IntoResponse as _, Response};
@@ -30,11 +30,20 @@ use crate::tables::response::{
     BASIS, TOTAL, WARNINGS, basis_counts, edition_headers, pinned_query, rows_max, warning_codes,
 };
 
-/// The longest `Link` to a query that was posted. Reverse proxies allow 4 KiB for all headers.
-const POSTED_LINK_BYTES_MAX: usize = 2_048;
-
 /// Responds with a download, or else with a page of JSON.
 pub(crate) async fn respond(
+    app: App,
+    table: OpenTable,
+    question: TableRequest,
+    options: RowOptions,
+    here: &PublicAddress,
+    parts: Parts,
+) -> ApiResult<Response> {
+    let answered = answer(app, table.clone(), question.clone(), options, here, parts).await;
+    answered.map_err(|error| question.misspelt_option(&table, &error).unwrap_or(error))
+}
+
+async fn answer(
     app: App,
     table: OpenTable,
     mut question: TableRequest,
@@ -61,11 +70,10 @@ pub(crate) async fn respond(
     }
     let headers = edition_headers(&table);
     let wants_bytes = parts.headers.get(ACCEPT).is_some_and(|accepted| accepted == BYTES);
-    let is_compressible =
-        !matches!(options.format, Some(PARQUET | Format::Xlsx)) && !is_for_ranges(&parts);
+    let is_compressible = options.format.is_none_or(Format::is_text) && !is_for_ranges(&parts);
     let paging = Paging::new(&table, here, &parts);
     let mut response = match options.format {
-        None => respond_with_page(&app, table, request, paging, parts).await?,
+        None => respond_with_page(&app, table, request, options.is_typed, paging, parts).await?,
         Some(format) => {
             let is_whole = request.warnings.is_empty()
                 && question.non_empty_pairs().all(|(name, _)| name == EDITION);
@@ -79,7 +87,7 @@ pub(crate) async fn respond(
         }
     };
     response.headers_mut().extend(headers);
-    if wants_bytes && options.format == Some(PARQUET) {
+    if wants_bytes && options.format.is_some_and(|format| !format.is_text()) {
         set_header(&mut response, CONTENT_TYPE, BYTES);
     }
     if is_compressible {
@@ -92,6 +100,7 @@ async fn respond_with_page(
     app: &App,
     table: OpenTable,
     request: Request,
+    is_typed: bool,
     paging: Paging,
     parts: Parts,
 ) -> ApiResult<Response> {
@@ -112,7 +121,7 @@ async fn respond_with_page(
             // Such a body is the same on every node, so it has no absolute URL.
             Origin::Combined(_) | Origin::Sql(_) => paging.path(after),
         });
-        let body = page::body(&table, &request, rows, next.as_deref())?;
+        let body = page::body(&table, &request, rows, next.as_deref(), is_typed)?;
         let response = ([(CONTENT_TYPE, "application/json")], body).into_response();
         Ok::<_, ApiError>(summary.add_to(response, &paging))
     });
@@ -136,8 +145,10 @@ async fn respond_with_download(
     }
     let metadata = serde_json::json!([download.source.metadata(), download.language.tag()]);
     let tag = entity_tag(&download.table, &parts, &metadata.to_string())?;
-    let has_extension = parts.uri.path().contains("/rows.") && download.format != PARQUET;
-    if let Some(tag) = tag.as_ref().filter(|_| has_extension && is_for_ranges(&parts))
+    let is_text_file = parts.uri.path().contains("/rows.") && download.format.is_text();
+    if is_text_file
+        && is_for_ranges(&parts)
+        && let Some(tag) = &tag
         && let Some((response, summary)) =
             export_file::text(Arc::clone(&download), tag, &parts).await?
     {
@@ -184,7 +195,6 @@ async fn unless_current(
     }
     // The tag is weak, because the same rows may be sent with or without compression.
     set_header(&mut response, ETAG, &format!("W/{tag}"));
-    set_header(&mut response, CACHE_CONTROL, "no-cache");
     Ok(response)
 }
 
@@ -203,7 +213,6 @@ struct Paging {
     here: PublicAddress,
     /// The path and the query, without an offset.
     start: String,
-    is_posted: bool,
 }
 
 impl Paging {
@@ -217,7 +226,7 @@ impl Paging {
         };
         let query = pinned_query(table, parts.uri.query().unwrap_or_default(), &["_after"]);
         let start = format!("{path}?{query}");
-        Self { here: here.clone(), start, is_posted: parts.method == Method::POST }
+        Self { here: here.clone(), start }
     }
 
     fn path(&self, after: usize) -> String {
@@ -258,7 +267,6 @@ impl Summary {
 
     fn add_to(self, mut response: Response, paging: &Paging) -> Response {
         let link = self.next_after.map(|after| format!("<{}>; rel=\"next\"", paging.url(after)));
-        let link = link.filter(|link| !paging.is_posted || link.len() <= POSTED_LINK_BYTES_MAX);
         let link = link.and_then(|link| HeaderValue::from_str(&link).ok());
         let headers = response.headers_mut();
         headers.insert(TOTAL, self.total.into());

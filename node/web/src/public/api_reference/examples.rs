@@ -1,4 +1,4 @@
-//! Example requests that work on this node.
+//! The common operations, as commands that work on this node.
 
 use dela_core::query::{Index, SearchRequest};
 use dela_http::url;
@@ -8,33 +8,87 @@ use maud::{Markup, html};
 
 use crate::components::layout::Frame;
 
-/// Shows each example as a link, and as a command.
+const TOKEN: &str = r#"-H "Authorization: Bearer $TOKEN""#;
+
+/// The title, the operation, the path and the arguments to curl of each write. None names a real
+/// dataset, so that a pasted command changes nothing by mistake.
+const WRITES: [(&str, &str, &str, &str); 5] = [
+    (
+        "Create a dataset",
+        "publish",
+        "/api/v1/datasets",
+        r#"-d '{"title": "Badplatser", "description": "Kommunens badplatser", "licence": "CC0-1.0"}'"#,
+    ),
+    (
+        "Upload a file, or a new edition of it",
+        "put",
+        "/api/v1/datasets/ID/files?name=bad.csv&guard=true",
+        "--data-binary @bad.csv",
+    ),
+    (
+        "Change a description",
+        "edit_dataset",
+        "/api/v1/datasets/ID",
+        r#"-X PATCH -d '{"frequency": "monthly"}'"#,
+    ),
+    (
+        "Create a token that can only upload to one dataset",
+        "add_token",
+        "/api/v1/tokens",
+        r#"-d '{"name": "nightly", "dataset": "ID"}'"#,
+    ),
+    ("Withdraw a dataset", "withdraw", "/api/v1/datasets/ID", "-X DELETE"),
+];
+
+/// Shows each common operation as a command, below a link to its description.
 pub(super) fn section(index: &Index, frame: &Frame, has_sql: bool) -> Markup {
-    let mut examples = vec![("List datasets", "/api/v1/datasets?sort=id&limit=5".to_owned())];
-    if let Some(dataset) = dataset_with_table(index) {
-        let id = dataset.id.to_string();
-        let path = format!("/api/v1/datasets/{id}");
-        examples.push(("Get a dataset", path.clone()));
-        examples.push(("Get the first rows of its table", format!("{path}/rows?_limit=5")));
-        if let Some(column) = first_column(index, &dataset) {
-            let filter = format!("{column}__isnotnull");
-            let csv = url::with_query(&format!("{path}/rows.csv"), [(filter.as_str(), "true")]);
-            examples.push(("Download filtered rows as CSV", csv));
-        }
-        let query = [("sql", "SELECT count(1) AS n FROM t"), ("t.dataset", &id)];
-        examples
-            .extend(has_sql.then(|| ("Run SQL", url::with_query(dela_http::paths::SQL, query))));
-    }
-    examples.push(("Follow the changes", "/api/v1/events/batch?after=0".to_owned()));
+    let absolute = |path: &str| frame.absolute(path).unwrap_or_else(|| path.to_owned());
     html! {
         section #examples {
-            h2 { "Examples" }
-            @for (title, path) in &examples {
-                p { a href=(path) { (title) } }
-                pre.line { "curl '" (frame.absolute(path).unwrap_or_else(|| path.clone())) "'" }
+            h2 { "Read" }
+            p { "Public data need no token." }
+            @for (title, operation, path) in reads(index, has_sql) {
+                p { a href={ "/api?operation=" (operation) } { (title) } }
+                pre.line { "curl '" (absolute(&path)) "'" }
+            }
+            h2 { "Write" }
+            p {
+                "Set " code { "TOKEN" } " to one of the node's tokens. Replace " code { "ID" }
+                " with the " code { "id" } " that the first command returns."
+            }
+            @for (title, operation, path, arguments) in WRITES {
+                p { a href={ "/api?operation=" (operation) } { (title) } }
+                pre.line { "curl " (TOKEN) " '" (absolute(path)) "' \\\n  " (arguments) }
             }
         }
     }
+}
+
+/// Returns the title, the operation and the path of each read.
+fn reads(index: &Index, has_sql: bool) -> Vec<(&'static str, &'static str, String)> {
+    let dataset = dataset_with_table(index);
+    let id = dataset.as_ref().map_or_else(|| "ID".to_owned(), |dataset| dataset.id.to_string());
+    let column = dataset.and_then(|dataset| first_column(index, &dataset));
+    let filter = format!("{}__isnotnull", column.as_deref().unwrap_or("COLUMN"));
+    let path = format!("/api/v1/datasets/{id}");
+    let csv = url::with_query(
+        &format!("{path}/rows.csv"),
+        [("_typed", "true"), (filter.as_str(), "true")],
+    );
+
+    let mut reads = vec![
+        ("Search for datasets", "search", "/api/v1/datasets?q=vatten&limit=5".to_owned()),
+        ("Get a dataset", "dataset", path.clone()),
+        ("List its files, with their URLs", "list_files", format!("{path}/files")),
+        ("Get the first rows of its table", "rows", format!("{path}/rows?_typed=true&_limit=5")),
+        ("Download filtered rows as CSV", "rows_csv", csv),
+    ];
+    if has_sql {
+        let query = [("sql", "SELECT count(1) AS n FROM t"), ("t.dataset", &id)];
+        reads.push(("Run SQL", "sql_link", url::with_query(dela_http::paths::SQL, query)));
+    }
+    reads.push(("Follow the changes", "event_batch", "/api/v1/events/batch?after=0".to_owned()));
+    reads
 }
 
 /// Prefers one of the agency's own datasets, whose file is here. The page also works without any,

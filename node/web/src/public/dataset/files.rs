@@ -504,7 +504,10 @@ fn meanings(frame: &Frame, columns: &[ColumnOutline]) -> Markup {
 /// Shows code samples that load the file or its rows.
 fn for_programs(frame: &Frame, view: &DatasetView, file: &DataFile, edition: &Edition) -> Markup {
     let rows = format!("/api/v1/datasets/{}/rows", view.summary.id);
-    let rows = url::with_query(&rows, [("_file", file.name.as_str()), ("_format", "csv")]);
+    let rows = url::with_query(
+        &rows,
+        [("_file", file.name.as_str()), ("_format", "csv"), ("_typed", "true")],
+    );
     let Some(table) = edition.tables.first() else {
         let format = dela_catalogue::shared_files::format(&file.name, &edition.media_type).key;
         let address = frame.absolute(&address(view, file));

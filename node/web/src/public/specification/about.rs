@@ -103,8 +103,11 @@ fn for_programs(frame: &Frame, specification: &Specification, api: &str) -> Mark
     // The IRI is untrusted, and must be quoted for the shell.
     let iri = specification.iri().replace('\'', "'\\''");
     let commands = [
-        (msg::API_ROWS, format!("curl '{api}/rows?_limit=10'")),
-        (msg::API_COUNT, format!("curl '{api}/rows?{}__groupby&__count'", columns::PUBLISHER)),
+        (msg::API_ROWS, format!("curl '{api}/rows?_typed=true&_limit=10'")),
+        (
+            msg::API_COUNT,
+            format!("curl '{api}/rows?_typed=true&{}__groupby&__count'", columns::PUBLISHER),
+        ),
         (msg::API_PARQUET, format!("curl -fO '{api}/rows.parquet'")),
         (msg::API_COVERAGE, format!("curl '{api}/coverage'")),
         (msg::API_JOIN, format!("dela put data.csv --dataset ID --conforms-to '{iri}'")),
@@ -122,7 +125,7 @@ fn for_programs(frame: &Frame, specification: &Specification, api: &str) -> Mark
                     pre.line { code { (command) } }
                 }
             }
-            (row_examples(frame, &format!("{api}/rows?_format=csv"), &texts))
+            (row_examples(frame, &format!("{api}/rows?_format=csv&_typed=true"), &texts))
         }
     }
 }

@@ -1,4 +1,4 @@
-//! What becomes of a removed file's bytes at its publisher: the trash, and the backups.
+//! The copies of a removed file at its publisher: the trash, and the backups.
 //!
 //! Other nodes delete their copies whatever the publisher keeps.
 
@@ -11,7 +11,7 @@ use crate::publish::backup_receipt::kept_since;
 use crate::publish::storage::Storage;
 use crate::publish::{PublishError, refused};
 
-/// What a removal does with the publisher's own copy. Personal data are always erased.
+/// The effect of a removal on the publisher's own copy. Personal data are always erased.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Disposal {
