@@ -12,12 +12,15 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::error::ErrorKind;
-use clap::{Args, CommandFactory as _, FromArgMatches as _, Parser, ValueEnum};
+use clap::parser::ValueSource;
+use clap::{ArgMatches, Args, CommandFactory as _, FromArgMatches as _, Parser, ValueEnum};
 use dela_outbound::{CaFileError, Roots};
 
 use crate::client::{Client, GapLog, NodeAddress, TokenSource, UnknownValueLog, Waiting};
 use crate::commands::Command;
-use crate::output::ListFormat;
+use crate::error::Error;
+use crate::logins::Logins;
+use crate::output::{ListFormat, Output};
 
 /// Search, publish and follow open data in a federated catalogue
 ///
@@ -46,7 +49,8 @@ pub(crate) struct Global {
     // Flags that name an environment variable use `help`, because a doc comment would need
     // backticks around it.
     #[arg(
-        help = "Connect to the node at this URL [env: DELA_NODE]",
+        help = "The node [env: DELA_NODE]",
+        long_help = "Connect to the node at this URL, instead of the one of `dela login` [env: DELA_NODE]",
         long,
         global = true,
         value_name = "URL",
@@ -62,17 +66,27 @@ pub(crate) struct Global {
         value_name = "FILE",
         env = "DELA_CA_FILE",
         hide_env = true,
-        value_parser = read_ca_file
+        value_parser = read_ca_file,
+        hide_short_help = true
     )]
     ca_file: Option<Roots>,
     /// Print the node's JSON response instead of formatted text
     #[arg(long, global = true)]
     pub(crate) json: bool,
+    /// Print an error as one line of JSON, at the end of stderr
+    #[arg(long, global = true, hide_short_help = true)]
+    pub(crate) json_errors: bool,
     /// Print only data, warnings and errors
-    #[arg(long, short, global = true)]
+    #[arg(long, short, global = true, hide_short_help = true)]
     pub(crate) quiet: bool,
     /// Choose when to colour the output
-    #[arg(long, global = true, value_name = "WHEN", default_value = "auto")]
+    #[arg(
+        long,
+        global = true,
+        value_name = "WHEN",
+        default_value = "auto",
+        hide_short_help = true
+    )]
     pub(crate) color: Color,
     /// The format that `--csv` or `--jsonl` selects for a list.
     #[arg(skip)]
@@ -105,10 +119,10 @@ pub(crate) enum Color {
 /// The flags that select the API token, for subcommands that need one.
 ///
 /// Without any of them, the token comes from the environment (`DELA_TOKEN`, `DELA_TOKEN_FILE`,
-/// `DELA_DATA`), or else from the token file of a node on this machine.
+/// `DELA_DATA`), or else from `dela login`, or else from the token file of a node on this machine.
 #[derive(Debug, Args)]
 #[command(
-    next_help_heading = "API token (found automatically if you run the node on this machine)"
+    next_help_heading = "API token (found automatically after `dela login`, or if you run the node)"
 )]
 pub(crate) struct TokenArgs {
     #[arg(
@@ -146,24 +160,39 @@ impl TokenArgs {
 impl Global {
     /// Returns a client for requests that need no token.
     pub(crate) fn client(&self) -> Client {
-        Client::with_roots(self.node.clone(), self.ca_file.clone().unwrap_or_default())
+        self.client_of(self.node.clone())
+    }
+
+    fn client_of(&self, node: NodeAddress) -> Client {
+        Client::with_roots(node, self.ca_file.clone().unwrap_or_default())
             .with_unknown_value_log(self.unknown.clone())
             .with_gap_log(self.gaps.clone())
             .with_waiting(if self.quiet { Waiting::Silently } else { Waiting::WithMessage })
     }
 
-    /// Returns a client that sends the API token, and warns if the token would leave this machine
-    /// unencrypted.
-    pub(crate) fn writing_client(
+    /// Returns a client that sends the API token.
+    pub(crate) fn writing_client(&self, token: &TokenArgs, output: &mut Output) -> Client {
+        let mut source = token.source();
+        if source.is_empty() {
+            source.file = Logins::of_user()
+                .map(|logins| logins.token_file(&self.node))
+                .filter(|file| file.exists());
+        }
+        self.client_with_token(self.node.clone(), source, output)
+    }
+
+    /// Returns a client with this token, and warns if that would leave this machine unencrypted.
+    pub(crate) fn client_with_token(
         &self,
-        token: &TokenArgs,
-        output: &mut crate::output::Output,
+        node: NodeAddress,
+        token: TokenSource,
+        output: &mut Output,
     ) -> Client {
-        if !self.node.is_encrypted() && !self.node.is_loopback() {
+        if !node.is_encrypted() && !node.is_loopback() {
             output
                 .warning("the token is sent unencrypted; use https for a node on another machine");
         }
-        self.client().with_token(token.source())
+        self.client_of(node).with_token(token)
     }
 }
 
@@ -193,6 +222,7 @@ fn complete(command: clap::Command, parent: &str) -> clap::Command {
         _ => &[],
     };
     let command = lists::with_flags(help::with_examples(command, &path), &path).aliases(synonyms);
+    let command = help::with_short_form(command, &path);
     command.mut_subcommands(|nested| complete(nested, &format!("{path} ")))
 }
 
@@ -200,7 +230,30 @@ fn try_parse(arguments: &[OsString]) -> Result<Cli, clap::Error> {
     let matches = definition().try_get_matches_from(arguments)?;
     let mut cli = Cli::from_arg_matches(&matches)?;
     cli.global.list = lists::format(&matches)?;
+    if uses_saved_node(&matches)
+        && let Some(logins) = Logins::of_user()
+    {
+        let saved = logins.default_node().map_err(|error| {
+            let message = format!(
+                "the saved node in {} cannot be read: {error}; delete that file",
+                logins.node_file().display()
+            );
+            clap::Error::raw(ErrorKind::Io, message)
+        })?;
+        cli.global.node = saved.unwrap_or(cli.global.node);
+    }
     Ok(cli)
+}
+
+/// Returns whether a command names neither a node nor a token. A token that is given without a node is
+/// for the node on this machine, and must not go to another one because of a login.
+fn uses_saved_node(matches: &ArgMatches) -> bool {
+    let mut levels = core::iter::successors(Some(matches), |level| Some(level.subcommand()?.1));
+    let names_token = levels
+        .any(|level| level.ids().any(|id| ["token", "token_file", "data"].contains(&id.as_str())));
+    matches.value_source("node") == Some(ValueSource::DefaultValue)
+        && !names_token
+        && TokenSource::of_environment().is_empty()
 }
 
 /// Parses a noun without a verb, such as `dela job`, as its `list`.
@@ -231,6 +284,12 @@ pub(crate) fn parse(arguments: impl IntoIterator<Item = OsString>) -> Invocation
         // A closed stdout is not an error.
         drop(error.print());
         return Invocation::Exit(ExitCode::from(if is_help { 0 } else { 2 }));
+    }
+    if arguments.iter().any(|argument| argument == "--json-errors") {
+        let text = error.render().to_string();
+        let message = text.split("\n\n").next().unwrap_or_default().trim_start_matches("error: ");
+        drop(writeln!(anstream::stderr(), "{}", Error::usage(message).to_json()));
+        return Invocation::Exit(ExitCode::from(2));
     }
     let text = error.render().ansi().to_string();
     let text = text.split("\n\nFor more information").next().unwrap_or_default().trim_end();

@@ -24,6 +24,7 @@ mod import;
 mod job;
 mod leave;
 mod links;
+mod login;
 mod man;
 mod multi_file;
 mod note;
@@ -38,6 +39,7 @@ mod removal;
 mod replicas;
 mod report;
 mod resume;
+mod revert;
 mod rows;
 mod schema;
 mod search;
@@ -92,6 +94,7 @@ pub(crate) enum Command {
     #[command(alias = "contracts")]
     Contract(contract::ContractArgs),
     Redact(redact::RedactArgs),
+    Revert(revert::RevertArgs),
     Remove(removal::RemoveArgs),
     Withdraw(withdraw::WithdrawArgs),
     Trash(trash::TrashArgs),
@@ -114,6 +117,8 @@ pub(crate) enum Command {
     Federation(federation::FederationArgs),
     Leave(leave::LeaveArgs),
     Resume(resume::ResumeArgs),
+    Login(login::LoginArgs),
+    Logout(login::LogoutArgs),
     #[command(alias = "tokens")]
     Token(token::TokenCommand),
     #[command(alias = "sessions")]
@@ -164,6 +169,9 @@ pub(crate) fn run(cli: Cli, output: &mut Output) -> Result<(), Error> {
         Command::Table(args) => args.run(global, output),
         Command::Contract(args) => args.run(global, output),
         Command::Held(args) => args.run(global, output),
+        Command::Revert(args) => args.run(global, output),
+        Command::Login(args) => args.run(global, output),
+        Command::Logout(args) => args.run(global, output),
         Command::Remove(args) => args.run(global, output),
         Command::Resume(args) => args.run(global, output),
         Command::Withdraw(args) => args.run(global, output),

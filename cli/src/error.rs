@@ -50,8 +50,10 @@ pub(crate) struct Error {
     place: Option<String>,
     /// The validation findings, which refer to `file`.
     findings: Box<[Finding]>,
-    file: Option<String>,
+    file: Option<Box<str>>,
     hints: Vec<String>,
+    /// The type and the status of the node's response, if the node refused the request.
+    response: Option<Box<(String, u16)>>,
 }
 
 impl Error {
@@ -145,15 +147,38 @@ impl Error {
     /// one.
     #[must_use]
     pub(crate) fn in_file(mut self, name: &str) -> Self {
-        self.file = Some(name.to_owned());
+        self.file = Some(name.into());
         self.place = self.place.map(|line| format!("{name}:{line}"));
         self
+    }
+
+    /// Returns the error as a problem of the HTTP API. One that the node did not send has no status.
+    pub(crate) fn to_json(&self) -> String {
+        let own_type = match self.kind {
+            ErrorKind::Usage => "/problems/usage",
+            ErrorKind::Unreachable => "/problems/unreachable",
+            _ if self.is_not_found => "/problems/not-found",
+            _ => "/problems/refused",
+        };
+        let response = self.response.as_deref();
+        let problem = serde_json::json!({
+            "type": response.map_or(own_type, |(problem_type, _)| problem_type),
+            "status": response.map(|(_, status)| status),
+            "detail": self.message,
+            "hint": self.hints.join("; "),
+            "place": self.place,
+            "findings": self.findings,
+        });
+        crate::output::escape_json(&problem.to_string()).to_string()
     }
 
     /// Prints the error to stderr.
     pub(crate) fn report(&self, output: &mut Output) {
         if self.kind == ErrorKind::ClosedPipe {
             return;
+        }
+        if output.has_json_errors() {
+            return output.error_json(&self.to_json());
         }
         // An inventory's errors follow a summary, one on each line.
         let (summary, errors) = self.message.split_once(":\n").unwrap_or((&self.message, ""));
@@ -244,7 +269,7 @@ impl From<ClientError> for Error {
                          `--token-file FILE`"
                     }
                     TokenError::NotGiven { .. } => {
-                        "copy the file `token` from the node's data folder and pass it with \
+                        "get a token from the node's operator, and save it with `dela login` or pass it with \
                          `--token-file FILE` or DELA_TOKEN_FILE"
                     }
                     TokenError::NotFound { .. } => {
@@ -272,11 +297,12 @@ impl Error {
     /// Converts the node's error response. The node's hints refer to HTTP parameters, so they are
     /// replaced with hints about flags where there is one.
     fn from_problem(problem: Problem, token_from: Option<String>) -> Self {
-        let Problem { problem_type, detail, hint, line, findings, .. } = problem;
+        let Problem { problem_type, status, detail, hint, line, findings, .. } = problem;
         let mut error = Self::refused(detail).findings(findings);
         error.place = line.map(|line| line.to_string());
         let kind = problem_type.rsplit('/').next().unwrap_or_default();
         error.is_not_found = kind == "not-found";
+        error.response = Some(Box::new((problem_type.clone(), status)));
         match (kind, token_from) {
             ("unauthorized", Some(origin)) => error
                 .hint(format!("the token that was sent is from {origin}"))

@@ -22,6 +22,7 @@ mod client;
 mod commands;
 mod error;
 mod format;
+mod logins;
 mod lookup;
 mod output;
 mod source;

@@ -3,12 +3,15 @@
 //! Invariant: an argument resolves to exactly one item, or is rejected with a list of candidates.
 //! Nothing is guessed.
 
+mod edition;
+
 use core::str::FromStr;
 
 use dela_catalogue::vocabulary::names;
 use dela_protocol::api::DatasetSummary;
 use dela_protocol::id::{AgencyId, EntityId};
 
+pub(crate) use self::edition::EditionName;
 use crate::client::{Client, SearchQuery};
 use crate::error::Error;
 use crate::output::{clean, title};

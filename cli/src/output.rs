@@ -18,8 +18,8 @@ use std::{env, fs};
 
 use anstream::{AutoStream, ColorChoice};
 use anstyle::{AnsiColor, Style};
-pub(crate) use findings::DescribedBy;
 use indicatif::{ProgressBar, ProgressStyle};
+pub(crate) use json::escape as escape_json;
 pub(crate) use list::ListFormat;
 use serde::Serialize;
 pub(crate) use table::Column::{Cut, Left, Right};
@@ -43,10 +43,12 @@ const RED: Style = AnsiColor::Red.on_default().bold();
 const CYAN: Style = AnsiColor::Cyan.on_default().bold();
 
 /// The output streams, and the settings for formatting their content.
+#[expect(clippy::struct_excessive_bools, reason = "they are independent settings")]
 pub(crate) struct Output {
     stdout: AutoStream<io::Stdout>,
     stderr: AutoStream<io::Stderr>,
     json: bool,
+    json_errors: bool,
     list: Option<ListFormat>,
     quiet: bool,
     stdout_is_terminal: bool,
@@ -70,6 +72,7 @@ impl Output {
             stderr: AutoStream::new(io::stderr(), color),
             json: global.json || global.list.is_some(),
             list: global.list,
+            json_errors: global.json_errors,
             quiet: global.quiet,
             stdout_is_terminal,
             columns: columns.filter(|_| stdout_is_terminal),
@@ -266,6 +269,14 @@ impl Output {
 
     pub(crate) fn error(&mut self, text: &str) {
         self.print_stderr(format_args!("{RED}error:{RED:#} {}", text::clean(text)));
+    }
+
+    pub(crate) const fn has_json_errors(&self) -> bool {
+        self.json_errors
+    }
+
+    pub(crate) fn error_json(&mut self, json: &str) {
+        self.print_stderr(format_args!("{json}"));
     }
 
     pub(crate) fn detail(&mut self, text: &str) {

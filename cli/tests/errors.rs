@@ -260,3 +260,17 @@ fn a_server_that_is_not_a_node_is_reported() {
     expect(&dela(&["status", "--node", &address], &[]), 3, "it does not speak HTTP");
     gibberish.join().unwrap();
 }
+
+#[test]
+fn a_script_can_get_an_error_as_json() {
+    let node =
+        FakeNode::answering(|_| CannedResponse::problem(409, "held", "it is held", "review it"));
+    for (arguments, code, problem_type) in [
+        (&["status"][..], 1, "/problems/held"),
+        (&["get", "5d2f9a1c", "--edition", "abc"], 2, "/problems/usage"),
+    ] {
+        let ended = node.dela(&[&["--json-errors"], arguments].concat());
+        let problem: serde_json::Value = serde_json::from_str(&ended.stderr).unwrap();
+        assert_eq!((ended.code, problem["type"].as_str()), (code, Some(problem_type)));
+    }
+}

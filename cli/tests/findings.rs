@@ -26,33 +26,25 @@ fn findings(language: Language) -> Vec<Finding> {
     )
 }
 
-/// Returns the list that `dela put --new` prints if the node sends these findings.
-fn put(warnings: Vec<Finding>, language: Language) -> String {
-    let node = FakeNode::answering(move |request| {
-        if request.line.starts_with("POST /api/v1/uploads") {
-            let begun =
-                CannedResponse::new(201, "text/plain", "").with("Location", "/api/v1/uploads/a-4");
-            return begun.with("Upload-Offset", "4");
-        }
+/// Returns the list that `dela publish` prints if the node sends these findings.
+fn publish(warnings: Vec<Finding>, language: Language) -> String {
+    let node = FakeNode::answering(move |_| {
         CannedResponse::json(&json!({
             "id": ID, "iri": "", "title": "Prover", "warnings": warnings,
             "position": {"epoch": 0, "seq": 1},
         }))
     });
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("a.csv");
-    std::fs::write(&file, "a\n1\n").unwrap();
-    let file = file.to_str().unwrap();
-    let flags = ["--node", &node.url, "put", file, "--new", "--description=D", "--token", TOKEN];
+    let flags =
+        ["--node", &node.url, "publish", "--title=Prover", "--description=D", "--token", TOKEN];
     let printed = dela(&flags, &[("LANG", language.tag().as_ref())]).done();
     printed.split_once("To fix\n").unwrap().1.to_owned()
 }
 
 #[test]
-fn every_finding_of_put_has_plain_words_and_a_remedy() {
+fn every_finding_of_publish_has_plain_words_and_a_remedy() {
     for language in [Language::Swedish, Language::English] {
         for some in findings(language).chunks(3) {
-            let list = put(some.to_vec(), language);
+            let list = publish(some.to_vec(), language);
             for term in ["dcterms:", "dcat:", "foaf:", "IRI", "urn:", "http", "techn", "teknisk"] {
                 assert!(!list.contains(term), "{term}: {list}");
             }
@@ -72,7 +64,7 @@ fn a_warning_about_privacy_comes_first_and_a_remedy_names_a_flag_or_a_page() {
     };
     all.retain(|one| ["publisher-type", "dataset-contact", "dataset-theme"].contains(&&*one.rule));
     all.push(privacy);
-    let list = put(all, Language::English);
+    let list = publish(all, Language::English);
     let remedies = list.lines().filter_map(|line| Some(line.strip_prefix("  remedy")?.trim()));
     let expected = [
         "remove the number",

@@ -159,3 +159,30 @@ fn an_expiry_date_that_the_node_has_changed_is_reported() {
         assert_eq!(ended.stderr.contains("valid only until 2027-01-05"), warns, "{ended:?}");
     }
 }
+
+#[test]
+fn a_login_is_used_only_for_its_node() {
+    let [node, other] = [(); 2].map(|()| FakeNode::start());
+    let (home, file) = folder(TOKEN);
+    let (_wrong, wrong_file) = folder("other");
+    let config = [("XDG_CONFIG_HOME", home.path())];
+    let log_in = |file: &Path| {
+        dela(
+            &["login", &format!("{}/api/v1", node.url), "--token-file", file.to_str().unwrap()],
+            &config,
+        )
+    };
+    assert_eq!(log_in(&wrong_file).code, 1);
+    assert!(!home.path().join("dela").exists());
+
+    log_in(&file).done();
+    dela(&["sources"], &config).done();
+    assert_eq!(
+        dela(&["--node", &other.url, "sources"], &config).code,
+        2,
+        "it has no token for that node"
+    );
+
+    dela(&["logout"], &config).done();
+    assert_eq!(dela(&["--node", &node.url, "sources"], &config).code, 2);
+}

@@ -32,7 +32,8 @@ const GROUPS: [(&str, &[(&str, &str)]); 5] = [
     (
         "Publishing",
         &[
-            ("put", "Upload a file, or --revert or --remove one"),
+            ("put", "Upload a file"),
+            ("revert", "Make an earlier edition of a file current again"),
             ("edit", "Change a dataset's title, licence, access rights or other fields"),
             ("publish", "Describe a dataset, from flags or a file"),
             ("import", "Replace your catalogue with a file or URL"),
@@ -81,6 +82,8 @@ const GROUPS: [(&str, &[(&str, &str)]); 5] = [
             ("peers", "List the connected nodes"),
             ("replicas", "Show who holds copies of which files"),
             ("hide", "Hide a dataset on this node"),
+            ("login", "Save a node and its token"),
+            ("logout", "Forget them"),
             ("token", "Manage API tokens"),
             ("session", "List or end web sessions"),
             ("audit-log", "Show who changed what"),
@@ -93,6 +96,7 @@ const OPTIONS: &str = "  \
       --node <URL>      The node [env: DELA_NODE] [default: http://127.0.0.1:4800]
   --ca-file <FILE>  Also trust these certificate authorities
   --json            Print JSON; lists and tables also take --csv and --jsonl
+  --json-errors     Print an error as JSON, on stderr
   -q, --quiet       Print only data, warnings and errors
   --color <WHEN>    auto, always or never
   -V, --version     Print the version";
@@ -160,6 +164,28 @@ pub(super) fn with_examples(command: Command, path: &str) -> Command {
     }
 }
 
+/// The arguments that `dela put -h` shows, so that it fits one screen.
+const PUT_SHORT_FORM: [&str; 7] =
+    ["file", "dataset", "new", "title", "description", "guard", "dry_run"];
+
+/// Shortens the help of `-h`, for a command with many options. `--help` still shows everything.
+pub(super) fn with_short_form(command: Command, path: &str) -> Command {
+    if path != "put" {
+        return command;
+    }
+
+    let examples = examples(path).unwrap_or_default();
+    let first_examples: Vec<&str> = examples.lines().take(3).collect();
+    command
+        .after_help(first_examples.join("\n"))
+        .after_long_help(examples.clone())
+        .override_usage("dela put [OPTIONS] <FILE> <--dataset <DATASET>|--new>")
+        .mut_args(|argument| {
+            let is_hidden = !PUT_SHORT_FORM.contains(&argument.get_id().as_str());
+            argument.hide_short_help(is_hidden)
+        })
+}
+
 #[cfg(test)]
 mod tests {
     use std::ffi::OsString;
@@ -186,6 +212,12 @@ mod tests {
         {
             assert!(command.get_after_help().is_some(), "{:?}", command.get_about());
         }
+    }
+
+    #[test]
+    fn the_short_help_of_put_fits_one_screen() {
+        let help = try_parse(&["dela", "put", "-h"].map(Into::into)).unwrap_err().to_string();
+        assert!(help.contains("--guard") && help.lines().count() <= 24, "{help}");
     }
 
     #[test]

@@ -96,7 +96,9 @@ impl FromStr for NodeAddress {
         }
         let (host, port) = split_port(authority)?;
         check_host(host)?;
-        let path = path.trim_matches('/');
+        // The URL of the API is often given for that of the node.
+        let path = format!("/{}", path.trim_matches('/'));
+        let path = path.strip_suffix("/api/v1").unwrap_or(&path).trim_matches('/');
         if !path.bytes().all(|byte| byte.is_ascii_graphic() && !b"\"<>\\^`{|}".contains(&byte)) {
             return Err(refuse("the path contains characters that are not allowed in a URL"));
         }

@@ -15,6 +15,7 @@ use super::{
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct UploadedFile<'a> {
     pub(crate) name: &'a str,
+    /// The id of the upload. It is empty if the file is the body of the request.
     pub(crate) upload: &'a str,
     /// The id of a completed upload with its schema.
     pub(crate) schema: Option<&'a str>,
@@ -37,7 +38,10 @@ impl<'a> UploadedFile<'a> {
     }
 
     fn query(self) -> Vec<(&'a str, &'a str)> {
-        let mut query = vec![("name", self.name), ("upload", self.upload)];
+        let mut query = vec![("name", self.name)];
+        if !self.upload.is_empty() {
+            query.push(("upload", self.upload));
+        }
         query.extend(self.schema.map(|schema| ("schema", schema)));
         query.extend(self.replaces.map(|former| ("replaces", former)));
         query.extend(self.conforms_to.iter().map(|name| ("conforms_to", name.as_str())));
@@ -119,6 +123,24 @@ impl Client {
         file: UploadedFile<'_>,
     ) -> ApiResult<EditionReport> {
         self.post_empty(&["datasets", dataset, "files"], file.query())
+    }
+
+    /// `POST /api/v1/datasets/{id}/files`: shares the file in `body`, which has this many bytes.
+    pub(crate) fn share_content(
+        &self,
+        dataset: &str,
+        file: UploadedFile<'_>,
+        body: &mut dyn std::io::Read,
+        bytes: u64,
+    ) -> ApiResult<EditionReport> {
+        let upload = Upload {
+            body,
+            bytes,
+            media_type: "application/octet-stream",
+            format: None,
+            base: None,
+        };
+        self.post(&["datasets", dataset, "files"], file.query(), upload, true)
     }
 
     /// `POST /api/v1/datasets?upload=`: publishes a dataset with an uploaded file.

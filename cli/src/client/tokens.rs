@@ -1,11 +1,12 @@
 //! Client methods for named API tokens, sessions and the audit log.
 
 use dela_protocol::api::{
-    MadeToken, NamedToken, NewToken, Resumed, SessionList, TokenList, Trace, UserAccess,
+    CurrentToken, Extended, MadeToken, NamedToken, NewToken, Resumed, SessionList, TokenList,
+    TokenScope, Trace, UserAccess,
 };
 use ureq::http::Method;
 
-use super::{ApiResult, Client, present};
+use super::{ApiResult, Client, ClientError, present};
 
 impl Client {
     /// `GET /api/v1/tokens`: lists the named tokens.
@@ -16,6 +17,36 @@ impl Client {
     /// `POST /api/v1/tokens`: creates a token.
     pub fn add_token(&self, new: &NewToken) -> ApiResult<MadeToken> {
         self.call_with(Method::POST, &["tokens"], &[], new)
+    }
+
+    /// Like [`Self::add_token`]. With a dataset, the token can only upload files to that.
+    pub(crate) fn add_token_for(
+        &self,
+        dataset: Option<String>,
+        new: NewToken,
+    ) -> ApiResult<MadeToken> {
+        self.call_with(
+            Method::POST,
+            &["tokens"],
+            &[],
+            &Extended { base: new, more: TokenScope::new(dataset) },
+        )
+    }
+
+    /// `GET /api/v1/token`: describes the client's token.
+    pub(crate) fn current_token(&self) -> ApiResult<CurrentToken> {
+        self.call(Method::GET, &["token"], &[])
+    }
+
+    /// Returns the client's token itself.
+    pub(crate) fn secret(&self) -> Result<String, ClientError> {
+        Ok(self.token.find(self)?.value)
+    }
+
+    /// Returns whether the client was given a token for one dataset.
+    pub(crate) fn has_dataset_token(&self) -> bool {
+        !self.token.is_empty()
+            && self.secret().is_ok_and(|secret| secret.starts_with(TokenScope::SECRET_PREFIX))
     }
 
     /// `DELETE /api/v1/tokens/{name}`: revokes a token.

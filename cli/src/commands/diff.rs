@@ -1,13 +1,12 @@
 //! `dela diff`: compares two editions of a dataset's table.
 
 use clap::Args;
-use dela_protocol::id::FileId;
 
 use super::tables;
 use crate::args::Global;
 use crate::client::{TableChanges, present};
 use crate::error::Error;
-use crate::lookup::DatasetName;
+use crate::lookup::{DatasetName, EditionName};
 use crate::output::{Cut, Left, Output, Right, Table, clean, count, localised};
 
 /// Show the rows that differ between two editions of a file
@@ -29,10 +28,10 @@ pub(crate) struct DiffArgs {
     table: Option<u64>,
     /// The earlier edition [default: the one before --edition]
     #[arg(long, alias = "from", value_name = "HASH")]
-    since: Option<FileId>,
+    since: Option<EditionName>,
     /// The later edition [default: the newest]
     #[arg(long, alias = "to", value_name = "HASH")]
-    edition: Option<FileId>,
+    edition: Option<EditionName>,
 }
 
 impl DiffArgs {
@@ -40,15 +39,20 @@ impl DiffArgs {
         self.file = self.file.or(self.dataset.take_file());
         let client = global.client();
         let table = self.table.map(|index| index.to_string());
-        let since = self.since.map(|hash| hash.to_string());
-        let edition = self.edition.map(|hash| hash.to_string());
+        let dataset = self.dataset.resolve(&client)?;
+        let file = self.name.as_deref().or(self.file.as_deref());
+        let resolve = |named: &EditionName| {
+            named.resolve(&client, &dataset, file).map(|hash| hash.to_string())
+        };
+        let since = self.since.as_ref().map(resolve).transpose()?;
+        let edition = self.edition.as_ref().map(resolve).transpose()?;
         let query = present(&[
-            ("_file", self.name.as_deref().or(self.file.as_deref())),
+            ("_file", file),
             ("_table", table.as_deref()),
             ("_since", since.as_deref()),
             ("_edition", edition.as_deref()),
         ]);
-        output.json_or(&client.table_changes(&self.dataset.resolve(&client)?, &query)?, show)
+        output.json_or(&client.table_changes(&dataset, &query)?, show)
     }
 }
 

@@ -8,12 +8,12 @@ use dela_protocol::dcat::Text;
 use super::publish::distribution::{
     DistributionArgument, parse_distribution, parse_download, parse_url,
 };
-use super::publish::{parse_email, parse_text, show_described};
+use super::publish::{parse_email, parse_text, show_outcome};
 use crate::args::{Global, TokenArgs};
 use crate::client::PublishOptions;
 use crate::error::Error;
 use crate::lookup::DatasetName;
-use crate::output::{DescribedBy, Output};
+use crate::output::Output;
 
 /// Change some fields of a dataset, and keep all others
 ///
@@ -113,7 +113,14 @@ impl EditArgs {
                 }
             })?;
         output.json_or(&answer, |report, output| {
-            show_described(report, &answer.extension(), Some(DescribedBy::Publish), output)
+            show_outcome(report, &answer.extension(), output)?;
+            output.summarise_findings(report);
+            if self.dry_run {
+                output.suggest(
+                    "nothing was changed; repeat the command without --dry-run to publish",
+                );
+            }
+            Ok(())
         })
     }
 

@@ -13,8 +13,8 @@ use crate::output::{Left, Output, Right, Table, bytes, moment};
 
 /// List a dataset's files and their editions
 ///
-/// Each file's newest edition comes first. To read an earlier one, pass its hash as --edition to
-/// `dela get` or `dela rows`. `dela put` adds, reverts and removes files.
+/// Each file's newest edition comes first. To read an earlier one, pass the first digits of its hash
+/// as --edition to `dela get` or `dela rows`. `dela revert` makes it current again.
 #[derive(Debug, Args)]
 pub(crate) struct FilesArgs {
     /// The dataset: its id, id prefix, IRI, exact title or page URL

@@ -14,7 +14,7 @@ use serde_json::json;
 use crate::args::Global;
 use crate::client::Client;
 use crate::error::Error;
-use crate::lookup::DatasetName;
+use crate::lookup::{DatasetName, EditionName};
 use crate::output::{Output, bytes, clean, write_file};
 
 /// Download a file that a dataset shares
@@ -30,9 +30,9 @@ pub(crate) struct GetArgs {
     /// The name of the file, if the dataset has several
     #[arg(value_name = "NAME")]
     name: Option<String>,
-    /// Download the edition with this BLAKE3 hash instead of the newest
+    /// Download the edition with this hash or prefix instead of the newest
     #[arg(long, value_name = "HASH")]
-    edition: Option<FileId>,
+    edition: Option<EditionName>,
     /// Write to this file, replacing it, or to stdout with - [default: a new file with the shared
     /// name]
     #[arg(long, short, value_name = "FILE")]
@@ -48,7 +48,9 @@ impl GetArgs {
         }
         let client = global.client();
         let view = client.dataset(&self.dataset.resolve(&client)?)?.value;
-        let (name, edition) = self.choose(&view.files)?;
+        let wanted =
+            self.edition.as_ref().map(|named| named.among(&view.files, self.name.as_deref()));
+        let (name, edition) = self.choose(&view.files, wanted.transpose()?)?;
         let path = self.output.clone().map_or_else(|| new_path(name), Ok)?;
         let (dataset, shown) = (view.summary.id.to_string(), clean(name));
 
@@ -87,7 +89,11 @@ impl GetArgs {
     }
 
     /// Returns the name and the edition that the arguments select.
-    fn choose<'a>(&self, files: &'a [DataFile]) -> Result<(&'a str, &'a Edition), Error> {
+    fn choose<'a>(
+        &self,
+        files: &'a [DataFile],
+        wanted: Option<FileId>,
+    ) -> Result<(&'a str, &'a Edition), Error> {
         if files.is_empty() {
             return Err(Error::refused("the dataset has no shared files")
                 .hint("`dela show DATASET` lists its download links"));
@@ -95,7 +101,7 @@ impl GetArgs {
         let named =
             files.iter().filter(|it| self.name.as_ref().is_none_or(|name| it.name == *name));
         let mut found = named.filter_map(|file| {
-            let is_wanted = |one: &&Edition| self.edition.is_none_or(|hash| one.file == hash);
+            let is_wanted = |one: &&Edition| wanted.is_none_or(|hash| one.file == hash);
             Some((file.name.as_str(), file.editions.iter().find(is_wanted)?))
         });
         let names: Vec<&str> = files.iter().map(|file| file.name.as_str()).collect();

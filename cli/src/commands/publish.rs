@@ -14,7 +14,7 @@ use crate::client::PublishOptions;
 use crate::error::Error;
 use crate::format::InputFormat;
 use crate::lookup;
-use crate::output::{DescribedBy, Output, clean};
+use crate::output::{Output, clean};
 use crate::source::{self, Source};
 
 pub(super) mod distribution;
@@ -101,7 +101,7 @@ pub(crate) struct PublishArgs {
 impl PublishArgs {
     pub(crate) fn run(mut self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let options = PublishOptions { strict: self.strict, language: output.request_language() };
-        let flags = self.file.is_none().then_some(DescribedBy::Publish);
+        let has_flags = self.file.is_none();
         let query = Vec::from_iter(self.dry_run.then_some(("dry_run", "true")));
         let answer = if let Some(file) = self.file.take() {
             let source = Source::read(&file)?;
@@ -131,7 +131,7 @@ impl PublishArgs {
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
         }
-        show_described(&answer.value, &answer.extension(), flags, output)?;
+        show_described(&answer.value, &answer.extension(), has_flags, output)?;
         super::status::warn_of_alerts(global, output);
         Ok(())
     }
@@ -185,14 +185,13 @@ const FINDINGS_SHOWN_MAX: usize = 3;
 
 /// Prints the result of publishing or withdrawing an entry.
 pub(super) fn show(report: &PublishReport, output: &mut Output) -> Result<(), Error> {
-    show_described(report, &DescriptionChanges::default(), None, output)
+    show_described(report, &DescriptionChanges::default(), false, output)
 }
 
-/// Like [`show`]. If a command's `flags` described the dataset, the findings have no RDF terms.
-pub(super) fn show_described(
+/// Prints what a write did to an entry.
+pub(super) fn show_outcome(
     report: &PublishReport,
     changes: &DescriptionChanges,
-    flags: Option<DescribedBy>,
     output: &mut Output,
 ) -> Result<(), Error> {
     let title = clean(if report.title.is_empty() { &report.iri } else { &report.title });
@@ -206,7 +205,6 @@ pub(super) fn show_described(
         None => format!("\"{title}\" is already up to date; nothing has changed"),
     }))?;
     output.field("id", &report.id.to_string())?;
-    output.field("iri", &report.iri)?;
     for (label, values) in [("removed", &changes.removed), ("added", &changes.added)] {
         for changed in values {
             let language =
@@ -214,14 +212,27 @@ pub(super) fn show_described(
             output.field(label, &format!("{}: {}{language}", changed.property, changed.value))?;
         }
     }
+    Ok(())
+}
+
+/// Prints a report with its findings. With `has_flags`, their remedies are flags of `dela publish`.
+fn show_described(
+    report: &PublishReport,
+    changes: &DescriptionChanges,
+    has_flags: bool,
+    output: &mut Output,
+) -> Result<(), Error> {
+    show_outcome(report, changes, output)?;
+    output.field("iri", &report.iri)?;
     if !report.warnings.is_empty() {
         output.line("")?;
         output.heading("To fix")?;
-        match flags {
-            Some(command) => output.plain_findings(report, command, FINDINGS_SHOWN_MAX)?,
-            None => source::findings(output, "dataset", &report.warnings, FINDINGS_SHOWN_MAX)?,
+        if has_flags {
+            output.plain_findings(report, FINDINGS_SHOWN_MAX)?;
+        } else {
+            source::findings(output, "dataset", &report.warnings, FINDINGS_SHOWN_MAX)?;
         }
-        if flags.is_none() && report.warnings.iter().any(is_about_agency_type) {
+        if !has_flags && report.warnings.iter().any(is_about_agency_type) {
             output
                 .suggest("set your agency's type of organisation on the node's page /share/setup");
         }

@@ -1,47 +1,44 @@
-//! `dela put`: uploads or removes a dataset's file. An interrupted upload is retried with backoff.
+//! `dela put`: uploads or removes a dataset's file.
 
-use std::fs::File;
-use std::io::{Read as _, Seek as _, SeekFrom};
+mod transfer;
+
+use std::io::Read as _;
 use std::path::Path;
-use std::thread;
-use std::time::Duration;
 
 use clap::{ArgGroup, Args};
 use dela_protocol::api::{
-    EditionReport, Extended, Finding, NewDataset, NewDatasetDetails, UploadNotices,
+    DataUrls, DatasetView, EditionReport, Extended, NewDataset, NewDatasetDetails, UploadNotices,
 };
 use dela_protocol::dcat::Text;
-use dela_protocol::id::FileId;
+use dela_protocol::edition::DataFile;
+use dela_protocol::id::EntityId;
 use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
 use dela_tables::{Hint, about, read};
 use tempfile::NamedTempFile;
 
+pub(super) use self::transfer::refuse_oversized;
+use self::transfer::{open, send};
 use super::federation::confirm::ConfirmArgs;
 use super::publish::{self, parse_text};
 use super::redact::{self, RuleArgs};
 use super::removal::RemovalArgs;
 use super::spec::joining::{JoiningArgs, show_conformance};
-use super::{schema, tables};
+use super::{revert, schema, tables};
 use crate::args::{Global, TokenArgs};
 use crate::client::{Answer, Client, ClientError, PutOptions, TableNotices, UploadedFile};
 use crate::error::Error;
 use crate::lookup::DatasetName;
-use crate::output::{DescribedBy, Output, bytes, clean, number};
+use crate::output::{Output, clean, number};
 
 /// The hint after a dry run.
 const DRY_RUN_HINT: &str = "nothing was shared; repeat the command without --dry-run to share the \
     file without uploading it again";
 
-/// The backoff between attempts to resume an upload, in seconds. It starts over whenever the upload
-/// progresses. The first delays cover a node's restart, and the total a network outage of a few
-/// minutes.
-const RETRY_DELAYS_S: [u64; 10] = [1, 2, 4, 8, 15, 30, 30, 30, 60, 60];
-
 /// How much of a file is read to find a title for a new dataset. The title is at the top of a text
 /// file; a larger workbook gets its title from its name.
 const TITLE_SEARCH_BYTES_MAX: u64 = 16 * 1024 * 1024;
 
-/// Upload a file to a dataset and share it, or remove a shared file
+/// Upload a file to a dataset, and share it
 ///
 /// The node stores the file and signs an edition. Every node shows the columns and first rows of
 /// its tables, and fetches the file on request. A file with the same name becomes a new edition,
@@ -79,8 +76,9 @@ pub(crate) struct PutArgs {
     #[arg(long, value_name = "DATASET", required_unless_present = "new")]
     #[arg(conflicts_with_all = ["publisher", "publisher_iri", "publisher_type"])]
     dataset: Option<DatasetName>,
-    /// Create a new dataset for the file (requires --description, except with --dry-run); repeating
-    /// the command adds an edition to that dataset
+    /// Create a dataset for the file, with --description
+    ///
+    /// Repeating the command adds an edition to that dataset. With --dry-run, no description is needed.
     #[arg(long, conflicts_with_all = ["dataset", "remove"], requires = "described")]
     new: bool,
     /// Set the new dataset's title [default: derived from the file]
@@ -113,16 +111,16 @@ pub(crate) struct PutArgs {
     /// or can check only part of it, or if it looks like a failed export
     #[arg(long, alias = "anyway")]
     force: bool,
-    /// Hold the file for review, and exit with 1, if it has a sharp change; see `dela contract`
+    /// Hold a file with a sharp change for review, and exit with 1
     #[arg(long, conflicts_with_all = ["new", "remove"])]
     guard: bool,
-    /// Make the earlier edition --edition of the shared file with this name current again
-    #[arg(long, value_name = "NAME", requires = "edition", conflicts_with_all = [
+    /// The same as `dela revert`
+    #[arg(long, hide = true, value_name = "NAME", requires = "edition", conflicts_with_all = [
         "file", "new", "name", "replaces", "schema", "save_schema", "guard", "dry_run",
         "conforms_to",
     ])]
     revert: Option<String>,
-    /// Upload the file and show its proposed schema and warnings, without sharing it
+    /// Show the proposed schema and the warnings, without sharing the file
     #[arg(long)]
     dry_run: bool,
     /// Remove the shared file with this name, and permanently delete all its editions
@@ -159,16 +157,13 @@ impl PutArgs {
         if let (Some(dataset), Some(name)) = (&dataset, &self.remove) {
             return self.removal.run(&client, (dataset, name), false, &self.confirm, output);
         }
-        if let (Some(dataset), Some(name), Some(hash)) =
+        if let (Some(dataset), Some(name), Some(edition)) =
             (&dataset, &self.revert, &self.removal.edition)
         {
-            let answer = client.make_current(dataset, name, hash, self.force)?;
-            if output.is_json() {
-                return Ok(output.json(&answer.json)?);
-            }
-            output.done(&format!("The earlier edition of {} is current again", clean(name)))?;
-            return Ok(tables::outlines(&answer.value.edition, None, output)?);
+            let edition = edition.resolve(&client, dataset, Some(name))?;
+            return revert::revert(&client, (dataset, name), &edition, self.force, output);
         }
+
         let own_name = Path::new(path).file_name().map(|name| name.to_string_lossy().into_owned());
         let name = self.name.clone().or(own_name).unwrap_or_default();
         let new = (self.new && !self.dry_run).then(|| self.new_dataset(path, &name)).transpose()?;
@@ -177,13 +172,16 @@ impl PutArgs {
                 "nothing was uploaded; give --save-schema another name, or delete that file",
             ));
         }
+
+        // A token for one dataset cannot start resumable uploads, and sends the file with the request.
+        let is_direct = dataset.is_some() && client.has_dataset_token();
         let schema = self.schema.as_deref().map(|path| {
             schema::read(path)?;
             send(&client, path, path, output)
         });
         let schema = schema.transpose()?;
         let redact = self.rules.parameter()?;
-        let upload = send(&client, path, &name, output)?;
+        let upload = if is_direct { String::new() } else { send(&client, path, &name, output)? };
         let (anyway, dry_run) = (self.force, self.dry_run);
         let file = UploadedFile {
             name: &name,
@@ -194,13 +192,15 @@ impl PutArgs {
             redact: redact.as_deref(),
             conforms_to: &self.joining.conforms_to,
             options: PutOptions { anyway, dry_run, language: output.request_language() },
-            on_change: match (self.guard, !dry_run && self.confirm.can_ask()) {
+            on_change: match (self.guard, !dry_run && !is_direct && self.confirm.can_ask()) {
                 (true, _) => Some("guard"),
                 (false, is_at_terminal) => is_at_terminal.then_some("ask"),
             },
         };
         match (dataset, new) {
-            (Some(dataset), _) => self.share(&client, &dataset, file, output),
+            (Some(dataset), _) => {
+                self.share(&client, &dataset, file, is_direct.then_some(path), output)
+            }
             (None, Some(new)) => self.publish(&client, &new, file, output),
             (None, None) => self.preview(&client, file, output),
         }
@@ -274,20 +274,30 @@ impl PutArgs {
         Ok(notices)
     }
 
+    /// Shares a file in an existing dataset. `unsent` is its path, if it has not been uploaded.
     fn share(
         &self,
         client: &Client,
         dataset: &str,
         file: UploadedFile<'_>,
+        unsent: Option<&str>,
         output: &mut Output,
     ) -> Result<(), Error> {
-        let answer = self.share_or_ask(client, dataset, file, output)?;
+        let answer = match unsent {
+            Some(path) => {
+                let (mut content, length) = open(path)?;
+                self.while_reading(output, || {
+                    client.share_content(dataset, file, &mut content, length)
+                })?
+            }
+            None => self.share_or_ask(client, dataset, file, output)?,
+        };
         let notices = self.notices(answer.extension(), output)?;
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
         }
         let report = Extended { more: answer.extension(), base: answer.value };
-        show(&report, &notices, file, output)?;
+        show(client, &report, &notices, file, output)?;
         show_conformance(&notices.conformance, client, output)?;
         self.offer_removal(client, &report, output)
     }
@@ -299,29 +309,26 @@ impl PutArgs {
         file: UploadedFile<'_>,
         output: &mut Output,
     ) -> Result<(), Error> {
-        let mut answer = self.while_reading(output, || client.publish_uploaded(new, file))?;
+        let answer = self.while_reading(output, || client.publish_uploaded(new, file))?;
         let notices = self.notices(answer.extension(), output)?;
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
         }
-        // The list of findings about the description is truncated, so the findings about the file
-        // are printed separately, in full.
-        let is_about_file = |one: &Finding| {
-            [file.name, "schema"].contains(&one.subject.as_str())
-                || one.rule == "unknown-specification"
-        };
-        let (about_file, others): (Vec<_>, _) =
-            core::mem::take(&mut answer.value.warnings).into_iter().partition(is_about_file);
-        answer.value.warnings = others;
-        publish::show_described(
-            &answer.value,
-            &answer.extension(),
-            Some(DescribedBy::Put),
-            output,
-        )?;
+
+        let report = &answer.value;
+        publish::show_outcome(report, &answer.extension(), output)?;
+        let dataset = look_up(client, report.id);
+        let shared = dataset
+            .iter()
+            .flat_map(|dataset| &dataset.files)
+            .find(|shared| shared.name == file.name);
+        if let Some(edition) = shared.and_then(DataFile::newest) {
+            tables::outlines(edition, None, output)?;
+        }
+        output.field("page", &page_url(client, report.id, dataset.as_ref()))?;
         redact::show(&notices.redaction, output)?;
         show_conformance(&notices.conformance, client, output)?;
-        tables::warn(&about_file, output);
+        output.summarise_findings(report);
         Ok(())
     }
 
@@ -404,85 +411,26 @@ impl PutArgs {
     }
 }
 
-/// Refuses a file that no node accepts, without reading it. `shown` is its name in the message.
-pub(super) fn refuse_oversized(path: &str, shown: &str) -> Result<(), Error> {
-    let length = Path::new(path).metadata().map_or(0, |metadata| metadata.len());
-    if length <= SHARED_FILE_BYTES_MAX {
-        return Ok(());
-    }
-    let (length, limit) = (number(length), SHARED_FILE_BYTES_MAX >> 30);
-    let message =
-        format!("{shown} has {length} bytes, more than the limit of {limit} GiB for shared files");
-    Err(Error::refused(message).hint(
-        "split it into several files, for example one for each year; or host it on a web server \
-         and link to it with `dela publish --download URL`",
-    ))
+/// Fetches a dataset for its details in a report. The write has succeeded, so a failure is no error.
+fn look_up(client: &Client, id: EntityId) -> Option<Extended<DatasetView, DataUrls>> {
+    let answer = client.dataset(&id.to_string()).ok()?;
+    Some(Extended { more: answer.extension(), base: answer.value })
 }
 
-fn open(path: &str) -> Result<(File, u64), Error> {
-    let opened = File::open(path).and_then(|file| Ok((file.metadata()?, file)));
-    match opened {
-        Ok((is, file)) if is.is_file() => Ok((file, is.len())),
-        Ok(_) => Err(Error::refused(format!("{path} is not a regular file"))
-            .hint("upload one file at a time")),
-        Err(error) => Err(Error::cannot_read(path, &error)),
-    }
-}
-
-/// Uploads a file, or the part that the node lacks, and returns the upload's id. Resumes with
-/// backoff if the connection breaks.
-fn send(client: &Client, path: &str, name: &str, output: &mut Output) -> Result<String, Error> {
-    let (mut file, length) = open(path)?;
-    let mut hasher = blake3::Hasher::new();
-    let bar = output.progress(length, &format!("Hashing {}", clean(name)), true);
-    let hashed = hasher.update_reader(bar.wrap_read(&file)).map(drop);
-    bar.finish_and_clear();
-    hashed.map_err(|error| Error::cannot_read(path, &error))?;
-    let hash = FileId::from_bytes(*hasher.finalize().as_bytes());
-    let mut begun =
-        client.begin_upload(&hash, length).map_err(|error| Error::from(error).in_file(path))?;
-    if begun.offset > 0 {
-        output.say(&format!("resuming: {} already uploaded", bytes(begun.offset)));
-    }
-    let bar = output.progress(length, &format!("Uploading {}", clean(name)), true);
-    let mut pauses = RETRY_DELAYS_S.iter();
-    while begun.offset < length {
-        bar.set_position(begun.offset);
-        file.seek(SeekFrom::Start(begun.offset))
-            .map_err(|error| Error::cannot_read(path, &error))?;
-        let sent = client.go_on(&begun, &mut bar.wrap_read(&file), length - begun.offset);
-        let Err(mut error) = sent else { break };
-        // Retry until the node responds or the delays run out. Progress resets the backoff.
-        begun = loop {
-            let pause = pauses.next().filter(|_| is_transient(&error));
-            let Some(pause) = pause else { return Err(Error::from(error).in_file(path)) };
-            thread::sleep(Duration::from_secs(*pause));
-            match client.begin_upload(&hash, length) {
-                Ok(again) => {
-                    if again.offset > begun.offset {
-                        pauses = RETRY_DELAYS_S.iter();
-                    }
-                    break again;
-                }
-                Err(again) => error = again,
-            }
-        };
-    }
-    bar.finish_and_clear();
-    Ok(begun.id)
-}
-
-/// Returns whether the error is temporary, so that a retry may succeed.
-fn is_transient(error: &ClientError) -> bool {
-    match error {
-        ClientError::Unreachable { .. } | ClientError::BrokenOff { .. } => true,
-        // The request timed out, another client is uploading the same file, or the node is
-        // starting.
-        other => matches!(other.status(), Some(408 | 409 | 503)),
+/// Returns the public URL of a dataset's page. An older node does not state it.
+fn page_url(
+    client: &Client,
+    id: EntityId,
+    dataset: Option<&Extended<DatasetView, DataUrls>>,
+) -> String {
+    match dataset {
+        Some(dataset) if !dataset.more.page_url.is_empty() => dataset.more.page_url.clone(),
+        _ => client.node().url(&["dataset", &id.to_string()], &[]),
     }
 }
 
 fn show(
+    client: &Client,
     report: &Extended<EditionReport, UploadNotices>,
     notices: &TableNotices,
     file: UploadedFile<'_>,
@@ -509,23 +457,27 @@ fn show(
     }
     if dry_run {
         tables::schemas(&notices.schemas, output)?;
+    } else {
+        output.field(
+            "page",
+            &page_url(client, report.dataset, look_up(client, report.dataset).as_ref()),
+        )?;
     }
+
     // Earlier editions are dealt with by `offer_removal`.
     let warnings = report.more.warnings.iter();
     tables::warn(warnings.filter(|one| one.rule != "earlier-edition-has-findings"), output);
-    if !dry_run && report.more.warnings.iter().any(|one| one.rule == "sharp-change") {
-        output.suggest("--guard holds such a change for review instead of publishing it");
-    }
-    if report.more.warnings.iter().any(|one| one.rule == "like-files") {
+
+    let has_warning = |rule| report.more.warnings.iter().any(|one| one.rule == rule);
+    if dry_run {
+        output.suggest(DRY_RUN_HINT);
+    } else if has_warning("like-files") {
         output.suggest(&format!(
             "`dela table {}` shows how to join them or keep them apart",
             report.dataset.short()
         ));
+    } else if has_warning("sharp-change") {
+        output.suggest("--guard holds such a change for review instead of publishing it");
     }
-    output.suggest(if dry_run {
-        DRY_RUN_HINT
-    } else {
-        "the file is on the dataset's page now, and will be on other nodes within seconds"
-    });
     Ok(())
 }

@@ -49,7 +49,7 @@ fn page() -> String {
             continue;
         }
         section(&mut page, &format!("## dela {name}"), subcommand);
-        if let Some(after) = subcommand.get_after_help() {
+        if let Some(after) = subcommand.get_after_long_help().or(subcommand.get_after_help()) {
             page.extend(["```text\n", &after.to_string(), "\n```\n\n"]);
         }
         for nested in subcommand.get_subcommands().filter(|nested| nested.get_name() != "help") {

@@ -3,13 +3,13 @@
 use clap::Args;
 use dela_catalogue::calendar::Day;
 use dela_protocol::api::{FormerFederation, JobState, KeptBackup, PausedLinkList};
-use dela_protocol::id::{FederationId, FileId};
+use dela_protocol::id::FederationId;
 
 use super::federation::confirm::ConfirmArgs;
 use crate::args::{Global, TokenArgs};
 use crate::client::Client;
 use crate::error::Error;
-use crate::lookup::DatasetName;
+use crate::lookup::{DatasetName, EditionName};
 use crate::output::{Cut, Left, Output, Table, clean};
 
 const FOLLOW_REMOVAL: &str = "other nodes delete their copies when they learn of this; `dela \
@@ -18,9 +18,9 @@ const FOLLOW_REMOVAL: &str = "other nodes delete their copies when they learn of
 /// The options of `dela put --remove`.
 #[derive(Debug, Args)]
 pub(super) struct RemovalArgs {
-    /// The BLAKE3 hash of the one edition to --remove, or of the edition to --revert to
+    /// With --remove, delete only the edition with this hash or prefix
     #[arg(long, value_name = "HASH", requires = "shared")]
-    pub(super) edition: Option<FileId>,
+    pub(super) edition: Option<EditionName>,
     /// With --remove, also delete the same bytes from your other datasets and the trash, and refuse
     /// a later upload of them
     #[arg(long, requires = "remove", conflicts_with = "file")]
@@ -39,9 +39,9 @@ pub(crate) struct RemoveArgs {
     /// The name of the file
     #[arg(value_name = "FILE")]
     name: String,
-    /// Remove only the edition with this BLAKE3 hash
+    /// Remove only the edition with this hash or prefix
     #[arg(long, value_name = "HASH")]
-    edition: Option<FileId>,
+    edition: Option<EditionName>,
     /// Erase it for good, with the same bytes in your other datasets and the trash, and refuse a later
     /// upload of them
     #[arg(long)]
@@ -60,7 +60,8 @@ impl RemoveArgs {
         } else {
             self.dataset.resolve_own(&client)?
         };
-        let removal = RemovalArgs { edition: self.edition, personal_data: self.personal_data };
+        let removal =
+            RemovalArgs { edition: self.edition.clone(), personal_data: self.personal_data };
         removal.run(&client, (&dataset, &self.name), !self.personal_data, &self.confirm, output)
     }
 }
@@ -74,8 +75,13 @@ impl RemovalArgs {
         confirm: &ConfirmArgs,
         output: &mut Output,
     ) -> Result<(), Error> {
+        let edition = self
+            .edition
+            .as_ref()
+            .map(|named| named.resolve(client, dataset, Some(name)))
+            .transpose()?;
         let shown = clean(name);
-        let (what, extent) = match self.edition {
+        let (what, extent) = match edition {
             Some(_) => (format!("one edition of {shown}"), ""),
             None => (shown.into_owned(), " and all its editions"),
         };
@@ -89,8 +95,7 @@ impl RemovalArgs {
             consequences.push("also delete the same bytes from your other datasets and the trash");
         }
         confirm.ask(&consequences, None, output)?;
-        let report =
-            client.remove_file(dataset, name, self.edition, self.personal_data, to_trash)?;
+        let report = client.remove_file(dataset, name, edition, self.personal_data, to_trash)?;
         if report.is_in_trash {
             output.done(&format!("Moved {what} to the trash"))?;
             output.suggest(&format!("to undo this, run `dela trash restore '{}'`", clean(name)));

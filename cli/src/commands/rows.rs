@@ -19,7 +19,7 @@ use self::grouping::Grouping;
 use crate::args::Global;
 use crate::client::{Answer, Client, ClientError, RowColumn, RowPage, TableName};
 use crate::error::Error;
-use crate::lookup::DatasetName;
+use crate::lookup::{DatasetName, EditionName};
 use crate::output::{Cut, Output, Right, Table, clean, count, localised, number, shorten, width};
 
 /// The default number of rows, which fits on one screen.
@@ -70,9 +70,12 @@ pub(crate) struct RowsArgs {
     /// Query this file or multi-file table; '*' reads the first file and all like it together
     #[arg(long, value_name = "NAME")]
     file: Option<String>,
-    /// Query the edition with this hash instead of the newest; `dela files` lists them
+    /// Query the edition with this hash or prefix instead of the newest; `dela files` lists them
     #[arg(long, value_name = "HASH")]
-    edition: Option<FileId>,
+    edition: Option<EditionName>,
+    /// The whole hash of `edition`.
+    #[arg(skip)]
+    edition_hash: Option<FileId>,
     /// Query this table of the file, such as a sheet of a workbook, counting from 0
     #[arg(long, value_name = "N")]
     table: Option<u64>,
@@ -82,6 +85,9 @@ pub(crate) struct RowsArgs {
     /// Print the rows as JSON Lines, one object per line
     #[arg(long, conflicts_with = "json")]
     jsonl: bool,
+    /// Give each value the type of its column: true and false, plain numbers and ISO dates
+    #[arg(long)]
+    typed: bool,
     /// Download the rows in this format [default: by the extension of --output]
     #[arg(long, value_name = "FORMAT", conflicts_with_all = ["csv", "jsonl", "json"])]
     format: Option<Format>,
@@ -267,6 +273,10 @@ impl RowsArgs {
         let format = self.download_format(output)?;
         let client = global.client();
         let name = &self.dataset.id_or_iri(&client)?;
+        if let Some(edition) = &self.edition {
+            self.edition_hash = Some(edition.resolve(&client, name, self.file.as_deref())?);
+        }
+
         let CombinedArgs { spec, complete, table_version, .. } = &self.combined;
         if !(*spec || *complete || (table_version.is_some() && self.edition.is_none())) {
             let id = match &self.dataset {
@@ -346,7 +356,8 @@ impl RowsArgs {
         ];
         let texts = texts.into_iter().filter_map(|(name, text)| Some((name, text.clone()?)));
         parameters.extend(numbers.chain(texts));
-        parameters.extend(self.edition.map(|hash| ("_edition", hash.to_string())));
+        parameters.extend(self.edition_hash.map(|hash| ("_edition", hash.to_string())));
+        parameters.extend(self.typed.then(|| ("_typed", "true".to_owned())));
         parameters.extend(self.combined.complete.then(|| ("_complete", "true".to_owned())));
         parameters.extend(self.combined.strict.then(|| ("_strict", "true".to_owned())));
         parameters

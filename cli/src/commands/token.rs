@@ -6,6 +6,7 @@ use dela_protocol::api::{NamedToken, NewToken, Role};
 
 use crate::args::{Global, TokenArgs};
 use crate::error::Error;
+use crate::lookup::DatasetName;
 use crate::output::{Left, Output, Table, clean, moment};
 
 /// Manage API tokens for people and programs
@@ -36,8 +37,11 @@ struct AddArgs {
     name: String,
     /// Grant this role: read (view sources, links and the node's health), publish (also change the
     /// agency's catalogue) or govern (everything)
-    #[arg(long, value_name = "ROLE", value_parser = role)]
-    role: Role,
+    #[arg(long, value_name = "ROLE", value_parser = role, required_unless_present = "dataset")]
+    role: Option<Role>,
+    /// Let the token only upload files to this dataset, given by its id, IRI, exact title or page URL
+    #[arg(long, value_name = "DATASET")]
+    dataset: Option<DatasetName>,
     /// Make the token expire at the end of this day (UTC), such as 2027-03-31
     #[arg(long, value_name = "DATE")]
     until: Option<String>,
@@ -90,8 +94,11 @@ impl TokenCommand {
 impl AddArgs {
     fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let client = global.writing_client(&self.token, output);
-        let new = NewToken { name: self.name.clone(), role: self.role, until: self.until.clone() };
-        let answer = client.add_token(&new)?;
+        let dataset = self.dataset.as_ref().map(|name| name.resolve_own(&client)).transpose()?;
+        let role = self.role.unwrap_or(Role::Publish);
+        let new = NewToken { name: self.name.clone(), role, until: self.until.clone() };
+        let answer = client.add_token_for(dataset, new)?;
+
         let NamedToken { name, until, .. } = &answer.value.named;
         let requested = self.until.as_deref().and_then(Day::from_typed).map(|day| day.to_string());
         if let Some(until) = until.as_ref().filter(|_| *until != requested) {
@@ -106,7 +113,7 @@ impl AddArgs {
         output.line(&clean(&answer.value.token))?;
         output.say(&format!("created the token for {name}; it cannot be shown again"));
         output.suggest(
-            "store it in a file that only you can read, and pass that with `--token-file FILE`",
+            "save it with `dela login`, or in a file that you pass with `--token-file FILE`",
         );
         Ok(())
     }
@@ -131,7 +138,10 @@ impl ListArgs {
                 (false, true) => format!("{until} (disabled)"),
                 (false, false) => until.to_owned(),
             };
-            let role = output.label(one, "role", &one.role.to_string());
+            let role = match listed["tokens"][place]["dataset"].as_str() {
+                Some(dataset) => format!("upload to {dataset:.8}"),
+                None => output.label(one, "role", &one.role.to_string()),
+            };
             table.row([one.name.clone(), role, moment(one.made_at), until]);
         }
         Ok(output.table(&table)?)

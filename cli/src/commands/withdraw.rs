@@ -3,6 +3,7 @@
 use std::io::IsTerminal as _;
 
 use clap::Args;
+use dela_protocol::api::DescriptionChanges;
 
 use super::federation::confirm::ConfirmArgs;
 use crate::args::{Global, TokenArgs};
@@ -65,7 +66,9 @@ impl WithdrawArgs {
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
         }
-        super::publish::show(&answer.value, output)?;
+        super::publish::show_outcome(&answer.value, &DescriptionChanges::default(), output)?;
+        output.field("iri", &answer.value.iri)?;
+        output.summarise_findings(&answer.value);
         super::status::warn_of_alerts(global, output);
         Ok(())
     }

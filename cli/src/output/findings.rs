@@ -10,13 +10,6 @@ use dela_protocol::api::{Finding, PublishReport, Severity};
 
 use super::{Output, clean, count};
 
-/// The command that described the dataset. Its flags are the remedies.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum DescribedBy {
-    Put,
-    Publish,
-}
-
 const WITH_FLAG: Words = words("kör kommandot igen med", "repeat the command with");
 const IN_FORM: Words = words("fyll i uppgiften på nodens sida", "fill it in on the node's page");
 const IN_SETUP: Words = words(
@@ -29,13 +22,11 @@ impl Output {
     pub(crate) fn plain_findings(
         &mut self,
         report: &PublishReport,
-        command: DescribedBy,
         shown_max: usize,
     ) -> io::Result<()> {
         let language = Language::of_tag(self.language()).unwrap_or(Language::English);
         let mut findings: Vec<&Finding> = report.warnings.iter().collect();
         // Warnings about privacy and about lost changes precede the gaps in the description.
-        let is_gap = |one: &Finding| one.path.is_some() && one.rule != "personal-identity-number";
         findings.sort_by_key(|one| is_gap(one).then(|| (one.severity, rank(&one.rule))));
         for finding in findings.iter().take(shown_max) {
             let severity = self.severity(finding);
@@ -43,10 +34,30 @@ impl Output {
             let (message, rule) = (clean(plain.message), clean(&finding.rule));
             self.line(&format!("dataset: {severity}: {message} [{rule}]"))?;
             self.field("why", plain.why)?;
-            let remedy = remedy(finding, report, command, language);
+            let remedy = remedy(finding, report, language);
             self.field("remedy", remedy.as_deref().unwrap_or(plain.remedy))?;
         }
         self.omitted_findings(findings.len(), shown_max)
+    }
+
+    /// Prints a report's warnings, and one line about the gaps in its description.
+    pub(crate) fn summarise_findings(&mut self, report: &PublishReport) {
+        let language = Language::of_tag(self.language()).unwrap_or(Language::English);
+        let message = |finding| PlainFinding::new(finding, language, Medium::Terminal).message;
+        let (gaps, warnings): (Vec<_>, Vec<_>) =
+            report.warnings.iter().partition(|finding| is_gap(finding));
+        for warning in warnings {
+            self.warning(message(warning));
+        }
+
+        if let Some(first) = gaps.iter().min_by_key(|gap| (gap.severity, rank(&gap.rule))) {
+            let gaps = count(gaps.len() as u64, "gap", "gaps");
+            let id = report.id.short();
+            self.suggest(&format!(
+                "the description has {gaps} ({}); `dela edit {id}` fills them in",
+                message(first)
+            ));
+        }
     }
 
     /// Returns the label of a finding's severity.
@@ -67,24 +78,24 @@ impl Output {
     }
 }
 
+/// Returns whether a finding is about what a description lacks, and not about privacy, a file or lost values.
+fn is_gap(finding: &Finding) -> bool {
+    finding.path.is_some() && finding.rule != "personal-identity-number"
+}
+
 /// Returns the flag or the page with which a finding is fixed, if it concerns a field.
-fn remedy(
-    finding: &Finding,
-    report: &PublishReport,
-    command: DescribedBy,
-    language: Language,
-) -> Option<String> {
-    let flags = match (finding.rule.as_str(), command) {
-        ("dataset-title-language", _) => Some("--title 'TEXT@sv'"),
-        ("dataset-description-language", _) => Some("--description 'TEXT@sv'"),
-        ("dataset-keyword-language", DescribedBy::Publish) => Some("--keyword 'TEXT@sv'"),
-        (rule, _) => {
+fn remedy(finding: &Finding, report: &PublishReport, language: Language) -> Option<String> {
+    let flags = match finding.rule.as_str() {
+        "dataset-title-language" => Some("--title 'TEXT@sv'"),
+        "dataset-description-language" => Some("--description 'TEXT@sv'"),
+        "dataset-keyword-language" => Some("--keyword 'TEXT@sv'"),
+        rule => {
             let field = Field::of(rule)?;
             let is_agency = agency_of_profile(&finding.subject).is_some();
             if is_agency && matches!(field, Field::PublisherType | Field::PublisherNumber) {
                 return Some(IN_SETUP.text(language).to_owned());
             }
-            flags(field, command)
+            flags(field)
         }
     };
     Some(match flags {
@@ -93,16 +104,14 @@ fn remedy(
     })
 }
 
-fn flags(field: Field, command: DescribedBy) -> Option<&'static str> {
-    Some(match (field, command) {
-        (Field::Licence, _) => "--licence LICENCE",
-        (Field::PublisherType, _) => "--publisher-type TYPE",
-        (Field::Contact, DescribedBy::Publish) => "--contact-name NAME --contact-email EMAIL",
-        (Field::AccessRights, DescribedBy::Publish) => {
-            "--access-rights public|restricted|non-public"
-        }
-        (Field::Themes, DescribedBy::Publish) => "--theme THEME",
-        (Field::Keywords, DescribedBy::Publish) => "--keyword 'TEXT@sv'",
+fn flags(field: Field) -> Option<&'static str> {
+    Some(match field {
+        Field::Licence => "--licence LICENCE",
+        Field::PublisherType => "--publisher-type TYPE",
+        Field::Contact => "--contact-name NAME --contact-email EMAIL",
+        Field::AccessRights => "--access-rights public|restricted|non-public",
+        Field::Themes => "--theme THEME",
+        Field::Keywords => "--keyword 'TEXT@sv'",
         _ => return None,
     })
 }
