@@ -90,7 +90,7 @@ class Mirror:
             self.db.execute("DELETE FROM pending WHERE id = ?", [dataset_id])
 
     def copy_file(self, dataset_id: str, name: str, edition: str) -> None:
-        query = {"_file": name, "_edition": edition, "_format": "jsonl"}
+        query = {"_file": name, "_edition": edition, "_format": "jsonl", "_typed": "true"}
         sheet = 0
         while lines := self.get(f"datasets/{dataset_id}/rows", _table=sheet, **query):
             rows = ((dataset_id, name, edition, sheet, line.decode().strip()) for line in lines)

@@ -179,6 +179,7 @@ def open_trial(binaries: Path) -> Iterator[Trial]:
         for name in list(filter(REMOVED_VARIABLES.fullmatch, os.environ)):
             patch.delenv(name)
         patch.setenv("XDG_DATA_HOME", folder)
+        patch.setenv("XDG_CONFIG_HOME", f"{folder}/.config")
         patch.chdir(folder)
         trial = Trial(binaries)
         stuck = []
