@@ -254,13 +254,7 @@ pub fn main_until(
         Some(Command::Join(join)) => print(offline_commands::join(config, &join.invitation)),
         Some(Command::Backup(args)) => {
             let places = config::places(arguments.config.as_deref(), &arguments.flags);
-            let settings = places.ok().map(|(_, file)| file).filter(|file| file.is_file());
-            if let Some(warning) = dela_os::subprocess::sandbox_warning() {
-                tracing::warn!("{warning}");
-            }
-            raise_file_limit();
-            let surroundings = backup::Surroundings { settings, files: full.outside_files() };
-            print(backup::backup(Some(program), config, &surroundings, &args))
+            back_up(program, &full, places.ok().map(|(_, file)| file), &args)
         }
         Some(Command::Restore(args)) => print(backup::restore(config, &args)),
         Some(Command::WentBack) => print(offline_commands::went_back(config)),
@@ -278,6 +272,21 @@ pub fn main_until(
             run(program, full, &settings, beginning, stop)
         }
     }
+}
+
+fn back_up(
+    program: Program,
+    full: &FullConfig,
+    settings: Option<PathBuf>,
+    args: &BackupArgs,
+) -> ExitCode {
+    if let Some(warning) = dela_os::subprocess::sandbox_warning() {
+        tracing::warn!("{warning}");
+    }
+    raise_file_limit();
+    let settings = settings.filter(|file| file.is_file());
+    let surroundings = backup::Surroundings { settings, files: full.outside_files() };
+    print(backup::backup(Some(program), &full.base, &surroundings, args))
 }
 
 /// The sources of the settings, for reloading them while the node runs.

@@ -280,17 +280,11 @@ fn make(
     args: &BackupArgs,
 ) -> Result<String, BackupError> {
     let data = &config.data;
-    let new = args.new_passphrase_file.as_deref().map(Passphrase::read).transpose()?;
-    // A service's passphrase file may exist only for the service.
-    let current = config.passphrase_file.as_deref().and_then(|file| Passphrase::read(file).ok());
-    let keys = Keys::read(data, current.as_ref(), new.as_ref())?;
+    let keys = read_keys(config, args)?;
     let (agency, label) = (&keys.agency, BackupMetadata::new(keys.agency.id(), surroundings));
-    let (settings, mut folder) =
-        (surroundings.settings.as_deref(), Generations::open(args, &label)?);
-    let target = match &folder {
-        Some(folder) => Some(folder.next().to_owned()),
-        None => single_target(&args.file)?,
-    };
+    let settings = surroundings.settings.as_deref();
+    let mut folder = Generations::open(args, &label)?;
+    let target = target_of(folder.as_ref(), &args.file)?;
     let target = target.as_deref();
     let replaces = target.map_or(Ok(false), |file| overwrite::check(file, agency))?;
     let replaced = target.filter(|_| replaces);
@@ -358,8 +352,18 @@ fn make(
     Ok(target.map(|file| summary(file, &keys, &label)).unwrap_or_default())
 }
 
-/// Returns the one archive to write, or `None` for stdout.
-fn single_target(file: &Path) -> Result<Option<PathBuf>, BackupError> {
+fn read_keys(config: &Config, args: &BackupArgs) -> Result<Keys, BackupError> {
+    let new = args.new_passphrase_file.as_deref().map(Passphrase::read).transpose()?;
+    // A service's passphrase file may exist only for the service.
+    let current = config.passphrase_file.as_deref().and_then(|file| Passphrase::read(file).ok());
+    Keys::read(&config.data, current.as_ref(), new.as_ref())
+}
+
+/// Returns the archive to write, or `None` for stdout.
+fn target_of(folder: Option<&Generations>, file: &Path) -> Result<Option<PathBuf>, BackupError> {
+    if let Some(folder) = folder {
+        return Ok(Some(folder.next().to_owned()));
+    }
     if file.is_symlink() {
         // A rename would replace the link, and leave its target outdated.
         return follow_link(file).map(Some).map_err(at(file));
