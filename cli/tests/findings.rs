@@ -69,7 +69,7 @@ fn a_warning_about_privacy_comes_first_and_a_remedy_names_a_flag_or_a_page() {
     let expected = [
         "remove the number",
         "enter it in your agency's details on the node's page /share/setup",
-        &format!("fill it in on the node's page /share/dataset?of={ID}"),
+        "repeat the command with --contact-name NAME --contact-email EMAIL",
     ];
     assert_eq!(remedies.collect::<Vec<_>>(), expected, "{list}");
     assert!(list.ends_with("and 1 more finding\n"), "{list}");

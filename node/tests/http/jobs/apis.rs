@@ -18,12 +18,12 @@ impl Steward {
         self.site.raw("/export", format!("{head}\r\n\r\n{body}"), false);
     }
 
-    /// Returns the published rows. The API sends a code as text, so `id` is made a number again.
+    /// Returns the published rows. Without a schema, `id` is a code and so text, which is made a number.
     async fn public_rows(&self) -> Value {
         let page = get(&self.node, &format!("/api/v1/datasets/{}/rows", self.dataset)).await;
         let mut rows = page.json::<Value>()["rows"].take();
         for row in rows.as_array_mut().unwrap() {
-            row["id"] = row["id"].as_str().unwrap().parse().unwrap();
+            row["id"] = row["id"].to_string().trim_matches('"').parse().unwrap();
         }
         rows
     }

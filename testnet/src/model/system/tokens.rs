@@ -17,7 +17,7 @@ impl System {
                 let is_public =
                     step.before.nodes[node].catalogue.datasets[place].access == Access::Public;
                 if is_public && step.after.serial.is_multiple_of(2) {
-                    new["dataset"] = json!(self.datasets[&(node, place)].clone());
+                    new["dataset"] = json!(self.datasets[&(node, place)]);
                 }
 
                 let made = api.change("POST", "/api/v1/tokens", &new)?;
