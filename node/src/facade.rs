@@ -227,6 +227,8 @@ pub mod search {
     /// Items of [`dela_search::baseline`].
     pub mod bare {
         pub use dela_search::baseline::{Baseline as Bare, Prepared};
+        #[doc(hidden)]
+        pub use dela_search::plain_bm25::PlainBm25;
     }
 
     /// Items of [`dela_search::indexer`].

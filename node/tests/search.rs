@@ -11,8 +11,7 @@ use dela_node::search::indexer::{
     COMMIT_INTERVAL, COMMIT_INTERVAL_MAX, Follower, Indexer, PAUSE, Source, SourceError, Step,
 };
 use dela_node::search::{
-    Condition, Document, Filters, Hits, Key, Matching, Order, Query, Search, SearchError,
-    Selection, Term,
+    Condition, Document, Filters, Hits, Key, Order, Query, Search, SearchError, Selection, Term,
 };
 use dela_protocol::api::{DatasetKind, Sort};
 use dela_protocol::dcat::{Resource, Text};
@@ -24,6 +23,7 @@ use crate::sample;
 
 mod facets;
 mod questions;
+mod ranking;
 
 fn text(text: &str, language: Option<&str>) -> Text {
     Text { text: text.to_owned(), language: language.map(str::to_owned) }
@@ -44,7 +44,7 @@ fn document(number: u8, title: &str, description: &str) -> Document {
             ..Resource::default()
         },
         agency_name: "Norrviks kommun".to_owned(),
-        modified: format!("2024-01-{:02}", number + 1),
+        modified: format!("2024-01-{:02}", u16::from(number) + 1),
         marks: Marks::default(),
         signed_at: Timestamp::from_millis(0),
         tables: Vec::new(),
@@ -125,22 +125,6 @@ fn a_phrase_does_not_reach_from_one_text_into_the_next() {
         library.search.select(&selection).unwrap().total
     });
     assert_eq!(hits, [1, 0, 1]);
-}
-
-#[test]
-fn a_question_demands_as_many_of_its_words_as_leave_enough_hits() {
-    let words = ["q1", "q2", "q3", "q4", "q5", "q6", "q7"];
-    let query = Query { matching: Matching::Most, ..words_query(&words.join(" ")) };
-    for required in 1..=words.len() {
-        // One dataset for each number of matching words, and enough with the required number.
-        let counts = (1..=words.len()).chain([required; 20]);
-        let all: Vec<_> = (0..)
-            .zip(counts)
-            .map(|(number, count)| document(number, &words[..count].join(" "), ""))
-            .collect();
-        let lacking = required - 1;
-        assert_eq!(Library::of(&all).hits(&query).total, (all.len() - lacking) as u64);
-    }
 }
 
 #[test]
@@ -298,13 +282,21 @@ fn a_misspelt_word_is_corrected_to_the_nearest_indexed_one() {
         document(0, "Luftkvalitet", "Halter av partiklar"),
         document(1, "Vattenkvalitet", "Halter av kväve"),
     ]);
-    for typed in ["luftkvaltiet", "luftkvlitet", "Lufftkvalitett", "luftkvaltiet partiklar"] {
+    for typed in ["luftkvaltiet", "luftkvlitet", "Lufftkvalitet", "luftkvaltiet partiklar"] {
         let hits = library.hits(&words_query(typed));
         assert_eq!(hits.total, 1, "{typed}");
         let meant = hits.corrected.unwrap();
         assert!(meant.starts_with("luftkvalitet"), "{typed}: {meant}");
     }
-    for typed in ["luftkvalitet", "", "luftkvalitet kväve", "xyz", "2031", "qqqqqqqqqqqqqqq"] {
+    for typed in [
+        "luftkvalitet",
+        "lufftkvalitett",
+        "",
+        "luftkvalitet kväve",
+        "xyz",
+        "2031",
+        "qqqqqqqqqqqqqqq",
+    ] {
         assert_eq!(library.hits(&words_query(typed)).corrected, None, "{typed}");
     }
     // Only a limited number of words is corrected, and only words of a plausible length.

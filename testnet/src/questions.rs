@@ -17,6 +17,9 @@ use crate::cluster::Cluster;
 use crate::sample::Sample;
 use crate::up;
 
+mod collection;
+mod trec;
+
 const DATASETS: &str = include_str!("../questions/datasets.tsv");
 const QUESTIONS: &str = include_str!("../questions/questions.tsv");
 const TABLES: &str = include_str!("../questions/tables.tsv");
@@ -42,6 +45,8 @@ pub struct Arguments {
     /// Show the top three hits for each unanswered question
     #[arg(long)]
     missed: bool,
+    #[command(flatten)]
+    collection: collection::Collection,
 }
 
 /// The score of a set of queries.
@@ -66,6 +71,10 @@ pub struct Scores {
 
 /// Runs the questions and prints the scores.
 pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
+    if let Some(result) = arguments.collection.measure()? {
+        crate::print(&result);
+        return Ok(());
+    }
     let questions = arguments.file.as_ref().map(|file| {
         std::fs::read_to_string(file).with_context(|| format!("could not read {}", file.display()))
     });

@@ -178,10 +178,23 @@ impl SortOrder {
     }
 }
 
-/// The node's remarks on the filters of a search.
+/// The node's remarks on the words and the filters of a search.
 #[derive(Debug, Default, Deserialize)]
-struct FilterNotices {
+#[serde(default)]
+struct Notices {
     unmatched_filters: Vec<UnmatchedFilter>,
+    unmatched_words: Vec<String>,
+    did_you_mean: Option<String>,
+}
+
+impl Notices {
+    fn messages(&self) -> impl Iterator<Item = String> {
+        let words = Some(&self.unmatched_words).filter(|words| !words.is_empty());
+        let words = words.map(|words| format!("nothing matches \"{}\"", words.join("\", \"")));
+        let meant = self.did_you_mean.as_ref().map(|meant| format!("did you mean \"{meant}\"?"));
+        let about_words = words.into_iter().chain(meant).map(|it| clean(&it).into_owned());
+        about_words.chain(self.unmatched_filters.iter().map(UnmatchedFilter::message))
+    }
 }
 
 /// A filter value that no entry has, and similar values that entries do have.
@@ -258,8 +271,8 @@ impl SearchArgs {
             show_values(&serde_json::from_str(&json).unwrap_or_default(), output)?;
         }
         // A node of an earlier release sends no notices.
-        let notices: FilterNotices = serde_json::from_str(&json).unwrap_or_default();
-        let unmatched = notices.unmatched_filters.iter().map(UnmatchedFilter::message);
+        let notices: Notices = serde_json::from_str(&json).unwrap_or_default();
+        let unmatched = notices.messages();
         // The total can still count datasets that were withdrawn a moment ago.
         if page.total == 0 || (page.datasets.is_empty() && !self.facets) {
             return Err(self.nothing_found().hints(unmatched));
@@ -348,7 +361,7 @@ impl SearchArgs {
             output.say(&format!("no results for that spelling; searched for \"{meant}\" instead"));
         }
         match page.with_all_words {
-            Some(0) => output.say("no result matches all the words; these match most, or synonyms"),
+            Some(0) => output.say("no result matches all the words; these are the closest"),
             Some(all) if self.sort.is_some_and(|sort| sort != SortOrder::Relevance) => {
                 output.say(&format!("results that match all the words: {}", number(all)));
             }

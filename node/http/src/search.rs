@@ -1,7 +1,7 @@
 //! The results of a dataset search as JSON, for the API and for assistants.
 
 use dela_protocol::api::{Extended, SearchPage};
-use dela_search::Unmatched;
+use dela_search::{Unmatched, WordNotices};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -14,14 +14,20 @@ use crate::request::{Parameters, blocking};
 pub mod values;
 
 /// The fields that a page of results has gained since its release.
-pub(crate) type SearchDetails = Extended<FilterNotices, MatchingValues>;
+pub(crate) type SearchDetails = Extended<SearchNotices, MatchingValues>;
 
-/// Remarks on the filters of a search.
+/// Remarks on the words and the filters of a search.
 #[derive(Debug, Default, Serialize, ToSchema)]
-pub(crate) struct FilterNotices {
+pub(crate) struct SearchNotices {
     /// The first five filter values that no entry on this node has.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     unmatched_filters: Vec<UnmatchedFilter>,
+    /// The words of the query that no entry on this node matches.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    unmatched_words: Vec<String>,
+    /// Another query, with the nearest known words. Unlike `corrected`, it was not searched for.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    did_you_mean: Option<String>,
 }
 
 /// A filter value that no entry has.
@@ -54,14 +60,18 @@ pub(crate) async fn search(
     let request = search_request(&mut parameters)?;
     parameters.finish()?;
     blocking(move || {
-        let (base, values) = if is_by_id {
-            (app.index.search_by_id(&request)?, Vec::new())
+        let (base, values, words) = if is_by_id {
+            (app.index.search_by_id(&request)?, Vec::new(), WordNotices::default())
         } else {
             dela_core::values::search(&app.index, &request)?
         };
         let unmatched = app.index.unmatched_filters(&request.filters, base.total)?;
         let unmatched_filters = unmatched.into_iter().map(UnmatchedFilter::from).collect();
-        let notices = FilterNotices { unmatched_filters };
+        let notices = SearchNotices {
+            unmatched_filters,
+            unmatched_words: words.unmatched,
+            did_you_mean: words.suggested,
+        };
         let more = Extended { base: notices, more: MatchingValues::new(values) };
         Ok::<_, ApiError>(Extended { base, more })
     })

@@ -5,12 +5,17 @@
 //!
 //! Invariant: a word that occurs in titles is matched by a single part only if that part is long.
 
-use tantivy::query::{BooleanQuery, Query};
-
-use crate::dismax::{Alternative, BlockDisMax};
-use crate::query_parser::{ENDING_CHARS_MIN, TITLE_BOOST};
+use crate::dismax::Reach;
+use crate::query_parser::ENDING_CHARS_MIN;
+use crate::ranking::{Form, Terms};
 use crate::synonyms::{Forms, Synonyms};
 use crate::vocabulary::Vocabulary;
+use crate::word_forms::terms;
+
+/// The weights of a match by both parts, and by one of them alone.
+const BOTH_PARTS: f32 = 0.8;
+const LAST_PART: f32 = 0.4;
+const FIRST_PART: f32 = 0.3;
 
 /// The lengths of the words that are split. Each further letter costs some lookups.
 const WORD_CHARS: core::ops::RangeInclusive<usize> = 7..=40;
@@ -31,39 +36,30 @@ const LONG_CHARS_MIN: usize = 5;
 /// A first part of this length identifies the subject, as `leverantör` does and `vatten` does not.
 const SPECIFIC_CHARS_MIN: usize = 9;
 
-/// The weights of the parts in a title, relative to a whole word.
-const FIRST: f32 = 0.3;
-const LAST: f32 = 0.5;
-
-/// The score of a part within another compound, and the bonus for both parts.
-const WITHIN: f32 = 4.0;
-const BOTH: f32 = 8.0;
-
-/// Returns the alternatives that match a word by its parts.
-pub(crate) fn ways(
+/// Returns the forms that match a word by its parts.
+pub(crate) fn forms(
     word: &str,
     (is_title_word, has_synonyms): (bool, bool),
     vocabulary: &mut Vocabulary<'_>,
-) -> tantivy::Result<Vec<Alternative>> {
+) -> tantivy::Result<Vec<Form>> {
     let Some((first, last)) = split(word, vocabulary)? else { return Ok(Vec::new()) };
     let title_words = vocabulary.fields.title_words;
+    let subject = terms(&[title_words], Some(first), Reach::Prefix);
     let is_specific = first.chars().count() >= SPECIFIC_CHARS_MIN;
     if is_title_word || vocabulary.has_prefix(title_words, word)? {
-        let way = is_specific.then(|| Alternative::beginning(title_words, first, FIRST));
-        return Ok(way.into_iter().collect());
+        return Ok(Vec::from_iter(is_specific.then(|| Form::word(subject, FIRST_PART))));
     }
-    let (subject, thing) = (first_part(first, vocabulary), last_part(last, vocabulary));
-    let both: Vec<Box<dyn Query>> =
-        vec![Box::new(subject.clone()), Box::new(thing.clone().plus(BOTH))];
-    let mut ways: Vec<Box<dyn Query>> = vec![Box::new(BooleanQuery::intersection(both))];
+
+    let thing = last_part(last, vocabulary);
+    let mut forms = vec![Form::Text(vec![subject.clone(), thing.clone()], BOTH_PARTS)];
     // A synonym is a better guess than one part alone: `lekplatser` must not find `badplatser`.
     if last.chars().count() >= SURE_LAST_CHARS_MIN && !has_synonyms {
-        ways.push(Box::new(thing));
+        forms.push(Form::word(thing, LAST_PART));
     }
     if is_specific || !has_synonyms {
-        ways.push(Box::new(subject));
+        forms.push(Form::word(subject, FIRST_PART));
     }
-    Ok(ways.into_iter().map(Alternative::Scored).collect())
+    Ok(forms)
 }
 
 /// Returns the best split of a word, with the linking `s` removed from the first part.
@@ -116,27 +112,21 @@ fn ends(part: &str, vocabulary: &mut Vocabulary<'_>) -> tantivy::Result<bool> {
     vocabulary.has_prefix(vocabulary.fields.endings, &ending)
 }
 
-fn first_part(part: &str, vocabulary: &mut Vocabulary<'_>) -> BlockDisMax {
-    let (fields, mut ways) = (vocabulary.fields, Vec::new());
-    let stem = vocabulary.analysis.swedish(part);
-    ways.extend(stem.map(|it| Alternative::term(fields.title.swedish, &it, TITLE_BOOST * FIRST)));
-    let score = if part.chars().count() >= PREFIX_CHARS_MIN { WITHIN } else { WITHIN * FIRST };
-    ways.push(Alternative::beginning(fields.title_words, part, score));
-    BlockDisMax::of(ways)
-}
+/// Returns the terms of a last part: as a word in titles, at the end of compounds, and by its synonyms.
+fn last_part(part: &str, vocabulary: &mut Vocabulary<'_>) -> Terms {
+    let title = [vocabulary.fields.title.swedish];
+    let mut all = terms(&title, vocabulary.analysis.swedish(part).as_deref(), Reach::Itself);
+    all.extend(terms(
+        &[vocabulary.fields.endings],
+        ending(part, vocabulary).as_deref(),
+        Reach::Prefix,
+    ));
 
-fn last_part(part: &str, vocabulary: &mut Vocabulary<'_>) -> BlockDisMax {
-    let (fields, mut ways) = (vocabulary.fields, Vec::new());
-    let stem = vocabulary.analysis.swedish(part);
-    ways.extend(stem.map(|it| Alternative::term(fields.title.swedish, &it, TITLE_BOOST * LAST)));
-    let ending = ending(part, vocabulary);
-    ways.extend(ending.map(|it| Alternative::beginning(fields.endings, &it, WITHIN)));
     let forms = [Forms::of(part, &mut vocabulary.analysis)];
     for other in Synonyms::known().meant(&forms).into_iter().flatten() {
         if let [only] = other.words.as_slice() {
-            let stem = vocabulary.analysis.swedish(only);
-            ways.extend(stem.map(|it| Alternative::term(fields.title.swedish, &it, LAST)));
+            all.extend(terms(&title, vocabulary.analysis.swedish(only).as_deref(), Reach::Itself));
         }
     }
-    BlockDisMax::of(ways)
+    all
 }

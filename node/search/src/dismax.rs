@@ -12,7 +12,9 @@ use tantivy::query::{
     Bm25Weight, ConstScorer, EmptyScorer, EnableScoring, Explanation, Query, Scorer, Weight,
 };
 use tantivy::schema::{Field, IndexRecordOption};
-use tantivy::{DocId, DocSet, Score, SegmentReader, TERMINATED, TantivyError, Term};
+use tantivy::{
+    DocId, DocSet, InvertedIndexReader, Score, SegmentReader, TERMINATED, TantivyError, Term,
+};
 
 /// The weight of the alternatives other than the best, so that a word that matches in two fields
 /// scores a little more than in one.
@@ -84,27 +86,18 @@ impl Alternative {
 #[derive(Debug, Clone)]
 pub(crate) struct BlockDisMax {
     ways: Arc<[Alternative]>,
-    bonus: Score,
 }
 
 impl BlockDisMax {
     pub(crate) fn of(ways: impl IntoIterator<Item = Alternative>) -> Self {
-        Self { ways: ways.into_iter().collect(), bonus: 0.0 }
-    }
-
-    /// Adds a constant to the score of each hit.
-    pub(crate) fn plus(self, bonus: Score) -> Self {
-        Self { bonus, ..self }
+        Self { ways: ways.into_iter().collect() }
     }
 }
 
 impl Query for BlockDisMax {
     fn weight(&self, scoring: EnableScoring<'_>) -> tantivy::Result<Box<dyn Weight>> {
         let ways = self.ways.iter().map(|way| way.weighed(scoring));
-        Ok(Box::new(BlockDisMaxWeight {
-            ways: ways.collect::<tantivy::Result<_>>()?,
-            bonus: self.bonus,
-        }))
+        Ok(Box::new(BlockDisMaxWeight { ways: ways.collect::<tantivy::Result<_>>()? }))
     }
 }
 
@@ -143,8 +136,8 @@ impl AlternativeWeight {
 fn having(wanted: &[(Term, Reach)], segment: &SegmentReader) -> tantivy::Result<Option<Bits>> {
     let mut found = None;
     for (term, reach) in wanted {
-        let (index, bytes) = (segment.inverted_index(term.field())?, term.serialized_value_bytes());
-        let mut add = |info: &TermInfo| -> tantivy::Result<()> {
+        let index = segment.inverted_index(term.field())?;
+        for_each_term(&index, term, *reach, |info| {
             let found = found.get_or_insert_with(|| Bits::below(segment.max_doc()));
             let mut postings =
                 index.read_block_postings_from_terminfo(info, IndexRecordOption::Basic)?;
@@ -153,18 +146,27 @@ fn having(wanted: &[(Term, Reach)], segment: &SegmentReader) -> tantivy::Result<
                 postings.advance();
             }
             Ok(())
-        };
-        match reach {
-            Reach::Itself => index.terms().get(bytes)?.iter().try_for_each(add)?,
-            Reach::Prefix => {
-                let mut terms = index.terms().range().ge(bytes).into_stream()?;
-                while let Some((_, info)) = terms.next().filter(|(it, _)| it.starts_with(bytes)) {
-                    add(info)?;
-                }
-            }
-        }
+        })?;
     }
     Ok(found)
+}
+
+/// Visits a term of a field's index, or all terms that begin with it.
+pub(crate) fn for_each_term(
+    index: &InvertedIndexReader,
+    term: &Term,
+    reach: Reach,
+    mut visit: impl FnMut(&TermInfo) -> tantivy::Result<()>,
+) -> tantivy::Result<()> {
+    let bytes = term.serialized_value_bytes();
+    if reach == Reach::Itself {
+        return index.terms().get(bytes)?.iter().try_for_each(visit);
+    }
+    let mut terms = index.terms().range().ge(bytes).into_stream()?;
+    while let Some((_, info)) = terms.next().filter(|(it, _)| it.starts_with(bytes)) {
+        visit(info)?;
+    }
+    Ok(())
 }
 
 /// A bit set.
@@ -200,7 +202,6 @@ impl Bits {
 
 struct BlockDisMaxWeight {
     ways: Vec<AlternativeWeight>,
-    bonus: Score,
 }
 
 impl Weight for BlockDisMaxWeight {
@@ -237,12 +238,11 @@ impl Weight for BlockDisMaxWeight {
         if let [(AlternativeScorer::Constant(Bits(bits), score), _)] = sources.as_mut_slice() {
             let mut members = Members { bits: Bits(core::mem::take(bits)), size, doc: 0 };
             members.seek(0);
-            return Ok(Box::new(ConstScorer::new(members, *score + boost * self.bonus)));
+            return Ok(Box::new(ConstScorer::new(members, *score)));
         }
         let mut scorer = BlockDisMaxScorer {
             sources,
             size,
-            bonus: boost * self.bonus,
             first: 0,
             found: Bits::below(WINDOW),
             scores: vec![(0.0, 0.0); WINDOW as usize],
@@ -345,7 +345,6 @@ impl AlternativeScorer {
 struct BlockDisMaxScorer {
     sources: Vec<(AlternativeScorer, Block)>,
     size: u32,
-    bonus: Score,
     /// The first entry of the window.
     first: DocId,
     /// The hits, as offsets in the window.
@@ -358,7 +357,7 @@ struct BlockDisMaxScorer {
 impl BlockDisMaxScorer {
     fn score_at(&self, offset: DocId) -> Score {
         let scores = self.scores.get(offset as usize);
-        scores.map_or(0.0, |(best, sum)| best + (sum - best) * TIE_BREAKER + self.bonus)
+        scores.map_or(0.0, |(best, sum)| best + (sum - best) * TIE_BREAKER)
     }
 
     /// Moves to the first hit from `target` on, and scores the window that starts there.
@@ -488,13 +487,12 @@ mod tests {
                     ["701", "6", "17"].map(|it| Term::from_field_text(field, it)),
                     0.7,
                 ),
-            ])
-            .plus(2.0);
+            ]);
             let ways = best.ways.iter().map(to_tantivy_query).collect();
             let mut theirs = scorer(&DisjunctionMaxQuery::with_tie_breaker(ways, TIE_BREAKER));
             let mut expected = Vec::new();
             while theirs.doc() != TERMINATED {
-                expected.push((theirs.doc(), theirs.score() + 1.0));
+                expected.push((theirs.doc(), theirs.score()));
                 theirs.advance();
             }
             for stride in DIVISORS.into_iter().chain([TERMINATED]) {

@@ -31,12 +31,12 @@ pub fn search(data: &[u8]) {
 
 /// Checks that a valid cursor round-trips, and is rejected for another query.
 fn cursor(text: &str, bytes: &[u8]) {
-    let Some((&[_, required], rest)) = bytes.split_first_chunk() else { return };
+    let Some((&[_, unused], rest)) = bytes.split_first_chunk() else { return };
     let Some(fingerprint) = rest.first_chunk().map(|bytes| u64::from_be_bytes(*bytes)) else {
         return;
     };
     if let Ok(place) = SortPosition::read(text, fingerprint) {
-        assert_eq!(place.cursor(fingerprint, usize::from(required)), text);
+        assert_eq!(place.cursor(fingerprint) == text, unused == 0);
         assert!(SortPosition::read(text, fingerprint ^ 1).is_err(), "a cursor of another query");
     }
 }

@@ -18,18 +18,18 @@ use dela_protocol::time::Timestamp;
 use parking_lot::Mutex;
 use tantivy::collector::Count;
 use tantivy::directory::error::OpenReadError;
-use tantivy::query::{AllQuery, BooleanQuery, ConstScoreQuery, Occur, Query as Clause};
-use tantivy::{Index, IndexReader, ReloadPolicy, TantivyError};
+use tantivy::query::{AllQuery, BooleanQuery, Occur, Query as Clause};
+use tantivy::{Index, IndexReader, ReloadPolicy, Searcher, TantivyError};
 
 mod aggregation;
 mod analysis;
 pub mod baseline;
+mod bm25f;
 mod breakdown;
 mod collecting;
 mod combinations;
 mod compounds;
 mod condition;
-mod counted;
 mod dismax;
 mod facets;
 #[doc(hidden)]
@@ -40,10 +40,14 @@ pub mod fuzz;
 mod highlight;
 pub mod indexer;
 mod listing;
+mod matching;
 mod pagination;
 mod places;
+#[doc(hidden)]
+pub mod plain_bm25;
 mod query_expansion;
 mod query_parser;
+mod ranking;
 mod refinement;
 mod schema;
 mod segment_cache;
@@ -56,6 +60,7 @@ mod token_cache;
 mod value_index;
 mod value_ranking;
 mod vocabulary;
+mod word_forms;
 mod writer;
 
 pub use aggregation::{Tallies, Tally};
@@ -66,15 +71,15 @@ use facets::Facets;
 pub use filter_values::Unmatched;
 pub use highlight::Highlighter;
 pub use listing::{Listing, Part};
+#[doc(hidden)]
+pub use matching::{Findings, WordNotices};
 use pagination::{CollectedPage, Page, SortPosition};
-use query_expansion::{ENOUGH, ExpandedQuery};
 pub use refinement::{Refinement, SortKey, created_at};
 use schema::Fields;
 pub use schema::{kind_name, publishers_of};
 pub use selection::{Key, Order, Selected, Selection};
 pub use term::{DUPLICATE, Filter, Filters, LISTED_BY, Term, kind_words, note_words};
 pub use value_index::{FileValues, ValueIndex, ValueMatch};
-use value_ranking::RankedValues;
 pub use writer::Writer;
 
 /// The maximum number of hits on a page, which CKAN clients request.
@@ -104,6 +109,7 @@ struct Inner {
     numberings: facets::NumberingCache,
     /// Cached facet counts of searches without words.
     browsed: facets::BrowseCountCache,
+    field_lengths: bm25f::FieldLengthCache,
     values: ValueIndex,
     /// The agency whose entries come first among equally good hits.
     home: OnceLock<AgencyId>,
@@ -118,7 +124,7 @@ pub enum SearchError {
         /// Its length.
         bytes: usize,
     },
-    /// The query has too many words.
+    /// The query has too many words that must all match.
     #[error("the query has more than {} words", query_parser::WORDS_MAX)]
     TooManyWords,
     /// A filter has too many values, or one that is too long.
@@ -213,7 +219,7 @@ pub enum Matching {
     /// All of them, as programs expect.
     #[default]
     All,
-    /// As many as still give enough hits, with synonyms. This suits natural-language queries.
+    /// Any of them or their synonyms, if the hit scores well enough. This suits natural-language queries.
     Most,
 }
 
@@ -283,87 +289,14 @@ impl Search {
         self.inner.home.get_or_init(|| agency);
     }
 
-    /// Runs a search. A word that matches nothing is replaced by the nearest word in the index.
+    /// Runs a search. A word that matches nothing is corrected, if it is a likely slip.
     pub fn query(&self, query: &Query) -> Result<Hits, SearchError> {
         self.query_with_values(query).map(|(hits, _)| hits)
     }
 
     /// Like [`Self::query`], and also returns the cell values that match, in the order of the hits.
     pub fn query_with_values(&self, query: &Query) -> Result<(Hits, Vec<ValueMatch>), SearchError> {
-        query.check_filters()?;
-        let (hits, values) = match query.matching {
-            Matching::All => self.match_all_words(query)?,
-            Matching::Most => self.match_most_words(query)?,
-        };
-        let values = hits.ids.iter().flat_map(|id| values.of(id)).collect();
-        Ok((hits, values))
-    }
-
-    fn expand(&self, query: &Query) -> Result<Option<ExpandedQuery>, SearchError> {
-        let Inner { reader, fields, values, .. } = &*self.inner;
-        ExpandedQuery::read(&query.words, &reader.searcher(), fields, values)
-    }
-
-    /// Finds the entries that have all words.
-    fn match_all_words(&self, query: &Query) -> Result<(Hits, RankedValues), SearchError> {
-        let inner = &self.inner;
-        let page = |found| -> Result<Hits, SearchError> {
-            let hits = self.page_of(query, found, 0)?;
-            Ok(Hits { with_all_words: hits.total, ..hits })
-        };
-        let mut found = query_parser::query(&query.words, &inner.fields)?;
-        let mut values = RankedValues::default();
-        let question = if inner.values.is_empty() { None } else { self.expand(query)? };
-        if let Some(question) = question.filter(|question| question.corrected.is_none())
-            && let Some(with_values) = question.values.any(&inner.fields)
-        {
-            let both = BooleanQuery::intersection(vec![with_values, question.with_all_words()]);
-            let mut any: Vec<Box<dyn Clause>> = found.into_iter().collect();
-            any.push(Box::new(ConstScoreQuery::new(Box::new(both), 0.0)));
-            found = Some(Box::new(BooleanQuery::union(any)));
-            values = question.values;
-        }
-        let hits = page(found)?;
-        if hits.total > 0 {
-            return Ok((hits, values));
-        }
-        let meant = spelling::corrected(&query.words, &inner.reader.searcher(), &inner.fields);
-        let Some(meant) = inner.check_damage(meant)? else { return Ok((hits, values)) };
-        let found = page(query_parser::query(&meant, &inner.fields)?)?;
-        let corrected = Some(meant).filter(|_| found.total > 0);
-        Ok((Hits { corrected, ..found }, RankedValues::default()))
-    }
-
-    /// Finds the entries that match all words and, if they are few, those that match most.
-    fn match_most_words(&self, query: &Query) -> Result<(Hits, RankedValues), SearchError> {
-        let Some(question) = self.expand(query)? else {
-            let hits = self.page_of(query, None, 0)?;
-            return Ok((Hits { with_all_words: hits.total, ..hits }, RankedValues::default()));
-        };
-        let count = |found: Box<dyn Clause>| -> Result<u64, SearchError> {
-            let inner = &self.inner;
-            let hits = filtered(&*found, &query.filters, &inner.fields);
-            Ok(inner.check_damage(inner.reader.searcher().search(&hits, &Count))? as u64)
-        };
-        let top = question.levels().max(1);
-        // A later page keeps the level of the first, whatever has been indexed since.
-        let before = query.after.as_deref().map(SortPosition::required).transpose()?;
-        let mut level = before.map_or(top, |level| level.clamp(1, top));
-        // In any other order than relevance, partial matches would be mixed with the best hits.
-        let enough = if query.sort == Sort::Relevance { ENOUGH } else { 1 };
-        let mut found = self.page_of(query, Some(question.at(level)), level)?;
-        if before.is_none() && level > 1 && found.total < enough {
-            level -= 1;
-            while level > 1 && count(question.at(level))? < enough {
-                level -= 1;
-            }
-            found = self.page_of(query, Some(question.at(level)), level)?;
-        }
-        if query.sort != Sort::Relevance {
-            found.with_all_words = count(question.with_all_words())?;
-        }
-        found.corrected = question.corrected.filter(|_| found.total > 0);
-        Ok((found, question.values))
+        self.find(query).map(|found| (found.hits, found.values))
     }
 
     /// Returns how many entries match all filters.
@@ -377,13 +310,12 @@ impl Search {
         Ok(u64::try_from(count).unwrap_or(u64::MAX))
     }
 
-    /// Returns one page of the hits of `found`, or of all entries if it is `None`. The cursor
-    /// records the typed query's fingerprint and the number of required words.
+    /// Returns one page of the hits of `found`, or of all entries if it is `None`.
     fn page_of(
         &self,
         query: &Query,
         found: Option<Box<dyn Clause>>,
-        required: usize,
+        searcher: &Searcher,
     ) -> Result<Hits, SearchError> {
         let inner = &self.inner;
         let sort = match query.sort {
@@ -400,17 +332,16 @@ impl Search {
         let found: Box<dyn Clause> = found.unwrap_or_else(|| Box::new(AllQuery));
         let hits = filtered(&*found, &query.filters, &inner.fields);
 
-        let searcher = inner.reader.searcher();
         if !query.facets {
             let hits = inner.check_damage(searcher.search(&hits, &page))?;
-            return Ok(hits_of(hits, limit, (fingerprint, required), Vec::new()));
+            return Ok(hits_of(hits, limit, fingerprint, Vec::new()));
         }
         // Facets know only keys, so the query applies the filters that name a published spelling.
-        let spelled = inner.check_damage(spelled(&query.filters, &searcher, &inner.fields))?;
+        let spelled = inner.check_damage(spelled(&query.filters, searcher, &inner.fields))?;
         let by_key = spelled.iter().copied().fold(query.filters.clone(), Filters::without);
         let terms = facets::counted(&by_key);
         let is_narrowed = terms.iter().any(|(_, filter)| !filter.is_empty());
-        let facets = inner.check_damage(Facets::new(terms, &inner.numberings, &searcher))?;
+        let facets = inner.check_damage(Facets::new(terms, &inner.numberings, searcher))?;
         let both = (page, facets);
         let (hits, counts) = if is_narrowed || !has_words {
             // The facet collector applies these filters itself, since each facet ignores its own.
@@ -421,7 +352,7 @@ impl Search {
             let counts = if has_words || !spelled.is_empty() {
                 searcher.search(&counted, &both.1)
             } else {
-                inner.browsed.count(&query.filters, &counted, &both.1, &searcher)
+                inner.browsed.count(&query.filters, &counted, &both.1, searcher)
             };
             (hits, inner.check_damage(counts)?)
         } else {
@@ -429,32 +360,23 @@ impl Search {
         };
         let counted = both.1.most_frequent(&counts, facets::VALUES_MAX);
         let facets = facets::facets(inner.check_damage(counted)?);
-        Ok(hits_of(hits, limit, (fingerprint, required), facets))
+        Ok(hits_of(hits, limit, fingerprint, facets))
     }
 }
 
 /// Builds the result from a page that was collected with one extra hit, which shows whether there
 /// is a next page.
-fn hits_of(
-    found: CollectedPage,
-    limit: usize,
-    (fingerprint, required): (u64, usize),
-    facets: Vec<Facet>,
-) -> Hits {
+fn hits_of(found: CollectedPage, limit: usize, fingerprint: u64, facets: Vec<Facet>) -> Hits {
     let CollectedPage { total, with_all_words, mut places } = found;
     let more = places.len() > limit;
     places.truncate(limit);
-    let next = places.last().filter(|_| more).map(|place| place.cursor(fingerprint, required));
+    let next = places.last().filter(|_| more).map(|place| place.cursor(fingerprint));
     let ids = places.iter().map(SortPosition::entity).collect();
     Hits { total, with_all_words, ids, facets, next, corrected: None }
 }
 
 /// Returns the terms whose filter names a published spelling that is in the index.
-fn spelled(
-    filters: &Filters,
-    searcher: &tantivy::Searcher,
-    fields: &Fields,
-) -> tantivy::Result<Vec<Term>> {
+fn spelled(filters: &Filters, searcher: &Searcher, fields: &Fields) -> tantivy::Result<Vec<Term>> {
     let mut terms = Vec::new();
     for (term, value) in filters.pairs() {
         if let Some(field) = fields.spelling(term)
@@ -593,6 +515,7 @@ impl Search {
             divisions: Mutex::default(),
             numberings: facets::NumberingCache::default(),
             browsed: facets::BrowseCountCache::default(),
+            field_lengths: bm25f::FieldLengthCache::default(),
             values: ValueIndex::default(),
             home: OnceLock::new(),
         };

@@ -14,12 +14,13 @@ use tantivy::columnar::{Column, StrColumn, TermOrdHit};
 use tantivy::{DocId, Score, SegmentOrdinal, SegmentReader};
 
 use crate::collecting::{IdColumns, first_ordinal, keep_smallest, text_at};
-use crate::query_expansion::ALL_WORDS;
+use crate::ranking::ALL_WORDS;
 use crate::{SearchError, Term};
 
 /// The length limit for a cursor, which holds a title's sort key, an id and a query fingerprint.
 const CURSOR_CHARS_MAX: usize = 512;
 
+/// The first byte of a cursor. The second is unused, and zero in new cursors.
 const VERSION: u8 = 2;
 
 /// The share by which the score of the site's own entries is raised. Scores that are this close
@@ -35,21 +36,14 @@ pub(crate) struct SortPosition {
 }
 
 impl SortPosition {
-    /// Encodes this position as a cursor, with the query's fingerprint and its number of required
-    /// words.
-    pub(crate) fn cursor(&self, fingerprint: u64, required: usize) -> String {
-        let mut bytes = vec![VERSION, u8::try_from(required).unwrap_or(u8::MAX)];
+    /// Encodes this position as a cursor, with the query's fingerprint.
+    pub(crate) fn cursor(&self, fingerprint: u64) -> String {
+        let mut bytes = vec![VERSION, 0];
         bytes.extend(fingerprint.to_be_bytes());
         bytes.extend(self.id.0.to_be_bytes());
         bytes.extend(self.id.1.to_be_bytes());
         bytes.extend(&self.key);
         BASE64URL_NOPAD.encode(&bytes)
-    }
-
-    /// Returns the number of required words that a cursor records.
-    pub(crate) fn required(cursor: &str) -> Result<usize, SearchError> {
-        let bytes = decoded(cursor)?;
-        bytes.get(1).map(|required| usize::from(*required)).ok_or(SearchError::BadCursor)
     }
 
     /// Decodes a cursor. Fails if it belongs to another query.
@@ -261,7 +255,7 @@ mod tests {
     fn a_cursor_is_valid_only_for_its_own_query() {
         let id = EntityId::from_bytes([7; 16]);
         let place = SortPosition::of(b"luftkvalitet", &id);
-        let cursor = place.cursor(5, 3);
+        let cursor = place.cursor(5);
         assert_eq!(SortPosition::read(&cursor, 5).unwrap(), place);
         assert_eq!(place.entity(), id);
         for (cursor, fingerprint) in

@@ -43,12 +43,12 @@ const NAME_BYTES_MAX: usize = 300;
 /// The most names in the cache. A catalogue has few publishers.
 const CACHED_MAX: usize = 1_024;
 
-/// The scores of an entry: from the place or with it in its title; with it in a name, in a cell
+/// The strength of a match: from the place or with it in its title; with it in a name, in a cell
 /// or in its county; with it in its description; and for a whole county or country.
-const OWN: f32 = 25.0;
-pub(crate) const RELATED: u8 = 20;
-const MENTIONED: f32 = 10.0;
-const WIDER: f32 = 2.0;
+const OWN: f32 = 0.9;
+pub(crate) const RELATED: f32 = 0.75;
+const MENTIONED: f32 = 0.5;
+const WIDER: f32 = 0.3;
 
 /// The key and code of each county.
 static COUNTIES: LazyLock<Vec<(String, &str)>> = LazyLock::new(|| {
@@ -219,11 +219,10 @@ impl Place {
 
     /// Returns the alternatives that match entries from or about this place.
     pub(crate) fn ways(&self, fields: &Fields) -> Vec<Alternative> {
-        let (term, related) =
-            (|key: &str| Term::from_field_text(fields.place, key), RELATED.into());
+        let term = |key: &str| Term::from_field_text(fields.place, key);
         let mut ways = vec![Alternative::any_of([term(&self.key)], OWN)];
         for spelling in &self.spellings {
-            for (field, score) in word_fields(fields).into_iter().zip([OWN, related, MENTIONED]) {
+            for (field, score) in word_fields(fields).into_iter().zip([OWN, RELATED, MENTIONED]) {
                 ways.push(with_all(spelling, field, score));
             }
         }
@@ -238,7 +237,7 @@ impl Place {
             }
         }
         if !members.is_empty() {
-            ways.push(Alternative::any_of(members, related));
+            ways.push(Alternative::any_of(members, RELATED));
         }
         ways
     }

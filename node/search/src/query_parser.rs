@@ -49,9 +49,9 @@ pub(crate) const ENDING_CHARS_MIN: usize = 4;
 /// `border`.
 const PRESENT_CHARS_MIN: usize = 4;
 
-pub(crate) const EXACT_BOOST: f32 = 50.0;
-pub(crate) const TITLE_BOOST: f32 = 4.0;
-pub(crate) const KEYWORD_BOOST: f32 = 2.0;
+const EXACT_BOOST: f32 = 50.0;
+const TITLE_BOOST: f32 = 4.0;
+const KEYWORD_BOOST: f32 = 2.0;
 const NAME_BOOST: f32 = 2.0;
 /// The weight of a match that only succeeds without diacritics.
 const FOLDED_BOOST: f32 = 0.3;
@@ -261,7 +261,7 @@ impl<'a> Builder<'a> {
     }
 
     /// Returns the alternatives for one word, by field and kind of match.
-    pub(crate) fn ways(&mut self, word: &str) -> Vec<Alternative> {
+    fn ways(&mut self, word: &str) -> Vec<Alternative> {
         let Fields { title, keyword, body, title_words, name_words, body_words, .. } = *self.fields;
         let mut ways = Vec::new();
         let swedish = self.analysis.swedish(word);
@@ -282,11 +282,7 @@ impl<'a> Builder<'a> {
             ways.push(Alternative::term(name_words, &folded, NAME_BOOST * FOLDED_BOOST));
             ways.push(Alternative::term(body_words, &folded, FOLDED_BOOST));
         }
-        let beginning = match &swedish {
-            Some(stem) if word.starts_with(stem) && stem.chars().count() >= STEM_CHARS_MIN => stem,
-            Some(_) | None => word,
-        };
-        if beginning.chars().count() >= PREFIX_CHARS_MIN {
+        if let Some(beginning) = prefix_of(word, swedish.as_deref()) {
             ways.push(Alternative::beginning(title_words, beginning, TITLE_PREFIX));
             ways.push(Alternative::beginning(name_words, beginning, NAME_PREFIX));
             ways.push(Alternative::beginning(body_words, beginning, BODY_PREFIX));
@@ -303,6 +299,13 @@ impl<'a> Builder<'a> {
         }
         ways
     }
+}
+
+/// Returns the start by which a word finds longer ones, unless it is too short.
+pub(crate) fn prefix_of<'a>(word: &'a str, swedish_stem: Option<&'a str>) -> Option<&'a str> {
+    let stem = swedish_stem
+        .filter(|stem| word.starts_with(stem) && stem.chars().count() >= STEM_CHARS_MIN);
+    Some(stem.unwrap_or(word)).filter(|prefix| prefix.chars().count() >= PREFIX_CHARS_MIN)
 }
 
 fn best(ways: impl IntoIterator<Item = Alternative>) -> Clause {

@@ -1,8 +1,9 @@
-//! Spelling correction ("did you mean") for queries without results.
+//! Corrects likely slips in the words that match nothing, and suggests more distant words.
 //!
-//! Only words with no matches are replaced, so a query that has results is never changed. Each is
-//! replaced by the nearest indexed word or word prefix, because many Swedish words occur only in
-//! compounds.
+//! A word is compared with the indexed words and with their prefixes, because many Swedish words occur
+//! only in compounds.
+//!
+//! Invariant: a word that matches something is never changed.
 
 use std::collections::BTreeMap;
 
@@ -15,10 +16,18 @@ use crate::analysis::Analysis;
 use crate::schema::Fields;
 use crate::{analysis, query_parser};
 
-/// The minimum length of a corrected word. Shorter words have too many near neighbours.
+/// The minimum length of a word that is looked up. Shorter words have too many near neighbours.
 const CHARS_MIN: usize = 4;
 
-/// From this length an edit distance of two is allowed, and below it only one.
+/// The minimum length of a word that is corrected, when it is alone and when it is among others. Shorter
+/// ones are often right, and a question still matches without one of its words.
+const ALONE_CHARS_MIN: usize = 5;
+const AMONG_OTHERS_CHARS_MIN: usize = 6;
+
+/// From this length, another first letter is more likely a slip than another word.
+const FIRST_LETTER_CHARS_MIN: usize = 8;
+
+/// From this length a word at an edit distance of two is suggested.
 const TWO_ERRORS_CHARS_MIN: usize = 7;
 
 /// The minimum length for comparing a word with prefixes. Shorter words are near too many prefixes.
@@ -34,71 +43,150 @@ const CHARS_MAX: usize = 40;
 
 /// How many words of a query are looked up. Each lookup traverses the whole term dictionary, and a
 /// query with more unknown words is probably in another language.
-const WORDS_MAX: usize = 4;
+const WORDS_MAX: usize = 6;
 
 /// How many candidates are read from a segment, in alphabetical order. There are seldom more than
 /// ten.
 const NEAR_MAX: usize = 200;
 
-/// Replaces the words without matches by the nearest indexed words. Returns `None` if nothing was
-/// replaced.
-pub(crate) fn corrected(
+/// The changes to the spelling of a query.
+#[derive(Debug, Default)]
+pub(crate) struct Corrections {
+    /// The query without its likely slips, if it has any.
+    pub(crate) corrected: Option<String>,
+    /// The query with the nearest word for each unknown one, if that goes further.
+    pub(crate) suggested: Option<String>,
+    /// The unknown words that were not corrected.
+    pub(crate) unknown: Vec<String>,
+}
+
+/// Collects the words of a query, with their corrections.
+pub(crate) struct Speller<'a> {
+    searcher: &'a Searcher,
+    fields: &'a Fields,
+    lookups: usize,
+    /// Each word as it was typed, as it is searched for, and as it is suggested.
+    words: Vec<[String; 3]>,
+    unknown: Vec<String>,
+}
+
+impl<'a> Speller<'a> {
+    pub(crate) const fn new(searcher: &'a Searcher, fields: &'a Fields) -> Self {
+        Self { searcher, fields, lookups: 0, words: Vec::new(), unknown: Vec::new() }
+    }
+
+    /// Adds a word that needs no correction, and returns it.
+    pub(crate) fn keep(&mut self, word: &str) -> String {
+        self.words.push([word; 3].map(str::to_owned));
+        word.to_owned()
+    }
+
+    /// Adds a word that matches nothing, and returns the word to search for.
+    pub(crate) fn correct(&mut self, word: &str, is_alone: bool) -> tantivy::Result<String> {
+        let nearest = self.nearest(word)?;
+        let length = word.chars().count();
+        let is_long = length >= if is_alone { ALONE_CHARS_MIN } else { AMONG_OTHERS_CHARS_MIN };
+        let slip = nearest.iter().find(|(near, edits)| {
+            *edits == 1 && (is_long || is_swap(word, near)) && is_likely_slip(word, near)
+        });
+
+        let searched = slip.map_or(word, |(near, _)| near);
+        let suggested = slip.or(nearest.first()).map_or(word, |(near, _)| near);
+        if slip.is_none() {
+            self.unknown.push(word.to_owned());
+        }
+        self.words.push([word, searched, suggested].map(str::to_owned));
+        Ok(searched.to_owned())
+    }
+
+    pub(crate) fn finish(self) -> Corrections {
+        let query = |version: usize| {
+            let words = self.words.iter().filter_map(|word| word.get(version).map(String::as_str));
+            words.collect::<Vec<_>>().join(" ")
+        };
+        let [typed, searched, suggested] = [0, 1, 2].map(query);
+        Corrections {
+            suggested: (suggested != searched).then_some(suggested),
+            corrected: (searched != typed).then_some(searched),
+            unknown: self.unknown,
+        }
+    }
+
+    /// Returns the indexed words and prefixes near a word, each with its edit distance, the best first.
+    fn nearest(&mut self, word: &str) -> tantivy::Result<Vec<(String, u8)>> {
+        let length = word.chars().count();
+        if !(CHARS_MIN..=CHARS_MAX).contains(&length)
+            || word.contains(|c: char| c.is_ascii_digit())
+            || self.lookups == WORDS_MAX
+        {
+            return Ok(Vec::new());
+        }
+        self.lookups += 1;
+
+        let near = |edits, scope| -> tantivy::Result<Vec<(String, u8)>> {
+            let words = near(word, edits, scope, self.searcher, self.fields)?;
+            Ok(words.into_iter().map(|word| (word, edits)).collect())
+        };
+        let mut nearest = near(1, MatchScope::Whole)?;
+        if length >= BEGINNING_CHARS_MIN
+            && !nearest.iter().any(|(near, _)| is_likely_slip(word, near))
+        {
+            nearest.extend(near(BEGINNING_ERRORS_MAX, MatchScope::Beginning)?);
+        }
+        if length >= TWO_ERRORS_CHARS_MIN && nearest.is_empty() {
+            nearest = near(2, MatchScope::Whole)?;
+        }
+        Ok(nearest)
+    }
+}
+
+/// Returns whether a word is likely a slip for one that is a single edit away. People seldom get the first
+/// letter wrong, whereas many words differ only there, as `obehörig` and `behörig` do.
+fn is_likely_slip(typed: &str, near: &str) -> bool {
+    let mut letters = typed.chars();
+    let first = letters.next();
+    let rest = letters.as_str();
+    let is_first_replaced = near.chars().skip(1).eq(rest.chars());
+    first == near.chars().next()
+        || is_swap(typed, near)
+        || near.ends_with(typed)
+        || (is_first_replaced && typed.chars().count() >= FIRST_LETTER_CHARS_MIN)
+}
+
+/// Returns whether two words have the same letters.
+fn is_swap(typed: &str, near: &str) -> bool {
+    let [typed, near] = [typed, near].map(|word| {
+        let mut letters: Vec<char> = word.chars().collect();
+        letters.sort_unstable();
+        letters
+    });
+    typed == near
+}
+
+/// Checks the spelling of a query whose every word must match.
+pub(crate) fn check(
     typed: &str,
     searcher: &Searcher,
     fields: &Fields,
-) -> tantivy::Result<Option<String>> {
-    let (mut compared, mut replaced) = (0, false);
-    let mut chunks = Vec::new();
+) -> tantivy::Result<Corrections> {
+    let mut speller = Speller::new(searcher, fields);
     let mut analysis = Analysis::new();
-    for chunk in analysis::composed(typed).split_whitespace() {
-        let mut parts = Vec::new();
-        for word in analysis.words(chunk) {
-            let known = has_hits(&word, searcher, fields)?;
-            let nearest = if known || compared == WORDS_MAX {
-                None
-            } else {
-                compared += 1;
-                nearest(&word, searcher, fields)?
-            };
-            replaced |= nearest.is_some();
-            parts.push(nearest.unwrap_or(word));
+    for word in analysis.words(&analysis::composed(typed)) {
+        // Stop words need not match. Any other word is needed, as if it were alone.
+        let is_stop_word = analysis.swedish(&word).is_none() || analysis.english(&word).is_none();
+        if is_stop_word || has_hits(&word, searcher, fields)? {
+            speller.keep(&word);
+        } else {
+            speller.correct(&word, true)?;
         }
-        chunks.push(parts.join(" "));
     }
-    Ok(replaced.then(|| chunks.join(" ")))
+    Ok(speller.finish())
 }
 
 /// Returns whether a word matches any entry. One that cannot be searched for counts as matching.
 pub(crate) fn has_hits(word: &str, searcher: &Searcher, fields: &Fields) -> tantivy::Result<bool> {
     let Ok(Some(query)) = query_parser::query(word, fields) else { return Ok(true) };
     Ok(searcher.search(&*query, &Count)? > 0)
-}
-
-/// Returns the indexed word nearest to `word`, or a word prefix if no whole word is as near. Ties
-/// go to the one that most entries have.
-pub(crate) fn nearest(
-    word: &str,
-    searcher: &Searcher,
-    fields: &Fields,
-) -> tantivy::Result<Option<String>> {
-    let length = word.chars().count();
-    if !(CHARS_MIN..=CHARS_MAX).contains(&length) || word.chars().any(|c| c.is_ascii_digit()) {
-        return Ok(None);
-    }
-    let errors_max = if length < TWO_ERRORS_CHARS_MIN { 1 } else { 2 };
-    for errors in 1..=errors_max {
-        let whole = near(word, errors, MatchScope::Whole, searcher, fields)?;
-        if whole.is_some() {
-            return Ok(whole);
-        }
-        if length >= BEGINNING_CHARS_MIN && errors <= BEGINNING_ERRORS_MAX {
-            let beginning = near(word, errors, MatchScope::Beginning, searcher, fields)?;
-            if beginning.is_some() {
-                return Ok(beginning);
-            }
-        }
-    }
-    Ok(None)
 }
 
 /// Whether a word is compared with whole indexed words or with their prefixes.
@@ -108,22 +196,23 @@ enum MatchScope {
     Beginning,
 }
 
-/// Returns the most frequent word or prefix within an edit distance of `errors`.
+/// Returns the words or prefixes within an edit distance of `errors`, the most frequent first.
 fn near(
     word: &str,
     errors: u8,
     compared: MatchScope,
     searcher: &Searcher,
     fields: &Fields,
-) -> tantivy::Result<Option<String>> {
+) -> tantivy::Result<Vec<String>> {
     let mut near = BTreeMap::new();
     for field in [fields.title_words, fields.name_words, fields.body_words] {
         collect(word, errors, compared, field, searcher, &mut near)?;
     }
     // Words are also indexed without diacritics, so on a tie prefer the form with them. Further
     // ties go to the alphabetically first, which keeps the result deterministic.
-    let rank = |(word, entries): &(String, u64)| (*entries, !word.is_ascii());
-    Ok(near.into_iter().rev().max_by_key(rank).map(|(word, _)| word))
+    let mut near = Vec::from_iter(near);
+    near.sort_by_key(|(word, entries)| (core::cmp::Reverse(*entries), word.is_ascii()));
+    Ok(near.into_iter().map(|(word, _)| word).collect())
 }
 
 /// Adds a field's near words or prefixes to `near`, with their document frequencies.

@@ -18,13 +18,13 @@ use crate::schema::Fields;
 use crate::value_index::{Extent, Overlap, Probe, ValueIndex, ValueMatch};
 use crate::vocabulary::{Familiarity, Vocabulary, Word};
 
-/// The scores of each word of a match. A rare word in a title scores about 30.
-const NAME: u8 = 40;
-const LIKELY_NAME: u8 = 20;
-const WORDS_OF_NAME: u8 = 15;
-const INFLECTED_TITLE_WORD: u8 = 3;
-const WORD_OF_NAME: u8 = 2;
-const ORDINARY: u8 = 0;
+/// The strength of each word of a match, in percent. A word in a title has about 75.
+const NAME: u8 = 100;
+const LIKELY_NAME: u8 = 60;
+const WORDS_OF_NAME: u8 = 50;
+const INFLECTED_TITLE_WORD: u8 = 25;
+const WORD_OF_NAME: u8 = 20;
+const ORDINARY: u8 = 10;
 
 /// A shorter word of a longer value does not match by itself.
 const PART_LETTERS_MIN: usize = 3;
@@ -77,34 +77,31 @@ impl RankedValues {
         Ok(ranked)
     }
 
-    /// Returns the alternatives that match the word at `position` in cell values, with scores
-    /// capped at `score_max`.
-    pub(crate) fn ways(&self, position: usize, score_max: u8, fields: &Fields) -> Vec<Alternative> {
+    /// Returns the alternatives that match the word at `position` in cell values, with strengths
+    /// of at most `strength_max`.
+    pub(crate) fn ways(
+        &self,
+        position: usize,
+        strength_max: f32,
+        fields: &Fields,
+    ) -> Vec<Alternative> {
         let bit = if position < 64 { 1_u64 << position } else { 0 };
         let mut by_score: BTreeMap<u8, Vec<Term>> = BTreeMap::new();
         for (dataset, matches) in &self.0 {
             let scores = matches.iter().filter(|(_, it)| it.words & bit != 0);
-            if let Some(score) = scores.map(|(score, _)| score_max.min(*score)).max() {
+            if let Some(score) = scores.map(|(score, _)| *score).max() {
                 by_score.entry(score).or_default().push(id_term(dataset, fields));
             }
         }
-        let way = |(score, ids): (u8, Vec<Term>)| Alternative::any_of(ids, score.into());
+        let way = |(score, ids): (u8, Vec<Term>)| {
+            Alternative::any_of(ids, strength_max.min(f32::from(score) / 100.0))
+        };
         by_score.into_iter().map(way).collect()
     }
 
     /// Returns the query for the datasets with any matching value, if there are some.
     pub(crate) fn any(&self, fields: &Fields) -> Option<Box<dyn Query>> {
-        self.scoring(ORDINARY, fields)
-    }
-
-    /// Returns the query for the datasets that have a name in the question as a whole value.
-    pub(crate) fn named(&self, fields: &Fields) -> Option<Box<dyn Query>> {
-        self.scoring(LIKELY_NAME, fields)
-    }
-
-    fn scoring(&self, score_min: u8, fields: &Fields) -> Option<Box<dyn Query>> {
-        let datasets = self.0.iter().filter(|(_, all)| all.iter().any(|it| it.0 >= score_min));
-        let ids: Vec<Term> = datasets.map(|(dataset, _)| id_term(dataset, fields)).collect();
+        let ids: Vec<Term> = self.0.keys().map(|dataset| id_term(dataset, fields)).collect();
         (!ids.is_empty()).then(|| any_of(ids, 0.0))
     }
 

@@ -6,10 +6,11 @@ use tantivy::schema::Field;
 use tantivy::{Searcher, Term};
 
 use crate::analysis::{self, Analysis};
-use crate::dismax::{Alternative, BlockDisMax};
+use crate::dismax::{Alternative, BlockDisMax, Reach};
 use crate::query_parser::ENDING_CHARS_MIN;
 use crate::schema::Fields;
 use crate::synonyms::Synonym;
+use crate::word_forms::terms;
 
 /// A word of a question.
 #[derive(Debug)]
@@ -61,6 +62,28 @@ impl Vocabulary<'_> {
             }
         }
         Ok(false)
+    }
+
+    /// Estimates how many entries have a word, in any inflection.
+    pub(crate) fn frequency(&mut self, word: &str) -> tantivy::Result<u64> {
+        let Fields { title, keyword, body, name_words, .. } = *self.fields;
+        let terms = [
+            terms(
+                &[title.swedish, keyword.swedish, body.swedish],
+                self.analysis.swedish(word).as_deref(),
+                Reach::Itself,
+            ),
+            terms(
+                &[title.english, keyword.english, body.english],
+                self.analysis.english(word).as_deref(),
+                Reach::Itself,
+            ),
+            terms(&[name_words], Some(word), Reach::Itself),
+        ];
+        terms
+            .iter()
+            .flatten()
+            .try_fold(0, |most, (term, _)| Ok(self.searcher.doc_freq(term)?.max(most)))
     }
 
     /// Returns whether a term of a field begins with `prefix`.

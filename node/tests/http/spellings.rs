@@ -138,3 +138,17 @@ async fn a_dataset_is_published_with_names_and_a_space_in_its_url() {
         assert!(catalogue.contains(part), "{part}: {catalogue}");
     }
 }
+
+#[tokio::test]
+async fn a_distant_word_is_offered_in_the_api_and_on_the_page() {
+    let node = empty_node();
+    let dataset = json!({"title": "Flyktingar", "description": "Mottagna per kommun"}).to_string();
+    write(&node, "POST", "/api/v1/datasets", "application/json", &dataset).await;
+
+    let page: Value = get(&node, "/api/v1/datasets?q=mottagna+sl%C3%A4ktingar").await.json();
+    assert_eq!((&page["total"], &page["corrected"]), (&json!(1), &Value::Null));
+    assert_eq!(page["unmatched_words"], json!(["släktingar"]));
+    assert_eq!(page["did_you_mean"], "mottagna flyktingar");
+    let html = get(&node, "/search?lang=en&q=sl%C3%A4ktingar").await.text();
+    assert!(html.contains("Did you mean") && html.contains("q=flyktingar"), "{html}");
+}

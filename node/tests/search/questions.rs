@@ -7,7 +7,7 @@ use dela_search::{Condition, Document, FileValues, Matching, Query, Selection};
 
 use super::{Library, document, text, words_query};
 
-fn question(words: &str) -> Query {
+pub(super) fn question(words: &str) -> Query {
     Query { matching: Matching::Most, ..words_query(words) }
 }
 

@@ -26,8 +26,8 @@ pub struct SearchPage {
     /// The cursor to pass as `after` for the next page. Absent on the last page.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub next: Option<String>,
-    /// The spelling-corrected query that was used because the original had no results. Misspelt
-    /// terms are replaced by the closest terms in the index.
+    /// The query that was used instead, because a word matched nothing and is a likely slip for one
+    /// that does.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub corrected: Option<String>,
 }

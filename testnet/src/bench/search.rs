@@ -1,5 +1,5 @@
-//! Benchmark of search latency: the p99 of queries of one to three words, with facets, relative to
-//! plain tantivy on the same index.
+//! Benchmark of search latency: the p99 of queries of one to three words and of questions of ten,
+//! with facets, relative to plain tantivy on the same index.
 //!
 //! The baseline uses tantivy's query parser over Dela's fields, its top hits, its count and its
 //! terms aggregation. Dela also matches prefixes, pages by cursor and labels the facets.
@@ -58,16 +58,26 @@ fn of(settings: &Settings, records: usize) -> anyhow::Result<Vec<Row>> {
             query.matching = matching;
         }
         let how = format!("match={mode}, {records} records");
-        rows.extend(compare(settings, (&search, &bare), &queries, &how)?);
+        rows.extend(compare(settings, (&search, &bare), &queries, " ", &how)?);
     }
+    let how = format!("questions of ten words, {records} records");
+    rows.extend(compare(
+        settings,
+        (&search, &bare),
+        &questions(settings, records_end),
+        " OR ",
+        &how,
+    )?);
     Ok(rows)
 }
 
-/// Runs the same queries on Dela's search and on plain tantivy, alternately.
+/// Runs the same queries on Dela's search and on plain tantivy, alternately. `operator` joins the words
+/// for tantivy.
 fn compare(
     settings: &Settings,
     (search, bare): (&Search, &Bare),
     queries: &[Query],
+    operator: &str,
     how: &str,
 ) -> anyhow::Result<Vec<Row>> {
     let mut ratios = Vec::new();
@@ -76,9 +86,10 @@ fn compare(
     for repeat in 0..=settings.repeats {
         let (mut our_times, mut their_times) = (Vec::new(), Vec::new());
         for query in queries {
+            let joined = query.words.replace(' ', operator);
             for _ in 0..TRIES {
                 our_times.push(timed(|| search.query(query).map(drop))?);
-                their_times.push(timed(|| bare.query(&query.words, LIMIT).map(drop))?);
+                their_times.push(timed(|| bare.query(&joined, LIMIT).map(drop))?);
             }
         }
         if repeat > 0 {
@@ -144,6 +155,17 @@ pub(super) fn queries(settings: &Settings, records: u64) -> Vec<Query> {
         })
         .filter(|query| !query.words.is_empty())
         .collect()
+}
+
+/// Returns questions of ten words: two question words, and eight from the titles of several datasets.
+fn questions(settings: &Settings, records: u64) -> Vec<Query> {
+    let short = queries(settings, records);
+    let question = |(index, first): (usize, &Query)| {
+        let words = short.iter().cycle().skip(index).flat_map(|query| query.words.split(' '));
+        let words: Vec<&str> = ["hur", "många"].into_iter().chain(words).take(10).collect();
+        Query { words: words.join(" "), matching: Matching::Most, ..first.clone() }
+    };
+    short.iter().enumerate().map(question).collect()
 }
 
 #[cfg(test)]

@@ -23,8 +23,8 @@ use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::record::{Record, RecordKind, Withdrawal};
 use dela_search::DUPLICATE;
 use dela_search::{
-    Filters, LISTED_BY, Matching, Part, Query, Search, SearchError, Term, ValueMatch, kind_name,
-    publishers_of,
+    Filters, Findings, LISTED_BY, Matching, Part, Query, Search, SearchError, Term, ValueMatch,
+    WordNotices, kind_name, publishers_of,
 };
 use dela_store::{FileList, Reader, Version};
 
@@ -130,7 +130,7 @@ struct AgencyContext {
 impl Index {
     /// Returns a page of the entries that match a search.
     pub fn search(&self, request: &SearchRequest) -> Result<SearchPage, IndexError> {
-        self.search_with_values(request).map(|(page, _)| page)
+        self.search_with_values(request).map(|(page, ..)| page)
     }
 
     /// Returns the time of the last search for values, for reading or updating.
@@ -140,16 +140,18 @@ impl Index {
         self.caches.values_sought_at.lock()
     }
 
-    /// Like [`Self::search`], and also returns the matching values in the search index.
+    /// Like [`Self::search`], and also returns the matching values in the search index, and the
+    /// remarks on the words.
     pub(crate) fn search_with_values(
         &self,
         request: &SearchRequest,
-    ) -> Result<(SearchPage, Vec<ValueMatch>), IndexError> {
+    ) -> Result<(SearchPage, Vec<ValueMatch>, WordNotices), IndexError> {
         self.demand_ready()?;
         let mut query = self.query(request)?;
         // Catalogue entries are left out unless the filters name them.
         query.filters = with_default_kinds(query.filters, &SEARCHED_KINDS);
-        let (hits, values) = self.parts.search.query_with_values(&query).map_err(refused)?;
+        let Findings { hits, values, words, .. } =
+            self.parts.search.find(&query).map_err(refused)?;
         let datasets = self.summaries_of(&hits.ids)?;
         let facets = self.named_facets(hits.facets)?;
         let page = SearchPage {
@@ -160,7 +162,7 @@ impl Index {
             next: hits.next,
             corrected: hits.corrected,
         };
-        Ok((page, values))
+        Ok((page, values, words))
     }
 
     /// Like [`Self::search`], in the order of the ids. The pages have every entry that was published

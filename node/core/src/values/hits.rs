@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use dela_protocol::api::SearchPage;
-use dela_search::ValueMatch;
+use dela_search::{ValueMatch, WordNotices};
 use dela_tables::Kind;
 use dela_tables::specification::Definition;
 
@@ -42,14 +42,15 @@ pub struct CombinedFilter {
     pub value: String,
 }
 
-/// Like [`Index::search`], and also returns the matching values of the page's datasets.
+/// Like [`Index::search`], and also returns the matching values of the page's datasets, and the
+/// remarks on the words.
 pub fn search(
     index: &Index,
     request: &SearchRequest,
-) -> Result<(SearchPage, Vec<ValueHit>), IndexError> {
+) -> Result<(SearchPage, Vec<ValueHit>, WordNotices), IndexError> {
     *index.values_sought_at() = Some(Instant::now());
     let editions = if super::is_leaf(index) { usize::MAX } else { 1 };
-    let (page, matches) = index.search_with_values(request)?;
+    let (page, matches, words) = index.search_with_values(request)?;
     let mut hits = Vec::new();
     for matches in matches.chunk_by(|one, next| one.dataset == next.dataset) {
         let dataset = matches.first().map(|found| found.dataset);
@@ -66,7 +67,7 @@ pub fn search(
             }
         }
     }
-    Ok((page, hits))
+    Ok((page, hits, words))
 }
 
 fn combined_filters(

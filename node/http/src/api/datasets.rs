@@ -32,7 +32,7 @@ const COSE_SIGN1: &str = "application/cose; cose-type=\"cose-sign1\"";
 
 /// Search datasets
 ///
-/// Finds datasets that match most of the search terms, or all of them with `match=all`. The last
+/// Finds datasets that match the search terms best, or have all of them with `match=all`. The last
 /// term may be a prefix. Values of the same filter are combined with OR, and different filters with
 /// AND. Filter values may be in any letter case, and may be labels, IRIs or common names.
 ///

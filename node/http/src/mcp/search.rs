@@ -123,11 +123,13 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
     });
     let data = source::merge(data, json!(more));
     let has_unmatched_filter = data.get("unmatched_filters").is_some();
+    let has_unmatched_word = data.get("unmatched_words").is_some();
     Ok(Reply::new(page.total, data)
         .note_if(
             page.total == 0,
             "No dataset matches. Try fewer or more general words, Swedish words, or fewer filters.",
         )
+        .note_if(has_unmatched_word, "No dataset has the words in unmatched_words.")
         .note_if(has_unmatched_filter, "No dataset has the filter values in unmatched_filters.")
         .note_if(
             page.corrected.is_some(),

@@ -29,8 +29,8 @@ pub(crate) const NO_HITS_HINT: Words = words(
 );
 pub(crate) const PASSED_ON_BY: Words = words("genom", "via");
 pub(crate) const NONE_HAS_ALL: Words = words(
-    "Ingen träff innehåller alla dina sökord. Här är de som innehåller flest, eller liknande ord.",
-    "No results match all your words. These match most of them, or similar words.",
+    "Ingen träff innehåller alla dina sökord. Här är de som passar bäst.",
+    "No results match all your words. These are the closest.",
 );
 pub(crate) const BEST_FIRST: Words =
     words("Bästa träffarna visas först.", "The best matches come first.");

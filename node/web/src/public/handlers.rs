@@ -83,7 +83,7 @@ pub(crate) async fn search(app: App, request: PageRequest) -> Response {
     let usage = UsageRecorder::here();
     request
         .show_parsed(app, parsed, move |index, frame, mut parsed| {
-            let (found, values) = dela_core::values::search(index, &parsed)?;
+            let (found, values, words) = dela_core::values::search(index, &parsed)?;
             let leads = search::Leads::find(index, &parsed, &found, values)?;
             // The page labels and links the filters by their keys.
             parsed.filters = index.resolve_filters(&parsed.filters)?;
@@ -91,7 +91,7 @@ pub(crate) async fn search(app: App, request: PageRequest) -> Response {
             if search::found_nothing(&parsed, &found) {
                 usage.put(Use::FailedSearch(parsed.words.clone()));
             }
-            Ok(search::page(frame, &parsed, &found, &unmatched, &leads))
+            Ok(search::page(frame, &parsed, &found, &words, &unmatched, &leads))
         })
         .await
 }

@@ -10,7 +10,7 @@ use dela_core::query::SearchRequest;
 use dela_http::request::lists::SORTS;
 use dela_http::url;
 use dela_protocol::api::{DatasetKind, DatasetSummary, Facet, FacetValue, SearchPage, Sort};
-use dela_search::{Filter, Highlighter, Term, Unmatched, kind_name};
+use dela_search::{Filter, Highlighter, Term, Unmatched, WordNotices, kind_name};
 use maud::{Markup, html};
 
 pub(crate) use self::leads::Leads;
@@ -55,6 +55,7 @@ pub(crate) fn page(
     frame: &Frame,
     query: &SearchRequest,
     found: &SearchPage,
+    words: &WordNotices,
     unmatched: &[Unmatched],
     leads: &Leads,
 ) -> Markup {
@@ -83,6 +84,7 @@ pub(crate) fn page(
             section.results aria-label=(frame.text(general::HITS)) {
                 (chosen(frame, query, found))
                 (count(frame, query, found, is_blank))
+                (word_notices(frame, query, found, words))
                 @for value in unmatched { (suggestions(frame, query, value)) }
                 (notes_link(frame, query, found))
                 @if found.total > 0 && !found.facets.is_empty() {
@@ -140,6 +142,37 @@ fn suggestions(frame: &Frame, query: &SearchRequest, unmatched: &Unmatched) -> M
                     a href=(with(meant)) rel="nofollow" { (term.label(meant, frame.language)) }
                 }
                 "?"
+            }
+        }
+    }
+}
+
+/// Names the words that match nothing, and links to a search for the nearest known ones.
+fn word_notices(
+    frame: &Frame,
+    query: &SearchRequest,
+    found: &SearchPage,
+    words: &WordNotices,
+) -> Markup {
+    // The heading already says so of a single word.
+    let is_said = found.total == 0 && query.words.split_whitespace().nth(1).is_none();
+    let names_words = !words.unmatched.is_empty() && !is_said;
+    html! {
+        @if names_words || words.suggested.is_some() {
+            p.meant {
+                @if names_words {
+                    (frame.text(general::NOTHING_FOR)) " "
+                    @for (place, word) in words.unmatched.iter().enumerate() {
+                        @if place > 0 { ", " }
+                        q { (word) }
+                    }
+                    ". "
+                }
+                @if let Some(meant) = &words.suggested {
+                    @let other = SearchRequest { words: meant.clone(), ..query.clone() };
+                    (frame.text(general::DID_YOU_MEAN)) " "
+                    a href=(address(frame, &other, &filters(query), None)) rel="nofollow" { (meant) } "?"
+                }
             }
         }
     }

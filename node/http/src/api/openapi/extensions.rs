@@ -23,7 +23,7 @@ use crate::api::rows::page::{CombinedRowPage, RowPage, SqlResult};
 use crate::api::schemas::TableNotices;
 use crate::api::sources::SourceCompleteness;
 use crate::api::tokens::{DeedSentence, TokenCreator};
-use crate::search::FilterNotices;
+use crate::search::SearchNotices;
 use crate::search::values::MatchingValues;
 
 /// Extends every schema that has gained fields since its release.
@@ -49,7 +49,7 @@ pub(super) fn apply(components: &mut Components) {
     extend::<EditionReport, TableNotices>(components);
     extend::<PublishReport, TableNotices>(components);
     extend::<PublishReport, DescriptionChanges>(components);
-    extend::<SearchPage, FilterNotices>(components);
+    extend::<SearchPage, SearchNotices>(components);
     extend::<SearchPage, MatchingValues>(components);
     extend::<Event, EventDetails>(components);
     extend::<NoteReport, NoteWarnings>(components);

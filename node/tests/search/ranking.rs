@@ -1,0 +1,128 @@
+//! Tests of how a question is ranked, where its hits end, and which of its words are corrected.
+
+use dela_search::{Document, Findings, Query};
+
+use super::questions::question;
+use super::{Library, document};
+
+/// Returns a library with this many datasets of each title and description.
+fn library(kinds: &[(usize, &str, &str)]) -> Library {
+    let texts = kinds.iter().flat_map(|(count, title, text)| vec![(*title, *text); *count]);
+    let all: Vec<Document> =
+        (0..).zip(texts).map(|(number, (title, text))| document(number, title, text)).collect();
+    Library::of(&all)
+}
+
+fn ask(library: &Library, words: &str) -> Findings {
+    library.search.find(&question(words)).unwrap()
+}
+
+#[test]
+fn a_rare_word_outranks_two_common_ones() {
+    let library = library(&[
+        (1, "Radon", "Halter i bostäder"),
+        (60, "Prover", "Resultat av mätningar"),
+        (20, "Annat", ""),
+    ]);
+    assert_eq!(library.titles(&question("resultat av mätningar av radon"))[0], "Radon");
+}
+
+#[test]
+fn a_hit_with_all_words_comes_first_however_weak_it_is() {
+    let long = format!("{} radon i skolor", "ord ".repeat(200));
+    let library = library(&[(1, "Radon", "Radon"), (1, "Rapport", &long), (30, "Skolor", "")]);
+    let query = question("radon skolor");
+    assert_eq!(library.titles(&query)[..2], ["Rapport", "Radon"]);
+    assert_eq!(library.hits(&query).with_all_words, 1);
+}
+
+#[test]
+fn the_rarest_word_is_not_cut_off_by_hits_with_the_common_ones() {
+    let long = format!("{} radon", "ord ".repeat(400));
+    let library =
+        library(&[(1, "Rapport", &long), (15, "Resultat av mätningar", "x"), (150, "Annat", "x")]);
+    assert_eq!(library.titles(&question("resultat mätningar radon")).last(), Some(&"Rapport"));
+}
+
+#[test]
+fn the_weak_tail_is_not_counted() {
+    let library = library(&[(12, "Radon", "Halter"), (150, "Budget", "Statistik för kommunen")]);
+    assert_eq!(library.hits(&question("statistik om radon")).total, 12);
+    assert_eq!(library.hits(&question("statistik")).total, 150);
+}
+
+#[test]
+fn the_pages_of_a_question_have_each_hit_once() {
+    let library = library(&[
+        (9, "Radon i skolor", ""),
+        (25, "Radon", "Halter"),
+        (25, "Skolor", "Adresser"),
+        (40, "Annat", ""),
+    ]);
+    let whole = library.hits(&Query { limit: 1_000, ..question("radon skolor") });
+    assert_eq!((whole.total, whole.with_all_words), (59, 9));
+
+    let mut query = Query { limit: 4, ..question("radon skolor") };
+    let mut paged = Vec::new();
+    loop {
+        let hits = library.hits(&query);
+        paged.extend(hits.ids);
+        query.after = hits.next;
+        if query.after.is_none() {
+            break;
+        }
+    }
+    assert_eq!(paged, whole.ids);
+}
+
+#[test]
+fn a_distant_word_is_suggested_but_not_searched_for() {
+    let library = library(&[(1, "Flyktingar", "Behörig personal"), (1, "Radon", "")]);
+    for (typed, near) in [("släktingar", "flyktingar"), ("obehörig", "behörig")] {
+        let found = ask(&library, typed);
+        assert_eq!((found.hits.total, found.hits.corrected), (0, None), "{typed}");
+        assert_eq!(found.words.suggested.as_deref(), Some(near));
+        assert_eq!(found.words.unmatched, [typed]);
+    }
+    let found = ask(&library, "hur många zebror har radon");
+    assert_eq!((found.hits.total, found.words.unmatched), (1, vec!["zebror".to_owned()]));
+}
+
+#[test]
+fn nine_in_ten_single_slips_find_their_dataset() {
+    let lines = include_str!("../../../testnet/questions/datasets.tsv").lines().skip(1);
+    let titles: Vec<&str> = lines.filter_map(|line| line.split('\t').nth(1)).take(250).collect();
+    let all: Vec<Document> =
+        (0..=u8::MAX).zip(&titles).map(|(number, title)| document(number, title, "")).collect();
+    let library = Library::of(&all);
+
+    let slips = all.iter().zip(&titles).enumerate().filter_map(|(number, (dataset, title))| {
+        let words = title.split(|letter: char| !letter.is_alphabetic());
+        let long: Vec<&str> = words.filter(|word| word.chars().count() >= 6).collect();
+        let mut letters: Vec<char> =
+            long.get(number % long.len().max(1))?.to_lowercase().chars().collect();
+        let at = number * 7 % (letters.len() - 1);
+        let other = b"aeinrstk".map(char::from)[number / 4 % 8];
+        match number % 4 {
+            0 => letters.swap(at, at + 1),
+            1 => letters.insert(at, other),
+            2 => letters[at] = other,
+            _ => letters = [&letters[..at], &letters[at + 1..]].concat(),
+        }
+        Some((String::from_iter(letters), dataset.id))
+    });
+    let slips: Vec<_> = slips.take(200).collect();
+    let lost = slips.iter().filter(|(slip, id)| {
+        !library.hits(&Query { limit: 1_000, ..question(slip) }).ids.contains(id)
+    });
+    let lost: Vec<&String> = lost.map(|(slip, _)| slip).collect();
+    assert!(slips.len() == 200 && lost.len() <= 20, "{} of {}: {lost:?}", lost.len(), slips.len());
+}
+
+#[test]
+fn a_long_question_is_searched_by_its_rarest_words() {
+    let common: Vec<String> = (0..50).map(|number| format!("vanlig{number}x")).collect();
+    let common = common.join(" ");
+    let library = library(&[(1, "Radon", ""), (100, "Annat", &common)]);
+    assert_eq!(library.titles(&question(&format!("{common} och radon")))[0], "Radon");
+}
