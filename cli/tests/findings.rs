@@ -74,3 +74,38 @@ fn a_warning_about_privacy_comes_first_and_a_remedy_names_a_flag_or_a_page() {
     assert_eq!(remedies.collect::<Vec<_>>(), expected, "{list}");
     assert!(list.ends_with("and 1 more finding\n"), "{list}");
 }
+
+#[test]
+fn a_doubt_about_a_column_is_shown_and_not_counted_as_a_gap() {
+    let mut all = findings(Language::English);
+    let gaps = all.len();
+    let message = "1,250 can mean 1.25 or 1250".to_owned();
+    let path = Some("Halt: mg".to_owned());
+    all.push(Finding { subject: "a.csv".to_owned(), path, message, ..all[0].clone() });
+    let node = FakeNode::answering(move |request| {
+        if request.line.starts_with("POST /api/v1/uploads") {
+            let begun =
+                CannedResponse::new(201, "text/plain", "").with("Location", "/api/v1/uploads/a-4");
+            return begun.with("Upload-Offset", "4");
+        }
+        CannedResponse::json(&json!({
+            "id": ID, "iri": "", "title": "Prover", "warnings": all, "position": {"epoch": 0, "seq": 1},
+        }))
+    });
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("a.csv");
+    std::fs::write(&file, "a\n1\n").unwrap();
+    let flags = [
+        "--node",
+        &node.url,
+        "put",
+        file.to_str().unwrap(),
+        "--new",
+        "--description=D",
+        "--token",
+        TOKEN,
+    ];
+    let messages = dela(&flags, &[]).stderr;
+    assert!(messages.contains("warning: 1,250 can mean"), "{messages}");
+    assert!(messages.contains(&format!("has {gaps} gaps")), "{messages}");
+}

@@ -47,14 +47,16 @@ impl Output {
         let (gaps, warnings): (Vec<_>, Vec<_>) =
             report.warnings.iter().partition(|finding| is_gap(finding));
         for warning in warnings {
-            self.warning(message(warning));
+            let text =
+                if is_about_description(warning) { message(warning) } else { &warning.message };
+            self.warning(&clean(text));
         }
 
         if let Some(first) = gaps.iter().min_by_key(|gap| (gap.severity, rank(&gap.rule))) {
             let gaps = count(gaps.len() as u64, "gap", "gaps");
             let id = report.id.short();
             self.suggest(&format!(
-                "the description has {gaps} ({}); `dela edit {id}` fills them in",
+                "the description has {gaps} ({}); `dela export {id} | dela check -` lists them",
                 message(first)
             ));
         }
@@ -80,7 +82,15 @@ impl Output {
 
 /// Returns whether a finding is about what a description lacks, and not about privacy, a file or lost values.
 fn is_gap(finding: &Finding) -> bool {
-    finding.path.is_some() && finding.rule != "personal-identity-number"
+    is_about_description(finding)
+        && !["personal-identity-number", "unknown-specification"].contains(&&*finding.rule)
+}
+
+/// The path of a finding about a file is a column, and not a property.
+fn is_about_description(finding: &Finding) -> bool {
+    let prefix = finding.path.as_deref().and_then(|path| path.split_once(':'));
+    prefix
+        .is_some_and(|(prefix, _)| ["dcat", "dcatap", "dcterms", "adms", "foaf"].contains(&prefix))
 }
 
 /// Returns the flag or the page with which a finding is fixed, if it concerns a field.
