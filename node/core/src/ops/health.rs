@@ -154,6 +154,9 @@ impl Survey {
             causes.truncate(CAUSES_MAX);
             causes.push("…");
         }
+        if part == "reach" {
+            causes.splice(..0, self.role.as_deref());
+        }
         Some(HealthCheck::new(part, worst.state, causes.join(" "), Some(worst.remedy.clone())))
     }
 }

@@ -214,6 +214,8 @@ pub(crate) struct Survey {
     pub(super) advice: Vec<Problem>,
     /// The result of each health check, if it has no problem.
     pub(super) facts: Vec<HealthCheck>,
+    /// Whether the node is a hub or a leaf. The check `reach` says so even if it has problems.
+    pub(super) role: Option<String>,
     /// The prefixes of the ids of problems that cannot be checked now.
     pub(crate) unchecked: Vec<String>,
 }

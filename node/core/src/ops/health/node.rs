@@ -83,6 +83,7 @@ impl Examined<'_> {
         now: Timestamp,
         say: Localiser,
     ) {
+        survey.role = role.map(|role| say.of(role.swedish, role.english));
         for part in HealthPart::ALL {
             let observation = match part {
                 HealthPart::Service => self.service(say, now),
