@@ -47,7 +47,7 @@ fn a_quick_bench_prints_a_row_for_every_target() {
         ("visible", 1),
         ("propagation", 1),
         ("disk", 1),
-        ("search", 2),
+        ("search", 3),
         ("import", 1),
         ("portal", if cfg!(target_os = "linux") { 3 } else { 2 }),
         ("pages", 51),

@@ -76,19 +76,18 @@ pub(crate) fn related(
     vocabulary: &mut Vocabulary<'_>,
 ) -> tantivy::Result<Vec<Form>> {
     let is_title_word = vocabulary.is_in_titles(word)?;
+    let title_words = vocabulary.fields.title_words;
     let mut forms = Vec::new();
+
+    let base = with_restored_vowel(word).filter(|_| !is_title_word);
+    let has_base =
+        base.as_ref().map_or(Ok(false), |base| vocabulary.has_prefix(title_words, base))?;
+    forms.push(Form::word(terms(&[title_words], base.as_deref(), Reach::Prefix), 1.0));
+
     for other in meant {
-        let is_second_choice = is_title_word && other.kinship != Kinship::Same;
+        let is_second_choice = (is_title_word || has_base) && other.kinship != Kinship::Same;
         let weight = if is_second_choice { BESIDE_TITLE_WORD } else { 1.0 };
         forms.extend(synonym(other, weight, vocabulary));
-    }
-    if !is_title_word {
-        let base = terms(
-            &[vocabulary.fields.title_words],
-            with_restored_vowel(word).as_deref(),
-            Reach::Prefix,
-        );
-        forms.push(Form::word(base, WITHIN));
     }
     forms.extend(compounds::forms(word, (is_title_word, !meant.is_empty()), vocabulary)?);
     Ok(forms)

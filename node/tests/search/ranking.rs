@@ -126,3 +126,13 @@ fn a_long_question_is_searched_by_its_rarest_words() {
     let library = library(&[(1, "Radon", ""), (100, "Annat", &common)]);
     assert_eq!(library.titles(&question(&format!("{common} och radon")))[0], "Radon");
 }
+
+#[test]
+fn the_base_form_of_a_word_outranks_its_synonyms() {
+    let library = library(&[
+        (1, "Badplatser för sjöar", ""),
+        (1, "Badvattenprover för sjöar", ""),
+        (9, "Annat", ""),
+    ]);
+    assert_eq!(library.titles(&question("hur är badvattnet"))[0], "Badvattenprover för sjöar");
+}

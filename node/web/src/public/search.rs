@@ -83,8 +83,8 @@ pub(crate) fn page(
             }
             section.results aria-label=(frame.text(general::HITS)) {
                 (chosen(frame, query, found))
-                (count(frame, query, found, is_blank))
                 (word_notices(frame, query, found, words))
+                (count(frame, query, found, is_blank))
                 @for value in unmatched { (suggestions(frame, query, value)) }
                 (notes_link(frame, query, found))
                 @if found.total > 0 && !found.facets.is_empty() {
