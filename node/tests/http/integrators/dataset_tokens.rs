@@ -65,7 +65,7 @@ async fn its_limit_is_shown_and_is_never_lost_to_a_slip() {
     let (node, dataset) = node_with_table().await;
     let id = id_of(&dataset);
     for slip in [
-        json!({"name": "a", "role": "publish", "datset": id}),
+        json!({"name": "a", "role": "publish", "data_set": id}),
         json!({"name": "a", "role": "publish", "dataset": ""}),
         json!({"name": "a", "role": "govern", "dataset": id}),
         json!({"name": "a"}),

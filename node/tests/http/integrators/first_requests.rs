@@ -103,7 +103,7 @@ async fn a_parameter_from_another_api_suggests_the_right_one() {
         ("_sort=-dag", "_sort_desc=dag"),
         ("order_by=-dag", "_sort_desc=dag"),
         ("page=2", "follow `next`"),
-        ("_limt=5", "_limit, _after"),
+        ("_max=5", "_limit, _after"),
         ("kodd=5&limit=5", "the columns are"),
     ] {
         let problem: Value = get(&node, &format!("{rows}?{query}")).await.json();
