@@ -127,7 +127,8 @@ enum Command {
     /// Tell a stopped node that its machine has returned to a snapshot
     ///
     /// As after a restore, jobs and sources then wait for `dela resume`, and named tokens are
-    /// disabled. A node with peers usually notices a snapshot by itself. A node without peers cannot.
+    /// disabled. A node notices a snapshot by itself only if a peer has newer records of the agency.
+    /// Run this before the node starts, because an overdue job runs at once.
     WentBack,
     /// Compact the store (the node's database) to free unused disk space
     ///

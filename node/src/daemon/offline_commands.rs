@@ -161,7 +161,8 @@ pub(super) fn went_back(config: &Config) -> Result<String, CommandError> {
     })?;
     data_folder::went_back::set(&config.data, None).map_err(at(&config.data))?;
     Ok("jobs and sources now wait, and named tokens are disabled\nstart the node, and run `dela \
-        doctor` to see what to check\n"
+        doctor` to see what to check\nif the node has run since the snapshot, a job may already have \
+        published: see `dela job log`\n"
         .to_owned())
 }
 

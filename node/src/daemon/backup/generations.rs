@@ -138,7 +138,7 @@ impl Generations {
             let _ = writeln!(
                 warnings,
                 "warning: {} is kept, because it is newer than the state that this node has gone \
-                 back to. Restore it with `delad restore`, or move it away",
+                 back to. Move it away when you have checked it",
                 path.display()
             );
         }

@@ -115,10 +115,10 @@ fn ahead(receipt: &BackupReceipt, say: Localiser) -> Option<Problem> {
         ),
     );
     let remedy = say.of(
-        "Återställ den nyaste av dem, eller flytta bort dem. Om maskinen har gått tillbaka till en \
-         ögonblicksbild: stoppa webbplatsen och kör `delad went-back`.",
-        "Restore the newest of them, or move them away. If the machine has returned to a snapshot, \
-         stop the node and run `delad went-back`.",
+        "Flytta bort dem från mappen, och spara dem så länge de kan behövas. Om ingen har \
+         kontrollerat webbplatsen sedan den gick tillbaka: stoppa den och kör `delad went-back`.",
+        "Move them out of the folder, and keep them as long as they may be needed. If nobody has \
+         checked the node since it went back, stop it and run `delad went-back`.",
     );
     Some(Problem::new(KIND, "ahead", cause, remedy).with_detail(paths.join(", ")))
 }
