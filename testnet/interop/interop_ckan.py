@@ -270,7 +270,9 @@ def check_feed(base: str, path: str) -> None:
     demand(again.status == 304 and not again.entries, "what a reader has is not sent again")
     request = urllib.request.Request(base + path, method="HEAD")
     with urllib.request.urlopen(request) as head:
-        demand_quietly(head.headers["ETag"] == feed.etag, f"HEAD of {path} has its ETag")
+        # feedparser accepts gzip, and a compressed response has the weak form of the tag.
+        tag = feed.etag.removeprefix("W/")
+        demand_quietly(head.headers["ETag"] == tag, f"HEAD of {path} has its ETag")
     # What RFC 4287 wants once in each feed and entry, which readers overlook.
     root = ElementTree.fromstring(urllib.request.urlopen(base + path).read())
     for element in [root, *root.findall(ATOM + "entry")]:
