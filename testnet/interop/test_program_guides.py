@@ -10,7 +10,7 @@ import pytest
 from guides import Server, read_guide
 from trial import require
 
-BEACHES = [{"id": n, "name": f"Beach {n}", "is_open": n % 2 == 0} for n in range(250)]
+BEACHES = [{"id": f"B{n}", "name": f"Beach {n}", "is_open": n % 2 == 0} for n in range(250)]
 
 
 class Beaches(BaseHTTPRequestHandler):
@@ -49,12 +49,12 @@ def test_scheduling_jobs(trial, api_url):
     (folder / "invoices-2026-02.csv").write_text(Path("grants.csv").read_text().replace("0,", "5,"))
     require(server.type("dela publish --title Invoices@en --description Invoices.@en"))
 
-    def job_of(file):
+    def job_of(title):
         jobs = server.type("dela --json job list").json()["jobs"]
-        return next(job["id"] for job in jobs if job["file"] == file)
+        return next(job["id"] for job in jobs if title in str(job["title"]))
 
     server.words["https://api.havsvik.example"] = api_url
-    server.words["5686fc6d44a5"] = lambda: job_of("beaches.csv")
-    server.words["3fa85c0192de"] = lambda: job_of("*")
+    server.words["5686fc6d44a5"] = lambda: job_of("Beaches")
+    server.words["3fa85c0192de"] = lambda: job_of("Invoices")
     server.follow(*read_guide("schedule-a-job").values())
     assert server.type("dela --json rows Beaches --typed --limit 250").json()["rows"] == BEACHES
