@@ -32,7 +32,8 @@ http {{
 }}"""
 
 ASSETS = {"/style.css", "/script.js", "/icon.svg"}
-REMOVED, HELD, WITHDRAWN = "Borttagen", "Opublicerad", "Avpublicerad"
+SIGN_OUT = 'action="/share/sign-out'
+REMOVED, HELD, WITHDRAWN = "Gråvargsudden", "Blåmesviken", "Rödhakeskäret"
 
 
 class Proxy:
@@ -105,18 +106,18 @@ def test_a_visitor_gets_neither_a_staff_response_nor_data_that_were_taken_down(n
         if "lang=en" not in link and link != "/api/v1/events":
             seen[link] = proxy.request(link, **staff)
     assert len(seen) > 250
-    for word in (REMOVED, HELD, WITHDRAWN):
+    for word in (REMOVED, HELD, WITHDRAWN, SIGN_OUT):
         assert any(word in response.text for response in seen.values()), word
 
     before = {path: proxy.request(path) for path in seen}
     for path, response in before.items():
-        assert HELD not in response.text and "/share/sign-out" not in response.text, path
+        assert HELD not in response.text and SIGN_OUT not in response.text, path
         is_asset = path.split("?")[0] in ASSETS
         assert (response.headers["X-Cache"] == "HIT") == is_asset, path
 
     newest = node.api(f"datasets/{kept}")["files"][0]["editions"][0]["file"]
     require(node.dela("remove", kept, "bad.csv", "--edition", newest[:8]))
-    require(node.dela("withdraw", withdrawn))
+    require(node.dela("withdraw", withdrawn, "--reason", "Prov"))
     node.api("datasets?sort=id")  # This waits for the search index.
 
     for path, old in before.items():
