@@ -19,7 +19,6 @@ use crate::session::Credential;
 
 mod audit_actions;
 pub mod audit_sentence;
-pub(crate) mod dataset_token;
 pub mod users;
 
 /// The address of the peer of a connection.
@@ -153,7 +152,7 @@ impl Access {
         let token = bearer_token(headers)?;
         self.holder(&hash(token)).ok_or_else(|| {
             if let Some(limited) = self.dataset_token(headers) {
-                return dataset_token::refusal(&limited);
+                return only_for_dataset(&limited);
             }
             if self.inner.tokens.has_disabled(&hash(token)) {
                 let detail = "the token is disabled, because the node has gone back in time";
@@ -182,6 +181,20 @@ impl Access {
         let name = name.trim_end_matches('.').to_ascii_lowercase();
         name == "localhost" || name.ends_with(".localhost") || self.inner.hosts.contains(&name)
     }
+}
+
+/// Returns the error for any other use of a token for one dataset.
+pub(crate) fn only_for_dataset(token: &DatasetToken) -> ApiError {
+    let detail = format!(
+        "the token `{}` can only upload files to the dataset {}",
+        token.name,
+        token.dataset.short()
+    );
+    ApiError::new(
+        Kind::Forbidden,
+        detail,
+        "use another token for this; public data can be read without one",
+    )
 }
 
 fn bearer_token(headers: &HeaderMap) -> ApiResult<&str> {

@@ -5,6 +5,7 @@ pub mod auth;
 pub mod caching;
 pub(crate) mod compression;
 pub(crate) mod cors;
+mod dataset_token;
 pub(crate) mod gaps;
 pub(crate) mod header_size;
 pub(crate) mod moved;

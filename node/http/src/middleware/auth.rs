@@ -26,8 +26,9 @@ use dela_protocol::time::Timestamp;
 
 pub use super::audit::About;
 use super::audit::PendingAuditEntry;
+use super::dataset_token;
 use super::signed_in::signed_in_user;
-use crate::access::{ClientAddress, dataset_token, lacks, without_port};
+use crate::access::{ClientAddress, lacks, without_port};
 use crate::app::App;
 use crate::error::{ApiError, Kind};
 use crate::paths;

@@ -8,6 +8,7 @@ use axum::http::request::Parts;
 use dela_core::identity::tokens::DatasetToken;
 use dela_core::query::DatasetName;
 
+use crate::access::only_for_dataset;
 use crate::app::App;
 use crate::error::{ApiError, ApiResult, Kind, shown};
 
@@ -17,7 +18,7 @@ const UPLOAD_ROUTE: &str = "/api/v1/datasets/{id}/files";
 const PARAMETERS: [&str; 6] = ["name", "part_of", "guard", "ask", "dry_run", "language"];
 
 /// Checks a request for `route`, whose first variable segment is `named`.
-pub(crate) async fn authorise(
+pub(super) async fn authorise(
     app: &App,
     token: &DatasetToken,
     request: &Parts,
@@ -25,7 +26,7 @@ pub(crate) async fn authorise(
     named: &str,
 ) -> ApiResult<()> {
     if request.method != Method::POST || route != UPLOAD_ROUTE {
-        return Err(refusal(token));
+        return Err(only_for_dataset(token));
     }
 
     let query = request.uri.query().unwrap_or_default();
@@ -41,18 +42,5 @@ pub(crate) async fn authorise(
     }
 
     let dataset = app.publisher.own_dataset(named.parse::<DatasetName>()?).await?;
-    if dataset == token.dataset { Ok(()) } else { Err(refusal(token)) }
-}
-
-pub(super) fn refusal(token: &DatasetToken) -> ApiError {
-    let detail = format!(
-        "the token `{}` can only upload files to the dataset {}",
-        token.name,
-        token.dataset.short()
-    );
-    ApiError::new(
-        Kind::Forbidden,
-        detail,
-        "use another token for this; public data can be read without one",
-    )
+    if dataset == token.dataset { Ok(()) } else { Err(only_for_dataset(token)) }
 }
