@@ -17,8 +17,8 @@ const PAGE_HITS_MAX: usize = 100;
 /// Search the datasets of all agencies
 ///
 /// Accepts keywords or a natural question such as "hur många bor i Umeå". Datasets that have all
-/// the words come first. Those that match synonyms follow and, if there are few, those that match
-/// most words. Without words, lists all datasets, most recently changed first. Exits with 1 if nothing
+/// the words come first. The others follow by how rare their matching words are, and weak matches are
+/// left out. Without words, lists all datasets, most recently changed first. Exits with 1 if nothing
 /// is found. Filter values may be in any letter case, and may be Swedish or English labels.
 ///
 /// A name in a table, such as a supplier or a school, also finds its dataset. Such values are listed
@@ -38,8 +38,7 @@ pub(crate) struct SearchArgs {
     /// Show only the datasets of this node's own agency
     #[arg(long)]
     mine: bool,
-    /// Show only datasets that match every word; do not fall back to most of the words or to
-    /// synonyms
+    /// Show only datasets that match every word, and none that match only some words or synonyms
     #[arg(long, alias = "every-word")]
     match_all: bool,
     /// Filter by publisher name or organisation number, even if another agency lists the dataset
