@@ -15,6 +15,8 @@
 //! - `serve` responds to peers.
 //! - `publish` signs for this node's agency.
 //! - `gate` blocks signing until that agency's catalogue is known to be complete.
+//! - `rescue` takes back that agency's records from catalogues that this node does not follow.
+//! - `retired_keys` keeps a thief of that agency's earlier keys out of its catalogue.
 //! - `verify` schedules the verification of record signatures.
 //! - `membership` enforces the council's decisions, and `policy` enforces the operator's.
 //!
@@ -45,6 +47,8 @@ mod quota;
 mod reconcile;
 mod removals;
 mod repair;
+mod rescue;
+mod retired_keys;
 mod sabotage;
 mod serve;
 mod verify;
@@ -68,6 +72,8 @@ pub use publish::{PublishError, Published};
 use quota::Quotas;
 pub use quota::{Quota, ThrottledAgency};
 use reconcile::Purpose;
+use rescue::{Rescue, ShownHead};
+pub use retired_keys::Retirement;
 #[cfg(feature = "sim")]
 pub use sabotage::Sabotage;
 #[cfg(not(feature = "sim"))]
@@ -302,7 +308,8 @@ pub enum Event {
         /// The index of the new key, counted from 0.
         key_index: u32,
     },
-    /// A peer that was offline during recovery had more of our own records, which were republished.
+    /// A peer had more of our own records, which were republished. It was offline during recovery,
+    /// or held the other branch of a fork.
     Rescued {
         /// The peer.
         peer: NodeId,
@@ -354,12 +361,30 @@ pub struct Replica<S> {
 struct Own {
     signer: Signer,
     gate: Gate,
-    /// The position of the recovered head from which the current epoch continued.
-    resumed: Option<Position>,
-    /// Whether a request for our own records beyond `resumed` is in flight.
-    is_rescuing: bool,
+    rescue: Rescue,
+    /// The retirement of each earlier key, by key index, where that is known.
+    retired: BTreeMap<u32, Retirement>,
+    /// The position up to which the stored records predate any recovery since the start.
+    stored_through: Position,
+    /// Whether records that a thief of a retired key could have signed have yet to be reported.
+    has_doubtful_records: bool,
     /// Whether the last position in the key's range has been used.
     is_key_used_up: bool,
+}
+
+impl Own {
+    fn new(signer: Signer, gate: Gate, catalogue: Option<&Catalogue>) -> Self {
+        let head = catalogue.and_then(|catalogue| catalogue.head.as_ref());
+        Self {
+            signer,
+            gate,
+            rescue: Rescue::after(head.map_or(Position::START, Head::position)),
+            retired: BTreeMap::new(),
+            stored_through: catalogue.map_or(Position::START, |catalogue| catalogue.cursor),
+            has_doubtful_records: false,
+            is_key_used_up: false,
+        }
+    }
 }
 
 /// The state of a connected peer.
@@ -396,6 +421,8 @@ struct Peer {
     network: Option<u64>,
     /// Whether it has introduced a new agency.
     has_introduced_agency: bool,
+    /// The highest head of our own agency for which its records have been rescued.
+    rescued: ShownHead,
 }
 
 impl<S: Store> Replica<S> {
@@ -437,7 +464,7 @@ impl<S: Store> Replica<S> {
                 let is_claimed = known.is_some_and(|catalogue| catalogue.claimed.is_some());
                 let is_behind = held < published || is_claimed;
                 let gate = if is_behind { Gate::recovering() } else { Gate::open() };
-                Some(Own { signer, gate, resumed: None, is_rescuing: false, is_key_used_up: false })
+                Some(Own::new(signer, gate, known))
             }
         };
         let mut chance = Chance::new(seed);
@@ -476,12 +503,21 @@ impl<S: Store> Replica<S> {
             #[cfg(feature = "sim")]
             sabotage: None,
         };
-        if let Some(agency) = replica.own_agency().filter(|_| is_rekeyed) {
-            replica.begin_epoch(agency, Position::START)?;
-        }
+        replica.resume_own(is_rekeyed)?;
         replica.enforce()?;
         replica.save()?;
         Ok(replica)
+    }
+
+    /// Continues what the last run left unfinished: a change of our own key, or a fork.
+    fn resume_own(&mut self, is_rekeyed: bool) -> Result<(), S::Error> {
+        if let Some(fork) = self.own_catalogue().and_then(Catalogue::open_fork).cloned() {
+            self.rescue_fork(&fork);
+        }
+        match self.own_agency() {
+            Some(agency) if is_rekeyed => self.begin_epoch(agency, Position::START),
+            Some(_) | None => Ok(()),
+        }
     }
 
     /// Handles an input that occurred at `now`, and returns the actions to perform, in order.
@@ -503,6 +539,7 @@ impl<S: Store> Replica<S> {
         // This comes first, because the gate may open once nothing is left to verify.
         self.schedule_verification()?;
         self.check_gate()?;
+        self.republish_rescued()?;
         self.save()?;
         self.advance_fetches();
         Ok(core::mem::take(&mut self.outputs))

@@ -5,6 +5,7 @@
 
 mod budgets;
 mod fetching;
+mod forked;
 mod gate;
 mod gossip;
 mod harness;
@@ -13,6 +14,7 @@ mod membership;
 mod policy;
 mod publishing;
 mod rekeyed;
+mod retired_keys;
 mod room;
 mod rounds;
 mod statements;

@@ -13,10 +13,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::reconcile::Purpose;
-use super::{Event, Output, Replica, Sabotage};
+use super::rescue::Rescue;
+use super::{Event, Output, Replica, Retirement, Sabotage};
 use crate::agency::Signer;
 use crate::head::Head;
-use crate::id::{AgencyId, EntityId, NodeId};
+use crate::id::{AgencyId, EntityId, HeadId, NodeId};
 use crate::limits::{
     ASLEEP, EPOCH_GAP, RECONCILE_RETRY, RECOVERY_ANSWERS, RECOVERY_PATIENCE, RECOVERY_SETTLE,
     SALVAGE_BYTES_MAX,
@@ -24,7 +25,7 @@ use crate::limits::{
 use crate::record::{Position, Record, RecordKind, Statement};
 use crate::store::{Batch, HighWater, Store};
 use crate::time::Timestamp;
-use crate::wire::{AgencyHead, Page, Request};
+use crate::wire::{AgencyHead, Request};
 
 /// Whether our own agency may sign.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -177,7 +178,13 @@ impl<S: Store> Replica<S> {
         let newest = own.gate.newest;
         own.gate = Gate::open();
         let agency = own.signer.agency();
-        self.begin_epoch(agency, newest)
+        self.begin_epoch(agency, newest)?;
+
+        let reserved = self.store.high_water()?.reserved;
+        if let Some(own) = &mut self.own {
+            own.rescue = Rescue::after(reserved);
+        }
+        Ok(())
     }
 
     /// Returns the progress of recovery, or `None` if the gate is open or the replica has no
@@ -256,6 +263,12 @@ impl<S: Store> Replica<S> {
             own.gate.answered.insert(peer);
             own.gate.first_answer.get_or_insert(now);
         }
+        // The peer may show only a thief's head, which starts no recovery.
+        if let Some((agency, position)) = own.zip(self.missed_retirement())
+            && self.own.as_ref().is_some_and(|own| !own.gate.is_open())
+        {
+            self.recover_if_own(agency, position);
+        }
     }
 
     /// Schedules a retry after a request for our own heads has failed or the peer has disconnected.
@@ -311,6 +324,10 @@ impl<S: Store> Replica<S> {
             if put.get(&record.entity()).is_some_and(|put| *put >= record.position()) {
                 continue;
             }
+            // A peer sent this record, and a higher head lacks it, so it may be a thief's.
+            if record.key_index() < own.signer.key_index && *position > own.stored_through {
+                continue;
+            }
             own.gate.salvaged_bytes += record.bytes().len();
             if own.gate.salvaged_bytes > SALVAGE_BYTES_MAX {
                 continue;
@@ -364,12 +381,20 @@ impl<S: Store> Replica<S> {
             return Ok(());
         }
         let Some(catalogue) = self.catalogues.get(&agency) else { return Ok(()) };
-        let Some(held) = catalogue.head.as_ref().filter(|head| catalogue.fulfils(head)) else {
-            return Ok(());
+        let can_continue = match &catalogue.head {
+            Some(head) => catalogue.fulfils(head),
+            // The peers may have our records only in a thief's catalogue.
+            None => catalogue.bytes == 0 && own.rescue.has_records(),
         };
+        if !can_continue {
+            return Ok(());
+        }
+
         let published = self.store.high_water()?.published;
-        let is_all =
-            catalogue.claimed.is_none() && catalogue.is_checked() && held.position() >= published;
+        let is_all = catalogue.claimed.is_none()
+            && catalogue.is_checked()
+            && catalogue.head.as_ref().is_some_and(|held| held.position() >= published)
+            && self.missed_retirement().is_none();
         let has_timed_out =
             gate.last_progress().is_some_and(|at| at.after(RECOVERY_PATIENCE) <= self.now);
         if is_all || has_timed_out { self.finish_recovery(agency) } else { Ok(()) }
@@ -384,12 +409,22 @@ impl<S: Store> Replica<S> {
         }
         let gate = self.replace_gate(Gate::open());
         let held = self.catalogues.get(&agency).and_then(|catalogue| catalogue.head.as_ref());
-        let held = held.map(Head::position);
+        let is_doubtful = held.is_some_and(|head| self.is_doubtful(head));
+        let held = held.map_or(Position::START, Head::position);
         if let Some(own) = &mut self.own {
-            own.resumed = held;
+            let has_fetched = own.rescue.resume_at(held);
+            own.has_doubtful_records |= has_fetched && is_doubtful;
+            own.stored_through = held;
         }
         self.begin_epoch(agency, gate.newest)?;
-        let statements = self.statements_to_republish(&agency, gate.salvaged)?;
+
+        let mut records = gate.salvaged;
+        for (entity, rescued) in self.take_rescued() {
+            if records.get(&entity).is_none_or(|kept| kept.position() < rescued.position()) {
+                records.insert(entity, rescued);
+            }
+        }
+        let statements = self.statements_to_republish(&agency, records)?;
         let restated = if statements.is_empty() { 0 } else { self.republish(statements)? };
         if restated == 0 && is_claimed {
             // No peer has the records of the claimed head. Supersede it with a head in the new
@@ -407,7 +442,7 @@ impl<S: Store> Replica<S> {
     ///
     /// A withdrawal has a higher position than the record that it supersedes. A record above the
     /// floor whose entity is not in the set was therefore never withdrawn.
-    fn statements_to_republish(
+    pub(super) fn statements_to_republish(
         &self,
         agency: &AgencyId,
         salvaged: BTreeMap<EntityId, Record>,
@@ -423,6 +458,7 @@ impl<S: Store> Replica<S> {
             };
             if let Ok(Some(iri)) = record.iri()
                 && is_newest
+                && !self.is_void(&record)
             {
                 let body = record.body().to_vec();
                 statements.push(Statement { iri, kind: record.kind(), body });
@@ -431,76 +467,19 @@ impl<S: Store> Replica<S> {
         Ok(statements)
     }
 
-    /// Handles a peer that holds a head of our own agency from an earlier epoch. If that head is
-    /// newer than the one we recovered, the peer was offline during recovery, so its extra records
-    /// are requested before it drops them.
-    pub(super) fn rescue(&mut self, peer: NodeId, agency: AgencyId, held: Position) {
-        let Some(own) = self.own.as_mut().filter(|own| own.signer.agency() == agency) else {
-            return;
-        };
-        let Some(after) = own.resumed.filter(|resumed| own.gate.is_open() && held > *resumed)
-        else {
-            return;
-        };
-        if !own.is_rescuing {
-            own.is_rescuing = true;
-            self.send_request(peer, Purpose::Rescue { after }, Request::Since { agency, after });
-        }
-    }
-
-    pub(super) fn rescue_failed(&mut self) {
-        if let Some(own) = &mut self.own {
-            own.is_rescuing = false;
-        }
-    }
-
-    /// Republishes a page of our own records from an earlier epoch, except for the superseded ones.
-    pub(super) fn on_rescued_page(
-        &mut self,
-        peer: NodeId,
-        after: Position,
-        page: Page,
-    ) -> Result<(), S::Error> {
-        self.rescue_failed();
-        let Some(agency) = self.own_agency() else { return Ok(()) };
-        let mut last = after;
-        let mut found = BTreeMap::new();
-        for bytes in page.records {
-            match Record::decode(bytes) {
-                Ok(record) if record.position() > last && self.is_authentic(&record) => {
-                    last = record.position();
-                    found.insert(record.entity(), record);
-                }
-                // The record is not ours, or is outside the requested range.
-                Ok(_) | Err(_) => {
-                    self.blame(peer, "records of ours that we did not sign");
-                    return Ok(());
-                }
-            }
-        }
-        let statements = self.statements_to_republish(&agency, found)?;
-        if !statements.is_empty() {
-            let records = self.republish(statements)?;
-            self.outputs.push(Output::Event(Event::Rescued { peer, records }));
-        }
-        if let Some(own) = &mut self.own {
-            own.resumed = own.resumed.max(Some(last));
-            if page.more && last > after {
-                own.is_rescuing = true;
-                let request = Request::Since { agency, after: last };
-                self.send_request(peer, Purpose::Rescue { after: last }, request);
-            }
-        }
-        Ok(())
-    }
-
-    /// Switches to another signing key, in a new epoch.
+    /// Retires the signing key at the held head, and switches to another in a new epoch.
     pub(super) fn renew_signer(
         &mut self,
         agency: AgencyId,
         signer: Signer,
     ) -> Result<(), S::Error> {
+        let head = self.own_catalogue().and_then(|catalogue| catalogue.head.as_ref());
+        let held = head.map_or(Position::START, Head::position);
+        let retirement = Retirement::new(held, head.map_or(HeadId::NONE, Head::id));
         if let Some(own) = &mut self.own {
+            own.retired.insert(own.signer.key_index, retirement);
+            own.rescue = Rescue::after(held);
+            own.stored_through = held;
             own.signer = signer;
             own.gate = Gate::open();
             own.is_key_used_up = false;

@@ -144,11 +144,11 @@ impl<S: Store> Replica<S> {
     /// Returns whether to accept a head signed with a replaced key. An agency's own node is the
     /// first to have the statements of a key recovery, and the catalogue that it must fetch back is
     /// signed with the old key. Such a head is accepted only in a response, because an unsolicited
-    /// one is a thief's.
-    fn accepts_former_keys(&self, id: &AgencyId, channel: Channel) -> bool {
-        let own = self.own.as_ref().filter(|own| own.signer.agency() == *id);
+    /// one is a thief's. So is one from after the key's retirement.
+    fn accepts_former_key(&self, head: &Head, channel: Channel) -> bool {
+        let own = self.own.as_ref().filter(|own| own.signer.agency() == head.agency());
         let is_asked_for = channel == Channel::Answer && own.is_some_and(|own| !own.gate.is_open());
-        is_asked_for || self.has(Sabotage::AcceptOldKeys)
+        (is_asked_for && !self.is_void_head(head)) || self.has(Sabotage::AcceptOldKeys)
     }
 
     /// Processes a head from a peer, and registers its agency if that is new.
@@ -226,7 +226,7 @@ impl<S: Store> Replica<S> {
         let is_timely = head.commitment().issued_at <= self.now.after(CLOCK_SKEW_MAX);
         // Only the agency's current key may sign heads.
         let is_by_key = head.key_index() == catalogue.agency.key_index();
-        Ok(is_timely && (is_by_key || self.accepts_former_keys(&agency, channel)))
+        Ok(is_timely && (is_by_key || self.accepts_former_key(head, channel)))
     }
 
     /// Compares a valid head with the known ones. Follows it if it is newer, and records a fork if
@@ -321,6 +321,7 @@ impl<S: Store> Replica<S> {
             statements: catalogue.agency.statements().to_vec(),
             heads: fork.heads().map(|head| head.bytes().to_vec()),
         };
+        self.rescue_fork(&fork);
         if let Some(catalogue) = self.catalogues.change(&agency) {
             catalogue.fork = Some(fork);
         }

@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 
 use super::heads::{Channel, Judgement, encode_heads};
 use super::prefetch::Prefetch;
+use super::rescue::ShownHead;
 use super::{Event, Output, Replica, Sabotage};
 use crate::catalogue::Catalogue;
 use crate::federation::Admittance;
@@ -37,10 +38,12 @@ pub(super) enum Purpose {
     Prefetch(Prefetch),
     /// The peer's heads for our own agency.
     OwnHead,
-    /// The peer's records of our own agency from an earlier epoch.
+    /// The peer's records of our own agency, from a catalogue that we do not follow.
     Rescue {
         /// The position after which they start.
         after: Position,
+        /// The head that the peer has shown.
+        shown: ShownHead,
     },
     /// A membership request.
     Membership,
@@ -133,13 +136,12 @@ impl<S: Store> Replica<S> {
         match asked {
             Purpose::Catalogue(agency, _) => self.back_off(agency),
             Purpose::OwnHead => self.on_own_head_failed(peer),
-            Purpose::Rescue { .. } => self.rescue_failed(),
             Purpose::Membership => self.greet_again(peer),
             // A head may get through where a page does not.
             Purpose::Prefetch(_) => {
                 self.peers.entry(peer).and_modify(|state| state.requests_heads_next = true);
             }
-            Purpose::Status | Purpose::Summaries | Purpose::Heads => {}
+            Purpose::Status | Purpose::Summaries | Purpose::Heads | Purpose::Rescue { .. } => {}
         }
         let at = self.now.after(self.chance.jittered(RECONCILE_RETRY));
         self.plan_round(peer, at);
@@ -196,8 +198,8 @@ impl<S: Store> Replica<S> {
             (Purpose::Membership, Response::Membership(answer)) => {
                 self.on_membership(peer, answer)?;
             }
-            (Purpose::Rescue { after }, Response::Page(page)) => {
-                self.on_rescued_page(peer, after, page)?;
+            (Purpose::Rescue { after, shown }, Response::Page(page)) => {
+                self.on_rescued_page(peer, (after, shown), page);
             }
             (asked, Response::NotReady | Response::Membership(Answer::Denied)) => {
                 self.on_declined(peer, asked);
@@ -213,11 +215,10 @@ impl<S: Store> Replica<S> {
         match asked {
             Purpose::Catalogue(agency, _) => self.back_off(agency),
             Purpose::OwnHead => self.on_own_head_failed(peer),
-            Purpose::Rescue { .. } => self.rescue_failed(),
             Purpose::Membership => self.greet_again(peer),
             Purpose::Prefetch(prefetch) => self.fall_back_to_heads(peer, Some(prefetch.agency)),
             // The next round retries.
-            Purpose::Status | Purpose::Summaries | Purpose::Heads => {}
+            Purpose::Status | Purpose::Summaries | Purpose::Heads | Purpose::Rescue { .. } => {}
         }
     }
 
@@ -313,7 +314,8 @@ impl<S: Store> Replica<S> {
     /// prove a fork.
     fn compare_summaries(&mut self, peer: NodeId, theirs: &[Summary]) {
         let (mut wanted, mut prefetches) = (Vec::new(), Vec::new());
-        for Summary(agency, key_index, epoch, seq, id) in theirs {
+        for shown @ Summary(agency, key_index, epoch, seq, id) in theirs {
+            self.rescue(peer, shown);
             let position = Position { epoch: *epoch, seq: *seq };
             let known = self.catalogues.get(agency);
             let is_it = |head: &Head| first_eight(head.id().as_bytes()) == **id;
@@ -352,7 +354,6 @@ impl<S: Store> Replica<S> {
                 newest.key_index == *key_index && newest.position.epoch > position.epoch
             };
             if newest.is_some_and(is_earlier) {
-                self.rescue(peer, *agency, position);
                 continue;
             }
             let forked = known.open_fork().into_iter().flat_map(Fork::heads);

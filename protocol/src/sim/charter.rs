@@ -487,6 +487,7 @@ impl Simulation {
             return Ok(());
         }
         // The keys are saved before anything is announced.
+        node.retired_keys = replica.retired_keys();
         let statements = [node.agency.statements().to_vec(), agency.statements().to_vec()];
         let signer = Signer::new(&agency, key).expect("the key of the statement");
         let old = core::mem::replace(&mut node.signer, signer);

@@ -315,7 +315,11 @@ impl Simulation {
         // served to peers.
         let whole = complete_at(&disk.flushed(), &node.agency.id());
         node.published = whole.map_or(node.published, |whole| node.published.max(whole));
-        let Ok(mut replica) = Replica::open((**disk).clone(), federation, own, seed, now) else {
+        let opened = Replica::open((**disk).clone(), federation, own, seed, now);
+        let opened = opened.and_then(|mut replica| {
+            replica.set_retired_keys(node.retired_keys.clone()).map(|()| replica)
+        });
+        let Ok(mut replica) = opened else {
             self.note(|| format!("{index}: cannot start, its disk is full"));
             let wait = 500 + self.below(10_000);
             self.schedule(Duration::from_millis(wait), Happening::Restart { node: index });

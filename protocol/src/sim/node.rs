@@ -11,7 +11,7 @@ use crate::head::{Head, Rank};
 use crate::id::{AgencyId, EntityId, NodeId, hash};
 use crate::key::SecretKey;
 use crate::record::{Position, Record};
-use crate::replica::Replica;
+use crate::replica::{Replica, Retirement};
 use crate::store::{MemoryStore, Store as _};
 use crate::time::Timestamp;
 
@@ -22,7 +22,9 @@ pub(super) struct Node {
     pub(super) signer: Signer,
     /// Its agency's first key.
     pub(super) first_key: SecretKey,
-    /// Whether a thief signs with that key.
+    /// The positions at which it retired its keys, which survive with the keys.
+    pub(super) retired_keys: BTreeMap<u32, Retirement>,
+    /// Whether a thief signs with its first key.
     pub(super) is_key_stolen: bool,
     /// Its repertoire of lies, which is empty for an honest node.
     pub(super) lies: Vec<Lie>,
@@ -125,6 +127,7 @@ impl Node {
         Self {
             id: NodeId::from_bytes(hash("simulated node", &[&bytes(number)])),
             first_key: key,
+            retired_keys: BTreeMap::new(),
             is_key_stolen: false,
             agency,
             signer,

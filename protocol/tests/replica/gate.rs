@@ -13,7 +13,7 @@ use super::harness::{BERG, LUFT, SKOG, Town, VATTEN, scribe};
 use crate::agencies::{at, dataset, withdrawal};
 
 /// Returns the sorted titles of an agency's datasets at a replica.
-fn titles(town: &Town, index: usize, agency: usize) -> Vec<String> {
+pub(super) fn titles(town: &Town, index: usize, agency: usize) -> Vec<String> {
     let title = |record: &dela_protocol::record::Record| {
         let description = record.description().unwrap().unwrap();
         dela_protocol::dcat::Resource::of(&description).title[0].text.clone()

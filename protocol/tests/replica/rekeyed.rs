@@ -25,12 +25,12 @@ fn first() -> SecretKey {
 }
 
 /// Returns the key that LUFT has committed to.
-fn next() -> SecretKey {
+pub(super) fn next() -> SecretKey {
     SecretKey::from_bytes(&[(u8::try_from(LUFT).unwrap() + 1) ^ 0x80; 32])
 }
 
 /// Returns LUFT after rotating to its next key.
-fn rotated() -> Scribe {
+pub(super) fn rotated() -> Scribe {
     let mut agency = scribe(LUFT).agency;
     let keys = keys(&next(), Vec::new());
     agency.follow(agency.sign_rotation(&keys, &first(), &next())).unwrap();

@@ -1,0 +1,273 @@
+//! Rescue of our own records from a catalogue that this node does not follow.
+//!
+//! A peer may hold one because it was offline during a recovery, because our agency has forked, or
+//! because a thief has continued it with a retired key. The peer drops it once it has fetched our
+//! head, so its records are requested as soon as its summary shows them.
+//!
+//! Invariant: a record that a retired key signed is rescued only if this node lacks that part of
+//! the key's history, and never from beyond the position at which the key was retired.
+
+use std::collections::BTreeMap;
+
+use super::reconcile::{Purpose, summary};
+use super::{Event, Output, Replica};
+use crate::catalogue::Catalogue;
+use crate::fork::Fork;
+use crate::head::Head;
+use crate::id::{EntityId, NodeId, first_eight};
+use crate::limits::SALVAGE_BYTES_MAX;
+use crate::record::{Position, Record};
+use crate::store::Store;
+use crate::wire::{Page, Request, Summary};
+
+/// The maximum number of peers that are asked at once. Hundreds of a hub's leaves may hold the same
+/// records. The other peers are asked in their next round.
+const RESCUES_MAX: usize = 8;
+
+/// The key index and position of a head that a peer has shown, in the order in which heads rank.
+pub(super) type ShownHead = (u32, Position);
+
+/// The range of our own records that peers may have and this node may lack.
+#[derive(Debug, Default)]
+pub(super) struct Rescue {
+    /// The position from which this node has continued, after its start or its last recovery.
+    resumed: Position,
+    /// The position after which the branches of a fork may differ.
+    forked_after: Option<Position>,
+    /// The newest rescued record about each entity, until the gate is open.
+    found: BTreeMap<EntityId, Record>,
+    found_bytes: usize,
+    /// The peer that sent the last of those records.
+    source: Option<NodeId>,
+}
+
+impl Rescue {
+    /// Returns the state of a node that wants nothing from before `resumed`.
+    pub(super) fn after(resumed: Position) -> Self {
+        Self { resumed, ..Self::default() }
+    }
+
+    /// Records that recovery has ended at `held`. Returns whether that is later than before.
+    pub(super) fn resume_at(&mut self, held: Position) -> bool {
+        core::mem::replace(&mut self.resumed, held) < held
+    }
+
+    pub(super) fn has_records(&self) -> bool {
+        !self.found.is_empty()
+    }
+
+    /// Keeps a record, unless a newer one about its entity is kept. Returns whether it did.
+    fn keep(&mut self, record: Record) -> bool {
+        let kept = self.found.get(&record.entity());
+        let bytes = self.found_bytes + record.bytes().len();
+        if kept.is_some_and(|kept| kept.position() >= record.position())
+            || bytes > SALVAGE_BYTES_MAX
+        {
+            return false;
+        }
+        self.found_bytes = bytes;
+        self.found.insert(record.entity(), record);
+        true
+    }
+}
+
+impl<S: Store> Replica<S> {
+    /// Returns whether a peer is being asked for records of our own agency that this node may lack.
+    #[doc(hidden)]
+    pub fn is_rescuing(&self) -> bool {
+        self.rescuing_peers().next().is_some()
+    }
+
+    fn rescuing_peers(&self) -> impl Iterator<Item = NodeId> {
+        let requests = self.pending.values();
+        requests.filter(|(_, asked)| matches!(asked, Purpose::Rescue { .. })).map(|(peer, _)| *peer)
+    }
+
+    pub(super) fn own_catalogue(&self) -> Option<&Catalogue> {
+        self.catalogues.get(&self.own_agency()?)
+    }
+
+    /// Requests a peer's records, if it shows a head of our own agency that ours does not continue.
+    pub(super) fn rescue(&mut self, peer: NodeId, theirs: &Summary) {
+        let Summary(agency, key_index, epoch, seq, id) = theirs;
+        if self.own_agency() != Some(*agency) || self.is_own_history(**id) {
+            return;
+        }
+        // While the gate is closed, an ordinary fetch gets a retired key's last head.
+        let last = self.retirement(*key_index).map(|last| first_eight(last.head.as_bytes()));
+        if last == Some(**id) && self.own.as_ref().is_some_and(|own| !own.gate.is_open()) {
+            return;
+        }
+        let shown = (*key_index, Position { epoch: *epoch, seq: *seq });
+        let Some(after) = self.rescue_start(shown) else { return };
+
+        let is_new = self.peers.get(&peer).is_some_and(|state| state.rescued < shown);
+        let is_asked = self.rescuing_peers().any(|asked| asked == peer);
+        if is_new && !is_asked && self.rescuing_peers().count() < RESCUES_MAX {
+            let request = Request::Since { agency: *agency, after };
+            self.send_request(peer, Purpose::Rescue { after, shown }, request);
+        }
+    }
+
+    /// Requests the losing branch of our own agency's fork from the peers.
+    pub(super) fn rescue_fork(&mut self, fork: &Fork) {
+        let agency = fork.agency();
+        let Some(own) = self.own.as_mut() else { return };
+        let [one, other] = fork.heads();
+        // A thief can fork a retired key's history anywhere.
+        if own.signer.agency() != agency || own.signer.key_index != one.key_index() {
+            return;
+        }
+        let is_parent =
+            |head: &&Head| [one, other].iter().all(|it| it.commitment().previous == head.id());
+        let parent = self.former.get(&agency).into_iter().flatten().find(is_parent);
+        let epoch_start = Position { epoch: fork.position().epoch, seq: 0 };
+        let after = parent.map_or(epoch_start, Head::position);
+        own.rescue.forked_after = Some(own.rescue.forked_after.map_or(after, |it| it.min(after)));
+
+        for state in self.peers.values_mut() {
+            state.rescued = ShownHead::default();
+        }
+        // Our later heads may outrank both, so ours need not be the winner.
+        for peer in self.peer_ids() {
+            for head in fork.heads() {
+                self.rescue(peer, &summary(&agency, head));
+            }
+        }
+    }
+
+    /// Returns whether the head whose id begins with `id` is the held one, or a remembered ancestor
+    /// of it.
+    fn is_own_history(&self, id: [u8; 8]) -> bool {
+        let Some(mut head) = self.own_catalogue().and_then(|own| own.head.as_ref()) else {
+            return false;
+        };
+        let mut former = self.former.get(&head.agency()).into_iter().flatten().rev();
+        while first_eight(head.id().as_bytes()) != id {
+            let previous = head.commitment().previous;
+            let Some(parent) = former.find(|it| it.id() == previous) else { return false };
+            head = parent;
+        }
+        true
+    }
+
+    /// Returns the position after which a head's records are wanted, or `None` if it can have none
+    /// that we lack, or if an ordinary fetch gets them.
+    fn rescue_start(&self, (key_index, position): ShownHead) -> Option<Position> {
+        let own = self.own.as_ref()?;
+        let catalogue = self.own_catalogue()?;
+        let is_recovering = own.gate.is_recovering();
+
+        if key_index != own.signer.key_index {
+            let retired_at = self.retirement(key_index)?.position;
+            let held = catalogue.head.as_ref().map_or(Position::START, Head::position);
+            let after = if is_recovering { held } else { own.rescue.resumed };
+            let is_fetched = !own.gate.is_open() && position < retired_at;
+            return (!is_fetched && after < position.min(retired_at)).then_some(after);
+        }
+
+        let newest = catalogue.head.iter().chain(&catalogue.claimed).map(Head::rank).max()?;
+        let is_newer = (key_index, position) > (newest.key_index, newest.position);
+        let resumed = if is_recovering { newest.position } else { own.rescue.resumed };
+        let after = own.rescue.forked_after.map_or(resumed, |forked| forked.min(resumed));
+        (!is_newer && after < position).then_some(after)
+    }
+
+    /// Handles a page of our own records from a catalogue that we do not follow.
+    pub(super) fn on_rescued_page(
+        &mut self,
+        peer: NodeId,
+        (after, shown): (Position, ShownHead),
+        page: Page,
+    ) {
+        let Some(agency) = self.own_agency() else { return };
+        // The operator may have given up these records since the request.
+        if self.rescue_start(shown).is_none() {
+            return;
+        }
+        let more = page.more;
+        let records = match self.read_rescued_page(after, page) {
+            Ok(records) => records,
+            Err(reason) => return self.blame(peer, reason),
+        };
+
+        if let Some(last) = records.last().filter(|last| more && !self.is_void(last)) {
+            let after = last.position();
+            let request = Request::Since { agency, after };
+            self.send_request(peer, Purpose::Rescue { after, shown }, request);
+        } else if let Some(state) = self.peers.get_mut(&peer) {
+            state.rescued = shown;
+        }
+
+        for record in records {
+            if !self.is_void(&record)
+                && let Some(own) = &mut self.own
+                && own.rescue.keep(record)
+            {
+                own.rescue.source = Some(peer);
+            }
+        }
+    }
+
+    /// Returns the authentic records of a page, or the reason for a strike.
+    fn read_rescued_page(&self, after: Position, page: Page) -> Result<Vec<Record>, String> {
+        const NOT_OURS: &str = "records of ours that we did not sign";
+        let Some(catalogue) = self.own_catalogue() else { return Ok(Vec::new()) };
+        let head = Head::decode(page.head).map_err(|error| error.to_string())?;
+        // The peer may have fetched our catalogue by now, or follow an overruled chain of keys.
+        if self.is_own_history(first_eight(head.id().as_bytes()))
+            || head.verify(&catalogue.agency, &self.federation).is_err()
+        {
+            return Ok(Vec::new());
+        }
+        // An honest peer also serves the invalid records to which a thief's head commits.
+        let is_by_current_key = head.key_index() == catalogue.agency.key_index();
+
+        let mut last = after;
+        let mut records = Vec::new();
+        for bytes in page.records {
+            let record = Record::decode(bytes).map_err(|error| error.to_string())?;
+            if record.position() <= last {
+                return Err(NOT_OURS.to_owned());
+            }
+            last = record.position();
+            if self.is_authentic(&record) {
+                records.push(record);
+            } else if is_by_current_key {
+                return Err(NOT_OURS.to_owned());
+            }
+        }
+        Ok(records)
+    }
+
+    /// Takes the rescued records that may be republished.
+    pub(super) fn take_rescued(&mut self) -> BTreeMap<EntityId, Record> {
+        let Some(own) = self.own.as_mut() else { return BTreeMap::new() };
+        let mut found = core::mem::take(&mut own.rescue.found);
+        own.rescue.found_bytes = 0;
+
+        // Up to where we resumed, a retired key's record that we lack is a backdated one.
+        let is_current = |record: &Record| record.key_index() == own.signer.key_index;
+        let is_missed = |record: &Record| {
+            record.position() > own.rescue.resumed && own.retired.contains_key(&record.key_index())
+        };
+        found.retain(|_, record| is_current(record) || is_missed(record));
+        own.has_doubtful_records |= !found.values().all(is_current);
+        found
+    }
+
+    /// Republishes the rescued records that nothing supersedes, if the gate is open.
+    pub(super) fn republish_rescued(&mut self) -> Result<(), S::Error> {
+        let Some(own) = self.own.as_mut().filter(|own| own.gate.is_open()) else { return Ok(()) };
+        let Some(peer) = own.rescue.source.take() else { return Ok(()) };
+        let agency = own.signer.agency();
+
+        let found = self.take_rescued();
+        let statements = self.statements_to_republish(&agency, found)?;
+        let records = if statements.is_empty() { 0 } else { self.republish(statements)? };
+        if records > 0 {
+            self.outputs.push(Output::Event(Event::Rescued { peer, records }));
+        }
+        Ok(())
+    }
+}
