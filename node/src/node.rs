@@ -18,7 +18,7 @@ use dela_core::fetch::Outbound;
 use dela_core::identity::audit_log::AuditLog;
 use dela_core::identity::key_file::Passphrase;
 use dela_core::identity::tokens::Tokens;
-use dela_core::identity::{Identity, IdentityError};
+use dela_core::identity::{Identity, IdentityError, retired_keys};
 use dela_core::links::Links;
 use dela_core::links::listed::ListingBudget;
 use dela_core::membership::{CurrentFederation, MembershipError, moving};
@@ -576,6 +576,9 @@ fn open_replica(
     let own = (identity.agency.clone(), identity.signer.clone());
     let mut replica =
         Replica::open(store, home.federation.federation(), Some(own), seed()?, now())?;
+    let retired = retired_keys::read(&config.data, &identity.agency, replica.federation().id())
+        .map_err(system("reading the positions of the retired keys"))?;
+    replica.set_retired_keys(retired)?;
     let mut policy = policy::of_replica(&policy::read(&config.data)?);
     if !replica.federation().is_open() && policy.allowed.take().is_some() {
         // The allowlist is left over from an open federation.

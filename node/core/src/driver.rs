@@ -141,8 +141,7 @@ pub struct Driver {
     failures: failures::DriverFailures,
     /// Since when a recovery has had all that the peers serve, without being complete.
     recovery_stalled_since: Option<Instant>,
-    /// Whether the catalogue was believed to be the newest at the last check.
-    seems_current: bool,
+    rollback: rollback::RollbackWatch,
     lone: lone_start::LoneStart,
     troubles: Alerts,
     /// The council and the operator's policy, shared with the status snapshots.
@@ -186,7 +185,7 @@ impl Driver {
             listed: listing_changes::ListedState::default(),
             failures: failures::DriverFailures::default(),
             recovery_stalled_since: None,
-            seems_current: false,
+            rollback: rollback::RollbackWatch::default(),
             troubles: Alerts::default(),
             is_status_stale: true,
             clock: (now(), Instant::now()),
@@ -373,7 +372,11 @@ impl Driver {
             }
             Command::Publish { statements, reply } => self.publish(statements, reply),
             Command::ChangeKey { statement, key, reply } => {
-                let done = match self.replica.change_key(statement, key, now) {
+                let changed = self.replica.change_key(statement, key, now);
+                if matches!(changed, Ok(_) | Err(ChangeKeyError::Store(_))) {
+                    self.save_retired_keys()?;
+                }
+                let done = match changed {
                     // The new key may or may not have signed, so send no refusal. The next start
                     // completes the change from the files on disk.
                     Err(ChangeKeyError::Store(error)) => return Err(error),
@@ -656,10 +659,13 @@ impl Driver {
             Event::KeyChanged { agency, key_index } => {
                 tracing::info!(agency.id = %agency.short(), key_index, "an agency changed its key");
             }
-            Event::Forked { .. }
-            | Event::Recovering { .. }
-            | Event::Rescued { .. }
-            | Event::Recovered { .. } => self.log_catalogue_event(&event),
+            Event::Forked { agency, .. } => {
+                self.rollback.has_forked |= self.replica.own_agency() == Some(agency);
+                self.log_catalogue_event(&event);
+            }
+            Event::Recovering { .. } | Event::Rescued { .. } | Event::Recovered { .. } => {
+                self.log_catalogue_event(&event);
+            }
         }
     }
 

@@ -5,6 +5,7 @@
 //! - `inception.cose` is the statement whose hash is the agency's id.
 //! - `rotation-1.cose` and its successors each record a key rotation. The previous key is not kept,
 //!   because a thief who had both it and the current key could sign a different rotation.
+//! - `retired-keys` has the position at which each earlier key stopped signing ([`retired_keys`]).
 //! - `council.key` signs the agency's votes if it has a seat on the federation's council.
 //! - `token` gives API clients write access.
 //!
@@ -30,6 +31,7 @@ pub mod actor;
 pub mod audit_log;
 pub mod key_check;
 pub mod key_file;
+pub mod retired_keys;
 pub mod sign_in_links;
 pub mod tokens;
 

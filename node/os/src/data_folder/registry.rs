@@ -21,6 +21,14 @@ pub const REGISTRY: &[Name] = &[
     Name::new("node.key", "The node's network identity", "Peers need the new peer id."),
     Name::new("inception.cose", "The first key statement; its hash is the id", FROM_BACKUP),
     Name::new("rotation-*.cose", "The later key statements", FROM_BACKUP),
+    Name::new(
+        "retired-keys",
+        "The position at which each earlier key was retired",
+        "If the store is lost too, check the catalogue that peers return: a thief of an earlier \
+         key may have added to it.",
+    )
+    .sealed("dela retired keys 1")
+    .warns("Om katalogen måste hämtas tillbaka: kontrollera att ingen annan har ändrat i den."),
     Name::new("keys-coming", "Keys that are being put in place", FROM_BACKUP),
     Name::new("recovery", "An unfinished key recovery", "Begin the recovery again.").rebuilt(),
     Name::new("recovered", "Present if a key recovery began with an empty folder", NONE)

@@ -42,6 +42,9 @@ pub struct WentBack {
     pub waiting: BTreeSet<String>,
     /// The names of the tokens that are disabled.
     pub disabled_tokens: BTreeSet<String>,
+    /// Whether peers have returned records that a thief of a retired key could have signed.
+    #[serde(default)]
+    pub is_signed_by_retired_key: bool,
 }
 
 impl WentBack {
@@ -106,6 +109,15 @@ pub fn set(data: &Path, restored_to: Option<Timestamp>) -> io::Result<bool> {
     })
 }
 
+/// Records that a retired key signed what peers have returned. This holds nothing more back.
+pub fn note_retired_key(data: &Path) -> io::Result<()> {
+    let noted = change(data, |flag| {
+        flag.since = flag.since.or_else(|| Some(now()));
+        flag.is_signed_by_retired_key = true;
+    });
+    noted.map(drop)
+}
+
 /// Replaces the markers of release 0.4.0 with the flag.
 pub fn migrate(data: &Path) -> io::Result<()> {
     let (acting, markers) = acting_names(data)?;
@@ -140,6 +152,7 @@ pub fn clear(data: &Path) -> io::Result<()> {
     let cleared = change(data, |flag| {
         (flag.since, flag.restored_to) = (None, None);
         flag.waiting.clear();
+        flag.is_signed_by_retired_key = false;
     });
     cleared.map(drop)
 }
@@ -182,6 +195,17 @@ mod tests {
         assert!(flag.since.is_some() && flag.disabled_tokens.is_empty());
         assert_eq!(Vec::from_iter(flag.waiting), ["jobs/b"]);
         assert!(!folder.path().join("jobs/b.waiting").exists());
+    }
+
+    #[test]
+    fn the_warning_about_a_retired_key_stops_no_job_and_ends_with_the_flag() {
+        let folder = folder_with(&["jobs/a"]);
+        let data = folder.path();
+        note_retired_key(data).unwrap();
+        let flag = WentBack::read(data).unwrap();
+        assert!(flag.since.is_some() && flag.is_signed_by_retired_key && !waits(data, "jobs/a"));
+        clear(data).unwrap();
+        assert!(!data.join(NAME).exists());
     }
 
     #[test]

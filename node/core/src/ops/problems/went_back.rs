@@ -52,6 +52,14 @@ pub fn describe(flag: &WentBack, language: Language) -> [String; 2] {
             "The node has gone back to an older copy of its data folder.",
         ),
     }];
+    if flag.is_signed_by_retired_key {
+        cause.push(say.of(
+            "Det som kom tillbaka från andra webbplatser är signerat med en nyckel som ni har bytt \
+             ut. Om den var stulen kan någon annan ha ändrat i katalogen, så kontrollera den.",
+            "A retired key signed what came back from peers. If that key was stolen, somebody \
+             else may have changed the catalogue, so check it.",
+        ));
+    }
     let jobs = flag.count(JOBS);
     let sources = flag.count(SOURCES);
     let kinds = [
@@ -77,4 +85,24 @@ pub fn describe(flag: &WentBack, language: Language) -> [String; 2] {
          let the node continue. The command is `dela resume`.",
     );
     [cause.join(" "), remedy]
+}
+
+#[cfg(test)]
+mod tests {
+    use dela_os::data_folder::went_back;
+
+    use super::*;
+
+    #[test]
+    fn the_problem_says_that_a_retired_key_signed_what_came_back() {
+        let folder = tempfile::tempdir().unwrap();
+        let cause = || {
+            let [cause, _] = describe(&WentBack::read(folder.path()).unwrap(), Language::English);
+            cause
+        };
+        went_back::set(folder.path(), None).unwrap();
+        assert!(!cause().contains("retired key"));
+        went_back::note_retired_key(folder.path()).unwrap();
+        assert!(cause().contains("A retired key signed what came back"));
+    }
 }
