@@ -15,8 +15,9 @@ use crate::store::MemoryStore;
 /// withdrawn or was never published.
 #[derive(Debug)]
 pub(super) struct Offer {
-    /// Every value ever submitted, in order, starting with `None`.
-    stated: Vec<Option<Vec<u8>>>,
+    /// Every value ever submitted, in order, starting with `None`. No catalogue from before a
+    /// value's position has it.
+    stated: Vec<(Position, Option<Vec<u8>>)>,
     /// The index of the oldest acceptable value: the last acknowledged one, unless its only copy
     /// was lost.
     from: usize,
@@ -24,26 +25,28 @@ pub(super) struct Offer {
 
 impl Default for Offer {
     fn default() -> Self {
-        Self { stated: vec![None], from: 0 }
+        Self { stated: vec![(Position::START, None)], from: 0 }
     }
 }
 
 impl Offer {
-    fn state(&mut self, body: Option<Vec<u8>>, is_acknowledged: bool) {
-        self.stated.push(body);
+    fn state(&mut self, position: Position, body: Option<Vec<u8>>, is_acknowledged: bool) {
+        self.stated.push((position, body));
         if is_acknowledged {
             self.from = self.stated.len() - 1;
         }
     }
 
-    /// Lowers the expectation to the newest value that some node still has.
-    fn lower(&mut self, kept: &[Option<Vec<u8>>]) {
-        let newest = self.stated.iter().rposition(|body| kept.contains(body)).unwrap_or(0);
+    /// Lowers the expectation to the newest value that some node still has, in a copy at `held`. A
+    /// copy from before an entity was published does not have its later withdrawal.
+    fn lower(&mut self, held: Position, kept: &[Option<Vec<u8>>]) {
+        let is_kept = |(position, body): &(Position, _)| *position <= held && kept.contains(body);
+        let newest = self.stated.iter().rposition(is_kept).unwrap_or(0);
         self.from = self.from.min(newest);
     }
 
     pub(super) fn allows(&self, held: Option<&[u8]>) -> bool {
-        self.stated.iter().skip(self.from).any(|body| body.as_deref() == held)
+        self.stated.iter().skip(self.from).any(|(_, body)| body.as_deref() == held)
     }
 }
 
@@ -96,6 +99,7 @@ impl Simulation {
         let is_store_failure = matches!(result, Err(PublishError::Store(_)));
         if result.is_ok() || is_store_failure {
             let agency = node.agency.id();
+            let position = result.as_ref().map_or(node.published, |(done, _)| done.position);
             // Of several statements about one entity, the last wins.
             let last: BTreeMap<EntityId, Statement> =
                 statements.into_iter().map(|one| (one.entity(&agency), one)).collect();
@@ -105,7 +109,8 @@ impl Simulation {
                 let is_forgotten = node.comeback.is_forgetful
                     && body.is_none()
                     && !records_of(node.disk(), &agency).iter().any(|it| it.entity() == entity);
-                node.offers.entry(entity).or_default().state(body, result.is_ok() && !is_forgotten);
+                let is_acknowledged = result.is_ok() && !is_forgotten;
+                node.offers.entry(entity).or_default().state(position, body, is_acknowledged);
             }
         }
         match result {
@@ -169,7 +174,7 @@ impl Simulation {
             let kept = complete.iter().filter(|(position, _)| Some(*position) == newest);
             let kept: Vec<Option<Vec<u8>>> =
                 kept.map(|(_, bodies)| bodies.get(entity).cloned()).collect();
-            offer.lower(&kept);
+            offer.lower(newest.unwrap_or(Position::START), &kept);
         }
     }
 
