@@ -1,4 +1,4 @@
-"""Follows docs/how-to/query-with-sparql.md to the letter.
+"""Follows docs/reference/sparql.md to the letter.
 
 Only the address of the node and the port of the engine are others than on the page. What
 the page installs goes into FOLDER, and stays there for the next time.
@@ -13,7 +13,7 @@ import urllib.parse
 import urllib.request
 from pathlib import Path
 
-PAGE = Path(__file__).parents[2] / "docs/how-to/query-with-sparql.md"
+PAGE = Path(__file__).parents[2] / "docs/reference/sparql.md"
 NODE, ENGINE = "http://127.0.0.1:4800", "127.0.0.1:7878"
 QUESTIONS = 10
 PATIENCE_SECONDS = 30

@@ -1,4 +1,4 @@
-"""Follows docs/how-to/query-with-sparql.md, with only the addresses changed."""
+"""Follows docs/reference/sparql.md, with only the addresses changed."""
 
 import os
 import subprocess
