@@ -15,6 +15,7 @@ NAMES = [
     "removal-after-withdrawal-on-full-disk",
     "restricted-withdrawal-on-full-disk",
     "separate-store",
+    "listed-files-after-full-disk",
 ]
 
 

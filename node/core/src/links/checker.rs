@@ -54,6 +54,9 @@ const FILE_RECORDS: u64 = 2;
 /// The longest sleep, so that changes of the clock are noticed.
 const SLEEP_MAX: Duration = Duration::from_secs(60);
 
+/// How often a full disk is measured again. No link is fetched meanwhile.
+const FULL_DISK_PAUSE: Duration = Duration::from_secs(5);
+
 /// A link that takes longer could starve the others, so its host is then paused for as long as it
 /// took.
 const SLOW: Duration = Duration::from_secs(10);
@@ -208,6 +211,9 @@ impl LinkChecker {
             Err(error) if error.is_not_ready() => return Some(SLEEP_MAX),
             Err(error) => return Some(LISTING.reporter().failed(&error)),
         }
+        if self.is_disk_full() {
+            return Some(FULL_DISK_PAUSE);
+        }
         match self.links.claim_due(now) {
             Err(wait) => Some(wait),
             Ok((entry, _host)) => {
@@ -215,6 +221,10 @@ impl LinkChecker {
                 None
             }
         }
+    }
+
+    fn is_disk_full(&self) -> bool {
+        self.publisher.files().demand_room(0).is_err()
     }
 
     /// Lists the links again if they may have changed, and retires the files that none needs.
@@ -277,6 +287,11 @@ impl LinkChecker {
         }
         if self.stop.is_cancelled() {
             // A check that shutdown interrupted must not count against the link.
+            return;
+        }
+        if checked.is_err() && self.is_disk_full() {
+            // The link stays due, so it is fetched as soon as there is space. The full disk is a
+            // problem of its own.
             return;
         }
         let (outcome, failure) = match checked {
@@ -427,7 +442,6 @@ impl LinkChecker {
         let Allowance { disk_bytes, traffic_bytes, file_bytes } = allowance;
         let bytes_max = SHARED_FILE_BYTES_MAX.min(disk_bytes).min(traffic_bytes).min(file_bytes);
         let files = self.publisher.files().clone();
-        files.demand_room(0)?;
         let is_table = entry.wanted.leads_to == LeadsTo::Table;
         let known_for = if is_table { TABLE_CACHED_FOR } else { FILE_CACHED_FOR };
         // A page may be unchanged although its table has grown.

@@ -31,7 +31,7 @@ const GONE_AFTER: Duration = Duration::from_secs(2 * 24 * 60 * 60);
 /// day, and keeps a link's editions at least a day apart.
 const SPREAD_MILLIS: u64 = 2 * 60 * 60 * 1000;
 
-/// The minimum delay of a check that could not be made, for example because the disk is full.
+/// The minimum delay of a check that could not be made, for example because the proxy is down.
 pub(super) const LATER: Duration = Duration::from_secs(60 * 60);
 
 /// How many hashes of a link's file are remembered: the shared one, and those whose signing a crash
