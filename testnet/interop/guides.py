@@ -49,6 +49,13 @@ def read_guide(name: str) -> dict[str, list[Step]]:
     return sections
 
 
+def read_block(name: str, language: str) -> str:
+    """Returns a guide's only code block in that language."""
+    text = (ROOT / "docs/how-to" / f"{name}.md").read_text()
+    (block,) = re.findall(rf"```{language}\n(.*?)\n *```", text, re.DOTALL)
+    return textwrap.dedent(block)
+
+
 class Server:
     """A running node, with its folders where the package puts them."""
 
@@ -70,6 +77,11 @@ class Server:
         )
         shutil.copytree(ROOT / "docs/examples", ".", dirs_exist_ok=True)
         self.start()
+
+    def configure(self, settings: str) -> None:
+        """Appends a guide's settings. They apply from the next start."""
+        with self.settings.open("a") as file:
+            file.write("\n" + settings.replace('"/etc/', f'"{self.root}/etc/') + "\n")
 
     def start(self) -> None:
         if self.name not in self.trial.processes:
