@@ -31,6 +31,9 @@ use super::robots::Robots;
 use super::url_check::CheckedUrl;
 use super::{Networks, Outbound, explanation, is_public, outbound, rate_limit, robots};
 
+/// The beginning of the reason for a download that this node could not write to its disk.
+const NOT_SAVED: &str = "the response cannot be saved on this node";
+
 /// The most redirects. Browsers follow 20, but catalogues need 2: to HTTPS, and to a new location.
 const REDIRECTS_MAX: usize = 5;
 
@@ -459,7 +462,7 @@ impl Web {
                 return Err(too_long());
             }
             to.write_all(chunk.get(..read).unwrap_or_default()).map_err(|error| {
-                let reason = format!("the response cannot be saved on this node: {error}");
+                let reason = format!("{NOT_SAVED}: {error}");
                 FetchError::Refused { address: address.shown(), reason }
             })?;
         }
@@ -580,6 +583,11 @@ fn guard(networks: Networks, named: String) -> Guard {
         };
         Err(format!("the host resolves to {address}, which is not a public address{objection}"))
     })
+}
+
+/// Returns whether a download failed on this node's disk, which reveals nothing about its URL.
+pub(crate) fn is_not_saved(error: &FetchError) -> bool {
+    matches!(error, FetchError::Refused { reason, .. } if reason.starts_with(NOT_SAVED))
 }
 
 #[cfg(test)]

@@ -25,7 +25,9 @@ use tokio_util::sync::CancellationToken;
 use self::declared::declared_links;
 use self::fetch::{LinkContent, LinkRequest};
 use self::share::{linked_file, not_shared, share};
-use crate::fetch::{Limits, Networks, Outbound, Robots, RobotsCache, Web, is_proxy_down};
+use crate::fetch::{
+    Limits, Networks, Outbound, Robots, RobotsCache, Web, is_not_saved, is_proxy_down,
+};
 use crate::links::Links;
 use crate::links::entry::{CheckOutcome, LinkEntry};
 use crate::links::listed::{Allowance, Priority};
@@ -211,7 +213,7 @@ impl LinkChecker {
             Err(error) if error.is_not_ready() => return Some(SLEEP_MAX),
             Err(error) => return Some(LISTING.reporter().failed(&error)),
         }
-        if self.is_disk_full() {
+        if self.publisher.files().demand_room(0).is_err() {
             return Some(FULL_DISK_PAUSE);
         }
         match self.links.claim_due(now) {
@@ -221,10 +223,6 @@ impl LinkChecker {
                 None
             }
         }
-    }
-
-    fn is_disk_full(&self) -> bool {
-        self.publisher.files().demand_room(0).is_err()
     }
 
     /// Lists the links again if they may have changed, and retires the files that none needs.
@@ -289,13 +287,11 @@ impl LinkChecker {
             // A check that shutdown interrupted must not count against the link.
             return;
         }
-        if checked.is_err() && self.is_disk_full() {
-            // The link stays due, so it is fetched as soon as there is space. The full disk is a
-            // problem of its own.
-            return;
-        }
         let (outcome, failure) = match checked {
             Ok(outcome) => (outcome, None),
+            Err(LocalFailure { pause: Duration::ZERO, error }) => {
+                (CheckOutcome::NotStored, Some(error))
+            }
             Err(LocalFailure { pause, error }) => (CheckOutcome::NotNow(pause), Some(error)),
         };
         let rest = match &outcome {
@@ -415,6 +411,7 @@ impl LinkChecker {
                 };
                 CheckOutcome::Other(state, None, Validators::default())
             }
+            Ok(Err(error)) if is_not_saved(&error) => return Err(LocalFailure::new(error)),
             Ok(Err(error @ FetchError::Refused { .. })) => CheckOutcome::Other(
                 LinkState::Refused,
                 Some(error.to_string()),

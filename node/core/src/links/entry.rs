@@ -109,6 +109,9 @@ pub(crate) struct LinkEntry {
     /// Whether a person has asked for the next check, which may share a second edition in a day.
     #[serde(skip)]
     pub(super) is_requested: bool,
+    /// Whether the node failed to store the result of its last check.
+    #[serde(skip)]
+    was_not_stored: bool,
     /// For a listed link: the first of its downloads in the last day, and their total size.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) traffic: Option<(Timestamp, u64)>,
@@ -133,6 +136,8 @@ pub(crate) enum CheckOutcome {
     NoTable(&'static str),
     /// The check is postponed, because of a local problem or the server's rate limit.
     NotNow(Duration),
+    /// The node failed to store the file, for example because its disk was full.
+    NotStored,
 }
 
 impl CheckOutcome {
@@ -206,6 +211,7 @@ impl LinkEntry {
             former: None,
             is_restored: false,
             is_requested: false,
+            was_not_stored: false,
             traffic: None,
         }
     }
@@ -324,6 +330,13 @@ impl LinkEntry {
     /// Records the outcome of a check, and schedules the next one. `chance` is a random number for
     /// the jitter.
     pub(crate) fn record_check(&mut self, outcome: CheckOutcome, now: Timestamp, chance: u64) {
+        let is_not_stored = matches!(outcome, CheckOutcome::NotStored);
+        let is_repeated = core::mem::replace(&mut self.was_not_stored, is_not_stored);
+        if is_not_stored {
+            // The checker waits while the disk is full, so a second failure has another cause.
+            self.next_at = if is_repeated { now.after(LATER) } else { now };
+            return;
+        }
         if let CheckOutcome::NotNow(wait) = outcome {
             self.next_at = now.after(wait.max(LATER));
             return;
@@ -381,7 +394,8 @@ impl LinkEntry {
             CheckOutcome::Unchanged(None)
             | CheckOutcome::Failed(_)
             | CheckOutcome::BadResponse(_)
-            | CheckOutcome::NotNow(_) => {}
+            | CheckOutcome::NotNow(_)
+            | CheckOutcome::NotStored => {}
         }
         if is_unchanged && self.state == LinkState::Shared {
             self.unchanged_at = Some(now);

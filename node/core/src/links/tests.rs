@@ -190,3 +190,14 @@ fn a_link_that_meets_an_unknown_edition_after_a_restore_is_listed_until_a_person
         assert_eq!(Links::open(&folder, 1_000).unwrap().stopped_by_restore().len(), expected);
     }
 }
+
+#[test]
+fn a_file_that_could_not_be_stored_is_fetched_again_at_once_but_only_once() {
+    let folder = tempfile::tempdir().unwrap();
+    let links = open(folder.path(), &["https://a.example/a.csv"]);
+    see(&links, CheckOutcome::NotStored, NOW);
+    assert!(!links.due(NOW).unwrap().is_failing());
+
+    see(&links, CheckOutcome::NotStored, NOW);
+    assert_eq!(links.due(NOW).unwrap_err(), HOUR);
+}
