@@ -622,3 +622,18 @@ fn a_table_that_does_not_fit_in_memory_has_charts() {
         "Median of Belopp along Ort, År is 2023; all: 0.3 0.1"
     );
 }
+
+#[test]
+fn a_table_with_as_many_rows_as_a_chart_has_points_gets_a_default_chart() {
+    let readings = |years: u32| {
+        let mut text = "År;Plats;Halt\n".to_owned();
+        for year in 1600..1600 + years {
+            for place in ["Aby", "Beby", "Ceby", "Deby", "Eby", "Efby"] {
+                writeln!(text, "{year};{place};{},5", year % 7).unwrap();
+            }
+        }
+        inferred(&text).default_chart().map(|chart| chart.rows)
+    };
+    assert_eq!(readings(400), Some(dela_tables::limits::CHART_POINTS_MAX));
+    assert_eq!(readings(401), None);
+}

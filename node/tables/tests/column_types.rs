@@ -212,3 +212,15 @@ fn dates_saved_as_serial_numbers_get_a_warning() {
         assert_eq!(warnings(&table), [""; 0], "{name}");
     }
 }
+
+#[test]
+fn numbers_that_follow_much_text_still_decide_the_type() {
+    let kind = |texts: usize| {
+        let cell = |row| if row < texts { format!("se bilaga {row}") } else { format!("{row},5") };
+        let rows: Vec<String> = (0..100).map(|row| format!("Plats {row};{}", cell(row))).collect();
+        let file = format!("Plats;Halt\n{}\n", rows.join("\n"));
+        super::tables(file.as_bytes())[0].columns()[1].kind()
+    };
+    assert_eq!(kind(49), dela_tables::Kind::Number);
+    assert_eq!(kind(51), dela_tables::Kind::Text);
+}

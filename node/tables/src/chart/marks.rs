@@ -80,6 +80,9 @@ impl<'t> Marks<'t> {
 
     /// Computes the best of a planner's charts. One that nobody asked for must show all rows.
     pub(crate) fn best(planner: &Planner<'t, '_>) -> Option<Self> {
+        if planner.is_unasked() && !planner.may_show_all() {
+            return None;
+        }
         let best = planner.plans().find_map(|plan| Self::from_plan(planner, plan))?;
         let is_whole = || planner.chooses_nothing(&best.plan) && best.shows_all();
         (!planner.is_unasked() || is_whole()).then_some(best)

@@ -25,7 +25,7 @@ use crate::chart::axis::Axis;
 use crate::chart::summary::{How, Wish};
 use crate::limits::{
     CHART_AXES_TRIED, CHART_BARS_MAX, CHART_CELLS_EXAMINED, CHART_COLUMNS_EXAMINED,
-    CHART_GROUPS_MAX,
+    CHART_GROUPS_MAX, CHART_POINTS_MAX,
 };
 use crate::model::column::Column;
 use crate::model::role::{Contents as _, Role};
@@ -257,6 +257,14 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
     /// Returns whether neither the reader nor the publisher has chosen anything.
     pub(crate) fn is_unasked(&self) -> bool {
         self.wish == Wish::default()
+    }
+
+    /// Returns `false` if no plan can show all rows without a choice. This takes no pass over the
+    /// rows, whereas planning the chart of a long ledger takes dozens.
+    pub(crate) fn may_show_all(&self) -> bool {
+        let has_mark_for_each_row =
+            self.how == How::Each && !self.dimensions.iter().any(Dimension::has_stated_totals);
+        self.has_one_measure && !(has_mark_for_each_row && self.rows.count() > CHART_POINTS_MAX)
     }
 
     /// Returns whether a plan needs no choice of a measure or of rows.

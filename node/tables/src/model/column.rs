@@ -366,8 +366,23 @@ impl Column {
 
     /// Counts the cells of each kind, reading numbers without this unit.
     pub(crate) fn tally(&self, unit: Option<&str>) -> Tally {
-        let (mut tally, is_money) = (Tally::default(), self.is_money());
+        self.tally_until(unit, |_| false)
+    }
+
+    /// Counts as many cells as inference needs. In a column of prose, that is half of them.
+    pub(crate) fn tally_for_inference(&self) -> Tally {
+        // The empty tail counts as one row.
+        let rows = self.codes.len() + 1;
+        self.tally_until(self.unit(), |tally| tally.other_texts() * 2 > rows)
+    }
+
+    fn tally_until(&self, unit: Option<&str>, is_enough: impl Fn(&Tally) -> bool) -> Tally {
+        let mut tally = Tally::default();
+        let is_money = self.is_money();
         for (_, text, rows) in self.used() {
+            if is_enough(&tally) {
+                break;
+            }
             if !self.is_stated_missing(text) {
                 let text = self.unmarked(text);
                 let signed =

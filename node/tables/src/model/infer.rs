@@ -290,6 +290,14 @@ impl Tally {
         self.dates += rows;
     }
 
+    /// Returns a lower bound on the rows that have none of the counted forms. Every type other than
+    /// text needs half of the rows.
+    pub(crate) fn other_texts(&self) -> usize {
+        let amounts = self.currency.map_or(0, |(_, rows)| rows);
+        let words = self.booleans + self.short_booleans + self.seasons + self.geometries;
+        self.rows.saturating_sub(self.numbers + self.bounds + amounts + self.dates + words)
+    }
+
     const fn is_most(&self, count: usize) -> bool {
         count * 2 > self.rows
     }

@@ -266,7 +266,7 @@ fn typed_columns(grid: Grid, headings: Vec<Heading>, rows: &[usize], marks: Mark
         let has_empty_tail = draft.keep_rows(rows);
         let origin = Origin::new(marks, draft.has_numbers_as_text, heading.declared);
         let column = Column::unsorted(heading, draft.values, draft.codes, has_empty_tail);
-        let tally = column.tally(column.unit());
+        let tally = column.tally_for_inference();
         evidence.add(&tally, &column.heading, origin);
         tallied.push((column, tally, origin));
     }

@@ -68,6 +68,10 @@ impl<'t> Dimension<'t> {
             && self.cells.count(usize::MAX, is_number) * 2 > self.column.ranked as usize
     }
 
+    pub(super) const fn has_stated_totals(&self) -> bool {
+        !self.stated_totals.is_empty()
+    }
+
     /// Returns the stated totals among some rows, in ascending order.
     pub(super) fn totals(&self, rows: &Bits) -> Vec<u32> {
         if self.stated_totals.is_empty() {

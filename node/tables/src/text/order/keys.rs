@@ -74,6 +74,15 @@ fn short_key(character: char) -> Option<u8> {
     short.try_into().ok()
 }
 
+/// Returns the [`short_key`] of an ASCII character, in a form that compiles to vector instructions.
+const fn ascii_key(byte: u8) -> u8 {
+    if byte.is_ascii_alphabetic() {
+        byte.to_ascii_lowercase().wrapping_add(129 - b'a')
+    } else {
+        byte.wrapping_add(1)
+    }
+}
+
 /// Strings of bytes that have the order of their texts, one after the other.
 #[derive(Default)]
 struct Keys {
@@ -133,7 +142,16 @@ impl Keys {
     fn add(&mut self, text: &str, bytes: usize) {
         let (mut rest, limit) = (trim(text).chars(), self.bytes.len() + bytes);
         while self.bytes.len() < limit {
-            let from_here = rest.as_str();
+            let is_plain = |byte: &u8| byte.is_ascii() && !byte.is_ascii_digit();
+            let room = limit - self.bytes.len();
+            let count = rest.as_str().bytes().take(room).take_while(is_plain).count();
+            let (plain, from_here) = rest.as_str().split_at(count);
+            self.bytes.extend(plain.bytes().map(ascii_key));
+            if count == room {
+                break;
+            }
+
+            rest = from_here.chars();
             let Some(character) = rest.next() else { break };
             if !character.is_ascii_digit() {
                 self.add_character(character);
