@@ -56,7 +56,7 @@ pub use agencies::{
 pub use basis::PublisherBasis;
 pub use campaigns::{CampaignList, CampaignParty, CampaignProgress, CampaignSummary, NewCampaign};
 pub use check::{CheckReport, Finding, Severity};
-pub use combined::{CombinedEdition, CombinedSources, DataOrigin, MissingRows};
+pub use combined::{CombinedEdition, CombinedSources, DataOrigin, MissingRows, SourceCounts};
 pub use council::{
     ActKind, ActList, ApplicationView, AwaitedView, CardText, CharterView, CouncilReport,
     EndedView, Foresight, KeyChange, MemberView, MotionKind, MotionOutcomes, MotionProgress,

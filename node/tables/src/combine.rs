@@ -17,6 +17,7 @@ mod duplicates;
 mod headings;
 mod merger;
 mod multi_file;
+mod part_list;
 mod profile;
 mod repeats;
 mod survey;
@@ -24,17 +25,12 @@ mod survey;
 mod tests;
 
 use crate::store::spool::Scratch;
-use std::collections::BTreeMap;
 use std::io::{BufWriter, Cursor, Read, Seek, Write};
 
 use self::duplicates::Keys;
 use self::headings::{Origin, outline};
 use self::merger::Merger;
-use crate::limits::{
-    COMBINED_CELLS_MAX, COMBINED_LONGEST_BYTES_MAX, COMBINED_PARTS_MAX,
-    COMBINED_PUBLISHER_ROWS_MAX, COMBINED_ROWS_MAX,
-};
-use crate::specification::{Definition, columns};
+use crate::specification::Definition;
 use crate::store::format::Damaged;
 use crate::store::format::stream::TableWriter;
 use crate::store::{QueryError, TableFile};
@@ -43,7 +39,7 @@ use crate::text::sentence::{Refusal, say};
 pub use digest::rows_digest;
 #[doc(hidden)]
 pub use {
-    multi_file::combine_files,
+    part_list::PartList,
     profile::{MonthProfile, Profile},
     repeats::EqualRows,
 };
@@ -115,9 +111,10 @@ pub fn combine_on_disk(
     scratch: impl Read + Write + Seek + 'static,
     out: &mut impl Write,
 ) -> Result<Combined, QueryError> {
-    let scratch = Scratch::new(scratch);
-    let table = write(definition, title, parts, &scratch, &mut BufWriter::new(out))?;
-    let (equal_rows, _) = repeats::find(parts, &scratch, &mut std::io::sink())?;
+    let parts = PartList::of(parts);
+    let scratch = Scratch::new(scratch, parts.0.len());
+    let table = write(definition, title, &parts, &scratch, &mut BufWriter::new(out))?;
+    let (equal_rows, _) = repeats::find(&parts.0, &scratch, &mut std::io::sink())?;
     Ok(Combined { equal_rows, ..table })
 }
 
@@ -130,30 +127,47 @@ pub fn combine_with_copies(
     scratch: impl Read + Write + Seek + 'static,
     out: &mut impl Write,
 ) -> Result<Combined, QueryError> {
-    let scratch = Scratch::new(scratch);
-    let mut out = BufWriter::with_capacity(WRITE_BYTES, out);
-    let table = write(definition, title, parts, &scratch, &mut out)?;
-    let (equal_rows, copies_bytes) = repeats::find(parts, &scratch, &mut out)?;
-    out.flush()?;
-    Ok(Combined { equal_rows, copies_bytes, ..table })
+    PartList::of(parts).combine(definition, title, scratch, out)
+}
+
+impl PartList {
+    /// Does the same as [`combine_with_copies`].
+    pub fn combine(
+        &self,
+        definition: &Definition,
+        title: &str,
+        scratch: impl Read + Write + Seek + 'static,
+        out: &mut dyn Write,
+    ) -> Result<Combined, QueryError> {
+        let scratch = Scratch::new(scratch, self.0.len());
+        let mut out = BufWriter::with_capacity(WRITE_BYTES, out);
+        let table = write(definition, title, self, &scratch, &mut out)?;
+        let (equal_rows, copies_bytes) = repeats::find(&self.0, &scratch, &mut out)?;
+        out.flush()?;
+        Ok(Combined { equal_rows, copies_bytes, ..table })
+    }
 }
 
 /// Does the work of [`combine`]. It is not generic, so it is optimised with this crate.
 fn write(
     definition: &Definition,
     title: &str,
-    parts: &[Part],
+    list: &PartList,
     scratch: &Scratch,
     out: &mut dyn Write,
 ) -> Result<Combined, QueryError> {
     let blank = headings::blank_part(definition)?;
-    if !parts.iter().all(|part| headings::has_columns_of(&part.table, &blank)) {
-        return Err(QueryError::Storage(Damaged::Content.into()));
+    let parts = &list.0;
+    for part in parts {
+        if !headings::has_columns_of(&part.open()?, &blank) {
+            return Err(QueryError::Storage(Damaged::Content.into()));
+        }
     }
-    if fitting(definition, parts).contains(&false) {
+    if list.fitting(definition).contains(&false) {
         return Err(too_large());
     }
-    let filled: Vec<&Part> = parts.iter().filter(|part| part.table.rows() > 0).collect();
+
+    let filled = list.filled();
     let mut merger = Merger::new(&filled, TableWriter::new(out, scratch)?, scratch);
     let mut keys = Keys::new(&filled, definition.key.len(), scratch);
     let mut duplicates = vec![0; parts.len()];
@@ -177,7 +191,7 @@ fn write(
                 merger.mark(&column, &rows)?;
                 let (mut rows, mut end) = (rows.iter_from(0).peekable(), 0);
                 for (part, count) in parts.iter().zip(&mut duplicates) {
-                    end += part.table.rows();
+                    end += part.rows;
                     while rows.next_if(|row| (*row as usize) < end).is_some() {
                         *count += 1;
                     }
@@ -187,7 +201,7 @@ fn write(
     }
     let mut outline = outline(title, &blank);
     outline.rows = merger.rows();
-    outline.is_cut = parts.iter().any(|part| !part.table.outline().is_whole());
+    outline.is_cut = list.is_cut();
 
     merger.finish(&outline)?;
     Ok(Combined { rows: outline.rows as u64, duplicates, ..Combined::default() })
@@ -196,54 +210,7 @@ fn write(
 /// Returns which parts fit within the limits of a combined table together. The parts that take the
 /// largest share of a limit are left out first.
 pub fn fitting(definition: &Definition, parts: &[Part]) -> Vec<bool> {
-    let width = (definition.columns.len() + columns::ALL.len()) as u64;
-    let limits = [
-        COMBINED_ROWS_MAX.min(COMBINED_CELLS_MAX / width),
-        u32::MAX.into(),
-        COMBINED_LONGEST_BYTES_MAX,
-    ];
-    let mut sizes: Vec<[u64; 3]> = parts.iter().map(|part| size(part, false)).collect();
-    if sizes.iter().map(|[.., longest]| longest).sum::<u64>() > COMBINED_LONGEST_BYTES_MAX {
-        sizes = parts.iter().map(|part| size(part, true)).collect();
-    }
-    let share = |size: &[u64; 3]| {
-        size.iter()
-            .zip(limits)
-            .map(|(size, limit)| (u128::from(*size) << 32) / u128::from(limit.max(1)))
-            .max()
-    };
-    let mut fits = vec![false; parts.len()];
-    let mut order: Vec<_> = sizes.iter().zip(fits.iter_mut().zip(parts)).collect();
-    order.sort_by_key(|(size, _)| share(size));
-    let (mut room, mut count) = (limits, 0);
-    let mut publishers = BTreeMap::<_, u64>::new();
-    for (size @ [rows, ..], (fits, Part { source, .. })) in order {
-        let own = publishers.entry((&source.agency_id, &source.publisher)).or_default();
-        *fits = count < COMBINED_PARTS_MAX
-            && *own + rows <= COMBINED_PUBLISHER_ROWS_MAX
-            && size.iter().zip(room).all(|(size, room)| *size <= room);
-        if *fits {
-            room.iter_mut().zip(size).for_each(|(room, size)| *room -= size);
-            (count, *own) = (count + 1, *own + rows);
-        }
-    }
-    fits
-}
-
-/// Returns a part's rows, the text of its largest column, and the length of its longest cell. Unless
-/// that is `measured`, it is an upper bound that needs no reading.
-fn size(part: &Part, measured: bool) -> [u64; 3] {
-    let scan = part.table.scan();
-    let (mut text, mut longest) = (0, 0);
-    for cells in scan.columns() {
-        let bytes = cells.text_bytes() as u64;
-        text = bytes.max(text);
-        if bytes > longest {
-            // No value is read, and a column that cannot be read fails the merge later.
-            longest = if measured { longest.max(cells.longest().into()) } else { bytes };
-        }
-    }
-    [part.table.rows() as u64, text, longest]
+    PartList::of(parts).fitting(definition)
 }
 
 fn too_large() -> QueryError {

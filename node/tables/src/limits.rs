@@ -314,8 +314,9 @@ pub const EXPRESSION_WORK_MAX: usize = 1 << 34;
 /// Queries and charts have no such limit.
 pub const LOADED_BYTES_MAX: u64 = 72 * 1024 * 1024;
 
-/// The most files in a combined table: a year of monthly files from each of 290 municipalities.
-pub const COMBINED_PARTS_MAX: usize = 4_000;
+/// The most files in a combined table: four and a half years of monthly files from each of 290
+/// municipalities.
+pub const COMBINED_PARTS_MAX: usize = 16_000;
 
 /// The most rows of a combined table. A year of all municipalities' ledgers has 150 million.
 pub const COMBINED_ROWS_MAX: u64 = 200_000_000;

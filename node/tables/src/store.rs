@@ -208,6 +208,11 @@ impl TableFile {
         [&0].into_iter().chain(ends).zip(ends).map(|(start, end)| *start..*end).collect()
     }
 
+    /// Returns what it was opened with, and the place of each column's arrays.
+    pub(crate) fn without_head(&self) -> (Arc<dyn Storage>, Range<u64>, Vec<format::Extent>) {
+        (Arc::clone(&self.storage), self.range.clone(), self.layout.extents.clone())
+    }
+
     pub(crate) fn scan(&self) -> Scan<'_> {
         Scan::stored(&self.layout, &*self.storage)
     }

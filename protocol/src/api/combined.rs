@@ -1,5 +1,7 @@
 //! API types for combined tables: the rows of all datasets that follow one specification.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
 use crate::id::{AgencyId, EntityId, FileId};
@@ -23,6 +25,24 @@ pub struct CombinedSources {
     /// Set while a newer version is being built: changes since this time may be missing.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub as_of: Option<Timestamp>,
+    /// Set in the short form, in which `editions` and `missing` have at most 100 entries.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub counts: Option<SourceCounts>,
+}
+
+/// The sizes of a combined table's lists, however much of them a response has.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct SourceCounts {
+    /// The number of included tables.
+    pub editions: u64,
+    /// The number of files that they are in.
+    pub files: u64,
+    /// The number of their publishers.
+    pub publishers: u64,
+    /// The number of datasets and files that are not included.
+    pub missing: u64,
 }
 
 /// A dataset that follows a specification.
@@ -86,6 +106,36 @@ pub struct MissingRows {
     pub message: String,
     /// Whether this makes the table partial.
     pub partial: bool,
+}
+
+impl CombinedSources {
+    /// The most entries of a list in the short form. Two such lists take about 70 kB.
+    pub const SHORT_LIST_MAX: usize = 100;
+
+    /// Returns the sizes of the full lists.
+    pub fn full_counts(&self) -> SourceCounts {
+        self.counts.unwrap_or_else(|| {
+            let editions = || self.editions.iter();
+            let files: BTreeSet<_> = editions().map(|it| (it.origin.dataset, &it.file)).collect();
+            let publishers: BTreeSet<_> = editions().map(|it| &it.origin.publisher).collect();
+            SourceCounts {
+                editions: self.editions.len() as u64,
+                files: files.len() as u64,
+                publishers: publishers.len() as u64,
+                missing: self.missing.len() as u64,
+            }
+        })
+    }
+
+    /// Returns the short form. Its `missing` begins with the entries that make the table partial.
+    #[must_use]
+    pub fn shortened(mut self) -> Self {
+        self.counts = Some(self.full_counts());
+        self.editions.truncate(Self::SHORT_LIST_MAX);
+        self.missing.sort_by_key(|missing| !missing.partial);
+        self.missing.truncate(Self::SHORT_LIST_MAX);
+        self
+    }
 }
 
 impl DataOrigin {

@@ -39,7 +39,8 @@ impl CombinedTable {
         basis.warnings.extend(warnings::about_absence(self, &tally.scope));
         basis.warnings.extend(self.about_rows(&files, &tally));
         let met = files.iter().zip(&tally.files).filter(|(_, counts)| counts.selected > 0);
-        let met: Vec<_> = met.map(|(file, _)| &file.participant).collect();
+        let mut met: Vec<_> = met.map(|(file, _)| &file.participant).collect();
+        met.dedup_by_key(|participant| participant.named);
         basis.warnings.extend(warnings::about_formats(&self.differing, &met));
         basis.warnings.extend(warnings::about_licences(&met));
         basis.set_notes_apart()

@@ -18,6 +18,10 @@ const AGREEING_MIN: usize = 16;
 /// The most tables that one is compared with for each month.
 const COMPARED_MAX: usize = 32;
 
+/// A table is compared with this many of its publisher's tables on either side, to find out whether
+/// it summarises them. The work would otherwise grow with the square of their number.
+const NEIGHBOURS_MAX: usize = 1_000;
+
 /// A month is outside a file's own period if its fullest month has this many times more rows.
 const STRAY_RATIO: u64 = 10;
 
@@ -102,6 +106,7 @@ fn about_listings(files: &[&IncludedFile]) -> Vec<Doubt> {
 
 /// The amounts of a file, together with those of its publisher's other files for the same period. A ledger
 /// with a file for each account is judged as a whole, because rents and postage differ a thousandfold.
+#[derive(Clone, Copy)]
 struct Ledger {
     median: Option<f64>,
     is_negative: bool,
@@ -111,17 +116,20 @@ impl Ledger {
     /// Returns the ledger of each of one publisher's files.
     fn of_each(files: &[&IncludedFile]) -> Vec<Self> {
         let periods: Vec<Option<DayRange>> = files.iter().map(|file| main_period(file)).collect();
-        let of_file = |(index, period): (usize, &Option<DayRange>)| {
-            let covers = |other: usize| {
-                let both = period.zip(periods[other]);
-                both.is_some_and(|(own, other)| {
-                    own.overlap(other).is_some_and(|it| 4 * it.length() >= 3 * own.length())
-                })
+        let of_period = |own: DayRange| {
+            let covers = |other: DayRange| {
+                own.overlap(other).is_some_and(|it| 4 * it.length() >= 3 * own.length())
             };
-            let parts = (0..files.len()).filter(|other| *other == index || covers(*other));
-            Self::of(&parts.map(|part| files[part]).collect::<Vec<_>>())
+            let parts = files.iter().zip(&periods).filter(|(_, other)| other.is_some_and(covers));
+            Self::of(&parts.map(|(file, _)| *file).collect::<Vec<_>>())
         };
-        periods.iter().enumerate().map(of_file).collect()
+
+        let mut known = BTreeMap::new();
+        let ledgers = files.iter().zip(&periods).map(|(file, period)| match *period {
+            Some(period) => *known.entry(period).or_insert_with(|| of_period(period)),
+            None => Self::of(&[file]),
+        });
+        ledgers.collect()
     }
 
     fn of(parts: &[&IncludedFile]) -> Self {
@@ -263,32 +271,33 @@ fn overlapping(files: &[(usize, &IncludedFile)]) -> Vec<Doubt> {
 /// Finds the tables that summarise a publisher's others: they have the same sum in fewer rows, or
 /// are undated sheets beside dated ones.
 fn summaries(files: &[(usize, &IncludedFile)]) -> Vec<Doubt> {
-    let doubts = files.iter().filter(|(_, file)| file.profile.sum.is_normal()).filter_map(
-        |&(index, file)| {
-            let years = file.days().map(|days| days.widened(12));
-            let is_near = |other: &IncludedFile| {
-                years.zip(other.days()).is_none_or(|(years, days)| years.overlap(days).is_some())
-            };
-            let others: Vec<_> = files
-                .iter()
-                .copied()
-                .filter(|(at, other)| *at != index && is_near(other))
-                .collect();
-            let sheets: Vec<_> =
-                others.iter().copied().filter(|(_, other)| other.edition == file.edition).collect();
-            let is_undated_sheet =
-                years.is_none() && sheets.iter().any(|(_, other)| other.days().is_some());
-            let mut candidates = others.chunks(1).chain([&*sheets, &*others]);
-            let details = candidates
-                .find(|details| adds_up(file, details))
-                .or(is_undated_sheet.then_some(&*sheets))?;
-            Some(Doubt::new(
-                WarningCode::SummaryTable,
-                index,
-                details.iter().map(|(at, _)| *at).collect(),
-            ))
-        },
-    );
+    let with_sums = files.iter().enumerate().filter(|(_, (_, file))| file.profile.sum.is_normal());
+    let doubts = with_sums.filter_map(|(place, &(index, file))| {
+        let neighbours = &files
+            [place.saturating_sub(NEIGHBOURS_MAX)..files.len().min(place + NEIGHBOURS_MAX + 1)];
+        let years = file.days().map(|days| days.widened(12));
+        let is_near = |other: &IncludedFile| {
+            years.zip(other.days()).is_none_or(|(years, days)| years.overlap(days).is_some())
+        };
+        let others: Vec<_> = neighbours
+            .iter()
+            .copied()
+            .filter(|(at, other)| *at != index && is_near(other))
+            .collect();
+        let sheets: Vec<_> =
+            others.iter().copied().filter(|(_, other)| other.edition == file.edition).collect();
+        let is_undated_sheet =
+            years.is_none() && sheets.iter().any(|(_, other)| other.days().is_some());
+        let mut candidates = others.chunks(1).chain([&*sheets, &*others]);
+        let details = candidates
+            .find(|details| adds_up(file, details))
+            .or(is_undated_sheet.then_some(&*sheets))?;
+        Some(Doubt::new(
+            WarningCode::SummaryTable,
+            index,
+            details.iter().map(|(at, _)| *at).collect(),
+        ))
+    });
     doubts.collect()
 }
 

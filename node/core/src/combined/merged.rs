@@ -13,7 +13,7 @@ use blake3::Hash;
 use dela_files::{CheckedFile, ChecksumWriter};
 use dela_protocol::time::Timestamp;
 use dela_tables::basis::Tally;
-use dela_tables::combine::{self, EqualRows, Source};
+use dela_tables::combine::{self, EqualRows, PartList, Source};
 use dela_tables::{Request, TableFile};
 use serde::{Deserialize, Serialize};
 
@@ -25,8 +25,8 @@ use super::{CombineError, Services, coverage, doubts, hash_of};
 use crate::query::specifications::Specification;
 use crate::sandbox::trailer;
 
-/// The most bytes of a trailer, which has about 200 for each part.
-const TRAILER_BYTES_MAX: u64 = 4 * 1024 * 1024;
+/// The most bytes of a trailer, which has about 200 for each chosen table. A plan has up to 40,960.
+const TRAILER_BYTES_MAX: u64 = 16 * 1024 * 1024;
 
 /// The size of the writes.
 const WRITE_BYTES: usize = 256 * 1024;
@@ -103,16 +103,15 @@ impl Merged {
     ) -> Result<Self, CombineError> {
         let Specification { definition, title, .. } = &*choice.specification;
         let parts = choice.included.iter().map(|included| open_part(services, included));
-        let parts = parts.collect::<io::Result<Vec<_>>>()?;
-        let fits = combine::fitting(definition, &parts);
-        let parts = parts.into_iter().zip(&fits).filter_map(|(part, fits)| fits.then_some(part));
-        let (parts, draft) = (parts.collect::<Vec<_>>(), folder.draft()?);
+        let mut parts = parts.collect::<io::Result<PartList>>()?;
+        let fits = parts.retain_fitting(definition);
+        let draft = folder.draft()?;
         let out = BufWriter::with_capacity(WRITE_BYTES, File::create(draft.path())?);
         let mut out = ChecksumWriter::new(out);
         let scratch = tempfile::tempfile_in(draft.path().with_file_name(""))?;
         let combined = match &choice.own_columns {
-            Some(own) => combine::combine_files(&own.layout, &parts, scratch, &mut out)?,
-            None => combine::combine_with_copies(definition, title, &parts, scratch, &mut out)?,
+            Some(own) => parts.combine_files(&own.layout, scratch, &mut out)?,
+            None => parts.combine(definition, title, scratch, &mut out)?,
         };
         let mut counts = combined.duplicates.into_iter().zip(combined.equal_rows);
         let trailer = Trailer {
@@ -174,6 +173,7 @@ impl Merged {
             doubts: Vec::new(),
             file: self.file.clone(),
             sources_json: OnceLock::new(),
+            short_sources_json: OnceLock::new(),
             as_of,
             tally: Arc::clone(&self.tally),
             fingerprint: OnceLock::new(),

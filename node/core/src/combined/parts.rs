@@ -16,6 +16,7 @@ use std::time::Duration;
 use blake3::Hash;
 use dela_files::{Contents, Files, Instructions};
 use dela_tables::combine::Profile;
+use dela_tables::limits::COMBINED_PARTS_MAX;
 use dela_tables::specification::Report;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
@@ -45,7 +46,7 @@ const RETRY_MAX: Duration = Duration::from_secs(10 * 60);
 const FREED_BYTES_MIN: u64 = 4 * 1024 * 1024;
 
 /// The most bytes of reports of one table, which stay in memory: 8 KiB for each of its parts.
-const REPORT_BYTES_MAX: u64 = 64 * 1024 * 1024;
+const REPORT_BYTES_MAX: u64 = 8 * 1024 * COMBINED_PARTS_MAX as u64;
 
 /// A conformed table in a part's file.
 #[derive(Debug, Clone)]
@@ -97,6 +98,8 @@ struct Slots {
     /// Increases whenever an outcome changes.
     generation: u64,
     awaited: usize,
+    /// The file bytes and the report bytes of all parts.
+    sizes: (u64, u64),
     /// The last time that a first attempt began or ended.
     progress_at: Option<Instant>,
 }
@@ -109,13 +112,14 @@ impl Slots {
     fn count(&mut self) {
         self.generation += 1;
         self.awaited = self.by_key.values().filter(|slot| slot.is_awaited).count();
+        let sizes = self.by_key.values().map(|slot| sizes_of(&slot.outcome));
+        self.sizes = sizes.fold((0, 0), |sum, own| (sum.0 + own.0, sum.1 + own.1));
     }
+}
 
-    /// Returns the file bytes and report bytes of all parts.
-    fn sizes(&self) -> (u64, u64) {
-        let parts = self.by_key.values().filter_map(|slot| slot.outcome.as_ref().ok());
-        parts.fold((0, 0), |sum, part| (sum.0 + part.file.bytes(), sum.1 + part.report_bytes))
-    }
+/// Returns the file bytes and the report bytes of an outcome's part.
+fn sizes_of(outcome: &Outcome) -> (u64, u64) {
+    outcome.as_ref().map_or((0, 0), |part| (part.file.bytes(), part.report_bytes))
 }
 
 impl Parts {
@@ -125,7 +129,7 @@ impl Parts {
 
     /// Returns the size of their files.
     pub(super) fn bytes(&self) -> u64 {
-        self.0.borrow().sizes().0
+        self.0.borrow().sizes.0
     }
 
     /// Returns the number of files whose first attempt is still going on.
@@ -173,6 +177,9 @@ impl Parts {
             is_wanted = true;
             let is_same = matches!((&slot.outcome, &outcome), (Err(old), Err(new)) if old == new);
             let was_awaited = core::mem::take(&mut slot.is_awaited);
+            let old = sizes_of(&slot.outcome);
+            let new = sizes_of(&outcome);
+            slots.sizes = (slots.sizes.0 - old.0 + new.0, slots.sizes.1 - old.1 + new.1);
             slot.outcome = outcome;
             if was_awaited {
                 (slots.awaited, slots.progress_at) = (slots.awaited - 1, Some(Instant::now()));
@@ -397,7 +404,7 @@ impl PartJob {
 
     /// Fails if the parts would take more than half of the room. The merged table needs the rest.
     fn demand_room(&self, file_bytes: u64, report_bytes: u64) -> Result<(), Absence> {
-        let (files, reports) = self.entry.parts.0.borrow().sizes();
+        let (files, reports) = self.entry.parts.0.borrow().sizes;
         let fits = files.saturating_add(file_bytes) < self.services.room_bytes / 2
             && reports + report_bytes <= REPORT_BYTES_MAX;
         if fits { Ok(()) } else { Err(Absence::TooLarge) }

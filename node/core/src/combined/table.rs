@@ -62,6 +62,7 @@ pub struct CombinedTable {
     pub(super) differing: Vec<SkippedFile>,
     pub(super) file: SealedFile,
     pub(super) sources_json: OnceLock<String>,
+    pub(super) short_sources_json: OnceLock<String>,
     /// The tally of all its rows.
     pub(super) tally: Arc<Tally>,
     pub(super) fingerprint: OnceLock<blake3::Hash>,
@@ -332,6 +333,15 @@ impl CombinedTable {
         })
     }
 
+    /// Like [`Self::sources_json`], in the [short form](CombinedSources::shortened).
+    #[doc(hidden)]
+    pub fn short_sources_json(&self) -> &str {
+        self.short_sources_json.get_or_init(|| {
+            let short = self.sources_view().shortened();
+            serde_json::to_string(&short).expect("it has only texts and numbers")
+        })
+    }
+
     /// Returns a hash of everything that its results depend on.
     #[doc(hidden)]
     pub fn fingerprint(&self) -> blake3::Hash {
@@ -352,6 +362,7 @@ impl CombinedTable {
             None => self.basis(Tally::clone(&self.tally)).warnings,
         };
         self.sources_json = OnceLock::new();
+        self.short_sources_json = OnceLock::new();
         self.fingerprint = OnceLock::new();
         Arc::new(self)
     }

@@ -141,8 +141,8 @@ fn outdated(as_of: Timestamp) -> Warning {
 
 /// Returns a warning if a dataset whose rows are met has other cells in another format.
 pub(super) fn about_formats(differing: &[SkippedFile], met: &[&Participant]) -> Option<Warning> {
-    let own =
-        differing.iter().filter(|file| met.iter().any(|one| one.named == file.participant.named));
+    let met: BTreeSet<_> = met.iter().map(|participant| participant.named.dataset).collect();
+    let own = differing.iter().filter(|file| met.contains(&file.participant.named.dataset));
     naming(
         WarningCode::RepresentationsDiffer,
         own.map(|file| format!("{} ({})", file.file, file.participant.publisher)),

@@ -10,7 +10,8 @@ use core::ops::Range;
 use std::collections::BTreeMap;
 use std::io;
 
-use super::{Part, Source};
+use super::Source;
+use super::part_list::ListedPart;
 use crate::model::column::Column;
 use crate::store::bits::Bits;
 use crate::text::kind::is_missing;
@@ -67,12 +68,12 @@ fn name(source: &Source) -> (String, String) {
 }
 
 impl<'s> Keys<'s> {
-    pub(super) fn new(parts: &[&Part], key_columns: usize, scratch: &'s Scratch) -> Self {
+    pub(super) fn new(parts: &[&ListedPart], key_columns: usize, scratch: &'s Scratch) -> Self {
         let (mut publishers, mut rows) = (BTreeMap::new(), 0);
-        for Part { table, source } in parts.iter().copied() {
+        for part in parts {
             let new = Publisher { rows: Vec::new(), numbers: None, codes: Spool::new(scratch) };
-            publishers.entry(name(source)).or_insert(new).rows.push(rows..rows + table.rows());
-            rows += table.rows();
+            publishers.entry(name(&part.source)).or_insert(new).rows.push(rows..rows + part.rows);
+            rows += part.rows;
         }
         Self {
             scratch,

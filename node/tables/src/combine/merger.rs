@@ -6,10 +6,11 @@ use crate::store::spool::Scratch;
 use core::ops::Range;
 use std::io;
 
+use super::Source;
 use super::dictionary::{self, Collector};
 use super::duplicates::Keys;
+use super::part_list::ListedPart;
 use super::survey::Survey;
-use super::{Part, Source};
 use crate::model::column::Column;
 use crate::model::table::Table;
 use crate::store::bits::Bits;
@@ -20,7 +21,7 @@ use crate::store::scan::{BLOCK, Cells, Scan};
 /// A combined table that is being written.
 pub(super) struct Merger<'a, 'w> {
     /// The parts that have rows.
-    parts: &'a [&'a Part],
+    parts: &'a [&'a ListedPart],
     writer: TableWriter<'w>,
     scratch: &'w Scratch,
 }
@@ -32,7 +33,7 @@ fn blocks(rows: usize) -> impl Iterator<Item = Range<usize>> {
 
 impl<'a, 'w> Merger<'a, 'w> {
     pub(super) fn new(
-        parts: &'a [&'a Part],
+        parts: &'a [&'a ListedPart],
         writer: TableWriter<'w>,
         scratch: &'w Scratch,
     ) -> Self {
@@ -40,14 +41,14 @@ impl<'a, 'w> Merger<'a, 'w> {
     }
 
     pub(super) fn rows(&self) -> usize {
-        self.parts.iter().map(|part| part.table.rows()).sum()
+        self.parts.iter().map(|part| part.rows).sum()
     }
 
     /// Returns the row after the last of each part.
     fn part_ends(&self) -> Vec<u32> {
         let mut end = 0;
         let ends = self.parts.iter().map(|part| {
-            end += part.table.rows();
+            end += part.rows;
             u32::try_from(end).unwrap_or(u32::MAX)
         });
         ends.collect()
@@ -63,9 +64,13 @@ impl<'a, 'w> Merger<'a, 'w> {
         keys: Option<&mut Keys<'_>>,
     ) -> io::Result<()> {
         let parts = self.parts;
-        let scans: Vec<Scan<'_>> = parts.iter().map(|part| part.table.scan()).collect();
-        let cells: Option<Vec<Cells<'_>>> =
-            scans.iter().zip(indices).map(|(scan, index)| scan.column(*index)).collect();
+        let scans: Vec<Scan<'_>> = parts.iter().map(|part| part.scan()).collect();
+        let cells: Option<Vec<Cells<'_>>> = scans
+            .iter()
+            .zip(parts)
+            .zip(indices)
+            .map(|((scan, part), index)| Some(scan.column_at(blank, *part.extents.get(*index)?)))
+            .collect();
         let written = self.write_cells(blank, &cells.ok_or(Damaged::Content)?, is_term, keys);
         if let Some(fault) = scans.into_iter().find_map(Scan::into_fault) {
             return Err(fault);
@@ -98,7 +103,7 @@ impl<'a, 'w> Merger<'a, 'w> {
         let mut ranked = Vec::new();
         for ((part, cells), merged) in self.parts.iter().zip(cells).zip(merged) {
             let merged = merged.into_vec()?;
-            for block in blocks(part.table.rows()) {
+            for block in blocks(part.rows) {
                 cells.codes(block, &mut codes);
                 for code in &mut codes {
                     *code = *merged.get(*code as usize).ok_or(Damaged::Content)?;
@@ -142,7 +147,7 @@ impl<'a, 'w> Merger<'a, 'w> {
             if amounts.len() != ranked as usize * usize::from(width) {
                 return Err(Damaged::Content.into());
             }
-            for block in blocks(part.table.rows()) {
+            for block in blocks(part.rows) {
                 cells.codes(block, &mut codes);
                 self.writer.add_amounts(&codes, &amounts, width)?;
             }
@@ -155,8 +160,8 @@ impl<'a, 'w> Merger<'a, 'w> {
         let starts = [0].into_iter().chain(self.part_ends());
         let rows =
             self.parts.iter().zip(indices).zip(starts).filter_map(|((part, &index), start)| {
-                let row = part.table.fields().get(index)?.facts.sum_row?;
-                ((row as usize) < part.table.rows()).then(|| start + row)
+                let row = (*part.sum_rows.get(index)?)?;
+                ((row as usize) < part.rows).then(|| start + row)
             });
         rows.collect()
     }
@@ -166,7 +171,7 @@ impl<'a, 'w> Merger<'a, 'w> {
         let parts = self.parts;
         let column = self.add_texts(blank, parts.iter().map(|part| text(&part.source)))?;
         for (part, code) in parts.iter().zip(column.codes.iter()) {
-            for block in blocks(part.table.rows()) {
+            for block in blocks(part.rows) {
                 self.writer.add_codes(&vec![code; block.len()])?;
             }
         }

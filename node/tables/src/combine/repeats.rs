@@ -7,8 +7,8 @@ use foldhash::quality::RandomState;
 use serde::{Deserialize, Serialize};
 use std::io::{self, Write};
 
-use super::Part;
 use super::digest::{hash_rows, terms};
+use super::part_list::ListedPart;
 use crate::store::copies;
 use crate::store::spool::{Scratch, Spool};
 use crate::text::kind::Kind;
@@ -36,18 +36,19 @@ type Entry = [u32; 5];
 ///
 /// The equal rows within a part are one set, and their first row stands for them among the parts.
 pub(super) fn find(
-    parts: &[Part],
+    parts: &[ListedPart],
     scratch: &Scratch,
     out: &mut dyn Write,
 ) -> io::Result<(Vec<EqualRows>, u64)> {
-    let rows: usize = parts.iter().map(|part| part.table.rows()).sum();
+    let rows: usize = parts.iter().map(|part| part.rows).sum();
     let mut buckets: Vec<_> = (0..=rows / BUCKET_ROWS).map(|_| Spool::new(scratch)).collect();
     let state = RandomState::default();
     let mut numbers = 0_u32..;
     let mut bytes = 0;
     for (part, index) in parts.iter().zip(0..) {
-        let scan = part.table.scan();
-        let hashes = hash_rows(part.table.rows(), terms(&scan), |column, code, text| {
+        let table = part.open()?;
+        let scan = table.scan();
+        let hashes = hash_rows(part.rows, terms(&scan), |column, code, text| {
             // One file may have 900.50 where another has 900.5.
             let is_number = column.kind == Kind::Number && code < column.ranked;
             state.hash_one(if is_number { number::shortest(text) } else { text })

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::dictionary::Collector;
 use super::*;
-use crate::limits::{PARSED_NUMBERS_MAX, TOTALS_SEARCHED_MAX};
+use crate::limits::{COMBINED_PARTS_MAX, PARSED_NUMBERS_MAX, TOTALS_SEARCHED_MAX};
 use crate::model::column::Column;
 use crate::model::table::Table;
 use crate::{Hint, read};
@@ -316,9 +316,6 @@ fn the_largest_parts_are_left_out_first() {
     let refused = combine(&definition, "", &parts, &mut Vec::new());
     assert!(matches!(refused, Err(QueryError::Refused(_))));
 
-    let many = vec![parts[1].clone(); COMBINED_PARTS_MAX + 1];
-    assert_eq!(fitting(&definition, &many).iter().position(|it| !it), Some(COMBINED_PARTS_MAX));
-
     // Much text is accepted, but not a long cell in every file.
     for (cells, length, fit) in [(1_000, 1_000, 60), (1, 1024 * 1024, 48)] {
         let mut table = with_rows(cells);
@@ -342,4 +339,23 @@ fn the_digest_ignores_order_and_notation_but_no_cell() {
     ] {
         assert_ne!(digest(other), original, "{other}");
     }
+}
+
+#[test]
+fn a_table_has_as_many_files_as_the_limit_allows() {
+    let definition = ledger();
+    let first = conformed(&definition, &[("Provby", "id;amount\nA1;1,25\n")]).remove(0);
+    let parts = (0..=COMBINED_PARTS_MAX).map(|file| Part {
+        table: first.table.clone(),
+        source: source(&format!("Kommun {}", file % 2), file),
+    });
+    let mut parts: PartList = parts.collect();
+    let fits = parts.retain_fitting(&definition);
+    assert_eq!(fits.iter().position(|it| !it), Some(16_000));
+
+    let mut bytes = Vec::new();
+    let counts = parts.combine(&definition, "", Cursor::new(Vec::new()), &mut bytes).unwrap();
+    bytes.truncate(bytes.len() - usize::try_from(counts.copies_bytes).unwrap());
+    let (sums, _) = query(&open(bytes).unwrap(), "source_publisher__groupby&amount__sum");
+    assert_eq!(sums, ["Kommun 0|10000.00", "Kommun 1|10000.00"]);
 }

@@ -2,7 +2,7 @@
 //!
 //! [`Layout::of`] matches the files' columns by name and gives each a type. An [`Alignment`] then
 //! rewrites one table's numbers and dates in one notation, and
-//! [`combine_files`](crate::combine::combine_files) merges the results.
+//! [`combine_files`](crate::combine::PartList::combine_files) merges the results.
 //!
 //! Invariants:
 //! - The same schemas in the same order give the same layout on every node.

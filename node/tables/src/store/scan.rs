@@ -7,6 +7,7 @@ use core::cell::OnceCell;
 use core::ops::Range;
 use std::borrow::Cow;
 use std::io;
+use std::sync::LazyLock;
 
 use super::{QueryError, Storage};
 use crate::limits::CELL_BYTES_MAX;
@@ -33,7 +34,8 @@ pub(crate) struct Scan<'t> {
     /// The table, or its outline if it is stored.
     pub(crate) table: &'t Table,
     pub(crate) rows: usize,
-    stored: Option<(&'t Layout, &'t dyn Storage)>,
+    layout: Option<&'t Layout>,
+    storage: Option<&'t dyn Storage>,
     fault: OnceCell<io::Error>,
     /// The fields of a table in memory, which are derived on first use.
     fields: Vec<OnceCell<Box<Field>>>,
@@ -53,23 +55,41 @@ pub(crate) struct Cells<'s> {
 impl<'t> Scan<'t> {
     pub(crate) fn in_memory(table: &'t Table) -> Self {
         let fields = vec![OnceCell::new(); table.columns.len()];
-        Self { table, rows: table.rows, stored: None, fault: OnceCell::new(), fields }
+        Self {
+            table,
+            rows: table.rows,
+            layout: None,
+            storage: None,
+            fault: OnceCell::new(),
+            fields,
+        }
     }
 
     pub(crate) const fn stored(layout: &'t Layout, storage: &'t dyn Storage) -> Self {
-        let stored = Some((layout, storage));
         Self {
             table: &layout.outline,
             rows: layout.rows,
-            stored,
+            layout: Some(layout),
+            storage: Some(storage),
             fault: OnceCell::new(),
             fields: Vec::new(),
         }
     }
 
+    /// Reads a stored table whose head is not in memory. Only [`Self::column_at`] gives its cells.
+    pub(crate) fn without_head(rows: usize, storage: &'t dyn Storage) -> Self {
+        static EMPTY: LazyLock<Table> = LazyLock::new(Table::empty);
+        Self { rows, storage: Some(storage), ..Self::in_memory(&EMPTY) }
+    }
+
+    /// Returns the stored cells at `extent`, with the heading and type of `column`.
+    pub(crate) const fn column_at<'s>(&'s self, column: &'s Column, extent: Extent) -> Cells<'s> {
+        Cells { column, index: 0, extent: Some(extent), scan: self }
+    }
+
     pub(crate) fn column(&self, index: usize) -> Option<Cells<'_>> {
-        Some(match self.stored {
-            Some((layout, _)) => Cells {
+        Some(match self.layout {
+            Some(layout) => Cells {
                 column: &layout.fields.get(index)?.column,
                 index,
                 extent: Some(*layout.extents.get(index)?),
@@ -82,17 +102,17 @@ impl<'t> Scan<'t> {
     }
 
     pub(crate) const fn is_stored(&self) -> bool {
-        self.stored.is_some()
+        self.storage.is_some()
     }
 
     /// Returns whether the table is combined from several publishers' files.
     pub(crate) fn is_combined(&self) -> bool {
-        self.stored.is_some_and(|(layout, _)| !layout.part_ends.is_empty())
+        self.layout.is_some_and(|layout| !layout.part_ends.is_empty())
     }
 
     /// Returns the row after the last of each file, if the table is combined.
     pub(crate) fn part_ends(&self) -> &'t [u32] {
-        self.stored.map_or(&[], |(layout, _)| &layout.part_ends)
+        self.layout.map_or(&[], |layout| &layout.part_ends)
     }
 
     /// Returns whether it is a specification's table. A multi-file table has only one publisher.
@@ -138,9 +158,7 @@ impl<'t> Scan<'t> {
 
     /// Reads a range into a buffer. Returns no bytes if this or an earlier read failed.
     fn read<'b>(&self, range: Range<u64>, buffer: &'b mut Vec<u8>) -> &'b [u8] {
-        let Some((_, storage)) = self.stored.filter(|_| self.fault.get().is_none()) else {
-            return &[];
-        };
+        let (Some(storage), None) = (self.storage, self.fault.get()) else { return &[] };
         let length = usize::try_from(range.end.saturating_sub(range.start)).unwrap_or(usize::MAX);
         if length > CELL_BYTES_MAX {
             self.fail(io::ErrorKind::FileTooLarge);
@@ -193,7 +211,7 @@ impl<'t> Scan<'t> {
 impl<'s> Cells<'s> {
     /// Returns the facts about the whole column. In memory, the first call parses every value.
     pub(crate) fn field(&self) -> Option<&'s Field> {
-        if let Some((layout, _)) = self.scan.stored {
+        if let Some(layout) = self.scan.layout {
             return layout.fields.get(self.index);
         }
         let derive = || {

@@ -3,8 +3,11 @@
 use core::cell::{Cell, RefCell};
 use std::io::{self, Read, Seek, SeekFrom, Write};
 
-/// The most bytes of a list that stay in memory. A merge has a list for each of its files.
-const PAGE_BYTES: usize = if cfg!(test) { 16 } else { 16 * 1024 };
+/// The most bytes of a list that stay in memory.
+const PAGE_BYTES_MAX: usize = if cfg!(test) { 16 } else { 16 * 1024 };
+
+/// The same for all lists together. A merge has a list for each of its files.
+const MEMORY_BYTES_MAX: usize = 32 * 1024 * 1024;
 
 trait Pages: Read + Write + Seek {}
 
@@ -13,13 +16,22 @@ impl<T: Read + Write + Seek> Pages for T {}
 /// Temporary storage, whose pages are used again once they have been read.
 pub(crate) struct Scratch {
     file: RefCell<Box<dyn Pages>>,
+    page_bytes: usize,
     end: Cell<u64>,
     free: RefCell<Vec<u64>>,
 }
 
 impl Scratch {
-    pub(crate) fn new(file: impl Read + Write + Seek + 'static) -> Self {
-        Self { file: RefCell::new(Box::new(file)), end: Cell::new(0), free: RefCell::default() }
+    /// Creates the storage for this many lists at a time.
+    pub(crate) fn new(file: impl Read + Write + Seek + 'static, lists: usize) -> Self {
+        // A vector that grows to a power of two wastes no capacity.
+        let share = MEMORY_BYTES_MAX / lists.next_power_of_two();
+        Self {
+            file: RefCell::new(Box::new(file)),
+            page_bytes: share.clamp(size_of::<u32>(), PAGE_BYTES_MAX),
+            end: Cell::new(0),
+            free: RefCell::default(),
+        }
     }
 }
 
@@ -36,14 +48,14 @@ impl<'s> Spool<'s> {
     }
 
     pub(crate) fn extend(&mut self, numbers: impl IntoIterator<Item = u32>) -> io::Result<()> {
-        let Scratch { file, end, free } = self.scratch;
+        let Scratch { file, page_bytes, end, free } = self.scratch;
         for number in numbers {
             self.last.push(number.to_le_bytes());
-            if 4 * self.last.len() == PAGE_BYTES {
+            if 4 * self.last.len() == *page_bytes {
                 let at = free
                     .borrow_mut()
                     .pop()
-                    .unwrap_or_else(|| end.replace(end.get() + PAGE_BYTES as u64));
+                    .unwrap_or_else(|| end.replace(end.get() + *page_bytes as u64));
                 file.borrow_mut().seek(SeekFrom::Start(at))?;
                 file.borrow_mut().write_all(self.last.as_flattened())?;
                 self.pages.push(at);
@@ -58,9 +70,10 @@ impl<'s> Spool<'s> {
         &mut self,
         mut visit: impl FnMut(&[u8]) -> io::Result<()>,
     ) -> io::Result<()> {
-        let (Scratch { file, free, .. }, mut page) = (self.scratch, Vec::new());
+        let Scratch { file, page_bytes, free, .. } = self.scratch;
+        let mut page = Vec::new();
         for at in core::mem::take(&mut self.pages) {
-            page.resize(PAGE_BYTES, 0);
+            page.resize(*page_bytes, 0);
             file.borrow_mut().seek(SeekFrom::Start(at))?;
             file.borrow_mut().read_exact(&mut page)?;
             free.borrow_mut().push(at);
@@ -70,7 +83,8 @@ impl<'s> Spool<'s> {
     }
 
     pub(crate) fn into_vec(mut self) -> io::Result<Vec<u32>> {
-        let mut numbers = Vec::with_capacity(self.pages.len() * PAGE_BYTES / 4 + self.last.len());
+        let count = self.pages.len() * self.scratch.page_bytes / 4 + self.last.len();
+        let mut numbers = Vec::with_capacity(count);
         self.drain(|bytes| {
             numbers.extend(bytes.as_chunks().0.iter().copied().map(u32::from_le_bytes));
             Ok(())
