@@ -9,6 +9,23 @@ use ureq::http::{HeaderMap, Request, header};
 
 use super::{ApiResult, Client, ClientError, PreparedFirst};
 
+/// The parameter for the short form of a combined table's sources.
+const SHORT: &str = "_short";
+
+/// Makes a request with the parameter for the short form. Nodes up to 0.4.0 refuse that, and are
+/// asked again without it.
+pub(crate) fn in_short_form<T>(
+    query: &[(&str, &str)],
+    request: impl Fn(&[(&str, &str)]) -> Result<T, ClientError>,
+) -> Result<T, ClientError> {
+    match request(&[query, &[(SHORT, "true")]].concat()) {
+        Err(error) if error.status() == Some(400) && error.to_string().contains(SHORT) => {
+            request(query)
+        }
+        answer => answer,
+    }
+}
+
 /// The output format of streamed rows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum RowFormat {

@@ -3,8 +3,9 @@
 use std::io::Read;
 
 use dela_protocol::api::{
-    CombinedEdition, MissingRows, PublishReport, SpecificationList, SpecificationView,
+    CombinedEdition, DataOrigin, MissingRows, PublishReport, SpecificationList, SpecificationView,
 };
+use dela_protocol::time::Timestamp;
 use dela_tables::Warning;
 use serde::{Deserialize, Serialize};
 use ureq::http::Method;
@@ -40,6 +41,9 @@ pub(crate) struct Coverage {
     pub(crate) publishers: u64,
     pub(crate) licences: Vec<String>,
     pub(crate) editions: Vec<CoveredEdition>,
+    /// Only the short form has these.
+    #[serde(default)]
+    pub(crate) datasets: Vec<CoveredDataset>,
     pub(crate) missing: Vec<MissingRows>,
     pub(crate) warnings: Vec<Warning>,
 }
@@ -50,6 +54,17 @@ pub(crate) struct CoveredEdition {
     #[serde(flatten)]
     pub(crate) edition: CombinedEdition,
     pub(crate) report: RowCounts,
+}
+
+/// The included tables of one dataset, added up.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct CoveredDataset {
+    #[serde(flatten)]
+    pub(crate) origin: DataOrigin,
+    pub(crate) editions: u64,
+    pub(crate) rows: u64,
+    pub(crate) deviating_rows: u64,
+    pub(crate) issued_at: Timestamp,
 }
 
 /// The part of a file's report that is printed.
@@ -75,8 +90,12 @@ impl Client {
     }
 
     /// `GET /api/v1/specifications/{id}/coverage`: returns the datasets that take part.
-    pub(crate) fn specification_coverage(&self, name: &str) -> ApiResult<Coverage> {
-        self.get(&["specifications", name, "coverage"], &[])
+    pub(crate) fn specification_coverage(
+        &self,
+        name: &str,
+        query: &[(&str, &str)],
+    ) -> ApiResult<Coverage> {
+        self.get(&["specifications", name, "coverage"], query)
     }
 
     /// `POST /api/v1/specifications`: publishes a specification.

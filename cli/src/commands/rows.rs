@@ -17,7 +17,7 @@ use serde_json::value::RawValue;
 pub(super) use self::download::Format;
 use self::grouping::Grouping;
 use crate::args::Global;
-use crate::client::{Answer, Client, ClientError, RowColumn, RowPage, TableName};
+use crate::client::{Answer, Client, ClientError, RowColumn, RowPage, TableName, in_short_form};
 use crate::error::Error;
 use crate::lookup::{DatasetName, EditionName};
 use crate::output::{Cut, Output, Right, Table, clean, count, localised, number, shorten, width};
@@ -302,8 +302,9 @@ impl RowsArgs {
             return self.download(client, table, format, output);
         }
         let limit = self.limit.or(Some(DEFAULT_ROWS).filter(|_| !output.is_json()));
-        let request =
-            || with_query(&self.parameters(limit, self.offset), |it| client.row_page(table, it));
+        // A program that reads the JSON gets the whole lists of sources.
+        let is_whole = output.is_json();
+        let request = || fetch_page(client, table, &self.parameters(limit, self.offset), is_whole);
         let answer = match table {
             TableName::Dataset(_) => request()?,
             TableName::Combined(_) => output.with_spinner("waiting for the node", request)?,
@@ -366,7 +367,7 @@ impl RowsArgs {
     /// Fetches the caveats of a download. Its format cannot carry them, so this requests one row as
     /// JSON.
     fn caveats(&self, client: &Client, table: TableName<'_>) -> Result<Caveats, Error> {
-        let row = with_query(&self.parameters(Some(1), None), |it| client.row_page(table, it))?;
+        let row = fetch_page(client, table, &self.parameters(Some(1), None), false)?;
         Ok(Caveats::of(&row, table))
     }
 
@@ -509,6 +510,21 @@ fn with_query<T>(
 ) -> Result<T, ClientError> {
     let query: Vec<_> = parameters.iter().map(|(name, value)| (*name, value.as_str())).collect();
     request(&query)
+}
+
+/// Requests a page. Unless it must be whole, a combined table's lists of sources may be cut.
+fn fetch_page(
+    client: &Client,
+    table: TableName<'_>,
+    parameters: &[(&str, String)],
+    is_whole: bool,
+) -> Result<Answer<RowPage>, ClientError> {
+    with_query(parameters, |query| match table {
+        TableName::Combined(_) if !is_whole => {
+            in_short_form(query, |it| client.row_page(table, it))
+        }
+        _ => client.row_page(table, query),
+    })
 }
 
 /// Formats a JSON value as a table cell. Numbers keep their digits exactly.

@@ -1,6 +1,5 @@
 //! `dela sql`: runs an SQL query on tables of any publishers.
 
-use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use clap::Args;
@@ -8,7 +7,7 @@ use dela_protocol::api::{PublisherBasis, SqlQuery, SqlSource};
 
 use super::rows::{Format, is_specification, print_basis, print_table, shown};
 use crate::args::Global;
-use crate::client::Client;
+use crate::client::{Client, in_short_form};
 use crate::error::Error;
 use crate::lookup::DatasetName;
 use crate::output::{Output, clean, count, localised};
@@ -67,7 +66,12 @@ impl SqlArgs {
         ];
         let options: Vec<_> =
             options.into_iter().filter_map(|(is_set, option)| is_set.then_some(option)).collect();
-        let answer = output.with_spinner("waiting for the node", || client.sql(&query, &options));
+        // A program that reads the JSON gets the whole lists of sources.
+        let is_whole = output.is_json() && format.is_none();
+        let request = |options: &[(&str, &str)]| client.sql(&query, options);
+        let answer = output.with_spinner("waiting for the node", || {
+            if is_whole { request(&options) } else { in_short_form(&options, request) }
+        });
         let answer = answer.map_err(|error| {
             let may_lack_table = self.tables.is_empty() && error.status() == Some(400);
             let hint = "name each table of the query, as in `--table t=DATASET` for `FROM t`";
@@ -76,11 +80,8 @@ impl SqlArgs {
         let result = &answer.value;
         if let Some(format) = format {
             // A download has no place for the warnings, so it is a second query on the same editions.
-            for SqlSource { name, specification, rows, .. } in &result.sources {
-                query.set(
-                    &format!("{name}.{}", specification.map_or("edition", |_| "version")),
-                    &rows.version,
-                );
+            for source in &result.sources {
+                pin(&mut query, source);
             }
             format.write(
                 client.sql_download(&query, &[("_format", format.name())])?,
@@ -100,23 +101,8 @@ impl SqlArgs {
         }
         let ResultBasis { basis, notes } = answer.extension();
         print_basis(&basis, &notes, output);
-        for SqlSource { name, title, rows, .. } in &result.sources {
-            let all: BTreeSet<&String> =
-                rows.editions.iter().map(|it| &it.origin.publisher).collect();
-            let from = all
-                .first()
-                .filter(|_| all.len() == 1)
-                .map_or_else(|| format!("{} publishers", all.len()), |it| (*it).clone());
-            let licences = if rows.licences.is_empty() {
-                "no licence stated".to_owned()
-            } else {
-                rows.licences.join(", ")
-            };
-            let files = match rows.editions.as_slice() {
-                [only] => format!("{}, edition {}", only.file, only.edition.short()),
-                several => format!("{} files", several.len()),
-            };
-            output.say(&clean(&format!("{name}: {title}, from {from} ({licences}); {files}")));
+        for source in &result.sources {
+            output.say(&clean(&describe(source)));
         }
         Ok(())
     }
@@ -154,4 +140,37 @@ impl SqlArgs {
         }
         Ok(query)
     }
+}
+
+/// Makes a query read the same rows of a table as an earlier result did.
+fn pin(query: &mut SqlQuery, source: &SqlSource) {
+    let Some(table) = query.tables.get_mut(&source.name) else { return };
+    let version = Some(source.rows.version.clone());
+    if source.specification.is_some() {
+        table.version = version;
+    } else if let Some(edition) = source.edition {
+        table.file.clone_from(&source.file);
+        table.edition = Some(edition.to_string());
+    } else {
+        table.edition = version;
+    }
+}
+
+/// Names the publishers, the licences and the files of a table in one line.
+fn describe(SqlSource { name, title, rows, .. }: &SqlSource) -> String {
+    let counts = rows.full_counts();
+    let from = match rows.editions.first() {
+        Some(first) if counts.publishers == 1 => first.origin.publisher.clone(),
+        _ => format!("{} publishers", counts.publishers),
+    };
+    let licences = if rows.licences.is_empty() {
+        "no licence stated".to_owned()
+    } else {
+        rows.licences.join(", ")
+    };
+    let files = match rows.editions.as_slice() {
+        [only] => format!("{}, edition {}", only.file, only.edition.short()),
+        _ => format!("{} files", counts.editions),
+    };
+    format!("{name}: {title}, from {from} ({licences}); {files}")
 }

@@ -26,6 +26,7 @@ use super::{Answer, get, send, write};
 mod batches;
 mod gaps;
 mod responses;
+mod short;
 mod sums;
 
 const IRI: &str = "https://spec.example/ledger";

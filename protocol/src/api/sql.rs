@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::CombinedSources;
-use crate::id::EntityId;
+use crate::id::{EntityId, FileId};
 
 /// An SQL query with its tables.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -51,6 +51,12 @@ pub struct SqlSource {
     pub title: String,
     /// The id of the specification, if it is a combined table.
     pub specification: Option<EntityId>,
+    /// For a multi-file table: its name.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub file: Option<String>,
+    /// For a multi-file table: the hash that selects the same editions of all its files again.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub edition: Option<FileId>,
     /// Its editions and licences. The version of a single file is the hash of its edition.
     #[serde(flatten)]
     pub rows: CombinedSources,

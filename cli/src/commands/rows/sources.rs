@@ -1,7 +1,5 @@
 //! Prints the sources of a combined table on stderr: its publishers, its licences and its gaps.
 
-use std::collections::BTreeSet;
-
 use dela_protocol::api::{CombinedSources, MissingRows};
 
 use crate::output::{Output, clean, count};
@@ -18,7 +16,7 @@ pub(super) fn print(sources: &CombinedSources, specification: &str, output: &mut
     }
     output.say(&summary(sources));
     if missing.len() > MISSING_SHOWN_MAX {
-        let all = missing.len();
+        let all = sources.full_counts().missing;
         output
             .suggest(&format!("`dela spec show {specification}` lists all {all} that are missing"));
     }
@@ -30,9 +28,7 @@ fn missing_line(missing: &MissingRows) -> String {
 }
 
 fn summary(sources: &CombinedSources) -> String {
-    let editions = || sources.editions.iter();
-    let publishers: BTreeSet<_> = editions().map(|it| &it.origin.publisher).collect();
-    let files: BTreeSet<_> = editions().map(|it| (it.origin.dataset, &it.file)).collect();
+    let counts = sources.full_counts();
     let licences = match sources.licences.as_slice() {
         [] => "no licence stated".to_owned(),
         [only] => format!("licence {only}"),
@@ -40,8 +36,8 @@ fn summary(sources: &CombinedSources) -> String {
     };
     let summary = format!(
         "sources: {} from {}; {licences}; version {}",
-        count(files.len() as u64, "file", "files"),
-        count(publishers.len() as u64, "publisher", "publishers"),
+        count(counts.files, "file", "files"),
+        count(counts.publishers, "publisher", "publishers"),
         sources.version
     );
     clean(&summary).to_string()

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use clap::Args;
-use dela_protocol::api::SpecificationView;
+use dela_protocol::api::{DataOrigin, SpecificationView};
 
 use super::{explain, parse_name};
 use crate::args::Global;
-use crate::client::Coverage;
+use crate::client::{Coverage, CoveredEdition, in_short_form};
 use crate::error::Error;
 use crate::output::{Cut, Left, Output, Right, Table, clean, count, moment, number};
 
@@ -36,8 +36,11 @@ impl ShowArgs {
         if !output.is_json() {
             show(&answer.value, output)?;
         }
+        let id = answer.value.id.to_string();
+        let request = |query: &[(&str, &str)]| client.specification_coverage(&id, query);
+        let is_whole = output.is_json();
         let coverage = output.with_spinner("The node is combining the files", || {
-            client.specification_coverage(&answer.value.id.to_string())
+            if is_whole { request(&[]) } else { in_short_form(&[], request) }
         })?;
         if output.is_json() {
             let members = answer.json.trim_end().strip_suffix('}').unwrap_or("{");
@@ -85,6 +88,54 @@ fn show(view: &SpecificationView, output: &mut Output) -> Result<(), Error> {
     Ok(output.table(&table)?)
 }
 
+/// Lists the included files, or their datasets if the node has not listed all files.
+fn show_included(coverage: &Coverage, output: &mut Output) -> Result<(), Error> {
+    let editions: u64 = coverage.datasets.iter().map(|dataset| dataset.editions).sum();
+    let is_by_dataset = editions > coverage.editions.len() as u64;
+    let mut table = Table::new([
+        Left("DATASET"),
+        Cut("PUBLISHER"),
+        if is_by_dataset { Right("FILES") } else { Cut("FILE") },
+        Right("ROWS"),
+        Right("DEVIATING"),
+        Left("SHARED"),
+    ]);
+    let mut attached = BTreeMap::new();
+    let mut add = |origin: &DataOrigin, files, rows, deviating_rows, issued_at| {
+        table.row([
+            origin.dataset.short(),
+            origin.publisher.clone(),
+            files,
+            number(rows),
+            number(deviating_rows),
+            moment(issued_at),
+        ]);
+        if origin.attached {
+            attached.insert(origin.dataset, origin.agency_name.clone());
+        }
+    };
+    if is_by_dataset {
+        for one in &coverage.datasets {
+            add(&one.origin, number(one.editions), one.rows, one.deviating_rows, one.issued_at);
+        }
+    } else {
+        for CoveredEdition { edition, report } in &coverage.editions {
+            let file = edition.file.clone();
+            add(&edition.origin, file, edition.rows, report.deviating_rows, edition.issued_at);
+        }
+    }
+    output.table(&table)?;
+
+    for (dataset, lister) in attached {
+        let id = dataset.short();
+        output.line(&clean(&format!("{id} was attached by {lister}, not by its publisher")))?;
+    }
+    if is_by_dataset {
+        output.suggest("`--json` lists every file");
+    }
+    Ok(())
+}
+
 fn show_coverage(coverage: &Coverage, output: &mut Output) -> Result<(), Error> {
     output.line("")?;
     if coverage.editions.is_empty() && coverage.missing.is_empty() {
@@ -96,38 +147,7 @@ fn show_coverage(coverage: &Coverage, output: &mut Output) -> Result<(), Error> 
     output.heading(&format!("{rows} from {publishers}{partial}"))?;
     output.field("licences", &coverage.licences.join(", "))?;
     if !coverage.editions.is_empty() {
-        let mut table = Table::new([
-            Left("DATASET"),
-            Cut("PUBLISHER"),
-            Cut("FILE"),
-            Right("ROWS"),
-            Right("DEVIATING"),
-            Left("SHARED"),
-        ]);
-        for one in &coverage.editions {
-            let (edition, origin) = (&one.edition, &one.edition.origin);
-            table.row([
-                origin.dataset.short(),
-                origin.publisher.clone(),
-                edition.file.clone(),
-                number(edition.rows),
-                number(one.report.deviating_rows),
-                moment(edition.issued_at),
-            ]);
-        }
-        output.table(&table)?;
-        let origins = coverage.editions.iter().map(|one| &one.edition.origin);
-        let attached: BTreeMap<_, _> = origins
-            .filter(|origin| origin.attached)
-            .map(|origin| (origin.dataset, origin))
-            .collect();
-        for (dataset, origin) in attached {
-            let id = dataset.short();
-            let lister = &origin.agency_name;
-            output.line(&crate::output::clean(&format!(
-                "{id} was attached by {lister}, not by its publisher"
-            )))?;
-        }
+        show_included(coverage, output)?;
     }
 
     if !coverage.missing.is_empty() {

@@ -256,6 +256,8 @@ impl Tables {
                 Text::in_languages(titles.unwrap_or_default(), &["sv", "en"])
                     .unwrap_or(&merged.description().name)
                     .clone_into(&mut source.title);
+                source.file = Some(merged.description().name.clone());
+                source.edition = Some(merged.description().edition);
                 source.rows = merged.sources_view();
             }
             Origin::Edition(shared, index) => {

@@ -109,7 +109,8 @@ fn licence_list(licences: &[String]) -> String {
 /// The table has the rows of all datasets that follow the specification, with their source in the
 /// `source_` columns. Filters, aggregates, formats and limits are those of a dataset's `rows`.
 ///
-/// A JSON response also has `partial`, `version`, `editions`, `licences` and `missing`. Its `next`
+/// A JSON response also has `partial`, `version`, `editions`, `licences` and `missing`. The lists
+/// of a national table take megabytes, so use `_short=true` unless you need them whole. Its `next`
 /// is a path on the same node. Every format has the headers `X-Table-Partial`, `X-Table-Version`,
 /// `X-Table-Missing` and `X-Table-Licences`, and a `Link` to `coverage`.
 ///

@@ -13,7 +13,7 @@ use axum::response::Response;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-pub(crate) use self::options::RowOptions;
+pub(crate) use self::options::{RowOptions, SHORT};
 use self::page::RowPage;
 pub(crate) use self::parameters::{
     ConditionParameters, FormatParameters, RowParameters, TableParameters,

@@ -30,6 +30,10 @@ struct ResultParameters {
     /// Fail if a combined table is partial
     #[param(rename = "_complete")]
     complete: Option<bool>,
+    /// In JSON, list at most 100 `editions` and 100 `missing` of each table, and give their full
+    /// numbers in `counts`
+    #[param(rename = "_short")]
+    short: Option<bool>,
     /// Fail if the result has a warning, other than about licences
     #[param(rename = "_strict")]
     strict: Option<bool>,

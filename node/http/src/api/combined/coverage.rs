@@ -2,20 +2,22 @@
 
 use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse as _, Response};
-use dela_core::combined::{CombinedTable, MissingData, origin};
-use dela_protocol::api::{CombinedEdition, DataOrigin, MissingRows};
+use dela_core::combined::{CombinedTable, IncludedFile, MissingData, origin};
+use dela_protocol::api::{CombinedEdition, CombinedSources, DataOrigin, MissingRows};
 use dela_protocol::id::{AgencyId, EntityId};
+use dela_protocol::time::Timestamp;
 use dela_tables::Warning;
 use dela_tables::specification::Report;
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::describe;
+use crate::api::rows::SHORT;
 use crate::app::App;
 use crate::error::{ApiError, ApiResult};
 use crate::public_url::PublicAddress;
 use crate::request::openapi::SpecificationPath;
-use crate::request::{NoParameters, Segment, blocking_query};
+use crate::request::{Parameters, Segment, blocking_query};
 
 /// The sources of a combined table.
 #[derive(Debug, Serialize, ToSchema)]
@@ -36,6 +38,10 @@ pub(crate) struct Coverage {
     licences: Vec<String>,
     /// The included tables, in the order of their rows.
     editions: Vec<CoveredEdition>,
+    /// In the short form: every dataset that has rows in the table. `editions` then has only the
+    /// first 100 tables.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    datasets: Option<Vec<CoveredDataset>>,
     /// The datasets and files that follow the specification, but are not included.
     missing: Vec<MissingRows>,
     /// The records that this node lacks. They may add or change rows, so the table is partial.
@@ -62,6 +68,33 @@ pub(crate) struct CoveredEdition {
     /// `missing_required`, `deviations`, `coordinates`, `period` and `warnings`.
     #[schema(value_type = Object)]
     report: Report,
+}
+
+/// The included tables of one dataset, added up.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct CoveredDataset {
+    #[serde(flatten)]
+    origin: DataOrigin,
+    /// The number of its included tables.
+    editions: u64,
+    /// The number of their rows.
+    rows: u64,
+    /// The number of those rows that deviate from the specification.
+    deviating_rows: u64,
+    /// The time at which the newest of them was published.
+    issued_at: Timestamp,
+}
+
+impl CoveredDataset {
+    fn of(tables: &[IncludedFile]) -> Option<Self> {
+        Some(Self {
+            origin: origin(&tables.first()?.participant),
+            editions: tables.len() as u64,
+            rows: tables.iter().map(|table| table.report.rows).sum(),
+            deviating_rows: tables.iter().map(|table| table.report.deviating_rows).sum(),
+            issued_at: tables.iter().map(|table| table.issued_at).max()?,
+        })
+    }
 }
 
 /// A file or table that is left out without making the table partial.
@@ -99,8 +132,10 @@ pub(crate) struct AbsentMunicipality {
 }
 
 impl Coverage {
-    fn of(combined: &CombinedTable) -> Self {
-        let editions = combined.sources.iter().map(|source| CoveredEdition {
+    fn of(combined: &CombinedTable, is_short: bool) -> Self {
+        let listed = if is_short { CombinedSources::SHORT_LIST_MAX } else { usize::MAX };
+        let datasets = combined.sources.chunk_by(|a, b| a.participant.named == b.participant.named);
+        let editions = combined.sources.iter().take(listed).map(|source| CoveredEdition {
             edition: source.view(),
             duplicates: source.duplicates,
             report: Report::clone(&source.report),
@@ -128,6 +163,7 @@ impl Coverage {
             publishers: combined.publishers() as u64,
             licences: combined.licences(),
             editions: editions.collect(),
+            datasets: is_short.then(|| datasets.filter_map(CoveredDataset::of).collect()),
             missing: combined.missing.iter().map(MissingData::view).collect(),
             missing_records: missing_records.collect(),
             skipped: skipped.collect(),
@@ -146,18 +182,24 @@ impl Coverage {
     path = "/api/v1/specifications/{id}/coverage",
     operation_id = "combined_coverage",
     tag = "specifications",
-    params(SpecificationPath),
+    params(
+        SpecificationPath,
+        ("_short" = Option<bool>, Query,
+            description = "Add up the included tables of each dataset, and list only the first 100"),
+    ),
     responses((status = 200, body = Coverage, description = "The coverage"))
 )]
 pub(crate) async fn coverage(
     app: App,
     Segment(id): Segment,
     here: PublicAddress,
-    _: NoParameters,
+    mut parameters: Parameters,
 ) -> ApiResult<Response> {
+    let is_short = parameters.flag(SHORT)?;
+    parameters.finish()?;
     let combined = app.combined(&id).await?;
     blocking_query(move || {
-        let body = serde_json::to_vec(&Coverage::of(&combined));
+        let body = serde_json::to_vec(&Coverage::of(&combined, is_short));
         let body = body.map_err(|error| ApiError::internal(&error))?;
         let mut response = ([(CONTENT_TYPE, "application/json")], body).into_response();
         describe(&combined, &here, response.headers_mut());

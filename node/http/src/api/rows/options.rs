@@ -1,4 +1,5 @@
-//! The options of a table query that concern its response: the format, `_typed` and `_strict`.
+//! The options of a table query that concern its response: the format, `_typed`, `_short` and
+//! `_strict`.
 
 use axum::http::Uri;
 use dela_tables::{Csv, ExportFormat};
@@ -6,6 +7,9 @@ use dela_tables::{Csv, ExportFormat};
 use super::download::Format;
 use crate::error::ApiResult;
 use crate::request::table::{ESCAPE_FORMULAS, TableRequest};
+
+/// The parameter that requests the short form of a response.
+pub(crate) const SHORT: &str = "_short";
 
 pub(super) const PARQUET: Format = Format::Rows(ExportFormat::Parquet);
 
@@ -29,6 +33,8 @@ pub(crate) struct RowOptions {
     pub(crate) is_strict: bool,
     /// Whether values have the types of their columns, instead of the form that they have in the file.
     pub(super) is_typed: bool,
+    /// Whether the lists of sources are cut, and counted.
+    pub(super) is_short: bool,
 }
 
 impl RowOptions {
@@ -53,7 +59,8 @@ impl RowOptions {
             if is_typed && let Some(Format::Rows(rows)) = &mut format {
                 *rows = rows.typed();
             }
-            Ok(Self { format, is_typed, is_strict: given.flag("_strict")? })
+            let is_short = given.flag(SHORT)?;
+            Ok(Self { format, is_typed, is_short, is_strict: given.flag("_strict")? })
         });
         Ok((options?, question))
     }

@@ -17,6 +17,7 @@ use serde::Serialize;
 use serde_json::value::RawValue;
 use utoipa::ToSchema;
 
+use super::RowOptions;
 use crate::error::{ApiError, ApiResult};
 use crate::tables::response::{ANSWER_BYTES_MAX, Answer, too_long};
 
@@ -241,11 +242,18 @@ fn to_json(value: &impl Serialize) -> ApiResult<String> {
 }
 
 /// Returns the JSON object that describes where a table's rows come from.
-pub(super) fn origin_json(table: &OpenTable) -> ApiResult<Cow<'_, str>> {
+pub(super) fn origin_json(table: &OpenTable, is_short: bool) -> ApiResult<Cow<'_, str>> {
     Ok(match table.origin() {
+        Origin::Combined(combined) if is_short => combined.short_sources_json().into(),
         Origin::Combined(combined) => combined.sources_json().into(),
         Origin::Sql(sql) => {
-            to_json(&QueryOrigin { partial: table.is_partial(), sources: &sql.sources })?.into()
+            let mut sources = Cow::from(&sql.sources);
+            if is_short {
+                for source in sources.to_mut() {
+                    source.rows = core::mem::take(&mut source.rows).shortened();
+                }
+            }
+            to_json(&QueryOrigin { partial: table.is_partial(), sources: &sources })?.into()
         }
         Origin::Edition(shared, index) => {
             to_json(&FileOrigin::new(&shared.name, shared.edition.file, *index, table.version()))?
@@ -266,7 +274,7 @@ pub(super) fn body(
     request: &Request,
     rows: Rows,
     next: Option<&str>,
-    is_typed: bool,
+    RowOptions { is_typed, is_short, .. }: RowOptions,
 ) -> ApiResult<Vec<u8>> {
     let warnings = rows.warnings().into_iter().map(ResultWarning::from);
     let notes: Vec<_> = rows.notes().into_iter().map(ResultWarning::from).collect();
@@ -292,7 +300,7 @@ pub(super) fn body(
     let fields = cursor.fields().to_vec();
     let batch = cursor.into_batch(ANSWER_BYTES_MAX)?.ok_or_else(|| too_long("_limit"))?;
     let mut body = Answer::default();
-    write!(body, "{{{},{},\"rows\":", fields_of(&head), fields_of(&origin_json(table)?))
+    write!(body, "{{{},{},\"rows\":", fields_of(&head), fields_of(&origin_json(table, is_short)?))
         .and_then(|()| match table.origin() {
             Origin::Sql(_) => write_lists(&batch, &fields, &mut body),
             _ if is_typed => write_typed_json(&batch, &fields, &mut body),

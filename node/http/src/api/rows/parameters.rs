@@ -86,4 +86,7 @@ pub(crate) struct ConditionParameters {
     /// Return an error instead of a partial result
     #[param(rename = "_complete", required = false)]
     complete: bool,
+    /// In JSON, list at most 100 `editions` and 100 `missing`, and give their full numbers in `counts`
+    #[param(rename = "_short", required = false)]
+    short: bool,
 }

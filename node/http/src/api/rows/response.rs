@@ -73,7 +73,7 @@ async fn answer(
     let is_compressible = options.format.is_none_or(Format::is_text) && !is_for_ranges(&parts);
     let paging = Paging::new(&table, here, &parts);
     let mut response = match options.format {
-        None => respond_with_page(&app, table, request, options.is_typed, paging, parts).await?,
+        None => respond_with_page(&app, table, request, options, paging, parts).await?,
         Some(format) => {
             let is_whole = request.warnings.is_empty()
                 && question.non_empty_pairs().all(|(name, _)| name == EDITION);
@@ -100,7 +100,7 @@ async fn respond_with_page(
     app: &App,
     table: OpenTable,
     request: Request,
-    is_typed: bool,
+    options: RowOptions,
     paging: Paging,
     parts: Parts,
 ) -> ApiResult<Response> {
@@ -108,9 +108,8 @@ async fn respond_with_page(
     let key = tag.as_ref().filter(|_| request.is_grouped()).map(|tag| {
         let key = Version::of("groups").with(tag).with(paging.url(0));
         match table.origin() {
-            Origin::Combined(combined) => key.with(combined.fingerprint().as_bytes()).entity_tag(),
             Origin::MultiFile(merged) => key.with(merged.fingerprint().as_bytes()).entity_tag(),
-            Origin::Edition(..) | Origin::Sql(_) => key.entity_tag(),
+            Origin::Combined(_) | Origin::Edition(..) | Origin::Sql(_) => key.entity_tag(),
         }
     });
     let page = blocking_query(move || {
@@ -121,7 +120,7 @@ async fn respond_with_page(
             // Such a body is the same on every node, so it has no absolute URL.
             Origin::Combined(_) | Origin::Sql(_) => paging.path(after),
         });
-        let body = page::body(&table, &request, rows, next.as_deref(), is_typed)?;
+        let body = page::body(&table, &request, rows, next.as_deref(), options)?;
         let response = ([(CONTENT_TYPE, "application/json")], body).into_response();
         Ok::<_, ApiError>(summary.add_to(response, &paging))
     });
@@ -174,7 +173,12 @@ fn entity_tag(table: &OpenTable, parts: &Parts, metadata: &str) -> ApiResult<Opt
     let version = Version::of("rows").with(parts.uri.to_string()).with(metadata);
     // Another file changes the warnings, although the rows stay the same.
     let version = version.with(serde_json::json!(table.notices().to_vec()).to_string());
-    Ok(Some(version.with(&*page::origin_json(table)?).entity_tag()))
+    let version = match table.origin() {
+        // Its list of sources may have megabytes, which are hashed only once.
+        Origin::Combined(combined) => version.with(combined.fingerprint().as_bytes()),
+        _ => version.with(&*page::origin_json(table, false)?),
+    };
+    Ok(Some(version.entity_tag()))
 }
 
 /// Responds with status 304 if the client has the result with this tag, without running the query.

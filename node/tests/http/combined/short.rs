@@ -1,0 +1,61 @@
+//! The short form of a combined table's sources.
+
+use std::fmt::Write as _;
+
+use serde_json::json;
+
+use super::{JOINS, Ledgers, each, ok, until};
+use crate::http::{get, write};
+
+/// Adds a dataset with more files than the short form lists.
+async fn many_files() -> Ledgers {
+    let ledgers = Ledgers::with_files().await;
+    ledgers.describe("west", "Västby", JOINS).await;
+    for file in 0..99 {
+        let rows = format!("id;datum;leverantör;belopp\nV{file};2025-03-01;Taxi AB;{file},00\n");
+        ledgers.put("west", &format!("{file:02}.csv"), rows).await;
+    }
+    ledgers
+}
+
+#[tokio::test]
+async fn the_short_form_cuts_the_lists_and_counts_them() {
+    let ledgers = many_files().await;
+    let mut empty = String::new();
+    for number in 0..101 {
+        writeln!(empty, "{}", super::turtle(&format!("empty-{number}"), "Östby", JOINS)).unwrap();
+    }
+    ok(&write(&ledgers.node, "POST", "/api/v1/imports", "text/turtle", &empty).await);
+    ledgers.put("north", "ledger-2.csv", "a;b\n1;2\n").await;
+
+    ledgers.get("rows").await;
+    until(|| ledgers.node.app.combiner().figures().files_waiting == 0).await;
+
+    let whole = ok(&ledgers.get("rows?belopp__sum").await);
+    assert_eq!(each(&whole["editions"], "file").len(), 102);
+    assert_eq!(each(&whole["missing"], "reason").len(), 102);
+    assert_eq!(whole.get("counts"), None);
+
+    let counts = json!({"editions": 102, "files": 102, "publishers": 3, "missing": 102});
+    let short = ok(&ledgers.get("rows?belopp__sum&_short=true").await);
+    assert_eq!(short["counts"], counts);
+    assert_eq!(each(&short["editions"], "file"), each(&whole["editions"], "file")[..100]);
+    assert_eq!(each(&short["missing"], "reason").len(), 100);
+    assert_eq!(short["missing"][0]["file"], "ledger-2.csv", "it makes the table partial");
+    for field in ["rows", "partial", "version", "licences", "warnings", "basis"] {
+        assert_eq!(short[field], whole[field], "{field}");
+    }
+
+    let coverage = ok(&ledgers.get("coverage?_short=true").await);
+    assert_eq!(each(&coverage["editions"], "file").len(), 100);
+    assert_eq!(each(&coverage["missing"], "reason").len(), 102);
+    assert_eq!(each(&coverage["datasets"], "publisher"), ["Norrby", "Sydby", "Västby"]);
+    let west = &coverage["datasets"][2];
+    assert_eq!([&west["editions"], &west["rows"]], [99, 99]);
+    assert_eq!(ok(&ledgers.get("coverage").await).get("datasets"), None);
+
+    let sql = format!("/api/v1/sql?sql=SELECT+count(*)+FROM+t&t.specification={}", ledgers.id);
+    let result = ok(&get(&ledgers.node, &format!("{sql}&_short=true")).await);
+    assert_eq!(result["sources"][0]["counts"], counts);
+    assert_eq!(each(&result["sources"][0]["editions"], "file").len(), 100);
+}
