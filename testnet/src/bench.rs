@@ -61,6 +61,12 @@ const MUNICIPALITIES: (u64, u64) = (290, 10_000);
 /// The same in a quick run: one municipality for each style of file.
 const MUNICIPALITIES_QUICK: (u64, u64) = (5, 100);
 
+/// The monthly files of each municipality in the night benchmark.
+const MONTHS: u64 = 36;
+
+/// The same in a quick run.
+const MONTHS_QUICK: u64 = 3;
+
 /// The files in the replica benchmarks.
 const FILES: usize = 10_000;
 
@@ -100,6 +106,9 @@ pub struct Arguments {
     /// Give each of those ledgers this many rows (default 10,000)
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(100..=690_000))]
     municipality_rows: Option<u64>,
+    /// Divide each ledger of the night benchmark into this many monthly files (default 36)
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=120))]
+    months: Option<u64>,
     /// Use this many files in movement and replica-idle (default 10,000), and a hundred times as
     /// many in replica-planner
     // A hundred times the maximum is the most that a planner lists.
@@ -178,7 +187,7 @@ enum Measurement {
     TableVisitors,
     /// Time and memory of a table combined from many files, beside one table of the same rows
     Combined,
-    /// Response times of a combined table while every publisher shares a new edition
+    /// Costs of a national table of monthly files, also while every publisher shares a new edition
     Night,
     /// Cost of a repeated embed, and failures while many clients load it and others harvest
     Crowd,
@@ -204,6 +213,7 @@ struct Settings {
     table_rows: u64,
     municipalities: u64,
     municipality_rows: u64,
+    months: u64,
     files: usize,
     idle: Duration,
     leaves_idle: Duration,
@@ -305,6 +315,7 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
         table_rows: arguments.table_rows.unwrap_or(table_rows),
         municipalities: arguments.municipalities.unwrap_or(municipalities),
         municipality_rows: arguments.municipality_rows.unwrap_or(municipality_rows),
+        months: arguments.months.unwrap_or(if quick { MONTHS_QUICK } else { MONTHS }),
         files: arguments.files.map_or(Ok(files), usize::try_from)?,
         idle: Duration::from_secs(arguments.idle_seconds.unwrap_or(idle_seconds)),
         leaves_idle: arguments.idle_seconds.map_or(hubs::IDLE, Duration::from_secs),

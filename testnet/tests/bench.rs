@@ -66,7 +66,7 @@ fn a_quick_bench_prints_a_row_for_every_target() {
         assert_eq!(targets("table-visitors"), 3, "{talk}");
         assert_eq!(targets("combined"), 6, "{talk}");
         assert_eq!(targets("safeguards"), 1, "{talk}");
-        assert_eq!(targets("night"), 3, "{talk}");
+        assert_eq!(targets("night"), 8, "{talk}");
         assert_eq!(targets("crowd"), 6, "{talk}");
         assert_eq!(targets("hubs"), 1, "{talk}");
         for (name, what) in [("replica-idle", "total, traffic"), ("replica-planner", "listing")] {

@@ -23,21 +23,21 @@ use crate::bench::{Settings, progress};
 pub(in crate::bench) const NAME: &str = "combined";
 
 /// How many times as much a query of the combined table may cost.
-const COST_MAX: f64 = 1.5;
+pub(super) const COST_MAX: f64 = 1.5;
 
 /// The target for the time until a new edition's rows are served, in seconds.
 const VISIBLE_MAX: f64 = 5.0;
 
 /// How long the node may take to serve all rows before the benchmark fails.
-const DEADLINE: Duration = Duration::from_secs(1_800);
+const DEADLINE: Duration = Duration::from_secs(3_600);
 
-/// The pause between two requests that wait for rows.
+/// The shortest pause between two requests that wait for rows. It grows to 2% of the time waited.
 const POLL_PAUSE: Duration = Duration::from_millis(25);
 
 /// The most rows of the single table, whose file then has nearly 1 GiB.
 const SINGLE_ROWS_MAX: u64 = 5_000_000;
 
-const IRI: &str = "https://specifikationer.example/reskontra";
+pub(super) const IRI: &str = "https://specifikationer.example/reskontra";
 
 /// One query, and the columns of its result that are compared.
 pub(super) struct Query {
@@ -46,7 +46,7 @@ pub(super) struct Query {
 }
 
 /// Makes the query with a number, for a table whose municipalities are in this column.
-type QueryKind = fn(&'static str, u64) -> Query;
+pub(super) type QueryKind = fn(&'static str, u64) -> Query;
 
 /// Returns the hundred largest invoices of one department in all municipalities.
 fn sorted_page(municipality: &'static str, number: u64) -> Query {
@@ -54,19 +54,19 @@ fn sorted_page(municipality: &'static str, number: u64) -> Query {
     Query {
         parameters: format!(
             "forvaltning=Förvaltning {department}&belopp__greater={least}&_sort_desc=belopp\
-             &_limit=100"
+             &_limit=100&_short=true"
         ),
         columns: vec![municipality, "fakturanummer", "leverantor", "belopp", "datum"],
     }
 }
 
 /// Returns the sum of every municipality. The filter keeps nearly all rows.
-fn sum_by_municipality(municipality: &'static str, number: u64) -> Query {
+pub(super) fn sum_by_municipality(municipality: &'static str, number: u64) -> Query {
     let least = amount(1 + number);
     Query {
         parameters: format!(
             "{municipality}__groupby&belopp__sum&belopp__greater={least}&_sort_desc=belopp__sum\
-             &_limit=1000"
+             &_limit=1000&_short=true"
         ),
         columns: vec![municipality, "belopp__sum"],
     }
@@ -77,23 +77,27 @@ pub(super) const QUERIES: [(&str, QueryKind); 2] =
 
 /// The mean CPU time and the median response time of a query, in milliseconds.
 #[derive(Debug, Clone, Copy)]
-struct Times {
-    processor: f64,
-    response: f64,
+pub(super) struct Times {
+    pub(super) processor: f64,
+    pub(super) response: f64,
 }
 
-/// A node that shares the ledgers one by one, and as one table.
-pub(super) struct Run {
-    pub(super) node: Node,
-    client: Client,
-    /// The API paths of the rows of the combined table and of the single table, if they fit a file.
-    pub(super) combined: String,
-    single: Option<String>,
-    /// The dataset of each municipality.
-    pub(super) datasets: Vec<String>,
-    rows_each: u64,
-    /// The rows of the combined table.
+/// A table, and a client that queries it.
+pub(super) struct Queried {
+    pub(super) client: Client,
+    /// The API path of its rows.
+    pub(super) path: String,
     pub(super) rows: u64,
+}
+
+/// A node that shares the ledgers one by one, and as one table if they fit a file.
+struct Run {
+    node: Node,
+    combined: Queried,
+    single: Option<Queried>,
+    /// The dataset of each municipality.
+    datasets: Vec<String>,
+    rows_each: u64,
 }
 
 /// Runs the benchmark. The files are shared once, and the measurements are repeated.
@@ -105,7 +109,7 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
     let shared = run.node.data_bytes()?;
 
     progress(&format!("{NAME}: building the combined table ..."));
-    let first = run.wait_for_rows(Instant::now(), "_limit=1")?;
+    let first = run.combined.wait_for_rows(Instant::now(), "_limit=1")?;
     let what = format!("first build, {count} files of {rows_each} rows");
     let mut rows = vec![Row::new(NAME, what, Unit::Seconds, vec![first])];
     let disk = vec![figure(run.node.data_bytes()?.saturating_sub(shared)) / 1e6];
@@ -117,7 +121,7 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
     progress(&format!("{NAME}: querying ..."));
     for (task, kind) in QUERIES {
         let Some(single) = &run.single else {
-            let response = run.time(&run.combined, "source_publisher", kind, 0)?.0.response;
+            let response = run.combined.time(&run.node, "source_publisher", kind, 0)?.0.response;
             rows.push(Row::new(
                 NAME,
                 format!("{task}: response time"),
@@ -128,7 +132,7 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
         };
         let mut repeats = Vec::new();
         for repeat in (0..).take(settings.repeats) {
-            repeats.push(run.compare(single, kind, repeat * 100_000)?);
+            repeats.push(run.combined.compare(&run.node, single, kind, repeat * 100_000)?);
         }
         let row = |what: &str, unit: Unit, value: fn(&[Times; 2]) -> f64| {
             Row::new(NAME, format!("{task}: {what}"), unit, repeats.iter().map(value).collect())
@@ -146,7 +150,7 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
     let sql = format!(
         "ledger.specification={IRI}&sql=SELECT source_publisher, sum(belopp) FROM ledger GROUP BY 1"
     );
-    let cost = run.node.cost(|_| run.client.body("/api/v1/sql", &sql).map(drop))?;
+    let cost = run.node.cost(|_| run.combined.client.body("/api/v1/sql", &sql).map(drop))?;
     rows.push(Row::new(
         NAME,
         "sum by municipality in SQL: CPU time",
@@ -166,15 +170,9 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
 
 impl Run {
     /// Shares all files, and restarts the node so that its memory has nothing from the uploads.
-    pub(super) fn start(settings: &Settings) -> anyhow::Result<Self> {
+    fn start(settings: &Settings) -> anyhow::Result<Self> {
         let mut node = Node::start(settings)?;
-        let specification = json!({
-            "title": "Leverantörsreskontra",
-            "iris": [IRI],
-            "schema": municipalities::schema(),
-            "aliases": [municipalities::ALIASES],
-        });
-        let specification = node.create("specifications", &specification)?;
+        let specification = add_specification(&node, IRI)?;
         let (path, single_path) = (node.scratch("ledger.csv"), node.scratch("single.csv"));
         let rows = settings.municipalities * settings.municipality_rows;
         let mut single: Box<dyn Write> = if rows > SINGLE_ROWS_MAX {
@@ -186,26 +184,52 @@ impl Run {
         let (rows_each, mut datasets) = (settings.municipality_rows, Vec::new());
         for number in 0..settings.municipalities {
             municipalities::write(&path, number, rows_each, &mut single)?;
-            let dataset = node.publish_for(&municipalities::name(number), IRI)?;
+            let dataset = node.publish_for(&municipalities::name(number), &[IRI])?;
             node.put(&dataset, &path)?;
             datasets.push(dataset);
         }
         single.flush()?;
-        let single = single_path
-            .exists()
-            .then(|| node.share(&single_path, rows))
-            .transpose()?
-            .map(|it| rows_path(&it));
+        let single = single_path.exists().then(|| node.share(&single_path, rows)).transpose()?;
         node.restart()?;
-        let combined = format!("/api/v1/specifications/{specification}/rows");
-        Ok(Self { client: node.client(1), node, combined, single, datasets, rows_each, rows })
+        let single = single.map(|dataset| Queried::new(&node, rows_path(&dataset), rows));
+        let combined =
+            Queried::new(&node, format!("/api/v1/specifications/{specification}/rows"), rows);
+        Ok(Self { node, combined, single, datasets, rows_each })
     }
 
-    /// Waits until the combined table has all rows, and returns the seconds since `begun`.
+    /// Shares an edition of the first ledger with one more row than before. Returns the seconds from
+    /// the start of the upload until that row is served.
+    fn update(&mut self, edition: u64) -> anyhow::Result<f64> {
+        let path = self.node.scratch("ledger.csv");
+        municipalities::write(&path, 0, self.rows_each + edition, &mut std::io::sink())?;
+        self.combined.rows += 1;
+        let begun = Instant::now();
+        self.node.put(self.datasets.first().context("there are no municipalities")?, &path)?;
+        self.combined.wait_for_rows(begun, "_limit=1&_complete=true")
+    }
+}
+
+/// Publishes the specification of the ledgers, and returns its id.
+pub(super) fn add_specification(node: &Node, iri: &str) -> anyhow::Result<String> {
+    let specification = json!({
+        "title": format!("Leverantörsreskontra {iri}"),
+        "iris": [iri],
+        "schema": municipalities::schema(),
+        "aliases": [municipalities::ALIASES],
+    });
+    node.create("specifications", &specification)
+}
+
+impl Queried {
+    pub(super) fn new(node: &Node, path: String, rows: u64) -> Self {
+        Self { client: node.client(1), path, rows }
+    }
+
+    /// Waits until the table has all rows, and returns the seconds since `begun`.
     pub(super) fn wait_for_rows(&self, begun: Instant, parameters: &str) -> anyhow::Result<f64> {
         loop {
             let mut total = None;
-            if let Some(body) = self.client.get(&self.combined, parameters)? {
+            if let Some(body) = self.client.get(&self.path, parameters)? {
                 let body: Value = serde_json::from_reader(std::io::BufReader::new(body))?;
                 let missing = body["missing"].as_array().map_or(&[][..], Vec::as_slice);
                 let failed = missing.iter().find(|it| it["reason"] != "pending");
@@ -220,23 +244,29 @@ impl Run {
                 "the combined table has {total:?} rows instead of {}",
                 self.rows
             );
-            thread::sleep(POLL_PAUSE);
+            thread::sleep(POLL_PAUSE.max(begun.elapsed() / 50));
         }
     }
 
-    /// Times the queries from `first` on, on the combined table and then on the single one.
-    fn compare(&self, single: &str, kind: QueryKind, first: u64) -> anyhow::Result<[Times; 2]> {
-        let (combined, ours) = self.time(&self.combined, "source_publisher", kind, first)?;
-        let (single, theirs) = self.time(single, "kopare", kind, first)?;
+    /// Times the queries from `first` on, on this table and then on a single one.
+    pub(super) fn compare(
+        &self,
+        node: &Node,
+        single: &Self,
+        kind: QueryKind,
+        first: u64,
+    ) -> anyhow::Result<[Times; 2]> {
+        let (combined, ours) = self.time(node, "source_publisher", kind, first)?;
+        let (single, theirs) = single.time(node, "kopare", kind, first)?;
         for (ours, theirs) in ours.iter().zip(&theirs) {
             ensure!(ours == theirs, "the two tables disagree: {}", difference(ours, theirs));
         }
         Ok([combined, single])
     }
 
-    fn time(
+    pub(super) fn time(
         &self,
-        path: &str,
+        node: &Node,
         municipality: &'static str,
         kind: QueryKind,
         first: u64,
@@ -245,26 +275,15 @@ impl Run {
         let mut query = |number: u64| {
             let Query { parameters, columns } = kind(municipality, first + number);
             let begun = Instant::now();
-            let body = self.client.body(path, &parameters)?;
+            let body = self.client.body(&self.path, &parameters)?;
             responses.push(begun.elapsed().as_secs_f64() * 1_000.0);
             pages.push(Page::parse(&body, Some(&columns)).context(parameters)?);
             anyhow::Ok(())
         };
         // The first query opens the table, and is not timed.
         query(0)?;
-        let cost = self.node.cost(|number| query(number + 1))?;
+        let cost = node.cost(|number| query(number + 1))?;
         let response = quantile(responses.get_mut(1..).unwrap_or_default(), 500);
         Ok((Times { processor: cost.milliseconds, response }, pages))
-    }
-
-    /// Shares an edition of the first ledger with one more row than before. Returns the seconds from
-    /// the start of the upload until that row is served.
-    fn update(&mut self, edition: u64) -> anyhow::Result<f64> {
-        let path = self.node.scratch("ledger.csv");
-        municipalities::write(&path, 0, self.rows_each + edition, &mut std::io::sink())?;
-        self.rows += 1;
-        let begun = Instant::now();
-        self.node.put(self.datasets.first().context("there are no municipalities")?, &path)?;
-        self.wait_for_rows(begun, "_limit=1&_complete=true")
     }
 }

@@ -1,7 +1,9 @@
-//! Benchmark of a national night: every publisher shares a longer ledger while visitors query the
-//! combined table.
+//! Benchmark of a national table of monthly files, and of a night in which every publisher shares a
+//! longer last month while visitors query it.
 //!
 //! Invariant: no two queries are equal, so no cache can answer one. A partial table is an error.
+
+mod nation;
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread;
@@ -11,7 +13,8 @@ use anyhow::ensure;
 use dela_protocol::time::Timestamp;
 use serde::Deserialize;
 
-use super::combined::{QUERIES, Run, municipalities};
+use self::nation::{Nation, WHOLE};
+use super::combined::QUERIES;
 use super::node::Client;
 use super::visitors::{Responses, join};
 use crate::bench::table::{Row, Unit, figure, quantile};
@@ -24,6 +27,8 @@ pub(in crate::bench) const NAME: &str = "night";
 const SLOWDOWN_MAX: f64 = 2.0;
 /// The share of one core that merges may use, in per cent.
 const MERGE_PERCENT_MAX: f64 = 25.0;
+/// The target for the peak memory above idle, in megabytes.
+const ADDED_MEMORY_MAX: f64 = 500.0;
 /// The pause between two visits.
 const VISIT_PAUSE: Duration = Duration::from_millis(500);
 /// The rows of all municipalities for a year.
@@ -43,36 +48,49 @@ struct Visits {
 
 /// Runs the benchmark once.
 pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
-    progress(&format!(
-        "{NAME}: sharing {} ledgers of {} rows ...",
-        settings.municipalities, settings.municipality_rows
-    ));
-    let mut run = Run::start(settings)?;
-    run.wait_for_rows(Instant::now(), "_limit=1")?;
-    let added = settings.municipality_rows.div_ceil(300);
-    let queries = AtomicU64::new(0);
+    let mut run = Nation::start(settings)?;
+    let (idle, _) = run.node.memory()?;
+
+    progress(&format!("{NAME}: building the combined table ..."));
+    let mut rows = run.build()?;
+    progress(&format!("{NAME}: querying ..."));
+    rows.extend(run.time_sums(settings.repeats)?);
+    rows.extend(run.time_pages()?);
+    rows.extend(measure_night(&mut run, settings)?);
+
+    let (_, peak) = run.node.memory()?;
+    let memory = Row::new(NAME, "peak memory above idle", Unit::Megabytes, vec![peak - idle]);
+    rows.push(memory.at_most(ADDED_MEMORY_MAX).note(format!("{idle:.1} MB when idle")));
+    Ok(rows)
+}
+
+fn measure_night(run: &mut Nation, settings: &Settings) -> anyhow::Result<Vec<Row>> {
+    // The queries with lower numbers have been asked, and their results are cached.
+    let queries = AtomicU64::new(20_000);
 
     progress(&format!("{NAME}: visiting a quiet node ..."));
-    let mut quiet = visit_during(&run, &queries, || {
+    let mut quiet = visit_during(run, &queries, || {
         thread::sleep(settings.night / 15);
         Ok(())
     })?;
 
     progress(&format!("{NAME}: publishing for {} s ...", settings.night.as_secs()));
-    let merges = |run: &Run| -> anyhow::Result<[f64; 2]> {
+    let merges = |run: &Nation| -> anyhow::Result<[f64; 2]> {
         Ok([
             run.node.metric("dela_combined_merges_total")?,
             run.node.metric("dela_combined_merge_milliseconds_total")? / 1e3,
         ])
     };
-    let before = merges(&run)?;
+    let before = merges(run)?;
     let begun = Instant::now();
-    run.rows += added * settings.municipalities;
-    let mut night = visit_during(&run, &queries, || {
-        publish_all(&run, settings, settings.municipality_rows + added)
+    let mut added = 0;
+    let mut night = visit_during(run, &queries, || {
+        added = publish_all(run, settings)?;
+        Ok(())
     })?;
-    let elapsed = run.wait_for_rows(begun, "_limit=1")?;
-    let after = merges(&run)?;
+    run.combined.rows += added;
+    let elapsed = run.combined.wait_for_rows(begun, WHOLE)?;
+    let after = merges(run)?;
     let [count, seconds] = [after[0] - before[0], after[1] - before[1]];
 
     let [usual, busy] =
@@ -82,7 +100,7 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
     let mut rows = vec![
         row("95th percentile / a quiet node's", Unit::Ratio, busy / usual)
             .at_most(SLOWDOWN_MAX)
-            .note(format!("{busy:.0} ms against {usual:.0} ms, on {} rows", run.rows)),
+            .note(format!("{busy:.0} ms against {usual:.0} ms, on {} rows", run.combined.rows)),
         row("time in merges, of one core", Unit::Percent, 100.0 * seconds / elapsed)
             .at_most(MERGE_PERCENT_MAX)
             .note(format!("{count} merges took {seconds:.0} s of {elapsed:.0} s")),
@@ -90,34 +108,33 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
         row(
             "the same, projected to 150 million rows",
             Unit::Seconds,
-            oldest * PROJECTED_ROWS / figure(run.rows),
+            oldest * PROJECTED_ROWS / figure(run.combined.rows),
         ),
     ];
     rows.extend(night.responses.rows(NAME, "queries"));
     Ok(rows)
 }
 
-/// Shares an edition with this many rows for each publisher, at even intervals.
-fn publish_all(run: &Run, settings: &Settings, rows: u64) -> anyhow::Result<()> {
-    let path = run.node.scratch("ledger.csv");
-    let interval = settings.night / u32::try_from(run.datasets.len())?;
+/// Shares a longer edition for each publisher, at even intervals. Returns the added rows.
+fn publish_all(run: &Nation, settings: &Settings) -> anyhow::Result<u64> {
+    let interval = settings.night / u32::try_from(settings.municipalities)?;
     let mut next = Instant::now();
-    for (number, dataset) in (0..).zip(&run.datasets) {
-        municipalities::write(&path, number, rows, &mut std::io::sink())?;
-        run.node.put(dataset, &path)?;
+    let mut added = 0;
+    for number in 0..usize::try_from(settings.municipalities)? {
+        added += run.extend(number)?;
         next += interval;
         thread::sleep(next.saturating_duration_since(Instant::now()));
     }
-    Ok(())
+    Ok(added)
 }
 
 fn visit_during(
-    run: &Run,
+    run: &Nation,
     queries: &AtomicU64,
     work: impl FnOnce() -> anyhow::Result<()>,
 ) -> anyhow::Result<Visits> {
     let client = run.node.client(2);
-    let path = &run.combined;
+    let path = &run.combined.path;
     let is_done = AtomicBool::new(false);
     thread::scope(|scope| {
         let visitor = scope.spawn(|| {

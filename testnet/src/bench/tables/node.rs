@@ -140,8 +140,12 @@ impl Node {
         Ok(client.publish(&dataset, PublishOptions::default())?.value.id.to_string())
     }
 
-    /// Publishes another organisation's dataset that follows a specification, and returns its id.
-    pub(super) fn publish_for(&self, publisher: &str, conforms_to: &str) -> anyhow::Result<String> {
+    /// Publishes another organisation's dataset that follows some specifications, and returns its id.
+    pub(super) fn publish_for(
+        &self,
+        publisher: &str,
+        conforms_to: &[&str],
+    ) -> anyhow::Result<String> {
         let text = |text: String| [Text { text, language: Some("sv".to_owned()) }];
         self.datasets.set(self.datasets.get() + 1);
         let dataset = json!({
@@ -149,7 +153,7 @@ impl Node {
             "description": text(format!("En påhittad tabell från {publisher}.")),
             "licence": "CC0-1.0",
             "publisher": publisher,
-            "conforms_to": [conforms_to],
+            "conforms_to": conforms_to,
         });
         self.create("datasets", &dataset)
     }

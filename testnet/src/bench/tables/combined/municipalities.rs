@@ -28,19 +28,50 @@ pub(super) fn schema() -> Value {
 }
 
 /// Returns a municipality's name. Names are in the order of their numbers.
-pub(super) fn name(number: u64) -> String {
+pub(in crate::bench::tables) fn name(number: u64) -> String {
     format!("Provby {number:04} kommun")
 }
 
 /// Writes a municipality's own file, and appends the same rows to the single table.
-pub(in crate::bench::tables) fn write(
+pub(super) fn write(
     path: &Path,
     number: u64,
     rows: u64,
     single: &mut impl Write,
 ) -> io::Result<()> {
     ledger::write(path, rows, number)?;
-    let (plain, style) = (fs::read_to_string(path)?, number % 5);
+    restyle(path, number, |_, cells| writeln!(single, "{}", cells.join(";")))
+}
+
+/// Writes a municipality's file for one month, counted from January 2023. Appends the municipality
+/// and the amount of each row to the single table, and returns their sum in hundredths.
+pub(in crate::bench::tables) fn write_month(
+    path: &Path,
+    number: u64,
+    month: u64,
+    rows: u64,
+    single: &mut impl Write,
+) -> io::Result<u64> {
+    ledger::write(path, rows, number * 1_000 + month)?;
+    let mut sum = 0;
+    restyle(path, number, |row, cells| {
+        let [_, buyer, voucher, _, _, _, _, amount, day, ..] = cells else { return Ok(()) };
+        *voucher = format!("{voucher}M{month}");
+        *day = format!("{}-{:02}-{:02}", 2023 + month / 12, month % 12 + 1, row * 28 / rows + 1);
+        sum += amount.replace('.', "").parse::<u64>().map_err(io::Error::other)?;
+        writeln!(single, "{buyer};{amount}")
+    })?;
+    Ok(sum)
+}
+
+/// Rewrites a plain ledger as a municipality's own. `visit` gets each row's number and plain cells.
+fn restyle(
+    path: &Path,
+    number: u64,
+    mut visit: impl FnMut(u64, &mut [String]) -> io::Result<()>,
+) -> io::Result<()> {
+    let plain = fs::read_to_string(path)?;
+    let style = number % 5;
     let mut header: Vec<String> = ledger::HEADER.split(';').map(str::to_owned).collect();
     for column in &mut header {
         *column = match (style, column.as_str()) {
@@ -57,7 +88,7 @@ pub(in crate::bench::tables) fn write(
             // The vouchers of all municipalities interleave, as their amounts and invoices do.
             (*buyer, *voucher) = (name(number), format!("V{}", 10_000_000 + row * 1_000 + number));
         }
-        writeln!(single, "{}", cells.join(";"))?;
+        visit(row, &mut cells)?;
         if let [_, _, _, _, _, _, _, amount, day, ..] = &mut cells[..] {
             match style {
                 1 | 2 => *amount = amount.replace('.', ","),
