@@ -112,10 +112,8 @@ impl DatasetName {
     pub(crate) fn resolve_for_deletion(&self, client: &Client) -> Result<String, Error> {
         let id = self.resolve_own(client)?;
         let Self::Title(title) = self else { return Ok(id) };
-        Err(Error::usage(
-            "this cannot be undone, so name the dataset by its id and not by its title",
-        )
-        .hint(format!("\"{title}\" has the id {id:.ID_DIGITS_MIN$}")))
+        Err(Error::usage("a title may come to mean another dataset, so name this one by its id")
+            .hint(format!("\"{title}\" has the id {id:.ID_DIGITS_MIN$}")))
     }
 
     /// Returns a name that the node resolves itself, even for a hidden or withdrawn dataset.
