@@ -1,4 +1,4 @@
-//! Tests of the dialect, the refusals and the warnings that `docs/how-to/query-with-sql.md` promises.
+//! Tests of the dialect, the refusals and the warnings that `docs/reference/sql.md` promises.
 
 use std::collections::BTreeSet;
 use std::sync::LazyLock;

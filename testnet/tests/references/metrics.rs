@@ -14,8 +14,8 @@ const INTRODUCTION: &str = "\
 # Metrics
 
 A node exports these metrics at `GET /metrics`, in the OpenMetrics text format that Prometheus
-reads. [Monitoring a node](../how-to/monitoring.md) has a scrape configuration and lists the kinds
-of alert.
+reads. [Monitoring a node](../how-to/monitoring.md) has a scrape configuration, and
+[Problems](problems.md#alerts) lists the kinds of alert.
 
 ```sh
 curl -s http://127.0.0.1:4800/metrics | grep '^dela_peer'
