@@ -1,6 +1,7 @@
 """Follows the guides to publishing and using data, with the files in docs/examples."""
 
 import html
+import json
 import re
 import runpy
 import shutil
@@ -133,6 +134,39 @@ def test_following_a_specification(reader):
     reader.follow(publish, follow)
 
 
+def duckdb_with_http():
+    connection = duckdb.connect()
+    extensions = Path(duckdb_extension_httpfs.__path__[0]).rglob("httpfs.duckdb_extension")
+    connection.execute(f"LOAD '{next(extensions)}'")
+    return connection
+
+
+def test_summing_files_that_do_not_fit_a_combined_table(trial):
+    reader = Reader(trial, f"{SETTINGS}[combined]\nroom_bytes = 60000")
+    fields = [{"name": "supplier", "type": "string"}, {"name": "amount", "type": "number"}]
+    Path("schema.json").write_text(json.dumps({"fields": fields}))
+    added = reader.type("dela --json spec add schema.json --title Ledger")
+    specification = require(added).json()["id"]
+    for publisher, rows, delimiter in [("Norrby kommun", 3, ","), ("Sydby kommun", 5_000, ";")]:
+        price = "1.25" if delimiter == "," else "1,25"
+        lines = [f"Firm {row}{delimiter}{price}\n" for row in range(rows)]
+        Path("år 2026.csv").write_text(f"Supplier{delimiter}Amount\n{''.join(lines)}")
+        options = f"--publisher '{publisher}' --conforms-to {specification}"
+        texts = f"--title '{publisher}@en' --description Invoices.@en"
+        require(reader.type(f"dela put 'år 2026.csv' --new {texts} {options}"))
+
+    def reasons():
+        with urlopen(f"{reader.url}/api/v1/specifications/{specification}/rows") as response:
+            return [missing["reason"] for missing in json.load(response)["missing"]]
+
+    trial.wait_for("a file that does not fit", lambda: reasons() == ["too-large"])
+    page = (ROOT / "docs/reference/specifications.md").read_text()
+    [query] = re.findall(r"```sql\n(.*?)```", page, re.DOTALL)
+    query = query.replace(SITES[0], reader.url).replace("/ID/", f"/{specification}/")
+    sums = duckdb_with_http().sql(query).fetchall()
+    assert sums == [("Norrby kommun", 3.75, 0), ("Sydby kommun", 6_250, 0)]
+
+
 def test_listing_an_organisation_that_later_joins(trial, reader, sites_url):
     list_portal, compare, confirm = read_guide("list-published-data").values()
     reader.words["fbc91d71"] = lambda: reader.first_id("dela spec list")
@@ -210,9 +244,7 @@ class TestUsingData:
             assert [b",Schools," in line for line in response] == [False] + [True] * 7
 
     def test_reading_with_duckdb_and_pandas(self, reader):
-        extensions = Path(duckdb_extension_httpfs.__path__[0]).rglob("httpfs.duckdb_extension")
-        duckdb.execute(f"LOAD '{next(extensions)}'")
-        largest = duckdb.sql(self.code(reader, "query-a-table", "sql")).fetchone()
+        largest = duckdb_with_http().sql(self.code(reader, "query-a-table", "sql")).fetchone()
         assert largest == ("Provby Bygg AB", 192750)
 
         Path("example.py").write_text(self.code(reader, "query-a-table", "python"))

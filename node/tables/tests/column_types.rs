@@ -219,8 +219,8 @@ fn numbers_that_follow_much_text_still_decide_the_type() {
         let cell = |row| if row < texts { format!("se bilaga {row}") } else { format!("{row},5") };
         let rows: Vec<String> = (0..100).map(|row| format!("Plats {row};{}", cell(row))).collect();
         let file = format!("Plats;Halt\n{}\n", rows.join("\n"));
-        super::tables(file.as_bytes())[0].columns()[1].kind()
+        table(&file).columns()[1].kind()
     };
-    assert_eq!(kind(49), dela_tables::Kind::Number);
-    assert_eq!(kind(51), dela_tables::Kind::Text);
+    assert_eq!(kind(49), Kind::Number);
+    assert_eq!(kind(51), Kind::Text);
 }
