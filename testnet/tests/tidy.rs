@@ -518,14 +518,19 @@ fn every_page_has_one_title() {
 }
 
 #[test]
-fn the_index_lists_every_page() {
-    let index = read("docs/README.md");
-    let linked: BTreeSet<&str> = index.prose().flat_map(|(_, line)| links(line)).collect();
+fn an_index_lists_every_page() {
+    let mut linked = BTreeSet::new();
+    for folder in ["docs/", "docs/internals/"] {
+        let index = read(&format!("{folder}README.md"));
+        linked.extend(index.prose().flat_map(|(_, line)| links(line)).map(|link| {
+            link.strip_prefix("../").map_or(format!("{folder}{link}"), |it| format!("docs/{it}"))
+        }));
+    }
+
     let mut findings = Findings::default();
     for page in pages().filter(|page| page.path != "docs/README.md") {
-        let link = page.path.strip_prefix("docs/").expect("a page lies under docs");
-        if !linked.contains(link) {
-            findings.add("docs/README.md", 1, format!("list [...]({link})"));
+        if !linked.contains(&page.path) {
+            findings.add("docs/README.md", 1, format!("list {}, or do so under internals", page.path));
         }
     }
     findings.none();
