@@ -183,4 +183,23 @@ mod tests {
         assert_eq!(next_offset(link), Some(2));
         assert_eq!(next_offset("<http://a.example>; rel=\"next\""), None);
     }
+
+    fn refusal(detail: &str) -> ClientError {
+        let problem = serde_json::json!({
+            "type": "/problems/bad-request", "title": "Bad request", "status": 400, "detail": detail
+        });
+        ClientError::Refused { problem: serde_json::from_value(problem).unwrap(), token_from: None }
+    }
+
+    #[test]
+    fn only_a_node_that_refuses_the_short_form_is_asked_again() {
+        let ask = |detail: &str| {
+            in_short_form(&[("_limit", "1")], |query| match query {
+                [_, (SHORT, "true")] => Err(refusal(detail)),
+                _ => Ok(query.len()),
+            })
+        };
+        assert_eq!(ask("the table has no column “_short”").unwrap(), 1);
+        assert!(ask("the table has no column “belop”").is_err());
+    }
 }

@@ -11,6 +11,7 @@ use super::*;
 use crate::limits::{COMBINED_PARTS_MAX, PARSED_NUMBERS_MAX, TOTALS_SEARCHED_MAX};
 use crate::model::column::Column;
 use crate::model::table::Table;
+use crate::specification::columns;
 use crate::{Hint, read};
 
 fn definition(value: &Value) -> Definition {

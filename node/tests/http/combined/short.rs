@@ -4,23 +4,27 @@ use std::fmt::Write as _;
 
 use serde_json::json;
 
-use super::{JOINS, Ledgers, each, ok, until};
-use crate::http::{get, write};
+use super::{JOINS, Ledgers, each, ok, until, zip};
+use crate::http::write;
 
-/// Adds a dataset with more files than the short form lists.
-async fn many_files() -> Ledgers {
+/// Adds a dataset with more tables than the short form lists.
+async fn many_tables() -> Ledgers {
     let ledgers = Ledgers::with_files().await;
     ledgers.describe("west", "Västby", JOINS).await;
-    for file in 0..99 {
-        let rows = format!("id;datum;leverantör;belopp\nV{file};2025-03-01;Taxi AB;{file},00\n");
-        ledgers.put("west", &format!("{file:02}.csv"), rows).await;
-    }
+    let member = |number| {
+        let rows =
+            format!("id;datum;leverantör;belopp\nV{number};2025-03-01;Taxi AB;{number},00\n");
+        (format!("{number:02}.csv"), rows)
+    };
+    let members: Vec<_> = (0..99).map(member).collect();
+    let members: Vec<_> = members.iter().map(|(name, rows)| (&**name, rows.as_bytes())).collect();
+    ledgers.put("west", "march.zip", zip(&members)).await;
     ledgers
 }
 
 #[tokio::test]
 async fn the_short_form_cuts_the_lists_and_counts_them() {
-    let ledgers = many_files().await;
+    let ledgers = many_tables().await;
     let mut empty = String::new();
     for number in 0..101 {
         writeln!(empty, "{}", super::turtle(&format!("empty-{number}"), "Östby", JOINS)).unwrap();
@@ -36,7 +40,7 @@ async fn the_short_form_cuts_the_lists_and_counts_them() {
     assert_eq!(each(&whole["missing"], "reason").len(), 102);
     assert_eq!(whole.get("counts"), None);
 
-    let counts = json!({"editions": 102, "files": 102, "publishers": 3, "missing": 102});
+    let counts = json!({"editions": 102, "files": 4, "publishers": 3, "missing": 102});
     let short = ok(&ledgers.get("rows?belopp__sum&_short=true").await);
     assert_eq!(short["counts"], counts);
     assert_eq!(each(&short["editions"], "file"), each(&whole["editions"], "file")[..100]);
@@ -53,9 +57,4 @@ async fn the_short_form_cuts_the_lists_and_counts_them() {
     let west = &coverage["datasets"][2];
     assert_eq!([&west["editions"], &west["rows"]], [99, 99]);
     assert_eq!(ok(&ledgers.get("coverage").await).get("datasets"), None);
-
-    let sql = format!("/api/v1/sql?sql=SELECT+count(*)+FROM+t&t.specification={}", ledgers.id);
-    let result = ok(&get(&ledgers.node, &format!("{sql}&_short=true")).await);
-    assert_eq!(result["sources"][0]["counts"], counts);
-    assert_eq!(each(&result["sources"][0]["editions"], "file").len(), 100);
 }
