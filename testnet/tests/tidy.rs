@@ -530,7 +530,11 @@ fn an_index_lists_every_page() {
     let mut findings = Findings::default();
     for page in pages().filter(|page| page.path != "docs/README.md") {
         if !linked.contains(&page.path) {
-            findings.add("docs/README.md", 1, format!("list {}, or do so under internals", page.path));
+            findings.add(
+                "docs/README.md",
+                1,
+                format!("list {}, or do so under internals", page.path),
+            );
         }
     }
     findings.none();
