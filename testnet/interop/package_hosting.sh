@@ -253,7 +253,7 @@ try_upgrade_and_removal() {
   eventually holder search replication
 }
 
-# try_several_agencies FILE SHA256
+# try_several_agencies FILE SHA256 SERIES COLUMN: the machine has the folder SERIES as /try/series.
 try_several_agencies() {
   local ids
   add_agencies
@@ -266,7 +266,9 @@ try_several_agencies() {
   say "two agencies federate over WebSocket, and publish, replicate and query a file"
   federate
   prints /ws on dela-agency havsvik dela --json peers || fail "no peer came through nginx"
+  share_series "$3" /try/series
   share_and_query "$1" "$2"
+  sum_series "$3" "$4"
   [ "$(status_of 'https://data.havsvik.example/share/sign-in/link?code=unused')" = 502 ] ||
     fail "nginx does not report the stopped node"
   if on grep -r code= /var/log/nginx; then fail "nginx logs sign-in links"; fi

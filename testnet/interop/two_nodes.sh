@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The check that try-install and try-package share: two running nodes federate, and then publish,
-# replicate and query a file.
+# replicate and query a file and a series of files.
 #
 # The caller defines say, fail and these functions:
 #   publisher ARGUMENTS...   runs dela for the first node, whose agency invites the other
@@ -36,6 +36,42 @@ federate() {
   publisher federation admit 'Tallmarks kommun' --yes >/dev/null
   eventually prints 'is a member' holder federation
   eventually holder status --check
+}
+
+# copy_series FOLDER TARGET: copies the CSV files in FOLDER, or the manual's invoices if it is empty.
+copy_series() {
+  if [ -n "$1" ]; then
+    install -m 644 -D -t "$2" "$1"/*.csv
+  else
+    install -m 644 -D -t "$2" "$(dirname "${BASH_SOURCE[0]}")"/../../docs/examples/invoices-*.csv
+  fi
+}
+
+# share_series FOLDER PUBLISHERS_PATH: shares the files in FOLDER as one table, and waits until the
+# holder has them. The publisher reads the same folder under the second path.
+share_series() {
+  local file target=(--new --title 'Monthly series@en' --description 'One file a month.@en')
+  for file in "$1"/*.csv; do
+    publisher put --quiet "$2/${file##*/}" "${target[@]}" >/dev/null
+    target=(--dataset 'Monthly series')
+  done
+  publisher table 'Monthly series' --add '*.csv' >/dev/null
+  for file in "$1"/*.csv; do eventually prints "${file##*/}" holder replicas copies; done
+  eventually prints '*.csv' holder table 'Monthly series'
+}
+
+# sum_series FOLDER COLUMN: the holder's sum of the column is that of the files in FOLDER.
+sum_series() {
+  local files=("$1"/*.csv) sum
+  sum=$(holder rows 'Monthly series' --sum "$2" --csv | tail -n 1 | tr -d '\r')
+  python3 - "$sum" "$2" "${files[@]}" <<'PYTHON' || fail "the holder's sum of the series is $sum"
+import csv, sys
+from decimal import Decimal
+rows = (row for path in sys.argv[3:] for row in csv.DictReader(open(path, encoding="utf-8-sig")))
+expected = sum(Decimal(row[sys.argv[2]] or 0) for row in rows)
+sys.exit(None if Decimal(sys.argv[1]) == expected else f"the files add up to {expected}")
+PYTHON
+  say "with the publisher stopped, the holder sums ${#files[@]} files to $sum"
 }
 
 # share_and_query FILE SHA256: the publisher must be able to read FILE.
