@@ -23,12 +23,19 @@ HIDDEN = [
 ARGUMENT = re.compile(r"^ {2,6}(?:(-\w)(?:, |\b))?(--[\w-]+)?(\[?[ =]?\[?<|\[[A-Z])?")
 
 
+def listed_values(entry: str) -> list[str]:
+    """Values are listed on one line, or on one line each if they have descriptions."""
+    if listed := re.search(r"\[possible values: (.*?)\]", " ".join(entry.split())):
+        return listed[1].split(", ")
+    return re.findall(r"^ +- ([^\s:]+)", entry.partition("Possible values:")[2], re.MULTILINE)
+
+
 def usages(folder: Path, verb: list[str]) -> Iterator[str]:
-    command = [str(folder / verb[0]), *verb[1:], "-h"]
+    command = [str(folder / verb[0]), *verb[1:], "--help"]
     text = subprocess.run(command, check=True, capture_output=True, text=True).stdout
     prefix = " ".join(verb)
     yield prefix
-    for section in text.split("\n\n"):
+    for section in re.split(r"\n\n(?=\S)", text):
         heading, _, body = section.partition("\n")
         if not heading.endswith(":") or heading.startswith("Example"):
             continue
@@ -38,8 +45,7 @@ def usages(folder: Path, verb: list[str]) -> Iterator[str]:
                     yield from usages(folder, [*verb, name])
                 continue
             found = ARGUMENT.match(entry)
-            listed = re.search(r"\[possible values: (.*?)\]", " ".join(entry.split()))
-            values = listed[1].split(", ") if listed else []
+            values = listed_values(entry)
             flags = [flag for flag in found.groups()[:2] if flag] if found else []
             if not flags:
                 yield from (f"{prefix} {value}" for value in values)
@@ -57,7 +63,8 @@ def usages(folder: Path, verb: list[str]) -> Iterator[str]:
 def is_inherited(line: str, lines: list[str]) -> bool:
     """Global flags are listed for the program and for one verb, not for every verb."""
     program, *rest = line.split()
-    is_global = len(rest) > 1 and rest[-1].startswith("-") and f"{program} {rest[-1]}" in lines
+    flag = re.sub(r"=.*", "=?", rest[-1]) if rest else ""
+    is_global = len(rest) > 1 and flag.startswith("-") and f"{program} {flag}" in lines
     return is_global and rest[0] not in ("status", "config")
 
 
