@@ -15,8 +15,8 @@ mod settings;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
 
-/// The folders with the snapshots of releases 0.1.0 to 0.4.0.
-const RELEASES: [&str; 4] = ["7a183b7", "a148f8ce", "0.3.0", "0.4.0"];
+/// The folders with the snapshots of releases 0.1.0 to 0.5.0.
+const RELEASES: [&str; 5] = ["7a183b7", "a148f8ce", "0.3.0", "0.4.0", "0.5.0"];
 
 fn fixture(release: &str, name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures").join(release).join(name)

@@ -298,3 +298,30 @@ fn the_data_folder_and_the_backup_of_0_4_0_open_whole() {
         assert!(!has_set_aside(&member.data));
     }
 }
+
+#[test]
+fn the_data_folder_and_the_backup_of_0_5_0_open_whole() {
+    let fixture = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/0.5.0");
+    for is_backup in [false, true] {
+        let mut cluster = start_from(&fixture, is_backup).unwrap();
+        let is_ready = |status: &Status| status.datasets == 4 && status.search_behind == 0;
+        cluster.wait_for(0, "the datasets", is_ready).unwrap();
+        for (command, expected) in [
+            (&["table", "Inköp"][..], "ledger-*.csv"),
+            (&["rows", "Inköp", "--sum", "Amount", "--csv"], "137700.00"),
+            (&["redact", "Inköp", "ledger-2026-02.csv"], "Leave out the column Note"),
+            (&["trash"], "lekplatser.csv"),
+            (&["sources"], "portal.ttl"),
+            (&["organisations"], "Skarvö kommun"),
+            (&["rows", "06edce7d", "--csv"], "Lillträsket"),
+            (&["token", "list"], "ekonomi"),
+            (&["token", "list"], "disabled"),
+            (&["report", "2026-12", "--csv"], "signed,listed,listed_datasets,Their datasets,2,,"),
+        ] {
+            let output = crate::governing::dela(&cluster, 0, command);
+            assert!(output.contains(expected), "{output}");
+        }
+        let data = &cluster.members[0].data;
+        assert!(data.join("retired-keys").exists() && !has_set_aside(data));
+    }
+}

@@ -11,6 +11,11 @@ mod released {
         unreachable!()
     }
 
+    mod release_0_5_0 {
+        use super::any;
+        include!("../fixtures/0.5.0/rust-api.txt");
+    }
+
     mod release_0_4_0 {
         use super::any;
         include!("../fixtures/0.4.0/rust-api.txt");
