@@ -5,7 +5,7 @@
 //! received it is ignored, so importing ten thousand old descriptions does not make them new.
 
 use core::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use dela_catalogue::calendar::Day;
@@ -28,6 +28,9 @@ const NEWS_DAYS: i32 = 7;
 /// to the index.
 const SCANNED_MAX: usize = 1_000;
 
+/// After a week without changes, the scan ends with this many agencies. The start page shows fewer.
+const QUIET_AGENCIES: usize = 10;
+
 /// The batch size of the scan.
 const PER_STEP: usize = 100;
 
@@ -49,7 +52,7 @@ pub struct StartPage {
 }
 
 /// The changes of the last seven days, by the dates that agencies state. If there are none, this
-/// has each agency's latest change.
+/// has the latest change of each of the agencies that changed last.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct News {
     /// Whether the changes are from the last seven days.
@@ -128,8 +131,8 @@ impl Index {
             limit: PER_STEP,
             ..Query::default()
         };
-        let begin = today.before(NEWS_DAYS);
-        let (mut changes, mut is_fresh, mut is_cut) = (Vec::new(), false, true);
+        let mut scan = NewsScan::new(today);
+        let mut is_cut = true;
         'looking: for _ in 0..SCANNED_MAX / PER_STEP {
             let hits = self.parts.search.query(&query).map_err(refused)?;
             for latest in hits.ids {
@@ -141,22 +144,14 @@ impl Index {
                 let files = self.public_files(&record.agency(), &latest)?;
                 let resource = with_files(&Resource::of(&description), &files).into_owned();
                 let Some(on) = changed_on(&resource).filter(|on| *on <= today) else { continue };
-                // Hits are in the order of `dcterms:modified`: once one is too old, so are
-                // all that follow.
-                if is_fresh && on <= begin && resource.modified.is_some() {
+                let is_in_order = resource.modified.is_some();
+                if is_in_order && scan.is_past_end(on) {
                     is_cut = false;
                     break 'looking;
                 }
-                is_fresh |= on > begin;
                 let (agency, title) = (record.agency(), resource.title);
-                changes.push(AgencyNews {
-                    agency,
-                    name: String::new(),
-                    datasets: 1,
-                    latest,
-                    title,
-                    on,
-                });
+                let name = String::new();
+                scan.add(AgencyNews { agency, name, datasets: 1, latest, title, on }, is_in_order);
             }
             query.after = hits.next;
             if query.after.is_none() {
@@ -164,13 +159,56 @@ impl Index {
                 break;
             }
         }
-        changes.retain(|changed| !is_fresh || changed.on > begin);
-        let mut agencies: Vec<AgencyNews> = by_agency(changes).into_values().collect();
+        let is_fresh = scan.is_fresh;
+        let mut agencies = scan.into_agencies();
         for news in &mut agencies {
             news.name = self.profile(&news.agency)?.name;
         }
-        agencies.sort_by_key(|news| Reverse((news.on, news.datasets)));
         Ok(News { is_fresh, agencies, is_cut: is_cut && is_fresh })
+    }
+}
+
+/// Collects changes, which arrive with the latest `dcterms:modified` first.
+struct NewsScan {
+    /// The last day before the seven days that count as news.
+    begin: Day,
+    /// The changes of this day and earlier ones are not needed.
+    end: Option<Day>,
+    is_fresh: bool,
+    agencies: BTreeSet<AgencyId>,
+    changes: Vec<AgencyNews>,
+}
+
+impl NewsScan {
+    fn new(today: Day) -> Self {
+        let begin = today.before(NEWS_DAYS);
+        Self { begin, end: None, is_fresh: false, agencies: BTreeSet::new(), changes: Vec::new() }
+    }
+
+    fn is_past_end(&self, on: Day) -> bool {
+        self.end.is_some_and(|end| on <= end)
+    }
+
+    /// A change that has only a date of issue is not in order, and says nothing about the next ones.
+    fn add(&mut self, change: AgencyNews, is_in_order: bool) {
+        if change.on > self.begin {
+            self.is_fresh = true;
+            self.end = Some(self.begin);
+        } else if is_in_order && self.end.is_none() {
+            self.agencies.insert(change.agency);
+            self.end = (self.agencies.len() == QUIET_AGENCIES).then(|| change.on.before(NEWS_DAYS));
+        }
+        self.changes.push(change);
+    }
+
+    /// Returns one row for each agency whose seven days were scanned, the latest first.
+    fn into_agencies(self) -> Vec<AgencyNews> {
+        let Self { begin, end, is_fresh, mut changes, .. } = self;
+        changes.retain(|change| !is_fresh || change.on > begin);
+        let mut agencies: Vec<AgencyNews> = by_agency(changes).into_values().collect();
+        agencies.retain(|news| is_fresh || end.is_none_or(|end| news.on.before(NEWS_DAYS) >= end));
+        agencies.sort_by_key(|news| Reverse((news.on, news.datasets)));
+        agencies
     }
 }
 
@@ -194,6 +232,38 @@ fn by_agency(mut changes: Vec<AgencyNews>) -> BTreeMap<AgencyId, AgencyNews> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    /// Scans one change a day, of 20 agencies in turn with three days each. Returns how many changes
+    /// were read, and each row's agency and count.
+    fn scan_from(days_ago: i32) -> (usize, Vec<(AgencyId, u64)>) {
+        let today = Day::parse("2026-11-30").unwrap();
+        let mut scan = NewsScan::new(today);
+        for number in 0..60_u8 {
+            let on = today.before(days_ago + i32::from(number));
+            if scan.is_past_end(on) {
+                break;
+            }
+            let (agency, latest) = (agency(number / 3), EntityId::from_bytes([number; 16]));
+            let (name, title) = (String::new(), Vec::new());
+            scan.add(AgencyNews { agency, name, datasets: 1, latest, title, on }, true);
+        }
+        let read = scan.changes.len();
+        (read, scan.into_agencies().iter().map(|news| (news.agency, news.datasets)).collect())
+    }
+
+    fn agency(number: u8) -> AgencyId {
+        AgencyId::from_bytes([number; 32])
+    }
+
+    #[test]
+    fn the_scan_ends_after_the_last_seven_days() {
+        assert_eq!(scan_from(0), (7, vec![(agency(0), 3), (agency(1), 3), (agency(2), 1)]));
+    }
+
+    #[test]
+    fn after_a_quiet_week_the_scan_ends_when_ten_agencies_are_counted() {
+        assert_eq!(scan_from(30), (34, (0..10).map(|number| (agency(number), 3)).collect()));
+    }
 
     #[test]
     fn changes_of_seven_days_are_joined_by_agency() {
