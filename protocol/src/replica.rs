@@ -47,6 +47,7 @@ mod quota;
 mod reconcile;
 mod removals;
 mod repair;
+mod republish;
 mod rescue;
 mod retired_keys;
 mod sabotage;

@@ -14,6 +14,7 @@ mod membership;
 mod policy;
 mod publishing;
 mod rekeyed;
+mod republishing;
 mod retired_keys;
 mod room;
 mod rounds;

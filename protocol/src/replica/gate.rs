@@ -22,7 +22,7 @@ use crate::limits::{
     ASLEEP, EPOCH_GAP, RECONCILE_RETRY, RECOVERY_ANSWERS, RECOVERY_PATIENCE, RECOVERY_SETTLE,
     SALVAGE_BYTES_MAX,
 };
-use crate::record::{Position, Record, RecordKind, Statement};
+use crate::record::{Position, Record};
 use crate::store::{Batch, HighWater, Store};
 use crate::time::Timestamp;
 use crate::wire::{AgencyHead, Request};
@@ -311,17 +311,18 @@ impl<S: Store> Replica<S> {
 
     /// Saves our own records that `batch` removes during recovery, unless it supersedes them.
     pub(super) fn salvage(&mut self, batch: &Batch) -> Result<(), S::Error> {
+        let order = self.record_order();
         let Some(own) = self.own.as_mut() else { return Ok(()) };
         let agency = own.signer.agency();
         if batch.catalogue.id() != agency || !own.gate.is_recovering() {
             return Ok(());
         }
         own.gate.progressed = Some(self.now);
-        let put: BTreeMap<EntityId, Position> =
-            batch.put.iter().map(|(record, _)| (record.entity(), record.position())).collect();
+        let put: BTreeMap<EntityId, &Record> =
+            batch.put.iter().map(|(record, _)| (record.entity(), record)).collect();
         for position in &batch.remove {
             let Some(record) = self.store.record(&agency, *position)? else { continue };
-            if put.get(&record.entity()).is_some_and(|put| *put >= record.position()) {
+            if put.get(&record.entity()).is_some_and(|put| !order.is_later(&record, put)) {
                 continue;
             }
             // A peer sent this record, and a higher head lacks it, so it may be a thief's.
@@ -332,11 +333,7 @@ impl<S: Store> Replica<S> {
             if own.gate.salvaged_bytes > SALVAGE_BYTES_MAX {
                 continue;
             }
-            let kept = own.gate.salvaged.entry(record.entity());
-            let kept = kept.or_insert_with(|| record.clone());
-            if kept.position() < record.position() {
-                *kept = record;
-            }
+            order.keep_later(&mut own.gate.salvaged, record);
         }
         Ok(())
     }
@@ -419,10 +416,9 @@ impl<S: Store> Replica<S> {
         self.begin_epoch(agency, gate.newest)?;
 
         let mut records = gate.salvaged;
-        for (entity, rescued) in self.take_rescued() {
-            if records.get(&entity).is_none_or(|kept| kept.position() < rescued.position()) {
-                records.insert(entity, rescued);
-            }
+        let order = self.record_order();
+        for rescued in self.take_rescued().into_values() {
+            order.keep_later(&mut records, rescued);
         }
         let statements = self.statements_to_republish(&agency, records)?;
         let restated = if statements.is_empty() { 0 } else { self.republish(statements)? };
@@ -436,35 +432,6 @@ impl<S: Store> Replica<S> {
         let position = head.map_or(Position::START, Head::position);
         self.outputs.push(Output::Event(Event::Recovered { position, restated }));
         Ok(())
-    }
-
-    /// Returns the salvaged records that nothing supersedes, as statements to sign again.
-    ///
-    /// A withdrawal has a higher position than the record that it supersedes. A record above the
-    /// floor whose entity is not in the set was therefore never withdrawn.
-    pub(super) fn statements_to_republish(
-        &self,
-        agency: &AgencyId,
-        salvaged: BTreeMap<EntityId, Record>,
-    ) -> Result<Vec<Statement>, S::Error> {
-        let Some(catalogue) = self.catalogues.get(agency) else { return Ok(Vec::new()) };
-        let floor = catalogue.head.as_ref().map_or(0, |head| head.commitment().floor);
-        let mut statements = Vec::new();
-        for (entity, record) in salvaged {
-            let held = self.store.position(agency, &entity)?;
-            let is_newest = match held {
-                Some(held) => held < record.position(),
-                None => record.position().seq > floor && record.kind() != RecordKind::Withdrawal,
-            };
-            if let Ok(Some(iri)) = record.iri()
-                && is_newest
-                && !self.is_void(&record)
-            {
-                let body = record.body().to_vec();
-                statements.push(Statement { iri, kind: record.kind(), body });
-            }
-        }
-        Ok(statements)
     }
 
     /// Retires the signing key at the held head, and switches to another in a new epoch.

@@ -10,6 +10,7 @@
 use std::collections::BTreeMap;
 
 use super::reconcile::{Purpose, summary};
+use super::republish::RecordOrder;
 use super::{Event, Output, Replica};
 use crate::catalogue::Catalogue;
 use crate::fork::Fork;
@@ -57,12 +58,10 @@ impl Rescue {
     }
 
     /// Keeps a record, unless a newer one about its entity is kept. Returns whether it did.
-    fn keep(&mut self, record: Record) -> bool {
+    fn keep(&mut self, record: Record, order: RecordOrder) -> bool {
         let kept = self.found.get(&record.entity());
         let bytes = self.found_bytes + record.bytes().len();
-        if kept.is_some_and(|kept| kept.position() >= record.position())
-            || bytes > SALVAGE_BYTES_MAX
-        {
+        if kept.is_some_and(|kept| !order.is_later(&record, kept)) || bytes > SALVAGE_BYTES_MAX {
             return false;
         }
         self.found_bytes = bytes;
@@ -199,10 +198,11 @@ impl<S: Store> Replica<S> {
             state.rescued = shown;
         }
 
+        let order = self.record_order();
         for record in records {
             if !self.is_void(&record)
                 && let Some(own) = &mut self.own
-                && own.rescue.keep(record)
+                && own.rescue.keep(record, order)
             {
                 own.rescue.source = Some(peer);
             }

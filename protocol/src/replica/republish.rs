@@ -1,0 +1,99 @@
+//! Which records are signed again after a recovery, or after a rescue from another branch.
+//!
+//! Within one branch of a catalogue, the higher position is the later record. A node that has lost
+//! its store unawares reuses low positions, so between branches the time of signing decides.
+//!
+//! Invariant: a time counts only if the current key signed it and it is not in the future. A thief
+//! of a retired key can state any time, and a clock may have been ahead.
+
+use std::collections::BTreeMap;
+
+use super::Replica;
+use crate::head::Head;
+use crate::id::{AgencyId, EntityId};
+use crate::record::{Record, RecordKind, Statement};
+use crate::store::Store;
+use crate::time::Timestamp;
+
+/// The order of our own agency's records about one entity, which may be from different branches.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct RecordOrder {
+    /// The index of the current key.
+    key_index: u32,
+    now: Timestamp,
+}
+
+impl RecordOrder {
+    /// Returns whether `record` is later than `other`.
+    pub(super) fn is_later(self, record: &Record, other: &Record) -> bool {
+        if self.is_signed_after(record, other.issued_at()) {
+            return true;
+        }
+        record.position() > other.position() && !self.is_signed_after(other, record.issued_at())
+    }
+
+    /// Adds a record to `records`, unless the one that they have for its entity is at least as late.
+    pub(super) fn keep_later(self, records: &mut BTreeMap<EntityId, Record>, record: Record) {
+        if records.get(&record.entity()).is_none_or(|kept| self.is_later(&record, kept)) {
+            records.insert(record.entity(), record);
+        }
+    }
+
+    fn is_signed_after(self, record: &Record, time: Timestamp) -> bool {
+        let signed_at = record.issued_at();
+        record.key_index() == self.key_index && time < signed_at && signed_at <= self.now
+    }
+}
+
+impl<S: Store> Replica<S> {
+    pub(super) fn record_order(&self) -> RecordOrder {
+        let key_index = self.own.as_ref().map_or(0, |own| own.signer.key_index);
+        RecordOrder { key_index, now: self.now }
+    }
+
+    /// Returns the records that nothing in the held set supersedes, as statements to sign again.
+    ///
+    /// A withdrawal has a higher position than the record that it supersedes. A record above the
+    /// floor whose entity is not in the set was therefore never withdrawn. Nor was one that was
+    /// signed after the set's head.
+    pub(super) fn statements_to_republish(
+        &self,
+        agency: &AgencyId,
+        records: BTreeMap<EntityId, Record>,
+    ) -> Result<Vec<Statement>, S::Error> {
+        let Some(catalogue) = self.catalogues.get(agency) else { return Ok(Vec::new()) };
+        let order = self.record_order();
+        let head = catalogue.head.as_ref().map(Head::commitment);
+        let floor = head.map_or(0, |head| head.floor);
+
+        let mut statements = Vec::new();
+        for (entity, record) in records {
+            let is_after_head =
+                head.is_some_and(|head| order.is_signed_after(&record, head.issued_at));
+            let held = match self.store.position(agency, &entity)? {
+                Some(position) => self.store.record(agency, position)?,
+                None => None,
+            };
+            let is_newest = match held {
+                // A lower position must follow the whole set in time. It could otherwise be an
+                // earlier version that was signed while the clock was ahead.
+                Some(held) => {
+                    order.is_later(&record, &held)
+                        && (record.position() > held.position() || is_after_head)
+                }
+                None => {
+                    record.kind() != RecordKind::Withdrawal
+                        && (record.position().seq > floor || is_after_head)
+                }
+            };
+            if let Ok(Some(iri)) = record.iri()
+                && is_newest
+                && !self.is_void(&record)
+            {
+                let body = record.body().to_vec();
+                statements.push(Statement { iri, kind: record.kind(), body });
+            }
+        }
+        Ok(statements)
+    }
+}
