@@ -59,6 +59,12 @@ impl Simulation {
         self.intruded(&format!("{index} holds of {agency} what it must not: {admittance:?}"))
     }
 
+    /// Checks the data of every agency that a node knows, as [`Self::check_holding`] does.
+    pub(super) fn check_holdings(&self, index: usize) -> Run {
+        let mut catalogues = self.honest_replica(index).into_iter().flat_map(Replica::catalogues);
+        catalogues.try_for_each(|held| self.check_holding(index, &held.id()))
+    }
+
     /// Returns a thief's claimed head that the node keeps even though it knows that the key was
     /// replaced.
     fn outdated<'a>(&self, held: &'a Catalogue) -> Option<&'a Head> {

@@ -11,6 +11,7 @@ use crate::fork::Fork;
 use crate::head::Head;
 use crate::id::{AgencyId, Digest, HeadId, RecordId, hash};
 use crate::record::{Position, Record, RecordKind};
+use crate::replica::Replica;
 use crate::set_digest::SetDigest;
 use crate::store::Store as _;
 
@@ -35,7 +36,14 @@ pub(super) struct Register {
 impl Simulation {
     /// Checks the changes that a step made at an honest node.
     pub(super) fn check_step(&mut self, index: usize) -> Run {
-        let Some(node) = self.nodes.get(index) else { return Ok(()) };
+        let changed = self.check_writes(index)?;
+        changed.iter().try_for_each(|agency| self.check_holding(index, agency))
+    }
+
+    /// Checks what must hold after every write, even if the step then fails. Returns the agencies
+    /// whose catalogues an honest node has changed.
+    pub(super) fn check_writes(&mut self, index: usize) -> Run<BTreeSet<AgencyId>> {
+        let Some(node) = self.nodes.get(index) else { return Ok(BTreeSet::new()) };
         let is_honest = node.is_honest();
         let written = node.disk().written();
         for _ in 0..written.refused {
@@ -48,17 +56,16 @@ impl Simulation {
             }
         }
         if !is_honest || written.agencies.is_empty() || !self.is_up(index) {
-            return Ok(());
+            return Ok(BTreeSet::new());
         }
         self.register.has_changed = true;
         for record in &written.verified {
             self.check_record(index, record)?;
         }
-        for agency in written.agencies {
-            self.check_holding(index, &agency)?;
-            self.check_catalogue(index, &agency)?;
+        for agency in &written.agencies {
+            self.check_catalogue(index, agency)?;
         }
-        Ok(())
+        Ok(written.agencies)
     }
 
     /// Checks that an accepted record was signed by its agency for this federation, and that an
@@ -203,10 +210,24 @@ impl Simulation {
         }
     }
 
+    /// Returns whether a publisher waits for a catalogue of which no honest node has a complete copy.
+    /// Parts are not served, so the nodes differ until its operator starts a new catalogue.
+    fn is_beyond_recovery(&self, publisher: &Node) -> bool {
+        let is_whole = |held: &Catalogue| {
+            held.id() == publisher.agency.id()
+                && held.head.as_ref().is_some_and(|head| held.fulfils(head))
+        };
+        let mut replicas = self.nodes.iter().take(self.honest).filter_map(Node::replica);
+        publisher.comeback.has_lost_data
+            && publisher.replica().is_some_and(Replica::is_recovering)
+            && !replicas.any(|replica| replica.catalogues().any(is_whole))
+    }
+
     /// Returns the root over the honest agencies, if all honest nodes are up and agree on them.
     pub(super) fn common_root(&self) -> Option<Digest> {
-        let agencies: BTreeSet<AgencyId> =
-            self.nodes.iter().take(self.honest).map(|node| node.agency.id()).collect();
+        let publishers = self.nodes.iter().take(self.honest);
+        let recoverable = publishers.filter(|node| !self.is_beyond_recovery(node));
+        let agencies: BTreeSet<AgencyId> = recoverable.map(|node| node.agency.id()).collect();
         let heads = |index: usize| -> Option<Vec<(AgencyId, HeadId)>> {
             let replica = self.nodes.get(index)?.replica()?;
             let held = replica.catalogues().filter(|one| agencies.contains(&one.id()));

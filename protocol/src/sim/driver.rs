@@ -251,7 +251,8 @@ impl Simulation {
     /// when the disk may still be full.
     pub(super) fn fail(&mut self, index: usize) -> Run {
         self.note(|| format!("{index}: goes down, its disk is full"));
-        self.check_step(index)?;
+        // A council decision may be half applied. It is checked when the node starts again.
+        self.check_writes(index)?;
         self.go_down(index, Disk::crash)?;
         let wait = 500 + self.below(10_000);
         self.schedule(Duration::from_millis(wait), Happening::Restart { node: index });
@@ -340,6 +341,7 @@ impl Simulation {
         let id = node.id;
         let lost = node.lost.take();
         self.note(|| format!("{index}: start"));
+        self.check_holdings(index)?;
         if let Some(loss) = lost {
             self.note_unaware_restart(index, loss);
         }

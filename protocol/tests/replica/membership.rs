@@ -14,7 +14,7 @@ use dela_protocol::key::SecretKey;
 use dela_protocol::limits::CERTIFICATE_LIFETIME;
 use dela_protocol::record::{Position, Record};
 use dela_protocol::replica::{ChangeKeyError, Input, PublishError, Replica, Verdict};
-use dela_protocol::store::MemoryStore;
+use dela_protocol::store::{MemoryStore, Store as _};
 use dela_protocol::wire::membership::{Answer, Introduction, Question};
 use dela_protocol::wire::{Announcement, Request, Response};
 
@@ -202,6 +202,23 @@ fn purged_is_gone_everywhere_and_stays_gone() {
     }
     assert!(town.agrees());
     assert!((0..4).all(|index| town.blamed(index).is_empty()), "nobody is to blame");
+}
+
+#[test]
+fn a_purge_that_was_interrupted_is_finished_at_the_next_start() {
+    let mut town = town_with_berg();
+    let mut interrupted = town.replicas[VATTEN].store().clone();
+    revoke(&mut town, BERG, Disposition::Purge);
+    town.pass(MINUTES);
+    let known = interrupted.acts().unwrap();
+    let mut decision = town.replicas[VATTEN].store().acts().unwrap();
+    decision.retain(|act| !known.contains(act));
+    interrupted.add_acts(&decision).unwrap();
+
+    let agency = scribe(BERG).agency.id();
+    assert_eq!(interrupted.positions(&agency).unwrap().len(), 1);
+    town.restart(VATTEN, |store| *store = interrupted);
+    assert_eq!(town.replicas[VATTEN].store().positions(&agency).unwrap(), []);
 }
 
 #[test]
