@@ -47,6 +47,11 @@ pub fn describe(flag: &WentBack, language: Language) -> [String; 2] {
             format!("Webbplatsen har gått tillbaka till en säkerhetskopia från {date}."),
             format!("The node has gone back to a backup from {date}."),
         ),
+        // A key recovery can start from an empty data folder.
+        None if flag.is_signed_by_retired_key => say.of(
+            "Webbplatsens datamapp var tom eller en äldre kopia.",
+            "The node's data folder was empty, or an older copy.",
+        ),
         None => say.of(
             "Webbplatsen har gått tillbaka till en äldre kopia av sin datamapp.",
             "The node has gone back to an older copy of its data folder.",
@@ -104,5 +109,16 @@ mod tests {
         assert!(!cause().contains("retired key"));
         went_back::note_retired_key(folder.path()).unwrap();
         assert!(cause().contains("A retired key signed what came back"));
+    }
+
+    #[test]
+    fn a_retired_key_alone_does_not_prove_that_the_folder_is_an_old_copy() {
+        let folder = tempfile::tempdir().unwrap();
+        went_back::note_retired_key(folder.path()).unwrap();
+        let [cause, _] = describe(&WentBack::read(folder.path()).unwrap(), Language::English);
+        assert!(
+            cause.starts_with("The node's data folder was empty, or an older copy."),
+            "{cause}"
+        );
     }
 }
