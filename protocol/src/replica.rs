@@ -510,13 +510,17 @@ impl<S: Store> Replica<S> {
         Ok(replica)
     }
 
-    /// Continues what the last run left unfinished: a change of our own key, or a fork.
+    /// Continues what the last run left unfinished: a change of our own key, a recovery, or a fork.
     fn resume_own(&mut self, is_rekeyed: bool) -> Result<(), S::Error> {
         if let Some(fork) = self.own_catalogue().and_then(Catalogue::open_fork).cloned() {
             self.rescue_fork(&fork);
         }
+        let mark = self.store.high_water()?;
+        let has_recovered = mark.published > mark.reserved && !self.is_recovering();
         match self.own_agency() {
-            Some(agency) if is_rekeyed => self.begin_epoch(agency, Position::START),
+            Some(agency) if is_rekeyed || has_recovered => {
+                self.begin_epoch(agency, Position::START)
+            }
             Some(_) | None => Ok(()),
         }
     }

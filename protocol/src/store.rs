@@ -145,6 +145,7 @@ pub struct HighWater {
     /// used again, even if nothing was signed for it.
     pub reserved: Position,
     /// The position of the last flushed head, which other nodes may know. It is written before the
-    /// head is sent. A store that is behind it has lost data.
+    /// head is sent. A store that is behind it has lost data. It is beyond `reserved` only for a head
+    /// that a recovery has fetched, until the new epoch begins.
     pub published: Position,
 }

@@ -352,6 +352,7 @@ impl<S: Store> Replica<S> {
 
     /// Opens the gate once enough peers have responded and all obtainable records have arrived.
     pub(super) fn check_gate(&mut self) -> Result<(), S::Error> {
+        self.mark_recovered_head()?;
         let Some(own) = self.own.as_ref() else { return Ok(()) };
         let (gate, agency) = (&own.gate, own.signer.agency());
         if gate.is_open() {
@@ -395,6 +396,20 @@ impl<S: Store> Replica<S> {
         let has_timed_out =
             gate.last_progress().is_some_and(|at| at.after(RECOVERY_PATIENCE) <= self.now);
         if is_all || has_timed_out { self.finish_recovery(agency) } else { Ok(()) }
+    }
+
+    /// Raises the published mark to a head that recovery has fetched. The mark is then beyond what was
+    /// reserved, which tells the next start that a new epoch has yet to begin.
+    fn mark_recovered_head(&mut self) -> Result<(), S::Error> {
+        let head = self.own_catalogue().and_then(|own| own.head.as_ref());
+        let Some(held) = head.map(Head::position).filter(|_| self.is_recovering()) else {
+            return Ok(());
+        };
+        let mark = self.store.high_water()?;
+        if held > mark.reserved.max(mark.published) {
+            self.store.set_high_water(HighWater { published: held, ..mark })?;
+        }
+        Ok(())
     }
 
     /// Ends recovery: starts a new epoch and republishes the records that only this node had.

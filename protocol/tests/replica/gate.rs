@@ -296,6 +296,26 @@ fn own_records_from_a_returning_peer_are_republished() {
     }
 }
 
+#[test]
+fn a_restart_before_the_end_of_a_recovery_does_not_skip_the_new_epoch() {
+    let mut town = Town::connected(2);
+    town.publish(LUFT, vec![dataset("a", "A")]);
+    town.settle();
+    let unsent = town.publish(LUFT, vec![dataset("b", "B")]);
+    town.lose_messages();
+    town.restart(LUFT, |store| *store = MemoryStore::default());
+    town.replicas[LUFT].confirm();
+    town.connect(LUFT, SKOG);
+    town.settle();
+    assert_eq!(titles(&town, LUFT, LUFT), ["A"]);
+    assert!(town.replicas[LUFT].is_recovering(), "it waits for more responses");
+    town.replicas[LUFT].flush().unwrap();
+
+    town.restart(LUFT, MemoryStore::crash);
+    let next = town.publish(LUFT, vec![dataset("c", "C")]);
+    assert!(next.epoch == 1 && next.seq > unsent.seq, "{next:?} after {unsent:?}");
+}
+
 /// The machine sleeps, or its clock is set, during recovery.
 #[test]
 fn sleep_does_not_time_out_a_recovery() {
