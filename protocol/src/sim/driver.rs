@@ -8,6 +8,7 @@ use super::node::{CatalogueHistory, Loss, Node, State, complete_at};
 use super::tally::Fault;
 use super::{Happening, Run, Simulation, Violation};
 use crate::id::{NodeId, hash};
+use crate::record::Position;
 use crate::replica::{Check, Event, Input, Output, Replica, Verdict};
 use crate::time::Timestamp;
 use crate::wire::{Request, Response};
@@ -53,13 +54,10 @@ impl Simulation {
             Message::Response { start, id, bytes } if is_started(start) => {
                 match Response::decode(&bytes) {
                     Ok(response) => {
-                        if let Some(node) = self.nodes.get_mut(to)
-                            && matches!(
-                                response,
-                                Response::Same | Response::Summaries(_) | Response::Heads(_)
-                            )
+                        if let Response::Same | Response::Summaries(_) | Response::Heads(_) =
+                            response
                         {
-                            node.comeback.answered.insert(from);
+                            self.note_heads_shown(from, to);
                         }
                         self.handle_input(to, Input::Answered { id, response })
                     }
@@ -150,6 +148,10 @@ impl Simulation {
                 self.note_delivery(index, agency, peer);
                 Ok(())
             }
+            Event::Recovered { .. } => {
+                self.note_recovery(index);
+                Ok(())
+            }
             Event::Changed { .. }
             | Event::Completed { .. }
             | Event::Reconciled { .. }
@@ -158,8 +160,7 @@ impl Simulation {
             | Event::Recovering { .. }
             | Event::Rescued { .. }
             | Event::Applied { .. }
-            | Event::KeyChanged { .. }
-            | Event::Recovered { .. } => Ok(()),
+            | Event::KeyChanged { .. } => Ok(()),
         }
     }
 
@@ -338,6 +339,7 @@ impl Simulation {
         }
         node.state = State::Up(Box::new(replica));
         node.starts += 1;
+        node.comeback.within_reach = Position::START;
         let id = node.id;
         let lost = node.lost.take();
         self.note(|| format!("{index}: start"));

@@ -77,15 +77,17 @@ impl CatalogueHistory {
     }
 }
 
-/// The circumstances in which a node restarted unaware of a loss.
+/// The circumstances in which a node restarted after a loss.
 #[derive(Debug, Default)]
 pub(super) struct Comeback {
     /// Whether it may have lost track of heads that it signed.
     pub(super) is_forgetful: bool,
     /// The honest peers that held more of its catalogue than it did, each with its position.
     pub(super) knew: BTreeMap<usize, Position>,
-    /// Honest peers that have answered it since.
+    /// Those of them that have answered it since, and could still tell it so.
     pub(super) answered: BTreeSet<usize>,
+    /// The newest head of its catalogue that an honest peer served when it answered, since the start.
+    pub(super) within_reach: Position,
     /// Whether an acknowledged publication may have no copy left.
     pub(super) has_lost_data: bool,
 }

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use super::node::{Loss, State, complete_at, records_of};
 use super::tally::Fault;
 use super::{Run, Simulation};
+use crate::federation::Admittance;
 use crate::id::EntityId;
 use crate::record::{Position, RecordKind, Statement};
 use crate::replica::PublishError;
@@ -206,6 +207,45 @@ impl Simulation {
             node.comeback.answered.clear();
         }
         self.lower_expectations_of(index, reach.into_iter().chain([index]).collect());
+    }
+
+    /// Records what an honest peer's heads can tell a restarted node about its own catalogue.
+    pub(super) fn note_heads_shown(&mut self, from: usize, to: usize) {
+        let Some(agency) = self.nodes.get(to).filter(|it| it.starts > 1).map(|it| it.agency.id())
+        else {
+            return;
+        };
+        let peer = self.nodes.get(from).filter(|peer| peer.is_honest());
+        let Some(replica) = peer.and_then(super::node::Node::replica) else { return };
+        // A peer may have learnt since that the agency is expelled.
+        let admittance = replica.federation().admittance(&agency);
+        if !matches!(admittance, Admittance::Full | Admittance::Pinned(_)) {
+            return;
+        }
+        let Some(held) = replica.catalogues().find(|one| one.id() == agency) else { return };
+        let Some(head) = &held.head else { return };
+        let (position, is_served) = (head.position(), held.fulfils(head));
+
+        let Some(back) = self.nodes.get_mut(to).map(|node| &mut node.comeback) else { return };
+        if back.knew.get(&from).is_some_and(|knew| *knew <= position) {
+            back.answered.insert(from);
+        }
+        if is_served {
+            back.within_reach = back.within_reach.max(position);
+        }
+    }
+
+    /// Lowers the expectations of a node that has stopped waiting for its newest records, if it may
+    /// have had no way to get them: messages are still being lost, or no honest peer offered more.
+    pub(super) fn note_recovery(&mut self, index: usize) {
+        let Some(node) = self.nodes.get_mut(index).filter(|node| node.is_honest()) else { return };
+        let shown = node.shown.get(&node.agency.id()).and_then(|history| history.head);
+        let held = shown.map_or(Position::START, |rank| rank.position);
+        let is_cut_off = self.chaotic || node.comeback.within_reach <= held;
+        if is_cut_off && held < node.published {
+            node.comeback.has_lost_data = true;
+            self.lower_expectations_of(index, vec![index]);
+        }
     }
 
     /// Returns whether every honest node may publish again. A node whose newest records no peer has
