@@ -101,6 +101,8 @@ impl<S: Store> Replica<S> {
         page: Page,
     ) -> Result<(), S::Error> {
         let was_fetching = self.fetches.get(&agency).is_some();
+        let held = |replica: &Self| Some(replica.catalogues.get(&agency)?.head.as_ref()?.id());
+        let held_before = held(self);
         let head = match self.read_head(peer, agency, page.head.clone()) {
             Ok(head) => head,
             Err(reason) => {
@@ -113,6 +115,9 @@ impl<S: Store> Replica<S> {
             if self.may_fetch_at(&agency) <= self.now {
                 self.on_page(peer, (agency, after), page)?;
             }
+        } else if held(self) != held_before {
+            // The head needed no records, so there is no fetch whose end would pass it on.
+            self.begin_rounds();
         }
         if head.is_some_and(|head| head.position() >= until) {
             self.send_prefetches(peer);

@@ -395,6 +395,7 @@ impl<S: Store> Replica<S> {
     ) -> Option<BTreeSet<AgencyId>> {
         let mut answered = BTreeSet::new();
         let mut before: Option<Head> = None;
+        let mut has_missed_heartbeat = false;
         for AgencyHead { statements, head } in heads {
             let shown = Head::decode(head).map_err(|error| error.to_string()).and_then(|head| {
                 let judgement =
@@ -413,6 +414,7 @@ impl<S: Store> Replica<S> {
             match shown {
                 Ok((agency, Judgement::Newer)) => {
                     answered.insert(agency);
+                    has_missed_heartbeat |= self.is_complete(&agency);
                     self.mark_found_by_round(agency);
                 }
                 Ok((agency, Judgement::Known | Judgement::Undecided)) => {
@@ -424,7 +426,15 @@ impl<S: Store> Replica<S> {
                 }
             }
         }
+        // A head that needs no records starts no fetch, whose end would pass it on.
+        if has_missed_heartbeat {
+            self.begin_rounds();
+        }
         Some(answered)
+    }
+
+    fn is_complete(&self, agency: &AgencyId) -> bool {
+        self.catalogues.get(agency).is_some_and(Catalogue::is_complete)
     }
 
     /// Requests the heads that did not fit in the response.

@@ -1,12 +1,14 @@
-//! Tests that reconciliation between two replicas sends no unnecessary messages.
+//! Tests that reconciliation spreads news at once, and sends no unnecessary messages.
 
+use dela_protocol::head::Head;
 use dela_protocol::id::HeadId;
 use dela_protocol::limits::{AGENCIES_WITHOUT_BUCKETS_MAX, RECONCILE_INTERVAL_MIN};
+use dela_protocol::record::Position;
 use dela_protocol::replica::{Event, Input, Output};
 use dela_protocol::wire::{Request, Response};
 
 use super::harness::{LUFT, SKOG, Town, VATTEN};
-use crate::agencies::{Scribe, dataset};
+use crate::agencies::{Scribe, dataset, federation};
 
 /// Returns a town with enough agencies to compare by buckets, in which Vatten was offline while
 /// Luft published twice.
@@ -51,6 +53,30 @@ fn small_changes_are_prefetched_and_the_node_ahead_requests_nothing() {
     assert!(town.agrees());
     assert_eq!((asked(&town, VATTEN), asked(&town, SKOG)), ([1, 0, 1], [0, 0, 0]));
     assert!(town.events(SKOG).any(|event| matches!(event, Event::Reconciled { same: false, .. })));
+}
+
+/// A heartbeat is prefetched. The first head of a new epoch is requested as a head.
+#[test]
+fn a_head_without_records_that_a_round_finds_is_passed_on_at_once() {
+    for epoch in [0, 1] {
+        let mut town = Town::connected(3);
+        town.disconnect(LUFT, VATTEN);
+        let other = Scribe::new(100);
+        let first = other.head(1, HeadId::NONE, &[]);
+        town.stranger_connects(LUFT);
+        town.announced(LUFT, other.announcement(&first, &[]));
+        town.pass(RECONCILE_INTERVAL_MIN * 2);
+
+        town.disconnect(LUFT, SKOG);
+        let mut commitment = first.commitment();
+        (commitment.position, commitment.previous) = (Position { epoch, seq: 2 }, first.id());
+        let next = Head::sign(&other.signer, &federation(), &commitment);
+        town.announced(LUFT, other.announcement(&next, &[]));
+        town.connect(LUFT, SKOG);
+        town.pass(RECONCILE_INTERVAL_MIN * 3);
+        let held = town.replicas[VATTEN].catalogues().find(|one| one.id() == other.agency.id());
+        assert_eq!(held.unwrap().head, Some(next), "epoch {epoch}");
+    }
 }
 
 #[test]
