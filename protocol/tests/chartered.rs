@@ -46,12 +46,14 @@ fn a_council_and_a_third_dishonest_13_to_19() {
 /// - 455256287: the check expected a peer to show a catalogue that it had just purged.
 /// - 455256696: the check expected records that were out of reach for longer than a recovery waits.
 /// - 677547186: an agency that had lost everything withdrew an entity that it no longer knew.
+/// - 827221395: a peer purged a catalogue between its summary and the request for the head.
 /// - 906138065: an agency that had gone back adopted what a thief signed with its retired key.
 /// - 906139010: an agency that had lost its store twice did not take back its fork's other branch.
 #[test]
 fn regression_seeds_pass() {
     run([41, 72, 145, 162, 213, 164_496_386, 364_808_169, 364_808_779, 364_809_627].into_iter());
-    run([395_920_061, 455_256_287, 455_256_696, 677_547_186, 906_138_065, 906_139_010].into_iter());
+    run([395_920_061, 455_256_287, 455_256_696, 677_547_186, 827_221_395].into_iter());
+    run([906_138_065, 906_139_010].into_iter());
 }
 
 #[test]

@@ -250,7 +250,7 @@ impl Simulation {
     }
 
     /// Resets the checks' history of the agencies that a node no longer admits in full, because
-    /// their catalogues may go backwards.
+    /// their catalogues may go backwards. Nor can it correct their nodes any more.
     pub(super) fn forget_ended(&mut self, index: usize) {
         let Some(replica) = self.honest_replica(index) else { return };
         let ended = replica
@@ -259,6 +259,11 @@ impl Simulation {
         let ended: Vec<(AgencyId, CatalogueHistory)> =
             ended.map(|held| (held.id(), CatalogueHistory::at(held.head.as_ref()))).collect();
         self.register.has_changed = true;
+        for author in &mut self.nodes {
+            if ended.iter().any(|(agency, _)| *agency == author.agency.id()) {
+                author.comeback.knew.remove(&index);
+            }
+        }
         if let Some(node) = self.nodes.get_mut(index) {
             node.shown.extend(ended);
         }
