@@ -108,7 +108,7 @@ planted! {
     accepting_older_heads_is_caught: AcceptOlderHeads breaks RolledBack from 0,
     skipping_the_digest_is_caught: SkipDigest breaks Omission from 0,
     skipping_signatures_is_caught: SkipSignatures breaks Forged from 0,
-    accepting_superseded_records_is_caught: TakeInSuperseded breaks Resurrected from 4,
+    accepting_superseded_records_is_caught: TakeInSuperseded breaks Resurrected from 11,
     signing_unreserved_positions_is_caught: ForgetPositions breaks SignedTwice from 0,
     skipping_the_flush_is_caught: SkipFlush breaks Omission from 2,
     skipping_the_gate_is_caught: SkipGate breaks SignedTwice from 4,

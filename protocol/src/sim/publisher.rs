@@ -235,14 +235,27 @@ impl Simulation {
         }
     }
 
-    /// Lowers the expectations of a node that has stopped waiting for its newest records, if it may
-    /// have had no way to get them: messages are still being lost, or no honest peer offered more.
+    /// Lowers the expectations of a node that has stopped waiting for records that another honest node
+    /// has, if it may have had no way to get them: messages are still being lost, or no honest peer
+    /// offered them. Records that no node has are excused only by the loss of a disk.
     pub(super) fn note_recovery(&mut self, index: usize) {
-        let Some(node) = self.nodes.get_mut(index).filter(|node| node.is_honest()) else { return };
-        let shown = node.shown.get(&node.agency.id()).and_then(|history| history.head);
+        let Some(node) = self.nodes.get(index).filter(|node| node.is_honest()) else { return };
+        let agency = node.agency.id();
+        let shown = node.shown.get(&agency).and_then(|history| history.head);
         let held = shown.map_or(Position::START, |rank| rank.position);
         let is_cut_off = self.chaotic || node.comeback.within_reach <= held;
-        if is_cut_off && held < node.published {
+        if !is_cut_off || held >= node.published {
+            return;
+        }
+
+        let mut others = (0..self.honest).filter(|other| *other != index);
+        let has_more = |other: usize| {
+            let copy = self.nodes.get(other).map(|other| other.disk().flushed());
+            copy.is_some_and(|copy| complete_at(&copy, &agency) > Some(held))
+        };
+        if others.any(has_more)
+            && let Some(node) = self.nodes.get_mut(index)
+        {
             node.comeback.has_lost_data = true;
             self.lower_expectations_of(index, vec![index]);
         }
