@@ -339,6 +339,7 @@ impl Simulation {
         }
         node.state = State::Up(Box::new(replica));
         node.starts += 1;
+        node.comeback.started_at = self.now;
         node.comeback.within_reach = Position::START;
         let id = node.id;
         let lost = node.lost.take();

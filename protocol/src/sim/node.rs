@@ -86,7 +86,9 @@ pub(super) struct Comeback {
     pub(super) knew: BTreeMap<usize, Position>,
     /// Those of them that have answered it since, and could still tell it so.
     pub(super) answered: BTreeSet<usize>,
-    /// The newest head of its catalogue that an honest peer served when it answered, since the start.
+    /// When it last started.
+    pub(super) started_at: Timestamp,
+    /// The newest head of its catalogue that an honest peer has served when it answered since then.
     pub(super) within_reach: Position,
     /// Whether an acknowledged publication may have no copy left.
     pub(super) has_lost_data: bool,

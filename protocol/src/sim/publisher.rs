@@ -8,6 +8,7 @@ use super::tally::Fault;
 use super::{Run, Simulation};
 use crate::federation::Admittance;
 use crate::id::EntityId;
+use crate::limits::RECOVERY_PATIENCE;
 use crate::record::{Position, RecordKind, Statement};
 use crate::replica::PublishError;
 use crate::store::MemoryStore;
@@ -244,7 +245,8 @@ impl Simulation {
         let shown = node.shown.get(&agency).and_then(|history| history.head);
         let held = shown.map_or(Position::START, |rank| rank.position);
         let is_cut_off = self.chaotic || node.comeback.within_reach <= held;
-        if !is_cut_off || held >= node.published {
+        let has_waited = self.now.since(node.comeback.started_at) >= RECOVERY_PATIENCE;
+        if !(is_cut_off && has_waited) || held >= node.published {
             return;
         }
 
