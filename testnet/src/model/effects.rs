@@ -104,9 +104,11 @@ impl Model {
 
     fn hand_over(&mut self, operation: Operation) {
         let successor = self.successor(operation.node);
+        let is_redacted = operation.dataset == 0 && self.nodes[operation.node].redacts();
         let original = &mut self.nodes[operation.node].catalogue.datasets[operation.dataset];
         let mut copy = original.clone();
         copy.origin.get_or_insert(operation.node);
+        copy.lacks_rules |= is_redacted;
         original.access = Access::HandedOver;
         for (file, left) in copy.files.iter_mut().zip(&mut original.files) {
             file.past = left.editions.drain(..).collect();

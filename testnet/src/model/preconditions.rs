@@ -60,6 +60,8 @@ impl Model {
             Kind::AddToken => is_idle && node.local.token.is_none(),
             Kind::RevokeToken => is_usable && node.local.token.is_some(),
             Kind::EnableToken => is_idle && node.local.token.is_some_and(|token| !token.is_enabled),
+            // Each new edition would be held, and the model holds only those of the job.
+            kind if dataset.lacks_rules && needs_rules(kind) => false,
             _ => is_usable && self.can_publish(operation) && self.allows_publishing(operation),
         }
     }
@@ -202,6 +204,13 @@ impl Model {
         let newest = node.job_file().editions.last();
         is_working(node) && newest.is_some_and(|id| self.editions[*id].shape == Shape::Whole)
     }
+}
+
+/// Returns whether the result of an operation depends on the dataset's redaction rules.
+fn needs_rules(kind: Kind) -> bool {
+    let adds_edition =
+        matches!(kind, Kind::Upload | Kind::UploadPage | Kind::Nightly | Kind::Expire | Kind::Run);
+    adds_edition || matches!(kind, Kind::Redact | Kind::Rename | Kind::Untrash)
 }
 
 fn is_working(node: &Node) -> bool {

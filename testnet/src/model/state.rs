@@ -116,6 +116,8 @@ pub struct Dataset {
     pub title: usize,
     /// The node that first published it, if it was handed over.
     pub origin: Option<usize>,
+    /// Whether it was redacted before a handover, which does not copy the rules.
+    pub lacks_rules: bool,
     /// Whether its files are parts of one table.
     pub is_one_table: bool,
     pub files: [File; FILES.len()],
