@@ -401,10 +401,11 @@ impl<S: Store> Replica<S> {
     /// Raises the published mark to a head that recovery has fetched. The mark is then beyond what was
     /// reserved, which tells the next start that a new epoch has yet to begin.
     fn mark_recovered_head(&mut self) -> Result<(), S::Error> {
-        let head = self.own_catalogue().and_then(|own| own.head.as_ref());
-        let Some(held) = head.map(Head::position).filter(|_| self.is_recovering()) else {
+        if !self.is_recovering() {
             return Ok(());
-        };
+        }
+        let head = self.own_catalogue().and_then(|own| own.head.as_ref());
+        let held = head.map_or(Position::START, Head::position);
         let mark = self.store.high_water()?;
         if held > mark.reserved.max(mark.published) {
             self.store.set_high_water(HighWater { published: held, ..mark })?;

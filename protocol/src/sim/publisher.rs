@@ -225,7 +225,8 @@ impl Simulation {
         }
         let Some(held) = replica.catalogues().find(|one| one.id() == agency) else { return };
         let Some(head) = &held.head else { return };
-        let (position, is_served) = (head.position(), held.fulfils(head));
+        let position = head.position();
+        let is_served = held.fulfils(head);
 
         let Some(back) = self.nodes.get_mut(to).map(|node| &mut node.comeback) else { return };
         if back.knew.get(&from).is_some_and(|knew| *knew <= position) {
