@@ -57,7 +57,12 @@ impl Schedule {
     /// Returns the next check of a promised file, at most `wait` later. The times lie on a grid of
     /// powers of two, so that the checks of files with different waits coincide.
     pub(super) fn poll_after(&self, after: Timestamp, wait: Duration) -> Timestamp {
-        let step = 1 << millis(wait).ilog2();
+        self.tick_after(after, Duration::from_millis(1 << millis(wait).ilog2()))
+    }
+
+    /// Returns the next time on a grid with this step.
+    pub(super) fn tick_after(&self, after: Timestamp, step: Duration) -> Timestamp {
+        let step = millis(step);
         let into_step = after.as_millis().wrapping_add(self.random(u64::MAX)) % step;
         after.after(Duration::from_millis(step - into_step))
     }

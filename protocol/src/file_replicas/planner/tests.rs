@@ -429,6 +429,43 @@ fn a_node_that_withdraws_its_room_keeps_the_only_copy_until_the_publisher_is_bac
 }
 
 #[test]
+fn copies_that_wait_for_their_release_share_their_audits() {
+    let mut planner = Planner::new(agency(1), rules(0), Timing::default(), [1; 32], START);
+    let offers = (0..4).map(|it| (agency(it), rules(1 << 20).offer(node(it))));
+    planner.set_offers(Arc::new(offers.collect()), START);
+
+    // The publisher is away, and nobody else has room. Returns the questions to one of the others.
+    let run = |planner: &mut Planner, time: Duration| {
+        let (mut now, end, mut questions) = (planner.now, planner.now.after(time), 0);
+        loop {
+            for action in planner.step(now, |_| true) {
+                let Action::Ask { agency: asked, challenges, .. } = action else { continue };
+                let answer = Answer { agency: asked, replies: vec![Reply::Full; challenges.len()] };
+                planner.answered(&asked, Some(&answer).filter(|_| asked != agency(0)), now);
+                questions += u32::from(asked == agency(2));
+            }
+            if now == end {
+                return questions;
+            }
+            now = planner.next_wake().unwrap().clamp(now, end);
+        }
+    };
+
+    // Each copy begins to leave at another time.
+    let mut files = Vec::new();
+    for byte in 0..10 {
+        let file = FileId::from_bytes([byte; FileId::BYTES]);
+        files.push(ListedFile { file, bytes: 5_000, is_newest: false });
+        planner.restore(FileKey { file, agency: agency(0) }, 5_000, Role::Replica);
+        planner.list(agency(0), DATASET, &files, planner.now);
+        run(&mut planner, 5 * MINUTE);
+    }
+    run(&mut planner, DAY);
+    assert_eq!(run(&mut planner, DAY), 24);
+    assert_eq!(planner.copies().filter(|copy| copy.is_leaving).count(), 10);
+}
+
+#[test]
 fn a_pin_is_held_and_counted_outside_the_placement() {
     let mut federation = Federation::new(7, false);
     let last = federation.order()[5];

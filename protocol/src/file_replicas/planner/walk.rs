@@ -310,8 +310,13 @@ impl Planner {
             self.delete(&key, Deletion::Released);
             walk.watch.release_at = None;
         } else {
-            let wait = if is_leaving { timing.probe_every } else { timing.audit_every };
-            let retry = now.after(if is_safe { Duration::from_secs(1) } else { wait });
+            let retry = if is_safe {
+                now.after(Duration::from_secs(1))
+            } else {
+                // All copies try again together, so that each holder gets one audit for them.
+                let wait = if is_leaving { timing.probe_every } else { timing.audit_every };
+                self.schedules.of(self.own).tick_after(now, wait)
+            };
             walk.watch.release_at = Some(retry);
             walk.wake = walk.wake.min(retry);
         }
