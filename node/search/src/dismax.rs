@@ -16,6 +16,8 @@ use tantivy::{
     DocId, DocSet, InvertedIndexReader, Score, SegmentReader, TERMINATED, TantivyError, Term,
 };
 
+use crate::bits::Bits;
+
 /// The weight of the alternatives other than the best, so that a word that matches in two fields
 /// scores a little more than in one.
 const TIE_BREAKER: Score = 0.1;
@@ -169,37 +171,6 @@ pub(crate) fn for_each_term(
     Ok(())
 }
 
-/// A bit set.
-struct Bits(Vec<u64>);
-
-impl Bits {
-    fn below(end: u32) -> Self {
-        Self(vec![0; end.div_ceil(u64::BITS) as usize])
-    }
-
-    fn insert(&mut self, number: u32) {
-        if let Some(bits) = self.0.get_mut((number / u64::BITS) as usize) {
-            *bits |= 1 << (number % u64::BITS);
-        }
-    }
-
-    /// Iterates over the members from `first` on.
-    fn onwards(&self, first: u32) -> impl Iterator<Item = u32> {
-        let mut at = first / u64::BITS;
-        let mut bits =
-            self.0.get(at as usize).map_or(0, |bits| bits & u64::MAX << (first % u64::BITS));
-        core::iter::from_fn(move || {
-            while bits == 0 {
-                at += 1;
-                bits = *self.0.get(at as usize)?;
-            }
-            let lowest = bits.trailing_zeros();
-            bits &= bits - 1;
-            Some(at * u64::BITS + lowest)
-        })
-    }
-}
-
 struct BlockDisMaxWeight {
     ways: Vec<AlternativeWeight>,
 }
@@ -235,8 +206,8 @@ impl Weight for BlockDisMaxWeight {
         let Some(size) = sources.iter().map(|(source, _)| source.size()).max() else {
             return Ok(Box::new(EmptyScorer));
         };
-        if let [(AlternativeScorer::Constant(Bits(bits), score), _)] = sources.as_mut_slice() {
-            let mut members = Members { bits: Bits(core::mem::take(bits)), size, doc: 0 };
+        if let [(AlternativeScorer::Constant(bits, score), _)] = sources.as_mut_slice() {
+            let mut members = Members { bits: core::mem::take(bits), size, doc: 0 };
             members.seek(0);
             return Ok(Box::new(ConstScorer::new(members, *score)));
         }
@@ -310,7 +281,7 @@ impl AlternativeScorer {
     fn size(&self) -> u32 {
         match self {
             Self::Term(postings, ..) => postings.doc_freq(),
-            Self::Constant(Bits(bits), _) => bits.iter().map(|bits| bits.count_ones()).sum(),
+            Self::Constant(found, _) => found.count(),
             Self::Scored(scorer) => scorer.size_hint(),
         }
     }
@@ -373,7 +344,7 @@ impl BlockDisMaxScorer {
         let first = next.map(|(doc, _)| *doc).min().unwrap_or(TERMINATED);
         (self.first, self.doc) = (first, first);
         let (found, scores) = (&mut self.found, self.scores.as_mut_slice());
-        found.0.fill(0);
+        found.clear();
         scores.fill((0.0, 0.0));
         for (source, block) in &mut self.sources {
             while let Some(&(last, _)) = block.last() {

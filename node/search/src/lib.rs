@@ -24,6 +24,7 @@ use tantivy::{Index, IndexReader, ReloadPolicy, Searcher, TantivyError};
 mod aggregation;
 mod analysis;
 pub mod baseline;
+mod bits;
 mod bm25f;
 mod breakdown;
 mod collecting;
