@@ -1,7 +1,7 @@
-//! A set of entry numbers, as a bit set.
+//! A set of entries, with one bit for each.
 
 /// A set of the numbers below some end.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(crate) struct Bits(Vec<u64>);
 
 impl Bits {
@@ -10,9 +10,36 @@ impl Bits {
     }
 
     pub(crate) fn insert(&mut self, number: u32) {
-        if let Some(bits) = self.0.get_mut((number / u64::BITS) as usize) {
-            *bits |= 1 << (number % u64::BITS);
+        self.extend([number]);
+    }
+
+    pub(crate) fn extend(&mut self, numbers: impl IntoIterator<Item = u32>) {
+        let words = self.0.as_mut_slice();
+        for number in numbers {
+            if let Some(bits) = words.get_mut((number / u64::BITS) as usize) {
+                *bits |= 1 << (number % u64::BITS);
+            }
         }
+    }
+
+    pub(crate) fn contains(&self, number: u32) -> bool {
+        let bits = self.0.get((number / u64::BITS) as usize);
+        bits.is_some_and(|bits| bits >> (number % u64::BITS) & 1 == 1)
+    }
+
+    /// Returns the words of the set. The lowest bit of the first stands for zero.
+    pub(crate) fn words(&self) -> &[u64] {
+        &self.0
+    }
+
+    /// Adds the members of a set with the same end.
+    pub(crate) fn unite(&mut self, other: &Self) {
+        self.0.iter_mut().zip(&other.0).for_each(|(own, other)| *own |= other);
+    }
+
+    /// Keeps the members of a set with the same end.
+    pub(crate) fn intersect(&mut self, other: &Self) {
+        self.0.iter_mut().zip(&other.0).for_each(|(own, other)| *own &= other);
     }
 
     pub(crate) fn count(&self) -> u32 {

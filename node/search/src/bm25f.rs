@@ -6,15 +6,16 @@
 //!
 //! Invariant: deleted entries count nowhere, so a merge of segments changes no score.
 
-use tantivy::fieldnorm::FieldNormReader;
-use tantivy::postings::TermInfo;
 use tantivy::query::{EnableScoring, Query};
 use tantivy::schema::{Field, IndexRecordOption};
 use tantivy::{DocId, Score, Searcher, SegmentReader, Term};
 
-use crate::dismax::{Reach, for_each_term};
+use crate::bits::Bits;
+use crate::clauses::Terms;
+use crate::dismax::{Reach, for_each_block};
 use crate::schema::Fields;
 use crate::segment_cache::SegmentCache;
+use crate::shortlist::{Entry, Shortlist, add};
 
 /// How slowly repeats saturate. This is twice the usual value, because the weights raise the frequencies.
 const K1: f32 = 2.4;
@@ -22,10 +23,7 @@ const K1: f32 = 2.4;
 /// How much a long text dilutes a word. This is the usual value.
 const B: f32 = 0.75;
 
-/// The position of an entry among those of all segments.
-pub(crate) type Entry = usize;
-
-/// The entries that match, each with the strength of its match. That of a text is below 1.
+/// The hits of a query, each with the strength of its match.
 pub(crate) type Matches = Vec<(Entry, Score)>;
 
 /// The parts of an entry's text. Each is indexed in several fields, of which only the best counts.
@@ -81,22 +79,11 @@ fn field_lengths(segment: &SegmentReader, fields: &Fields) -> tantivy::Result<Ve
     Ok(lengths)
 }
 
-/// The weighted frequency of a word in one entry, while it is being added up.
-#[derive(Debug, Clone, Copy, Default)]
-struct Frequency {
-    total: f32,
-    /// The last section with the word, and that section's share of the total.
-    section: Option<Section>,
-    in_section: f32,
-}
-
 /// Finds and scores matches in one snapshot of the index.
 pub(crate) struct Bm25f<'a> {
-    searcher: &'a Searcher,
+    pub(crate) searcher: &'a Searcher,
     fields: &'a Fields,
     lengths: Vec<std::sync::Arc<Vec<FieldLength>>>,
-    /// All are zero between two words.
-    frequencies: Vec<Frequency>,
 }
 
 impl<'a> Bm25f<'a> {
@@ -106,81 +93,112 @@ impl<'a> Bm25f<'a> {
         cache: &FieldLengthCache,
     ) -> tantivy::Result<Self> {
         let lengths = cache.values(searcher, |_, segment| field_lengths(segment, fields))?;
-        let entries =
-            searcher.segment_readers().iter().map(|segment| segment.max_doc() as usize).sum();
-        Ok(Self { searcher, fields, lengths, frequencies: vec![Frequency::default(); entries] })
+        Ok(Self { searcher, fields, lengths })
     }
 
     /// Returns the number of positions, including those of deleted entries.
-    pub(crate) const fn entries(&self) -> usize {
-        self.frequencies.len()
+    pub(crate) fn entries(&self) -> Entry {
+        self.searcher.segment_readers().iter().map(SegmentReader::max_doc).sum()
     }
 
     /// Returns the inverse document frequency of a word that is in this many entries.
     #[expect(clippy::cast_precision_loss, reason = "a score needs few digits")]
-    pub(crate) fn rarity(&self, entries: usize) -> Score {
+    pub(crate) fn rarity(&self, entries: u32) -> Score {
         let without = self.searcher.num_docs() as f32 - entries as f32;
         ((without + 0.5) / (entries as f32 + 0.5)).ln_1p()
     }
 
-    /// Returns the entries with any of the terms by which one word is indexed.
-    pub(crate) fn of_terms(&mut self, terms: &[(Term, Reach)]) -> tantivy::Result<Matches> {
-        let mut found = Vec::new();
-        for section in Section::ALL {
-            let fields = section.fields(self.fields);
-            for (term, reach) in terms.iter().filter(|(term, _)| fields.contains(&term.field())) {
-                self.add(term, *reach, section, &mut found)?;
+    /// Returns the entries that have all these words. This is much faster than scoring them.
+    pub(crate) fn having(&self, words: &[Terms]) -> tantivy::Result<Bits> {
+        let mut all: Option<Bits> = None;
+        for terms in words {
+            let mut with_word = Bits::below(self.entries());
+            for (first, segment) in segments(self.searcher) {
+                let alive = segment.alive_bitset();
+                let is_alive = move |doc: &&DocId| alive.is_none_or(|alive| alive.is_alive(**doc));
+                for (term, reach) in terms {
+                    for_each_block(segment, term, *reach, IndexRecordOption::Basic, |docs, _| {
+                        with_word.extend(docs.iter().filter(is_alive).map(move |doc| first + doc));
+                    })?;
+                }
             }
+            if let Some(all) = &all {
+                with_word.intersect(all);
+            }
+            all = Some(with_word);
         }
-
-        let saturate = |entry: Entry| {
-            let total =
-                self.frequencies.get_mut(entry).map(core::mem::take).unwrap_or_default().total;
-            (entry, total / (total + K1))
-        };
-        Ok(found.into_iter().map(saturate).collect())
+        Ok(all.unwrap_or_default())
     }
 
-    /// Adds a term's frequencies, and appends the entries that had none to `found`.
-    fn add(
-        &mut self,
+    /// Returns the entries of some matches.
+    pub(crate) fn entries_of(&self, matches: &Matches) -> Bits {
+        let mut entries = Bits::below(self.entries());
+        entries.extend(matches.iter().map(|(entry, _)| *entry));
+        entries
+    }
+
+    /// Returns the strength of each listed entry's weakest word. It is below 1, and zero if one is missing.
+    pub(crate) fn strengths(
+        &self,
+        words: &[Terms],
+        list: &Shortlist,
+    ) -> tantivy::Result<Vec<Score>> {
+        let mut weakest: Option<Vec<f32>> = None;
+        for terms in words {
+            let mut frequencies = self.frequencies(terms, list)?;
+            for (own, other) in frequencies.iter_mut().zip(weakest.iter().flatten()) {
+                *own = own.min(*other);
+            }
+            weakest = Some(frequencies);
+        }
+        Ok(weakest.unwrap_or_default().into_iter().map(|total| total / (total + K1)).collect())
+    }
+
+    /// Returns the weighted frequency of one word in each listed entry.
+    fn frequencies(&self, terms: &Terms, list: &Shortlist) -> tantivy::Result<Vec<f32>> {
+        let (mut totals, mut in_section) = (list.zeros(), list.zeros());
+        for section in Section::ALL {
+            let fields = section.fields(self.fields);
+            let mut is_found = false;
+            for (term, reach) in terms.iter().filter(|(term, _)| fields.contains(&term.field())) {
+                is_found |= self.raise_to_term(term, *reach, list, &mut in_section)?;
+            }
+            if is_found {
+                add(&mut totals, &in_section, section.weight());
+                in_section.fill(0.0);
+            }
+        }
+        Ok(totals)
+    }
+
+    /// Raises the frequencies of the listed entries to those of a term, relative to the field's length.
+    /// Returns whether the index has the term.
+    fn raise_to_term(
+        &self,
         term: &Term,
         reach: Reach,
-        section: Section,
-        found: &mut Vec<Entry>,
-    ) -> tantivy::Result<()> {
-        let average = self.average_length(term.field());
-        let weight = section.weight();
+        list: &Shortlist,
+        frequencies: &mut [f32],
+    ) -> tantivy::Result<bool> {
+        let mut is_found = false;
+        let dilution_per_word = B / self.average_length(term.field());
         for (first, segment) in segments(self.searcher) {
-            let index = segment.inverted_index(term.field())?;
             let norms = segment.fieldnorms_readers().get_field(term.field())?;
-            let dilution = |norms: &FieldNormReader, doc| {
-                1.0 - B + B * as_float(norms.fieldnorm(doc)) / average
+            let dilution = |doc: DocId| {
+                let words = norms.as_ref().map(|norms| as_float(norms.fieldnorm(doc)));
+                words.map_or(1.0, |words| 1.0 - B + words * dilution_per_word)
             };
-            for_each_term(&index, term, reach, |info: &TermInfo| {
-                let mut postings =
-                    index.read_block_postings_from_terminfo(info, IndexRecordOption::WithFreqs)?;
-                while !postings.docs().is_empty() {
+            for_each_block(segment, term, reach, IndexRecordOption::WithFreqs, |docs, counts| {
+                is_found = true;
+                let frequencies = &mut *frequencies;
+                for (position, doc) in docs.iter().enumerate() {
                     // A field without frequencies has each term once.
-                    let counts = postings.freqs().iter().copied().chain(core::iter::repeat(1));
-                    for (doc, count) in postings.docs().iter().copied().zip(counts) {
-                        let entry = first + doc as usize;
-                        let Some(frequency) = self.frequencies.get_mut(entry) else { continue };
-                        if segment.is_deleted(doc) {
-                            continue;
-                        }
-                        if frequency.section.is_none() {
-                            found.push(entry);
-                        }
-                        let dilution = norms.as_ref().map_or(1.0, |norms| dilution(norms, doc));
-                        frequency.raise(section, weight * as_float(count) / dilution);
-                    }
-                    postings.advance();
+                    let count = || counts.get(position).copied().unwrap_or(1);
+                    list.raise(frequencies, first + doc, || as_float(count()) / dilution(*doc));
                 }
-                Ok(())
             })?;
         }
-        Ok(())
+        Ok(is_found)
     }
 
     #[expect(clippy::cast_precision_loss, reason = "a score needs few digits")]
@@ -198,7 +216,7 @@ impl<'a> Bm25f<'a> {
         for (first, segment) in segments(self.searcher) {
             weight.for_each(segment, &mut |doc: DocId, score| {
                 if !segment.is_deleted(doc) {
-                    matches.push((first + doc as usize, score));
+                    matches.push((first + doc, score));
                 }
             })?;
         }
@@ -206,24 +224,11 @@ impl<'a> Bm25f<'a> {
     }
 }
 
-impl Frequency {
-    fn raise(&mut self, section: Section, frequency: f32) {
-        if self.section != Some(section) {
-            self.section = Some(section);
-            self.in_section = 0.0;
-        }
-        if frequency > self.in_section {
-            self.total += frequency - self.in_section;
-            self.in_section = frequency;
-        }
-    }
-}
-
 /// Returns each segment after the position of its first entry.
 pub(crate) fn segments(searcher: &Searcher) -> impl Iterator<Item = (Entry, &SegmentReader)> {
     searcher.segment_readers().iter().scan(0, |next, segment| {
         let first = *next;
-        *next += segment.max_doc() as usize;
+        *next += segment.max_doc();
         Some((first, segment))
     })
 }

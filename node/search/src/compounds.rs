@@ -5,9 +5,9 @@
 //!
 //! Invariant: a word that occurs in titles is matched by a single part only if that part is long.
 
+use crate::clauses::{Form, Terms};
 use crate::dismax::Reach;
 use crate::query_parser::ENDING_CHARS_MIN;
-use crate::ranking::{Form, Terms};
 use crate::synonyms::{Forms, Synonyms};
 use crate::vocabulary::Vocabulary;
 use crate::word_forms::terms;

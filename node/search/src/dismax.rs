@@ -12,9 +12,7 @@ use tantivy::query::{
     Bm25Weight, ConstScorer, EmptyScorer, EnableScoring, Explanation, Query, Scorer, Weight,
 };
 use tantivy::schema::{Field, IndexRecordOption};
-use tantivy::{
-    DocId, DocSet, InvertedIndexReader, Score, SegmentReader, TERMINATED, TantivyError, Term,
-};
+use tantivy::{DocId, DocSet, Score, SegmentReader, TERMINATED, TantivyError, Term};
 
 use crate::bits::Bits;
 
@@ -138,35 +136,40 @@ impl AlternativeWeight {
 fn having(wanted: &[(Term, Reach)], segment: &SegmentReader) -> tantivy::Result<Option<Bits>> {
     let mut found = None;
     for (term, reach) in wanted {
-        let index = segment.inverted_index(term.field())?;
-        for_each_term(&index, term, *reach, |info| {
+        for_each_block(segment, term, *reach, IndexRecordOption::Basic, |docs, _| {
             let found = found.get_or_insert_with(|| Bits::below(segment.max_doc()));
-            let mut postings =
-                index.read_block_postings_from_terminfo(info, IndexRecordOption::Basic)?;
-            while !postings.docs().is_empty() {
-                postings.docs().iter().for_each(|doc| found.insert(*doc));
-                postings.advance();
-            }
-            Ok(())
+            found.extend(docs.iter().copied());
         })?;
     }
     Ok(found)
 }
 
-/// Visits a term of a field's index, or all terms that begin with it.
-pub(crate) fn for_each_term(
-    index: &InvertedIndexReader,
+/// Visits the postings of a term, or of all terms that begin with it, a block at a time. `visit` gets the
+/// entries, and their frequencies if `record` asks for them and the field has them.
+pub(crate) fn for_each_block(
+    segment: &SegmentReader,
     term: &Term,
     reach: Reach,
-    mut visit: impl FnMut(&TermInfo) -> tantivy::Result<()>,
+    record: IndexRecordOption,
+    mut visit: impl FnMut(&[DocId], &[u32]),
 ) -> tantivy::Result<()> {
+    let index = segment.inverted_index(term.field())?;
+    let mut read = |info: &TermInfo| {
+        let mut postings = index.read_block_postings_from_terminfo(info, record)?;
+        while !postings.docs().is_empty() {
+            visit(postings.docs(), postings.freqs());
+            postings.advance();
+        }
+        Ok(())
+    };
+
     let bytes = term.serialized_value_bytes();
     if reach == Reach::Itself {
-        return index.terms().get(bytes)?.iter().try_for_each(visit);
+        return index.terms().get(bytes)?.iter().try_for_each(read);
     }
     let mut terms = index.terms().range().ge(bytes).into_stream()?;
     while let Some((_, info)) = terms.next().filter(|(it, _)| it.starts_with(bytes)) {
-        visit(info)?;
+        read(info)?;
     }
     Ok(())
 }

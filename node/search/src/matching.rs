@@ -116,29 +116,20 @@ impl Search {
             let hits = self.page_of_full_matches(query, None, searcher)?;
             return Ok(Findings::new(hits, &RankedValues::default(), WordNotices::default()));
         };
-        let mut index =
+        let index =
             inner.check_damage(Bm25f::new(searcher, &inner.fields, &inner.field_lengths))?;
-        let ranking = inner.check_damage(Ranking::new(&question.clauses, &mut index))?;
+        let ranking = inner.check_damage(Ranking::new(&question.clauses, index))?;
 
         // In any other order, weak hits would be mixed with the best ones.
         let is_by_relevance = query.sort == Sort::Relevance;
-        let page = |rivals| {
-            self.page_of(
-                query,
-                Some(Box::new(ranking.hits(rivals, is_by_relevance, searcher))),
-                searcher,
-            )
+        let page = |rivals: Option<&dyn Clause>| {
+            let hits = inner.check_damage(ranking.hits(rivals, is_by_relevance))?;
+            self.page_of(query, Some(Box::new(hits)), searcher)
         };
         // The cut ignores the filters, so that choosing a facet's value gives the hits that it counted.
         let mut hits = page(None)?;
-        let selected;
         if hits.total == 0 && !query.filters.is_empty() {
-            selected = inner.check_damage(index.of_query(&filtered(
-                &AllQuery,
-                &query.filters,
-                &inner.fields,
-            )))?;
-            hits = page(Some(&selected))?;
+            hits = page(Some(&filtered(&AllQuery, &query.filters, &inner.fields)))?;
         }
 
         if !is_by_relevance {
@@ -149,7 +140,7 @@ impl Search {
         }
         hits.corrected = question.corrections.corrected.filter(|_| hits.total > 0);
         let mut unmatched: Vec<String> = Vec::new();
-        for word in ranking.unmatched.iter().filter_map(|index| question.topic.get(*index)) {
+        for word in ranking.unmatched().filter_map(|index| question.topic.get(index)) {
             if !unmatched.contains(word) {
                 unmatched.push(word.clone());
             }

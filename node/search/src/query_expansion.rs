@@ -1,5 +1,5 @@
 //! Reads a natural-language question: finds its topic, its places, its cell values and its slips, and
-//! makes the clauses that [`crate::ranking`] scores.
+//! makes the [`Clauses`] that [`crate::ranking`] scores.
 //!
 //! Invariant: an entry has all words only if it has each of them itself. A synonym, a part of a compound
 //! or a table by region does not count.
@@ -11,10 +11,10 @@ use tantivy::collector::Count;
 use tantivy::query::{BooleanQuery, Query};
 
 use crate::analysis::Analysis;
+use crate::clauses::{Clauses, Form, WordForms};
 use crate::dismax::BlockDisMax;
 use crate::places::Place;
 use crate::query_parser::{Builder, QUERY_BYTES_MAX, WORDS_MAX};
-use crate::ranking::{Clauses, Form, WordForms};
 use crate::schema::Fields;
 use crate::spelling::{Corrections, Speller};
 use crate::synonyms::{Forms, Synonyms};
@@ -198,9 +198,9 @@ impl QueryExpander<'_> {
 
     /// Returns the entries from or about the places of a question that also has a topic, and those about a
     /// wider area.
-    fn place_clauses(&mut self, reading: &Reading) -> Option<[Clause; 2]> {
+    fn place_clauses(&mut self, reading: &Reading) -> Vec<Form> {
         if reading.places.is_empty() || !reading.has_topic {
-            return None;
+            return Vec::new();
         }
 
         let fields = self.vocabulary.fields;
@@ -213,7 +213,7 @@ impl QueryExpander<'_> {
             }
             wider.extend(place.wider_ways(&mut self.vocabulary));
         }
-        Some([Box::new(BlockDisMax::of(local)), Box::new(BlockDisMax::of(wider))])
+        [local, wider].map(|ways| Form::Fixed(Box::new(BlockDisMax::of(ways)))).into()
     }
 
     /// Returns the query for the entries that a text names exactly, if there are any.

@@ -5,18 +5,21 @@
 //!
 //! Invariants:
 //! - Entries that have all words are always hits, and rank first.
-//! - No form counts as rarer than the word itself, so a rare synonym does not outrank the typed word.
 //! - An entry with the rarest word is cut off only by better entries that have that word too.
+//! - Entries that have only common words are left unscored only if none of them can be a hit. See Turtle
+//!   and Flood, "Query evaluation: strategies and optimizations" (1995).
 
 use std::collections::HashMap;
 use std::sync::Arc;
 
 use tantivy::index::SegmentId;
 use tantivy::query::{EnableScoring, Explanation, Query, Scorer, Weight};
-use tantivy::{DocId, DocSet, Score, Searcher, SegmentReader, TERMINATED, Term};
+use tantivy::{DocId, DocSet, Score, Searcher, SegmentReader, TERMINATED};
 
-use crate::bm25f::{Bm25f, Entry, Matches, segments};
-use crate::dismax::Reach;
+use crate::bits::Bits;
+use crate::bm25f::{Bm25f, segments};
+use crate::clauses::{Clauses, FoundWord, LEAST};
+use crate::shortlist::{Entry, Shortlist, add};
 
 /// The bonus of an entry that has all words. No other entry scores this much.
 pub(crate) const ALL_WORDS: Score = 1_024.0;
@@ -27,239 +30,128 @@ const SHARE_OF_BEST_MIN: Score = 0.5;
 /// This many of the best entries are hits however weak they are, so that a reader has a page to judge.
 const FIRST_PAGE: usize = 10;
 
-/// How much a related form gains from being rarer than the commonest of them. They stand for the same
-/// word, so `inhabitants` should hardly outrank `population`.
-const OWN_RARITY: Score = 0.25;
-
-/// The score of an entry that matches without any weight, as by its place alone.
-const LEAST: Score = 1e-3;
-
-/// The terms by which a word is indexed.
-pub(crate) type Terms = Vec<(Term, Reach)>;
-
-/// One way in which a word can match.
-#[derive(Debug)]
-pub(crate) enum Form {
-    /// Text that has all these words, with a weight of at most 1.
-    Text(Vec<Terms>, Score),
-    /// The hits of a query, whose scores are the strengths of their matches.
-    Fixed(Box<dyn Query>),
-}
-
-impl Form {
-    pub(crate) fn word(terms: Terms, weight: Score) -> Self {
-        Self::Text(vec![terms], weight)
-    }
-
-    fn matches(&self, index: &mut Bm25f<'_>) -> tantivy::Result<Matches> {
-        let (words, weight) = match self {
-            Self::Fixed(query) => return index.of_query(&**query),
-            Self::Text(words, weight) => (words, weight),
-        };
-        let Some((first, others)) = words.split_first() else { return Ok(Vec::new()) };
-
-        let mut matches = index.of_terms(first)?;
-        for terms in others {
-            let other: HashMap<Entry, Score> = index.of_terms(terms)?.into_iter().collect();
-            matches.retain_mut(|(entry, strength)| {
-                other.get(entry).inspect(|it| *strength = strength.min(**it)).is_some()
-            });
-        }
-        for (_, strength) in &mut matches {
-            *strength *= weight;
-        }
-        Ok(matches)
-    }
-}
-
-/// The ways in which one word of a question can match.
-pub(crate) struct WordForms {
-    /// The word as it is typed. The first form is the whole word, in any inflection.
-    pub(crate) typed: Vec<Form>,
-    /// Its synonyms and parts, and the values, places and identifiers that it names.
-    pub(crate) related: Vec<Form>,
-}
-
-/// The clauses that a ranking is made from.
-pub(crate) struct Clauses {
-    /// The words of the topic.
-    pub(crate) words: Vec<WordForms>,
-    /// The entries from or about the question's place, and those about a wider area.
-    pub(crate) place: Option<[Box<dyn Query>; 2]>,
-    /// The entries that have all words as they were typed.
-    pub(crate) as_typed: Box<dyn Query>,
-    /// Whether the words are one name, such as `GTFS-RT`, of which a part is no match.
-    pub(crate) is_one_name: bool,
-}
-
 /// How one entry matches.
-#[derive(Debug, Clone, Copy, Default)]
+#[derive(Debug, Clone, Copy)]
 struct Candidate {
+    entry: Entry,
     score: Score,
-    /// The last word that it matches, counted from 1, and that word's share of the score.
-    last_word: u8,
-    of_last_word: Score,
-    words: u8,
     has_rarest_word: bool,
     has_all_words: bool,
 }
 
-/// The scores of all entries for one question.
-pub(crate) struct Ranking {
-    candidates: Vec<Candidate>,
-    /// The words that no entry matches in any form, by their indexes.
-    pub(crate) unmatched: Vec<usize>,
+/// The entries that match one question.
+pub(crate) struct Ranking<'a> {
+    index: Bm25f<'a>,
+    words: Vec<FoundWord<'a>>,
+    place: FoundWord<'a>,
+    is_one_name: bool,
+    with_rarest_word: Bits,
+    with_all_words: Bits,
 }
 
-impl Ranking {
-    pub(crate) fn new(clauses: &Clauses, index: &mut Bm25f<'_>) -> tantivy::Result<Self> {
-        let mut ranking =
-            Self { candidates: vec![Candidate::default(); index.entries()], unmatched: Vec::new() };
-        let mut rarest: Option<Matches> = None;
-        for (number, forms) in (1..=u8::MAX).zip(&clauses.words) {
-            match ranking.add_word(number, forms, index)? {
-                None => ranking.unmatched.push(usize::from(number - 1)),
-                Some(matches)
-                    if rarest.as_ref().is_none_or(|other| matches.len() < other.len()) =>
-                {
-                    rarest = Some(matches);
-                }
-                Some(_) => {}
-            }
-        }
-        ranking
-            .update(&rarest.unwrap_or_default(), |candidate, _| candidate.has_rarest_word = true);
-
-        if clauses.is_one_name {
-            let partial = ranking
-                .candidates
-                .iter_mut()
-                .filter(|it| usize::from(it.words) < clauses.words.len());
-            partial.for_each(|candidate| *candidate = Candidate::default());
-        }
-        if let Some([local, wider]) = &clauses.place {
-            ranking.add_place(&index.of_query(&**local)?, &index.of_query(&**wider)?, index);
-        }
-        ranking.update(&index.of_query(&*clauses.as_typed)?, |candidate, _| {
-            candidate.has_all_words = true;
-        });
-        Ok(ranking)
+impl<'a> Ranking<'a> {
+    pub(crate) fn new(clauses: &'a Clauses, index: Bm25f<'a>) -> tantivy::Result<Self> {
+        let words = clauses.words.iter().map(|word| FoundWord::new(word, &index));
+        let words = words.collect::<tantivy::Result<Vec<_>>>()?;
+        let matched = words.iter().filter(|word| !word.is_unmatched());
+        let rarest =
+            matched.map(|word| &word.with_first_form).min_by_key(|entries| entries.count());
+        Ok(Self {
+            place: FoundWord::place(&clauses.place, &index)?,
+            is_one_name: clauses.is_one_name,
+            with_rarest_word: rarest.cloned().unwrap_or_default(),
+            with_all_words: index.entries_of(&index.of_query(&*clauses.as_typed)?),
+            words,
+            index,
+        })
     }
 
-    fn update(&mut self, matches: &Matches, mut change: impl FnMut(&mut Candidate, Score)) {
-        for (entry, strength) in matches {
-            if let Some(candidate) = self.candidates.get_mut(*entry) {
-                change(candidate, *strength);
-            }
-        }
-    }
-
-    /// Adds a word's scores. Returns the matches of its first form that has any.
-    fn add_word(
-        &mut self,
-        number: u8,
-        word: &WordForms,
-        index: &mut Bm25f<'_>,
-    ) -> tantivy::Result<Option<Matches>> {
-        let mut find = |forms: &[Form]| -> tantivy::Result<Vec<Matches>> {
-            forms.iter().map(|form| form.matches(index)).collect()
-        };
-        let typed = find(&word.typed)?;
-        let related = find(&word.related)?;
-
-        let with_word = typed.first().map_or(0, Vec::len);
-        let rarity_of = |matches: &Matches| index.rarity(matches.len().max(with_word));
-        let mut add = |matches: &Matches, rarity: Score| {
-            self.update(matches, |candidate, strength| {
-                candidate.raise(number, (rarity * strength).max(LEAST));
-            });
-        };
-        for matches in &typed {
-            add(matches, rarity_of(matches));
-        }
-        let commonest = related.iter().map(rarity_of).fold(Score::MAX, Score::min);
-        for matches in &related {
-            add(matches, commonest + (rarity_of(matches) - commonest) * OWN_RARITY);
-        }
-        Ok(typed.into_iter().chain(related).find(|matches| !matches.is_empty()))
-    }
-
-    /// A place ranks the entries on the topic. An entry that has only the place follows them.
-    fn add_place(&mut self, local: &Matches, wider: &Matches, index: &Bm25f<'_>) {
-        let rarity = index.rarity(local.len());
-        for matches in [local, wider] {
-            self.update(matches, |candidate, strength| {
-                if candidate.words > 0 {
-                    candidate.raise(u8::MAX, rarity * strength);
-                }
-            });
-        }
-        self.update(local, |candidate, _| candidate.score = candidate.score.max(LEAST / 2.0));
+    /// Returns the indexes of the words that no entry matches in any form.
+    pub(crate) fn unmatched(&self) -> impl Iterator<Item = usize> {
+        self.words.iter().enumerate().filter(|(_, it)| it.is_unmatched()).map(|(index, _)| index)
     }
 
     /// Returns the entries that are good enough beside the best of `rivals`, or of all entries.
     /// `fills_page` adds the weak ones that belong to the first page.
     pub(crate) fn hits(
         &self,
-        rivals: Option<&Matches>,
+        rivals: Option<&dyn Query>,
         fills_page: bool,
-        searcher: &Searcher,
-    ) -> RankedHits {
-        let mut rivals: Vec<&Candidate> = match rivals {
-            Some(rivals) => rivals
-                .iter()
-                .filter_map(|(entry, _)| self.candidates.get(*entry))
-                .filter(|it| it.score > 0.0)
-                .collect(),
-            None => self.candidates.iter().filter(|it| it.score > 0.0).collect(),
+    ) -> tantivy::Result<RankedHits> {
+        let rivals = rivals.map(|query| self.index.of_query(query)).transpose()?;
+        let rivals = rivals.map(|matches| self.index.entries_of(&matches));
+        let cut_of = |candidates: &[Candidate]| {
+            let is_rival =
+                |it: &&Candidate| rivals.as_ref().is_none_or(|all| all.contains(it.entry));
+            Cut::among(candidates.iter().filter(is_rival), fills_page)
         };
-        let least = |is_rival: fn(&Candidate) -> bool| {
-            let scores = rivals.iter().filter(|it| is_rival(it)).map(|it| it.score);
-            scores.fold(0.0, Score::max) * SHARE_OF_BEST_MIN
-        };
-        let score_min = least(|_| true);
-        let with_rarest_min = least(|candidate| candidate.has_rarest_word);
 
-        // Entries that tie for the last place are all left out, because there may be thousands.
-        let mut after_page = Score::MAX;
-        if fills_page {
-            let order = |one: &&Candidate, other: &&Candidate| other.rank().total_cmp(&one.rank());
-            after_page = if rivals.len() > FIRST_PAGE {
-                rivals.select_nth_unstable_by(FIRST_PAGE, order).1.rank()
-            } else {
-                0.0
-            };
+        // If most entries must be scored anyway, a first attempt would save nothing.
+        let (likely, all) = self.entries();
+        if likely.count() < all.count() / 2 {
+            let candidates = self.score(&likely)?;
+            let cut = cut_of(&candidates);
+            let of_common_forms = self.words.iter().map(FoundWord::common_score_max);
+            if cut.drops(of_common_forms.fold(LEAST, Score::max)) {
+                return Ok(RankedHits::new(&candidates, &cut, self.index.searcher));
+            }
+        }
+        let candidates = self.score(&all)?;
+        Ok(RankedHits::new(&candidates, &cut_of(&candidates), self.index.searcher))
+    }
+
+    /// Returns the entries that are likely to be hits, and all that match. An unlikely entry has only the
+    /// place, or only the common forms of one word.
+    fn entries(&self) -> (Bits, Bits) {
+        let mut likely = self.with_all_words.clone();
+        likely.unite(&self.with_rarest_word);
+        let mut all = self.place.with_any_form.clone();
+        for word in &self.words {
+            let mut with_another = word.with_any_form.clone();
+            with_another.intersect(&all);
+            likely.unite(&with_another);
+            likely.unite(&word.with_rare_form);
+            all.unite(&word.with_any_form);
+        }
+        all.unite(&likely);
+        (likely, all)
+    }
+
+    /// Scores some entries, and returns them in order.
+    fn score(&self, entries: &Bits) -> tantivy::Result<Vec<Candidate>> {
+        let list = Shortlist::new(entries);
+        let mut sums = list.zeros();
+        let mut lacks_part_of_name = vec![false; sums.len()];
+        for word in &self.words {
+            let scores = word.scores(&list, &self.index)?;
+            add(&mut sums, &scores, 1.0);
+            if self.is_one_name {
+                for (lacks, score) in lacks_part_of_name.iter_mut().zip(scores) {
+                    *lacks |= score == 0.0;
+                }
+            }
         }
 
-        let is_hit = |candidate: &Candidate| {
-            let least = if candidate.has_rarest_word { with_rarest_min } else { score_min };
-            candidate.has_all_words
-                || candidate.rank() > after_page
-                || (candidate.score > 0.0 && candidate.score >= least)
-        };
-        let by_segment = segments(searcher).map(|(first, segment)| {
-            let candidates = (0..segment.max_doc()).zip(self.candidates.iter().skip(first));
-            let hits = candidates.filter(|(_, it)| is_hit(it)).map(|(doc, it)| (doc, it.rank()));
-            (segment.segment_id(), hits.collect())
-        });
-        RankedHits(Arc::new(by_segment.collect()))
+        // A place ranks the entries on the topic. An entry that has only the place follows them.
+        let scores =
+            sums.into_iter().zip(lacks_part_of_name).zip(self.place.scores(&list, &self.index)?);
+        let candidates =
+            entries.onwards(0).zip(scores).map(|(entry, ((sum, lacks_part), of_place))| {
+                let is_on_topic = sum > 0.0 && !lacks_part;
+                let of_place_alone =
+                    if self.place.with_first_form.contains(entry) { LEAST / 2.0 } else { 0.0 };
+                Candidate {
+                    entry,
+                    score: if is_on_topic { sum + of_place } else { of_place_alone },
+                    has_rarest_word: is_on_topic && self.with_rarest_word.contains(entry),
+                    has_all_words: self.with_all_words.contains(entry),
+                }
+            });
+        Ok(candidates.collect())
     }
 }
 
 impl Candidate {
-    /// Keeps the best score of a word's forms.
-    fn raise(&mut self, word: u8, score: Score) {
-        if self.last_word != word {
-            self.last_word = word;
-            self.of_last_word = 0.0;
-            self.words = self.words.saturating_add(1);
-        }
-        if score > self.of_last_word {
-            self.score += score - self.of_last_word;
-            self.of_last_word = score;
-        }
-    }
-
     /// Returns the score by which hits are ordered.
     fn rank(&self) -> Score {
         let bonus = if self.has_all_words { ALL_WORDS } else { 0.0 };
@@ -268,11 +160,70 @@ impl Candidate {
     }
 }
 
+/// The line between the hits and the weak tail.
+struct Cut {
+    score_min: Score,
+    with_rarest_word_min: Score,
+    /// The rank of the best entry after the first page. Entries that tie with it are all left out,
+    /// because there may be thousands.
+    after_page: Score,
+}
+
+impl Cut {
+    fn among<'a>(rivals: impl IntoIterator<Item = &'a Candidate>, fills_page: bool) -> Self {
+        let (mut best, mut best_with_rarest_word) = (0.0, 0.0);
+        // The highest ranks so far, the lowest first.
+        let mut ranks = [0.0; FIRST_PAGE + 1];
+        for rival in rivals {
+            if rival.score > best {
+                best = rival.score;
+            }
+            if rival.has_rarest_word && rival.score > best_with_rarest_word {
+                best_with_rarest_word = rival.score;
+            }
+            if rival.rank() > ranks[0] && rival.score > 0.0 {
+                ranks[0] = rival.rank();
+                ranks.sort_unstable_by(Score::total_cmp);
+            }
+        }
+        Self {
+            score_min: best * SHARE_OF_BEST_MIN,
+            with_rarest_word_min: best_with_rarest_word * SHARE_OF_BEST_MIN,
+            after_page: if fills_page { ranks[0] } else { Score::MAX },
+        }
+    }
+
+    /// Returns whether an entry with this score is cut off, if it lacks the rarest word.
+    fn drops(&self, score: Score) -> bool {
+        score < self.score_min && score <= self.after_page
+    }
+
+    fn keeps(&self, candidate: &Candidate) -> bool {
+        let least =
+            if candidate.has_rarest_word { self.with_rarest_word_min } else { self.score_min };
+        candidate.has_all_words
+            || candidate.rank() > self.after_page
+            || (candidate.score >= least && candidate.score > 0.0)
+    }
+}
+
 /// The hits of a ranking, as a query for the snapshot that it was made in.
 #[derive(Debug, Clone)]
 pub(crate) struct RankedHits(Arc<HashMap<SegmentId, SegmentHits>>);
 
 type SegmentHits = Arc<[(DocId, Score)]>;
+
+impl RankedHits {
+    fn new(candidates: &[Candidate], cut: &Cut, searcher: &Searcher) -> Self {
+        let mut hits = candidates.iter().filter(|it| cut.keeps(it)).peekable();
+        let by_segment = segments(searcher).map(|(first, segment)| {
+            let end = first + segment.max_doc();
+            let own = core::iter::from_fn(|| hits.next_if(|it| it.entry < end));
+            (segment.segment_id(), own.map(|it| (it.entry - first, it.rank())).collect())
+        });
+        Self(Arc::new(by_segment.collect()))
+    }
+}
 
 impl Query for RankedHits {
     fn weight(&self, _: EnableScoring<'_>) -> tantivy::Result<Box<dyn Weight>> {

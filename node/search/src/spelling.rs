@@ -7,10 +7,9 @@
 
 use std::collections::BTreeMap;
 
-use tantivy::collector::Count;
-use tantivy::query::FuzzyTermQuery;
+use tantivy::query::{EnableScoring, FuzzyTermQuery};
 use tantivy::schema::Field;
-use tantivy::{Searcher, Term};
+use tantivy::{Searcher, TERMINATED, Term};
 
 use crate::analysis::Analysis;
 use crate::schema::Fields;
@@ -186,7 +185,17 @@ pub(crate) fn check(
 /// Returns whether a word matches any entry. One that cannot be searched for counts as matching.
 pub(crate) fn has_hits(word: &str, searcher: &Searcher, fields: &Fields) -> tantivy::Result<bool> {
     let Ok(Some(query)) = query_parser::query(word, fields) else { return Ok(true) };
-    Ok(searcher.search(&*query, &Count)? > 0)
+    let weight = query.weight(EnableScoring::disabled_from_searcher(searcher))?;
+    for segment in searcher.segment_readers() {
+        let mut hits = weight.scorer(segment, 1.0)?;
+        while hits.doc() != TERMINATED {
+            if !segment.is_deleted(hits.doc()) {
+                return Ok(true);
+            }
+            hits.advance();
+        }
+    }
+    Ok(false)
 }
 
 /// Whether a word is compared with whole indexed words or with their prefixes.

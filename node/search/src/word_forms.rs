@@ -6,10 +6,10 @@ use tantivy::Term;
 use tantivy::schema::Field;
 
 use crate::analysis::{self, Analysis};
+use crate::clauses::{Form, Terms};
 use crate::compounds;
 use crate::dismax::Reach;
 use crate::query_parser::{ENDING_CHARS_MIN, prefix_of};
-use crate::ranking::{Form, Terms};
 use crate::schema::Fields;
 use crate::synonyms::{Kinship, Synonym};
 use crate::vocabulary::Vocabulary;

@@ -1,5 +1,6 @@
 //! Tests of how a question is ranked, where its hits end, and which of its words are corrected.
 
+use dela_protocol::api::Sort;
 use dela_search::{Document, Findings, Query};
 
 use super::questions::question;
@@ -49,6 +50,58 @@ fn the_weak_tail_is_not_counted() {
     let library = library(&[(12, "Radon", "Halter"), (150, "Budget", "Statistik för kommunen")]);
     assert_eq!(library.hits(&question("statistik om radon")).total, 12);
     assert_eq!(library.hits(&question("statistik")).total, 150);
+}
+
+#[test]
+fn entries_with_only_a_common_word_fill_the_first_page() {
+    let texts: Vec<String> =
+        (0..150).map(|words| format!("statistik {}", "ord ".repeat(words))).collect();
+    let mut kinds: Vec<_> = texts.iter().map(|text| (1, "Budget", text.as_str())).collect();
+    kinds.push((3, "Radon", "Halter"));
+    let titles = [vec!["Radon"; 3], vec!["Budget"; 7]].concat();
+    assert_eq!(library(&kinds).titles(&question("statistik om radon")), titles);
+}
+
+#[test]
+fn a_strong_match_of_a_common_word_is_a_hit_beside_weak_ones_of_a_rare_word() {
+    let long = format!("{} radon", "ord ".repeat(400));
+    let library = library(&[(12, "Rapport", &long), (60, "Skolor", "x"), (150, "Annat", "x")]);
+    for sort in [Sort::Relevance, Sort::Modified] {
+        assert_eq!(library.hits(&Query { sort, ..question("skolor radon") }).total, 72, "{sort:?}");
+    }
+}
+
+#[test]
+fn common_words_that_are_too_weak_alone_are_a_hit_together() {
+    let (radon, other) = ("radon ".repeat(20), "ord ".repeat(20));
+    let library = library(&[
+        (12, "Radon ord ord", &radon),
+        (5, "Resultat mätningar skolor", &other),
+        (60, "Resultat ord ord", &other),
+        (60, "Mätningar ord ord", &other),
+        (60, "Skolor ord ord", &other),
+    ]);
+    let titles = [vec!["Radon ord ord"; 12], vec!["Resultat mätningar skolor"; 5]].concat();
+    assert_eq!(library.titles(&question("resultat mätningar skolor radon")), titles);
+}
+
+#[test]
+fn removed_entries_do_not_make_a_word_common_or_known() {
+    let library = library(&[(40, "Radon", "Halter"), (3, "Buller", "x"), (20, "Annat", "x")]);
+    let query = question("radon buller");
+    assert_eq!(library.titles(&query)[0], "Buller");
+
+    let mut writer = library.search.writer().unwrap();
+    for number in 1..40 {
+        writer.remove(&document(number, "", "").id);
+    }
+    writer.commit(2).unwrap();
+    assert_eq!(library.titles(&query), ["Radon", "Buller", "Buller", "Buller"]);
+
+    writer.remove(&document(0, "", "").id);
+    writer.commit(3).unwrap();
+    assert_eq!(ask(&library, "radon buller").words.unmatched, ["radon"]);
+    assert_eq!(ask(&library, "halter buller").words.unmatched, ["halter"]);
 }
 
 #[test]
