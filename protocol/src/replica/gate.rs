@@ -65,6 +65,8 @@ pub(super) struct Gate {
     answered: BTreeSet<NodeId>,
     /// Peers with an outstanding request for their heads.
     asked: BTreeSet<NodeId>,
+    /// Peers whose summaries have shown a newer head, and that have not reported their heads since.
+    awaited: BTreeSet<NodeId>,
     first_answer: Option<Timestamp>,
     /// When some of our own records were last recovered.
     progressed: Option<Timestamp>,
@@ -88,6 +90,7 @@ impl Gate {
             was_open: state == GateState::Open,
             answered: BTreeSet::new(),
             asked: BTreeSet::new(),
+            awaited: BTreeSet::new(),
             first_answer: None,
             progressed: None,
             woke_at: None,
@@ -231,6 +234,22 @@ impl<S: Store> Replica<S> {
         }
     }
 
+    /// Delays the confirmation until a peer has reported its heads, if its summary shows that our agency
+    /// has signed beyond the held head. A summary is not signed, so the delay is limited.
+    pub(super) fn await_if_newer_own(&mut self, peer: NodeId, agency: &AgencyId, shown: Position) {
+        let Some(own) = self.own.as_mut().filter(|own| own.signer.agency() == *agency) else {
+            return;
+        };
+        let held = self.catalogues.get(agency).and_then(|own| own.head.as_ref());
+        if own.gate.state == GateState::Confirming
+            && held.is_none_or(|held| shown > held.position())
+        {
+            own.gate.awaited.insert(peer);
+            own.gate.answered.remove(&peer);
+            self.request_own_head(peer);
+        }
+    }
+
     /// Retries the peers that have not reported their heads, if the retry is due.
     pub(super) fn retry_own_head(&mut self) {
         let now = self.now;
@@ -260,6 +279,7 @@ impl<S: Store> Replica<S> {
         let now = self.now;
         if let Some(own) = self.own.as_mut().filter(|_| is_sound) {
             own.gate.forget(peer);
+            own.gate.awaited.remove(&peer);
             own.gate.answered.insert(peer);
             own.gate.first_answer.get_or_insert(now);
         }
@@ -368,7 +388,8 @@ impl<S: Store> Replica<S> {
             gate.answered.len() >= RECOVERY_ANSWERS || first.after(RECOVERY_SETTLE) <= self.now;
         if gate.state == GateState::Confirming {
             let all_answered = self.peers.keys().all(|peer| gate.answered.contains(peer));
-            if is_settled || all_answered {
+            let is_waiting = !gate.awaited.is_empty() && self.now < first.after(RECOVERY_PATIENCE);
+            if (is_settled || all_answered) && !is_waiting {
                 let forked = gate.forked;
                 self.replace_gate(Gate { forked, ..Gate::open() });
                 return self.heartbeat_if_due();

@@ -317,6 +317,7 @@ impl<S: Store> Replica<S> {
         for shown @ Summary(agency, key_index, epoch, seq, id) in theirs {
             self.rescue(peer, shown);
             let position = Position { epoch: *epoch, seq: *seq };
+            self.await_if_newer_own(peer, agency, position);
             let known = self.catalogues.get(agency);
             let is_it = |head: &Head| first_eight(head.id().as_bytes()) == **id;
             let is_admitted =

@@ -7,7 +7,7 @@ use dela_protocol::id::HeadId;
 use dela_protocol::limits::{EPOCH_GAP, RECOVERY_PATIENCE, RECOVERY_SETTLE};
 use dela_protocol::replica::{Event, GateState, PublishError, Verdict};
 use dela_protocol::store::{MemoryStore, Store as _};
-use dela_protocol::wire::ForkProof;
+use dela_protocol::wire::{ForkProof, Response};
 
 use super::harness::{BERG, LUFT, SKOG, Town, VATTEN, scribe};
 use crate::agencies::{at, dataset, withdrawal};
@@ -78,6 +78,48 @@ fn a_peer_that_falls_silent_is_asked_again() {
     }
     assert!(town.replicas[LUFT].recovery().is_some());
     town.pass(Duration::from_secs(20));
+    assert_eq!(town.replicas[LUFT].recovery(), None);
+}
+
+/// Restores an old copy of a node. One peer has only what the copy has. The other shows its summaries,
+/// but its further responses are lost.
+fn restored_beside_a_slow_peer() -> Town {
+    let mut town = Town::connected(3);
+    town.publish(LUFT, vec![dataset("luft", "Luft")]);
+    town.settle();
+    let old_copy = town.replicas[LUFT].store().clone();
+    town.disconnect(VATTEN, LUFT);
+    town.disconnect(VATTEN, SKOG);
+    town.publish(LUFT, vec![dataset("vind", "Vind")]);
+    town.settle();
+
+    town.restart(LUFT, |store| *store = old_copy);
+    town.replicas[LUFT].confirm();
+    town.lie(SKOG, |it| matches!(it, Response::Buckets(_) | Response::Summaries(_)).then_some(it));
+    town.connect(LUFT, SKOG);
+    town.connect(LUFT, VATTEN);
+    town.pass(2 * RECOVERY_SETTLE);
+    town
+}
+
+#[test]
+fn a_restarted_node_waits_for_a_peer_whose_summary_is_newer() {
+    let mut town = restored_beside_a_slow_peer();
+    let refused = town.try_publish(LUFT, vec![dataset("regn", "Regn")]);
+    assert!(matches!(refused, Err(PublishError::Unconfirmed)), "{refused:?}");
+
+    town.lie(SKOG, Some);
+    town.disconnect(LUFT, SKOG);
+    town.connect(LUFT, SKOG);
+    town.pass(RECOVERY_SETTLE);
+    assert_eq!(town.publish(LUFT, vec![dataset("regn", "Regn")]).epoch, 1);
+    assert_eq!(titles(&town, LUFT, LUFT), ["Luft", "Regn", "Vind"]);
+}
+
+#[test]
+fn a_summary_alone_does_not_stop_a_node_from_publishing_for_long() {
+    let mut town = restored_beside_a_slow_peer();
+    town.pass(RECOVERY_PATIENCE);
     assert_eq!(town.replicas[LUFT].recovery(), None);
 }
 
