@@ -200,6 +200,14 @@ impl Fetches {
         self.change(agency, |fetch| fetch.retry_at = now.after(WAIT_MAX));
     }
 
+    /// Ends the long backoff for withheld records, when their agency has begun a new epoch. That is how
+    /// it gives up records that it has lost, so those of its new head are likely to exist.
+    pub(super) fn retry_withheld(&mut self, agency: &AgencyId) {
+        if self.get(agency).is_some_and(Fetch::is_withheld) {
+            self.change(agency, Fetch::progressed);
+        }
+    }
+
     /// Returns the agencies whose records no peer seems to have.
     pub(super) fn withheld(&self) -> impl Iterator<Item = &AgencyId> {
         self.all.iter().filter(|(_, fetch)| fetch.is_withheld()).map(|(agency, _)| agency)

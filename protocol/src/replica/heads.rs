@@ -271,6 +271,9 @@ impl<S: Store> Replica<S> {
             superseded
         } else {
             let superseded = catalogue.claimed.replace(head);
+            if superseded.as_ref().is_some_and(|before| before.position().epoch < position.epoch) {
+                self.fetches.retry_withheld(&agency);
+            }
             self.add_origin(agency, from);
             superseded
         };

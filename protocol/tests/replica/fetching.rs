@@ -197,3 +197,22 @@ fn a_fork_with_missing_and_differing_records_is_repaired() {
     assert_eq!(town.head(LUFT, SKOG), Some(second));
     assert!(town.blamed(LUFT).is_empty(), "{:?}", town.blamed(LUFT));
 }
+
+#[test]
+fn a_new_epoch_is_fetched_at_once_after_records_that_nobody_had() {
+    let mut town = Town::connected(2);
+    town.lie(LUFT, |it| {
+        Some(if matches!(it, Response::Page(_)) { Response::NotReady } else { it })
+    });
+    // These are too many for an announcement.
+    town.publish(LUFT, (0..200).map(|it| dataset(&it.to_string(), "Luft")).collect());
+    town.pass(Duration::from_mins(10));
+    assert_eq!(town.replicas[SKOG].withheld(), [scribe(LUFT).agency.id()]);
+
+    town.lie(LUFT, Some);
+    town.replicas[LUFT].confirm();
+    town.replicas[LUFT].begin_anew().unwrap();
+    assert_eq!(town.publish(LUFT, vec![dataset("vind", "Vind")]).epoch, 1);
+    town.settle();
+    assert_eq!(town.live(SKOG, LUFT).len(), 201);
+}
