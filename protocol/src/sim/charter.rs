@@ -462,6 +462,7 @@ impl Simulation {
         let Some(index) = self.charter.as_ref().map(|charter| charter.rotating) else {
             return Ok(());
         };
+        self.note_unaware_rotation(index);
         let (seed, now) = (self.seed, self.local(index));
         let Some(node) = self.nodes.get_mut(index) else { return Ok(()) };
         let mut agency = node.agency.clone();

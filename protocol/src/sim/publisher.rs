@@ -210,6 +210,17 @@ impl Simulation {
         self.lower_expectations_of(index, reach.into_iter().chain([index]).collect());
     }
 
+    /// Lowers the expectations of a node that is about to replace its key, if it is unaware of a loss and
+    /// no peer has told it. What the old key signed beyond its copy cannot be told from a thief's records.
+    pub(super) fn note_unaware_rotation(&mut self, index: usize) {
+        let Some(node) = self.nodes.get(index) else { return };
+        let may_sign = node.replica().is_some_and(|replica| replica.recovery().is_none());
+        let back = &node.comeback;
+        if may_sign && back.is_forgetful && !back.knew.is_empty() && back.answered.is_empty() {
+            self.lower_expectations_of(index, vec![index]);
+        }
+    }
+
     /// Records what an honest peer's heads can tell a restarted node about its own catalogue.
     pub(super) fn note_heads_shown(&mut self, from: usize, to: usize) {
         let Some(agency) = self.nodes.get(to).filter(|it| it.starts > 1).map(|it| it.agency.id())
