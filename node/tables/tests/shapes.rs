@@ -100,6 +100,13 @@ fn labels_are_filled_down_only_where_that_is_clear() {
 }
 
 #[test]
+fn one_missing_label_is_not_filled_from_above() {
+    let text = "Leverantör;Kommun;Belopp\nMat AB;Aby;520\nÖl AB;Beby;505\n;Aby;320\n";
+    assert!(ends(text).ends_with("| ;Aby;320"), "{}", ends(text));
+    assert_eq!(codes(&inferred(text)), ["labels-missing"]);
+}
+
+#[test]
 fn a_schema_without_conventions_keeps_its_cells_and_names() {
     let columns =
         json!([{"name": "ï»¿Kommun"}, {"name": "Kön"}, {"name": "Antal", "kind": "number"}]);

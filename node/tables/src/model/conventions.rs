@@ -128,7 +128,11 @@ impl Table {
         }
         let group = |row: &usize| starts.partition_point(|start| start <= row);
         let pairs: BTreeSet<_> = items.iter().map(|row| (inner.code(*row), group(row))).collect();
-        let are_alike = pairs.len() == items.len() && inner.ranked as usize * 3 <= items.len() * 2;
+        // Empty cells under a single label are no pattern. Their values may just be missing.
+        let lists = items.chunk_by(|one, next| group(one) == group(next)).filter(|it| it.len() > 1);
+        let are_alike = pairs.len() == items.len()
+            && inner.ranked as usize * 3 <= items.len() * 2
+            && lists.count() > 1;
         // A label that is written again, other than for its subtotal, is not one that was left out.
         let has_repeats = |(it, rows): &(&Column, Vec<usize>)| {
             !rows.is_sorted_by(|one, next| {
