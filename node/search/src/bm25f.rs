@@ -156,7 +156,8 @@ impl<'a> Bm25f<'a> {
 
     /// Returns the weighted frequency of one word in each listed entry.
     fn frequencies(&self, terms: &Terms, list: &Shortlist) -> tantivy::Result<Vec<f32>> {
-        let (mut totals, mut in_section) = (list.zeros(), list.zeros());
+        let mut totals = list.zeros();
+        let mut in_section = list.zeros();
         for section in Section::ALL {
             let fields = section.fields(self.fields);
             let mut is_found = false;
@@ -190,6 +191,7 @@ impl<'a> Bm25f<'a> {
             };
             for_each_block(segment, term, reach, IndexRecordOption::WithFreqs, |docs, counts| {
                 is_found = true;
+                // A local slice stays in registers during the loop.
                 let frequencies = &mut *frequencies;
                 for (position, doc) in docs.iter().enumerate() {
                     // A field without frequencies has each term once.

@@ -171,7 +171,8 @@ struct Cut {
 
 impl Cut {
     fn among<'a>(rivals: impl IntoIterator<Item = &'a Candidate>, fills_page: bool) -> Self {
-        let (mut best, mut best_with_rarest_word) = (0.0, 0.0);
+        let mut best = 0.0;
+        let mut best_with_rarest_word = 0.0;
         // The highest ranks so far, the lowest first.
         let mut ranks = [0.0; FIRST_PAGE + 1];
         for rival in rivals {

@@ -73,7 +73,8 @@ fn a_strong_match_of_a_common_word_is_a_hit_beside_weak_ones_of_a_rare_word() {
 
 #[test]
 fn common_words_that_are_too_weak_alone_are_a_hit_together() {
-    let (radon, other) = ("radon ".repeat(20), "ord ".repeat(20));
+    let radon = "radon ".repeat(20);
+    let other = "ord ".repeat(20);
     let library = library(&[
         (12, "Radon ord ord", &radon),
         (5, "Resultat mätningar skolor", &other),

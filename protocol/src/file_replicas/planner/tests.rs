@@ -436,12 +436,15 @@ fn copies_that_wait_for_their_release_share_their_audits() {
 
     // The publisher is away, and nobody else has room. Returns the questions to one of the others.
     let run = |planner: &mut Planner, time: Duration| {
-        let (mut now, end, mut questions) = (planner.now, planner.now.after(time), 0);
+        let mut now = planner.now;
+        let end = now.after(time);
+        let mut questions = 0;
         loop {
             for action in planner.step(now, |_| true) {
                 let Action::Ask { agency: asked, challenges, .. } = action else { continue };
                 let answer = Answer { agency: asked, replies: vec![Reply::Full; challenges.len()] };
-                planner.answered(&asked, Some(&answer).filter(|_| asked != agency(0)), now);
+                let is_up = asked != agency(0);
+                planner.answered(&asked, is_up.then_some(&answer), now);
                 questions += u32::from(asked == agency(2));
             }
             if now == end {
