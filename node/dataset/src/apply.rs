@@ -1,0 +1,149 @@
+//! The one function that changes a dataset's state.
+
+use crate::effect::cleanup_between;
+use crate::{Context, Effect, Event, File, FileKey, FileRules, Refusal, State};
+
+mod editions;
+mod names;
+mod records;
+pub(crate) mod removal;
+pub(crate) mod restore;
+mod sources;
+
+/// How many files a dataset remembers that have no edition, hold, rules or trash. They keep their
+/// relaxed checks and their job's history. A link whose name changes daily would add one each day.
+const PAST_FILES_MAX: usize = 256;
+
+/// A state while an event is applied to it.
+struct Change<'a> {
+    state: &'a mut State,
+    context: &'a Context,
+    effects: Vec<Effect>,
+}
+
+/// Applies an event, and returns the effects that the node must perform, in order.
+///
+/// # Errors
+///
+/// If the event cannot happen. The state is then unchanged.
+pub fn apply(state: &mut State, event: Event, context: &Context) -> Result<Vec<Effect>, Refusal> {
+    let mut next = state.clone();
+    let mut change = Change { state: &mut next, context, effects: Vec::new() };
+
+    if state.is_damaged && adds_files(&event) {
+        return Err(Refusal::Damaged);
+    }
+    match event {
+        Event::Submit { submission, origin } => change.submit(submission, &origin)?,
+        Event::Hold { name, hold, origin } => change.hold(&name, *hold, &origin)?,
+        Event::Accept(submission) => change.accept(submission)?,
+        Event::Discard { name, hash } => change.discard(&name, hash),
+        Event::Rename { from, to, is_undone } => change.rename(&from, &to, is_undone)?,
+        Event::Revert(submission) => change.revert(submission)?,
+        Event::Rewrite { submission, source } => change.rewrite(submission, source)?,
+        Event::Approve { name } => change.approve(&name),
+        Event::Remove { targets, whole_file, disposal } => {
+            change.remove(&targets, whole_file.as_deref(), disposal);
+        }
+        Event::Restore(file) => change.restore(file)?,
+        Event::EmptyTrash { entry } => change.empty_trash(&entry),
+        Event::Recovered { entry } => change.drop_recovered(&entry),
+        Event::DropFromTrash { entry, hash } => change.drop_from_trash(&entry, hash),
+        Event::Withdraw(reason) => change.withdraw(reason),
+        Event::HandOver(files) => change.hand_over(files),
+        Event::Unlink { names, is_listed } => change.unlink(&names, is_listed),
+        Event::Job { job, event } => change.change_job(&job, event),
+        Event::Records(records) => change.follow_records(*records),
+        Event::ChangeRules { name, redaction, changed_at, settled_at, since } => {
+            let position = change.file_named(&name);
+            let key = change.state.files[position].key;
+            let originals = *redaction;
+            let rules = FileRules { key, changed_at, settled_at, is_lost: false, originals };
+            change.state.rules.set(rules, since);
+        }
+        Event::RulesRestated => change.state.rules.was_lost = false,
+        Event::SetGuard { holds_uploads, may_shrink } => {
+            let guard = &mut change.state.guard;
+            guard.holds_uploads = holds_uploads.unwrap_or(guard.holds_uploads);
+            guard.may_shrink = may_shrink.unwrap_or(guard.may_shrink);
+        }
+        Event::NoteFields { last_fields, filled_in } => {
+            change.state.last_fields = last_fields;
+            change.state.filled_in = filled_in;
+        }
+    }
+
+    if change.effects.contains(&Effect::SignList) {
+        change.date_new_editions(state);
+    }
+    change.forget_unneeded();
+
+    let mut effects = change.effects;
+    effects.extend(cleanup_between(state, &next));
+    *state = next;
+    Ok(effects)
+}
+
+/// Returns whether an event needs rules and restrictions that a damaged state may have lost.
+const fn adds_files(event: &Event) -> bool {
+    matches!(
+        event,
+        Event::Submit { .. }
+            | Event::Hold { .. }
+            | Event::Accept(_)
+            | Event::Revert(_)
+            | Event::Restore(_)
+            | Event::HandOver(_)
+    )
+}
+
+impl Change<'_> {
+    /// Returns the position of the file with a name, and adds that file if there is none.
+    fn file_named(&mut self, name: &str) -> usize {
+        // The removals of earlier files with this name have no consequences for a new one.
+        self.state.ensure_file(name, self.context.removals.latest())
+    }
+
+    /// Gives the editions that are new in the list a time that no removal covers.
+    fn date_new_editions(&mut self, before: &State) {
+        let Context { removals, now, .. } = self.context;
+        for file in &mut self.state.files {
+            let old = before.file_by_key(file.key).filter(|old| old.name == file.name);
+            let old = old.map_or(&[][..], |old| &old.editions);
+            for edition in &mut file.editions {
+                let identity = (edition.hash, edition.issued_at);
+                if !old.iter().any(|old| (old.hash, old.issued_at) == identity) {
+                    edition.issued_at = removals.time_to_list(&file.name, edition, *now);
+                }
+            }
+        }
+    }
+
+    fn forget_unneeded(&mut self) {
+        let state = &mut *self.state;
+        state.trash.retain(|entry| !entry.editions.is_empty());
+        if state.trash.is_empty() && !state.files.iter().any(File::has_upload) {
+            state.description = None;
+        }
+
+        let has_trash = |file: &File| state.trash.iter().any(|entry| entry.file == Some(file.key));
+        let displaced = state.files.iter().filter(|file| file.is_displaced && !has_trash(file));
+        let mut forgotten: Vec<FileKey> = displaced.map(|file| file.key).collect();
+        if state.files.len() > PAST_FILES_MAX {
+            let is_past = |file: &&File| {
+                !file.is_public()
+                    && file.hold.is_none()
+                    && state.rules.file(file.key).is_none()
+                    && !has_trash(file)
+            };
+            let past = state.files.iter().rev().filter(is_past).skip(PAST_FILES_MAX);
+            forgotten.extend(past.map(|file| file.key));
+        }
+
+        for key in forgotten {
+            state.detach_past(key);
+            state.rules.remove(key);
+            state.files.retain(|file| file.key != key);
+        }
+    }
+}

@@ -1,0 +1,174 @@
+//! Files and editions that return from the trash.
+//!
+//! Invariant: an entry returns to its own file, whatever that is named now, unless a person chooses
+//! another name. It never becomes a second copy of a public file.
+
+use core::time::Duration;
+
+use dela_protocol::id::FileId;
+use dela_protocol::limits::EDITIONS_PER_FILE_MAX;
+
+use super::Change;
+use crate::{
+    Effect, File, FileKey, OwnEdition, Place, Refusal, Return, State, Supplier, TrashEntry,
+    TrashReason,
+};
+
+/// The way in which editions return, and the name of their file afterwards.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum WayBack {
+    /// They become a public file.
+    AsFile(String),
+    /// They become the newest of the public file `from`, which gets the name `to`.
+    AsNewest {
+        /// The file's present name.
+        from: String,
+        /// Its name afterwards.
+        to: String,
+    },
+    /// The only one takes its place among the earlier editions of a public file.
+    AsEarlier(String),
+    /// A public file has them all already, and may need their bytes.
+    AsRepair(String),
+}
+
+impl WayBack {
+    /// Returns the name of the file afterwards.
+    pub fn name(&self) -> &str {
+        match self {
+            Self::AsFile(name) | Self::AsEarlier(name) | Self::AsRepair(name) => name,
+            Self::AsNewest { to, .. } => to,
+        }
+    }
+}
+
+impl State {
+    /// Decides how editions return. `entry` is theirs, if it is in this dataset's trash.
+    pub fn way_back(
+        &self,
+        entry: Option<&TrashEntry>,
+        chosen_name: Option<&str>,
+        editions: &[OwnEdition],
+    ) -> Result<WayBack, Refusal> {
+        let owner =
+            entry.and_then(|entry| self.file_by_key(entry.file?)).filter(|it| it.is_public());
+        let former_name = entry.map(|entry| entry.name.as_str());
+        let name = chosen_name.or(owner.map(|file| file.name.as_str())).or(former_name);
+        let name = name.unwrap_or_default();
+        let Some(file) = self.public_file(name) else {
+            return Ok(WayBack::AsFile(name.to_owned()));
+        };
+
+        let time_of = |editions: &[OwnEdition]| editions.first().map(|edition| edition.issued_at);
+        let was_removed = entry.is_some_and(|entry| entry.reason == TrashReason::Removed);
+        if was_removed && time_of(&file.editions) < time_of(editions) {
+            // The file may have gone back to an earlier name together with an earlier edition.
+            let free_name = former_name.filter(|name| self.public_file(name).is_none());
+            let to = chosen_name.or(free_name).unwrap_or(name);
+            return Ok(WayBack::AsNewest { from: name.to_owned(), to: to.to_owned() });
+        }
+        if editions.iter().all(|edition| file.edition(edition.hash).is_some()) {
+            return Ok(WayBack::AsRepair(name.to_owned()));
+        }
+
+        let is_own = owner.is_some_and(|owner| owner.key == file.key);
+        if was_removed
+            && is_own
+            && editions.len() == 1
+            && file.editions.len() < EDITIONS_PER_FILE_MAX
+        {
+            return Ok(WayBack::AsEarlier(name.to_owned()));
+        }
+        Err(Refusal::NameTaken(name.to_owned()))
+    }
+}
+
+impl Change<'_> {
+    pub(super) fn restore(&mut self, returning: Return) -> Result<(), Refusal> {
+        let Return { entry: id, name, mut editions, rules } = returning;
+        // A person wants these back, so they are no longer mere copies of a link's file.
+        for edition in editions.iter_mut().filter(|edition| edition.supplier == Supplier::Link) {
+            edition.supplier = Supplier::Upload;
+        }
+        let entry = id.as_ref().and_then(|id| self.state.trash_entry(id)).cloned();
+        if let (Some(id), None) = (id, &entry) {
+            return Err(Refusal::Outdated(name.unwrap_or(id)));
+        }
+        let way = self.state.way_back(entry.as_ref(), name.as_deref(), &editions)?;
+        let owner = entry.as_ref().and_then(|entry| entry.file);
+
+        self.effects.extend(
+            editions.iter().map(|it| Effect::Store { hash: it.hash, place: Place::Shared }),
+        );
+        self.effects.push(Effect::SignList);
+        self.state.trash.retain(|other| entry.as_ref().is_none_or(|entry| entry.id != other.id));
+
+        let position = match &way {
+            WayBack::AsRepair(_) => return Ok(()),
+            WayBack::AsFile(name) => self.reopen_file(owner, name)?,
+            WayBack::AsEarlier(name) => self.public_position(name)?,
+            WayBack::AsNewest { from, to } => {
+                if from != to {
+                    self.rename(from, to, true)?;
+                }
+                self.public_position(to)?
+            }
+        };
+
+        // Under another name, the editions still follow the rules of the file that they came from.
+        let file = &mut self.state.files[position];
+        if !owner.into_iter().chain([file.key]).all(|key| self.state.rules.allow(key, &rules)) {
+            return Err(Refusal::NotRedacted(way.name().to_owned()));
+        }
+        if let Some(owner) = owner.filter(|owner| *owner != file.key) {
+            let known = self.state.rules.clone();
+            self.state.rules.merge(file.key, &known, owner);
+        }
+
+        match way {
+            WayBack::AsEarlier(_) => insert_earlier(file, editions),
+            WayBack::AsNewest { .. } => {
+                file.hold = None;
+                file.editions.splice(..0, editions);
+                self.expire(position, EDITIONS_PER_FILE_MAX);
+            }
+            _ => file.editions = editions,
+        }
+        Ok(())
+    }
+
+    /// Returns the position of the file that an entry becomes. That is its own, if it is not public.
+    fn reopen_file(&mut self, owner: Option<FileKey>, name: &str) -> Result<usize, Refusal> {
+        let owner = owner.and_then(|key| self.state.file_by_key(key)).filter(|it| !it.is_public());
+        if let Some(key) = owner.map(|file| file.key) {
+            self.give_name(key, name);
+            let position = self.file_named(name);
+            self.state.files[position].hold.take_if(|hold| hold.name != name);
+            return self.append_to_list(position);
+        }
+        self.place_for_new_file(name)
+    }
+
+    pub(super) fn drop_recovered(&mut self, id: &str) {
+        let public = self.state.public_hashes();
+        let is_back =
+            |entry: &TrashEntry| entry.editions.iter().all(|it| public.contains(&it.hash));
+        self.state.trash.retain(|entry| entry.id != id || !is_back(entry));
+    }
+
+    pub(super) fn drop_from_trash(&mut self, id: &str, hash: FileId) {
+        for entry in self.state.trash.iter_mut().filter(|entry| entry.id == id) {
+            entry.editions.retain(|edition| edition.hash != hash);
+        }
+    }
+}
+
+/// Puts editions among a file's earlier ones, by their time.
+fn insert_earlier(file: &mut File, editions: Vec<OwnEdition>) {
+    for mut edition in editions {
+        // Its removal covers the time at which it was issued.
+        edition.issued_at = edition.issued_at.after(Duration::from_millis(1));
+        let later = file.editions.iter().take_while(|other| other.issued_at >= edition.issued_at);
+        file.editions.insert(later.count().max(1), edition);
+    }
+}

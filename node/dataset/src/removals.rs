@@ -1,0 +1,274 @@
+//! The agency's signed removals and retractions, as they concern one dataset.
+//!
+//! A removal does not say whether its publisher has kept the file in the trash. A *trash mark* does:
+//! it is a removal with the same time, which names no real file. A node that is restored from an
+//! earlier backup gets both back from its peers, and so knows not to delete its own copy.
+
+use core::time::Duration;
+
+use dela_protocol::edition::Edition;
+use dela_protocol::id::{Digest, EntityId, FileId, Sha256};
+use dela_protocol::removal::retraction::Retraction;
+use dela_protocol::removal::{Removal, RemovalSet, name_hash};
+use dela_protocol::time::Timestamp;
+
+use crate::{Hold, OwnEdition, TrashEntry, TrashReason};
+
+/// The name in a trash mark. No file can have it, because of its slash.
+const TRASH_MARK: &str = "/trash";
+
+/// How far apart the times of a removal and its retraction can be. Each has a sequence of its own.
+const SAME_ACTION_WITHIN: Duration = Duration::from_secs(2);
+
+const MILLISECOND: Duration = Duration::from_millis(1);
+
+/// The removals from one dataset, and those of personal data from any.
+#[derive(Debug, Clone)]
+pub struct Removals {
+    dataset: EntityId,
+    removals: Vec<Removal>,
+    marks: Vec<Removal>,
+    retractions: Vec<Retraction>,
+    /// The time of the agency's latest removal.
+    latest: Option<Timestamp>,
+}
+
+/// The consequence of the signed removals for an edition that is no longer public.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Fate {
+    /// It must be deleted.
+    Erased,
+    /// A person moved it to the trash at this time.
+    Trashed(Timestamp),
+}
+
+impl Removals {
+    /// Selects a dataset's part of the agency's set.
+    pub fn new(dataset: EntityId, set: Option<&RemovalSet>) -> Self {
+        let mut selected = Self {
+            dataset,
+            removals: Vec::new(),
+            marks: Vec::new(),
+            retractions: Vec::new(),
+            latest: None,
+        };
+        if let Some(set) = set {
+            selected.extend(set.removals(), set.retractions());
+        }
+        selected
+    }
+
+    /// Adds removals and retractions. Each replaces an earlier one about the same thing.
+    pub fn extend<'a>(
+        &mut self,
+        removals: impl IntoIterator<Item = &'a Removal>,
+        retractions: impl IntoIterator<Item = &'a Retraction>,
+    ) {
+        let mark = name_hash(TRASH_MARK);
+        let is_fresh = self.latest.is_none();
+        for removal in removals {
+            self.latest = self.latest.max(Some(removal.removed_at));
+            if removal.dataset != self.dataset && !removal.is_personal_data {
+                continue;
+            }
+            let list = if removal.name == mark { &mut self.marks } else { &mut self.removals };
+            let mut removal = *removal;
+            if !is_fresh {
+                let key = |it: &Removal| (it.dataset, it.name, it.file);
+                let wanted = key(&removal);
+                for earlier in list.extract_if(.., |it| key(it) == wanted) {
+                    removal.through = removal.through.max(earlier.through);
+                    removal.is_personal_data |= earlier.is_personal_data;
+                }
+            }
+            list.push(removal);
+        }
+
+        for retraction in retractions.into_iter().filter(|it| it.dataset == self.dataset) {
+            let held = self.retractions.iter_mut().find(|held| held.scope == retraction.scope);
+            match held {
+                Some(held) if held.through < retraction.through => *held = *retraction,
+                Some(_) => {}
+                None => self.retractions.push(*retraction),
+            }
+        }
+    }
+
+    /// Returns the removals from the dataset.
+    pub fn of_dataset(&self) -> impl Iterator<Item = &Removal> {
+        self.removals.iter().filter(|removal| removal.dataset == self.dataset)
+    }
+
+    /// Returns the time of the last removal from the file whose name has this hash.
+    pub fn last_of(&self, name: Digest) -> Option<Timestamp> {
+        let of_file = self.of_dataset().filter(|removal| removal.name == name);
+        of_file.map(|removal| removal.removed_at).max()
+    }
+
+    /// Returns the time of the agency's latest removal.
+    pub const fn latest(&self) -> Option<Timestamp> {
+        self.latest
+    }
+
+    /// Returns the time for a new removal. It is later than all others, whatever the clock shows.
+    pub(crate) fn next_time(&self, now: Timestamp) -> Timestamp {
+        now.max(self.latest.unwrap_or_default().after(MILLISECOND))
+    }
+
+    /// Returns whether these bytes were removed from any dataset as personal data.
+    fn is_personal_data(&self, hash: FileId) -> bool {
+        self.removals.iter().any(|removal| removal.is_personal_data && removal.file == hash)
+    }
+
+    /// Returns whether a held edition must be deleted: it has personal data, or a restore has brought it
+    /// back although it was accepted and then erased.
+    pub(crate) fn erase_hold(&self, hold: &Hold) -> bool {
+        let mut removals = self.of_dataset().filter(|removal| removal.file == hold.hash);
+        self.is_personal_data(hold.hash)
+            || removals.any(|removal| removal.through >= hold.since && !self.is_marked(removal))
+    }
+
+    /// Returns the retractions of the file `name` that cover the time `at`.
+    pub fn retracting(
+        &self,
+        name: &str,
+        at: Timestamp,
+    ) -> impl Iterator<Item = &Retraction> + use<'_> {
+        let name = (!self.retractions.is_empty()).then(|| name_hash(name));
+        self.retractions.iter().filter(move |it| it.name() == name && at <= it.through)
+    }
+
+    /// Returns the time under which an edition can be listed without being covered. It is a later one
+    /// if the edition returns from the trash, or if the clock has been set back.
+    pub(crate) fn time_to_list(
+        &self,
+        name: &str,
+        edition: &OwnEdition,
+        now: Timestamp,
+    ) -> Timestamp {
+        let mut issued_at = edition.issued_at;
+        for removal in self.removals.iter().filter(|removal| removal.file == edition.hash) {
+            let is_named = removal.dataset == self.dataset && removal.name == name_hash(name);
+            if is_named && issued_at <= removal.through {
+                issued_at = removal.through.after(MILLISECOND).max(now);
+            }
+            // The trash deletes all copies of personal data from before their removal.
+            if removal.is_personal_data {
+                issued_at = issued_at.max(removal.removed_at.after(MILLISECOND));
+            }
+        }
+
+        let through = self.retracting(name, issued_at).map(|retraction| retraction.through).max();
+        through.map_or(issued_at, |through| through.after(MILLISECOND))
+    }
+
+    /// Returns the fate of an edition that has the name `name`, by the removals of its own bytes.
+    pub fn fate_by_hash(&self, name: &str, edition: &OwnEdition) -> Option<Fate> {
+        let mut last: Option<&Removal> = None;
+        for removal in self.removals.iter().filter(|removal| removal.file == edition.hash) {
+            // A backup may have the edition under a former name, and with an earlier time.
+            let is_named = removal.name == name_hash(name)
+                || self.retracting(name, edition.issued_at).next().is_some();
+            let is_same = removal.dataset == self.dataset
+                && (edition.issued_at == removal.through
+                    || (is_named && edition.issued_at < removal.through));
+
+            if removal.is_personal_data && (is_same || edition.issued_at <= removal.removed_at) {
+                return Some(Fate::Erased);
+            } else if is_same && last.is_none_or(|last| last.removed_at < removal.removed_at) {
+                last = Some(removal);
+            }
+        }
+        last.map(
+            |last| if self.is_marked(last) { Fate::Trashed(last.removed_at) } else { Fate::Erased },
+        )
+    }
+
+    /// Returns the fate of an edition in the trash.
+    pub(crate) fn fate_in_trash(&self, entry: &TrashEntry, edition: &OwnEdition) -> Option<Fate> {
+        let retractions = || self.retracting(&entry.name, edition.issued_at);
+        let by_hash = self.fate_by_hash(&entry.name, edition);
+        let is_personal_data = retractions().any(Retraction::is_personal_data)
+            || (by_hash == Some(Fate::Erased) && self.is_personal_data(edition.hash));
+        if is_personal_data {
+            return Some(Fate::Erased);
+        }
+
+        match entry.reason {
+            // Release 0.5.0 made no marks, so the removal that put it here looks like an erasure.
+            TrashReason::Removed
+                if !self.live_marks().any(|it| it.removed_at == entry.trashed_at) =>
+            {
+                return None;
+            }
+            TrashReason::Removed | TrashReason::Superseded => {
+                return by_hash.filter(|fate| *fate == Fate::Erased);
+            }
+            _ if by_hash.is_some() => return by_hash,
+            _ => {}
+        }
+
+        // The edition had expired when its file was removed, and a restore has brought it back.
+        let retraction = retractions().find(|it| it.stated_at < entry.trashed_at)?;
+        let removal = self.removal_beside(retraction)?;
+        if self.is_marked(removal) {
+            return Some(Fate::Trashed(removal.removed_at));
+        }
+        matches!(entry.reason, TrashReason::Unlisted | TrashReason::Unlinked)
+            .then_some(Fate::Erased)
+    }
+
+    /// Returns a removal that was made together with a retraction. That of a file whose link is gone
+    /// has none.
+    fn removal_beside(&self, retraction: &Retraction) -> Option<&Removal> {
+        let stated_at = retraction.stated_at;
+        let distance =
+            |it: &&Removal| it.removed_at.since(stated_at).max(stated_at.since(it.removed_at));
+        self.of_dataset().filter(|it| distance(it) <= SAME_ACTION_WITHIN).min_by_key(distance)
+    }
+
+    /// Returns whether a removal has left its edition in the trash.
+    fn is_marked(&self, removal: &Removal) -> bool {
+        self.live_marks().any(|mark| mark.removed_at == removal.removed_at)
+    }
+
+    /// Returns the marks that have not been revoked.
+    fn live_marks(&self) -> impl Iterator<Item = &Removal> {
+        self.marks.iter().filter(|mark| mark.file == mark_id(mark.removed_at))
+    }
+
+    /// Returns the mark for the removals at `removed_at`.
+    pub(crate) fn trash_mark(&self, removed_at: Timestamp) -> Removal {
+        self.removal(TRASH_MARK, mark_id(removed_at), removed_at, removed_at)
+    }
+
+    /// Returns the revocation of the mark from `trashed_at`, if there is one. That is the same mark
+    /// with a later time.
+    pub(crate) fn revocation(&self, trashed_at: Timestamp, now: Timestamp) -> Option<Removal> {
+        let mut mark = *self.live_marks().find(|mark| mark.removed_at == trashed_at)?;
+        mark.removed_at = now;
+        Some(mark)
+    }
+
+    /// Describes the removal of an edition.
+    pub(crate) fn removal(
+        &self,
+        name: &str,
+        file: FileId,
+        issued_at: Timestamp,
+        removed_at: Timestamp,
+    ) -> Removal {
+        let sha256 = Sha256::from_bytes([0; 32]);
+        let media_type = String::new();
+        let edition = Edition { file, issued_at, sha256, bytes: 0, media_type, tables: Vec::new() };
+        Removal::new(self.dataset, name, &edition, removed_at)
+    }
+}
+
+/// Returns the hash that stands in a trash mark in place of an edition's.
+fn mark_id(removed_at: Timestamp) -> FileId {
+    FileId::from_bytes(blake3::derive_key(
+        "dela 1 trash mark",
+        &removed_at.as_millis().to_be_bytes(),
+    ))
+}

@@ -1,0 +1,4 @@
+//! Tests of the state machine alone.
+
+mod model;
+mod rules;

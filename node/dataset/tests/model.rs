@@ -1,0 +1,47 @@
+//! A property test of `apply`: random events, with a crash before any effect.
+//!
+//! `machine` plays the node, with its disk and its signed records. `operations` plays the people, the
+//! job and the link, and keeps their expectations. `DELA_SEED` and `DELA_SEEDS` choose other sequences.
+
+use std::collections::BTreeMap;
+
+pub(crate) mod machine;
+mod operations;
+
+use operations::World;
+
+const SEQUENCES: u64 = 100_000;
+const STEPS: usize = 16;
+
+fn setting(name: &str, default: u64) -> u64 {
+    std::env::var(name).map_or(default, |value| value.parse().unwrap())
+}
+
+#[test]
+fn no_upload_is_lost_nothing_removed_or_masked_returns_and_no_file_is_public_twice() {
+    let first = setting("DELA_SEED", 0);
+    let count = setting("DELA_SEEDS", SEQUENCES);
+    println!("seeds from {first}");
+
+    let mut counts: BTreeMap<&str, u64> = BTreeMap::new();
+    for seed in first..first + count {
+        let mut world = World::new(seed);
+        // A few sequences are long enough for editions to expire and names to be used again.
+        let steps = if seed % 200 == 0 { 20 * STEPS } else { STEPS };
+        for _ in 0..steps {
+            if let Err(violation) = world.step() {
+                panic!("seed {seed}: {violation}\n{}", world.log());
+            }
+        }
+        for name in world.happenings() {
+            *counts.entry(name).or_default() += 1;
+        }
+    }
+
+    println!("{counts:#?}");
+    if count >= SEQUENCES {
+        let rare: Vec<_> =
+            operations::EXPECTED.iter().filter(|it| counts.get(*it) < Some(&100)).collect();
+        assert!(rare.is_empty(), "these hardly happened: {rare:?}");
+    }
+}

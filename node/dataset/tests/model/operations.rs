@@ -1,0 +1,622 @@
+//! Random operations, and what the people who perform them may expect.
+//!
+//! The expectations do not use the state's own keys. Each edition belongs to a *lineage*: the file that
+//! a person had in mind when it was submitted.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use dela_dataset::{
+    Disposal, Event, Hold, JobEvent, Origin, OwnEdition, Place, Refusal, Return, SignedFile,
+    Standing, Submission, Supplier, TrashReason,
+};
+use dela_protocol::id::FileId;
+use dela_tables::redaction::{Action, Redaction, Rule};
+use oorandom::Rand32;
+
+use super::machine::{Disk, Machine, signed_list};
+
+const NAMES: [&str; 4] = ["a.csv", "b.csv", "c.csv", "d.csv"];
+const JOB: &str = "1";
+const JOB_NAME: &str = "a.csv";
+const LINK_NAME: &str = "b.csv";
+
+/// A low limit, so that editions expire in a short sequence.
+const EDITIONS_MAX: usize = 3;
+
+/// Everything that must happen in many sequences, or the test would prove little.
+pub(super) const EXPECTED: [&str; 27] = [
+    "submit",
+    "hold",
+    "accept",
+    "discard",
+    "rename",
+    "revert",
+    "mask",
+    "trash",
+    "erase",
+    "restore",
+    "empty trash",
+    "withdraw",
+    "hand over",
+    "job",
+    "link",
+    "unlink",
+    "restore backup",
+    "expire",
+    "follow a rename",
+    "refuse an unmasked file",
+    "store",
+    "sign list",
+    "sign removals",
+    "copy to trash",
+    "delete",
+    "change a contract",
+    "write the journal",
+];
+
+#[derive(Debug, Clone, Copy)]
+struct Facts {
+    lineage: u32,
+    is_masked: bool,
+    is_from_link: bool,
+}
+
+/// The expectations that go back in time with a restore.
+#[derive(Debug, Clone, Default)]
+struct Local {
+    /// The editions that must be on the disk.
+    kept: BTreeSet<FileId>,
+    /// The lineages that have a mask.
+    masked: BTreeSet<u32>,
+    /// The lineages that the job and the link keep up to date.
+    sources: [Option<u32>; 2],
+}
+
+pub(super) struct World {
+    random: Rand32,
+    machine: Machine,
+    editions: BTreeMap<FileId, Facts>,
+    local: Local,
+    /// The editions that may be deleted: those that have expired, and those of an emptied trash.
+    released: BTreeSet<FileId>,
+    erased: BTreeSet<FileId>,
+    /// The editions that a person has taken down, and not restored.
+    trashed: BTreeSet<FileId>,
+    /// The present and former names of the files that were erased whole since the backup.
+    erased_names: BTreeSet<String>,
+    /// The same for those that went to the trash, which may yet be emptied.
+    trashed_names: BTreeSet<String>,
+    backup: Option<(Disk, Local)>,
+    log: Vec<(&'static str, Vec<Event>)>,
+    noted: Vec<&'static str>,
+}
+
+fn mask() -> Vec<Rule> {
+    vec![Rule::new(Action::DropColumns, vec!["Namn".to_owned()])]
+}
+
+fn hashes(files: &[SignedFile]) -> BTreeSet<FileId> {
+    files.iter().flat_map(|file| &file.editions).map(|edition| edition.hash).collect()
+}
+
+impl World {
+    pub(super) fn new(seed: u64) -> Self {
+        Self {
+            random: Rand32::new(seed),
+            machine: Machine::new(),
+            editions: BTreeMap::new(),
+            local: Local::default(),
+            released: BTreeSet::new(),
+            erased: BTreeSet::new(),
+            trashed: BTreeSet::new(),
+            erased_names: BTreeSet::new(),
+            trashed_names: BTreeSet::new(),
+            backup: None,
+            log: Vec::new(),
+            noted: Vec::new(),
+        }
+    }
+
+    pub(super) fn log(&self) -> String {
+        let lines = self.log.iter().map(|(name, events)| format!("{name}: {events:?}\n"));
+        format!(
+            "{}crashes: {:?}\n{:?}",
+            lines.collect::<String>(),
+            self.machine.crashes,
+            self.machine.state()
+        )
+    }
+
+    pub(super) fn happenings(&self) -> BTreeSet<&'static str> {
+        let operations = self.log.iter().map(|(name, _)| *name);
+        operations.chain(self.noted.clone()).chain(self.machine.crashes.clone()).collect()
+    }
+
+    fn chance(&mut self, one_in: u32) -> bool {
+        self.random.rand_range(0..one_in) == 0
+    }
+
+    fn pick<T: Clone>(&mut self, all: &[T]) -> Option<T> {
+        let count = u32::try_from(all.len()).unwrap();
+        (count > 0).then(|| all[self.random.rand_range(0..count) as usize].clone())
+    }
+
+    pub(super) fn step(&mut self) -> Result<(), String> {
+        self.machine.crash_after = self.chance(3).then(|| self.random.rand_range(0..8));
+        self.machine.is_refusing = self.chance(20);
+        let before = self.machine.public();
+        let name = self.pick(&NAMES).unwrap();
+        let file = self.pick(&before);
+
+        let is_open = matches!(self.machine.standing, Standing::Public { .. });
+        match self.random.rand_range(0..25) {
+            0..=2 => drop(self.restore_from_trash()),
+            3 => drop(self.empty_trash()),
+            4 => drop(self.remove(file.as_ref().map_or(name, |file| &file.name))),
+            5 => self.back_up_or_restore(),
+            6..=12 if !is_open => self.machine.standing = Standing::Public { is_stated: true },
+            _ if !is_open => {}
+            6..=9 => self.submit(name, name, Origin::Upload),
+            10 | 11 => self.run_job()?,
+            12 => self.run_link()?,
+            13 | 14 => drop(self.decide_on_hold()),
+            15 if self.chance(3) => self.hand_over(name),
+            15 => self.unlink(),
+            16 => self.withdraw(),
+            choice => {
+                if let Some(file) = file {
+                    self.change_file(choice, &file, name);
+                }
+            }
+        }
+        self.check(&before)
+    }
+
+    fn change_file(&mut self, choice: u32, file: &SignedFile, other_name: &str) {
+        match choice {
+            17 | 18 => self.submit(&file.name, other_name, Origin::Upload),
+            19 => {
+                let rename = Event::Rename {
+                    from: file.name.clone(),
+                    to: other_name.to_owned(),
+                    is_undone: true,
+                };
+                self.run("rename", vec![rename]);
+            }
+            20 => {
+                let mut earlier = self.pick(&file.editions).unwrap();
+                earlier.issued_at = self.machine.now;
+                let submission = self.submission(&file.name, earlier);
+                self.run("revert", vec![Event::Revert(submission)]);
+            }
+            21 => self.mask(file),
+            _ => drop(self.remove(&file.name)),
+        }
+    }
+
+    /// Returns whether the events have happened.
+    fn run(&mut self, name: &'static str, events: Vec<Event>) -> bool {
+        let before = self.machine.public();
+        let outcome = self.machine.run(events.clone());
+        if matches!(outcome, Err(Refusal::NotRedacted(_))) {
+            self.noted.push("refuse an unmasked file");
+        }
+        self.log.push((if outcome == Ok(true) { name } else { "nothing" }, events));
+
+        // The limit takes only the oldest editions of a file that is full.
+        let after = self.machine.public();
+        let is_new_edition =
+            ["submit", "job", "link", "accept", "revert", "mask", "restore"].contains(&name);
+        for file in before.iter().filter(|_| is_new_edition) {
+            let gone = file.editions.iter().skip(EDITIONS_MAX - 1).map(|edition| edition.hash);
+            for hash in gone.filter(|hash| !hashes(&after).contains(hash)) {
+                self.released.insert(hash);
+                self.noted.push("expire");
+            }
+        }
+        outcome == Ok(true)
+    }
+
+    fn lineage_of(&self, name: &str) -> Option<u32> {
+        let public = self.machine.public();
+        let file = public.iter().find(|file| file.name == name)?;
+        Some(self.editions[&file.editions[0].hash].lineage)
+    }
+
+    /// Makes up an edition for the file `name`.
+    fn new_edition(&mut self, name: &str, is_masked: bool, is_from_link: bool) -> OwnEdition {
+        let number = u32::try_from(self.editions.len()).unwrap();
+        let mut bytes = [0; 32];
+        bytes[..4].copy_from_slice(&number.to_be_bytes());
+        let hash = FileId::from_bytes(bytes);
+
+        let lineage = self.lineage_of(name).unwrap_or(number);
+        self.editions.insert(hash, Facts { lineage, is_masked, is_from_link });
+        let issued_at = self.machine.now;
+        let supplier = Supplier::Unknown;
+        OwnEdition {
+            hash,
+            bytes: 1,
+            media_type: String::new(),
+            issued_at,
+            supplier,
+            former_name: None,
+        }
+    }
+
+    fn submission(&self, name: &str, edition: OwnEdition) -> Submission {
+        Submission {
+            name: name.to_owned(),
+            submitted: edition.hash,
+            rules: if self.editions[&edition.hash].is_masked { mask() } else { Vec::new() },
+            edition,
+            doubtful: None,
+            superseded: BTreeSet::new(),
+            editions_max: EDITIONS_MAX,
+        }
+    }
+
+    /// Publishes or holds an edition of the file `name`, which is then named `new_name`.
+    fn submit(&mut self, name: &str, new_name: &str, origin: Origin) {
+        // Some editions were prepared before their file got its rules.
+        let is_masked = self.machine.state().rules_of(name).is_some() && !self.chance(4);
+        let edition = self.new_edition(name, is_masked, matches!(origin, Origin::Link { .. }));
+
+        if self.chance(3) {
+            let hold = Box::new(Hold {
+                name: new_name.to_owned(),
+                hash: edition.hash,
+                bytes: 1,
+                supplier: Supplier::Unknown,
+                since: edition.issued_at,
+                is_stored: true,
+                is_original: false,
+                review: serde_json::Value::Null,
+            });
+            self.run("hold", vec![Event::Hold { name: name.to_owned(), hold, origin }]);
+            return;
+        }
+
+        let (operation, source) = match origin {
+            Origin::Upload => ("submit", None),
+            Origin::Job { .. } => ("job", Some(0)),
+            Origin::Link { .. } => ("link", Some(1)),
+        };
+        let mut events = renaming(name, new_name);
+        events.push(Event::Submit { submission: self.submission(new_name, edition), origin });
+        if self.run(operation, events)
+            && let Some(source) = source
+        {
+            self.local.sources[source] = self.lineage_of(new_name);
+        }
+    }
+
+    fn run_job(&mut self) -> Result<(), String> {
+        let file = self.machine.state().job_file(JOB, JOB_NAME, &self.machine.removals);
+        self.require_same_file(0, &file.name, JOB_NAME)?;
+        if file.feed.is_stopped {
+            let event = JobEvent::Resume { names: vec![JOB_NAME.to_owned()] };
+            self.run("resume", vec![Event::Job { job: JOB.to_owned(), event }]);
+            return Ok(());
+        }
+
+        // A person may rename the file while the job fetches.
+        let name = if self.chance(8) { JOB_NAME } else { &file.name };
+        let origin =
+            Origin::Job { job: JOB.to_owned(), name: JOB_NAME.to_owned(), interruption: None };
+        self.submit(name, name, origin);
+        Ok(())
+    }
+
+    fn run_link(&mut self) -> Result<(), String> {
+        let state = self.machine.state();
+        let name =
+            state.present_name(state.link_file(LINK_NAME).map(|it| it.key), LINK_NAME).to_owned();
+        self.require_same_file(1, &name, LINK_NAME)?;
+        self.submit(&name, &name, Origin::Link { name: LINK_NAME.to_owned() });
+        Ok(())
+    }
+
+    fn require_same_file(
+        &mut self,
+        source: usize,
+        name: &str,
+        own_name: &str,
+    ) -> Result<(), String> {
+        let Some(lineage) = self.local.sources[source] else { return Ok(()) };
+        if name != own_name {
+            self.noted.push("follow a rename");
+        }
+        let has_lineage = |file: &SignedFile| {
+            file.name == name
+                && file.editions.iter().any(|it| self.editions[&it.hash].lineage == lineage)
+        };
+        let is_same = self.machine.public().iter().any(has_lineage);
+        if is_same {
+            Ok(())
+        } else {
+            Err(format!("the source of {own_name} has lost its file, and has {name}"))
+        }
+    }
+
+    fn decide_on_hold(&mut self) -> Option<()> {
+        let holds =
+            self.machine.state().holds().map(|(file, hold)| (file.name.clone(), hold.clone()));
+        let (name, hold) = self.pick(&holds.collect::<Vec<_>>())?;
+        if self.chance(4) {
+            self.run("discard", vec![Event::Discard { name, hash: hold.hash }]);
+            return Some(());
+        }
+
+        // A file that was not public when the edition was held may have returned since.
+        let facts = self.editions[&hold.hash];
+        let is_first = self.editions.values().filter(|it| it.lineage == facts.lineage).count() == 1;
+        let lineage = self.lineage_of(&name).filter(|_| is_first).unwrap_or(facts.lineage);
+        let lineage = if self.machine.state().public_file(&name).is_some() {
+            lineage
+        } else {
+            self.new_lineage()
+        };
+        self.editions.insert(hold.hash, Facts { lineage, ..facts });
+
+        let edition = OwnEdition { hash: hold.hash, ..self.new_edition("", false, false) };
+        let mut events = renaming(&name, &hold.name);
+        events.push(Event::Accept(self.submission(&hold.name, edition)));
+        // After a restore, a hold may be the only copy of an edition that was in the trash.
+        if self.run("accept", events) {
+            self.trashed.remove(&hold.hash);
+        }
+        Some(())
+    }
+
+    fn new_lineage(&mut self) -> u32 {
+        let unused = self.new_edition("", false, false);
+        self.editions[&unused.hash].lineage
+    }
+
+    fn mask(&mut self, file: &SignedFile) {
+        let mut redaction = Box::new(Redaction::default());
+        redaction.rules = mask();
+        let now = self.machine.now;
+        let name = file.name.clone();
+        let rules = Event::ChangeRules {
+            name,
+            redaction,
+            changed_at: Some(now),
+            settled_at: None,
+            since: now,
+        };
+
+        let edition = self.new_edition(&file.name, true, false);
+        let lineage = self.editions[&edition.hash].lineage;
+        let mut submission = self.submission(&file.name, edition);
+        submission.superseded = hashes(core::slice::from_ref(file));
+        let rewrite = Event::Rewrite { submission, source: file.editions[0].hash };
+
+        let superseded = self.machine.state().superseded(&file.name);
+        let oldest = superseded
+            .into_iter()
+            .skip(dela_protocol::limits::EDITIONS_PER_FILE_MAX - file.editions.len());
+        let oldest: Vec<FileId> = oldest.flat_map(dela_dataset::TrashEntry::hashes).collect();
+        if self.run("mask", vec![rules, rewrite]) {
+            self.local.masked.insert(lineage);
+            self.released.extend(oldest);
+        }
+    }
+
+    fn remove(&mut self, name: &str) -> Option<()> {
+        let disposal = self.pick(&[
+            Disposal::Trash,
+            Disposal::Trash,
+            Disposal::Erase,
+            Disposal::PersonalData,
+        ])?;
+        let editions = self.machine.state().file(name)?.editions.clone();
+        let only = if self.chance(3) { Some(self.pick(&editions)?.hash) } else { None };
+        let targets = self.machine.state().targets(name, only, disposal, &self.machine.removals);
+        targets.first()?;
+
+        let removed: Vec<FileId> = targets.iter().map(|target| target.hash).collect();
+        let mut names = self.machine.state().file(name)?.former_names.clone();
+        names.push(name.to_owned());
+        let whole_file = only.is_none().then(|| name.to_owned());
+        let operation = if disposal == Disposal::Trash { "trash" } else { "erase" };
+        if !self.run(operation, vec![Event::Remove { targets, whole_file, disposal }]) {
+            return None;
+        }
+
+        match disposal {
+            Disposal::Trash if only.is_none() => self.trashed_names.extend(names),
+            _ if only.is_none() => self.erased_names.extend(names),
+            _ => {}
+        }
+        if disposal != Disposal::Trash && removed.iter().any(|hash| self.trashed.contains(hash)) {
+            self.erased_names.append(&mut self.trashed_names);
+        }
+        if disposal == Disposal::Trash {
+            self.trashed.extend(removed);
+        } else if disposal == Disposal::PersonalData {
+            self.erased.extend(&removed);
+        } else {
+            // An older backup may have had them in the trash already, where they were private.
+            self.released.extend(&removed);
+            self.erased.extend(
+                removed.iter().filter(|hash| !self.was_ever_trashed(**hash)).collect::<Vec<_>>(),
+            );
+        }
+        Some(())
+    }
+
+    fn was_ever_trashed(&self, hash: FileId) -> bool {
+        let mut backed_up = self.backup.iter().flat_map(|(disk, _)| &disk.bytes);
+        let is_in_trash =
+            |(other, place): &(FileId, Place)| *other == hash && matches!(place, Place::Trash(_));
+        backed_up.any(is_in_trash) || self.machine.disk.bytes.iter().any(is_in_trash)
+    }
+
+    fn restore_from_trash(&mut self) -> Option<()> {
+        let entry = self.pick(&self.machine.state().trash.clone())?;
+        let is_restricted = matches!(self.machine.standing, Standing::Restricted { .. });
+        if is_restricted || entry.reason == TrashReason::Superseded {
+            return None;
+        }
+
+        let is_masked = self.editions[&entry.editions[0].hash].is_masked;
+        let rules = if is_masked { mask() } else { Vec::new() };
+        let editions = entry.editions.clone();
+        let returning = Return { entry: Some(entry.id.clone()), name: None, editions, rules };
+        if self.run("restore", vec![Event::Restore(returning)]) {
+            for hash in entry.hashes() {
+                self.trashed.remove(&hash);
+            }
+        }
+        Some(())
+    }
+
+    fn empty_trash(&mut self) -> Option<()> {
+        let entry = self.pick(&self.machine.state().trash.clone())?;
+        if self.run("empty trash", vec![Event::EmptyTrash { entry: entry.id.clone() }]) {
+            self.released.extend(entry.hashes());
+            if entry.reason == TrashReason::Removed {
+                self.erased_names.append(&mut self.trashed_names);
+            }
+        }
+        Some(())
+    }
+
+    fn withdraw(&mut self) {
+        let (standing, reason) = if self.chance(2) {
+            (Standing::Withdrawn, TrashReason::Withdrawn)
+        } else {
+            (
+                Standing::Restricted { rights: Some("restricted".to_owned()) },
+                TrashReason::Restricted,
+            )
+        };
+        self.log.push(("withdraw", Vec::new()));
+        self.machine.close(standing, Event::Withdraw(reason));
+    }
+
+    fn hand_over(&mut self, name: &str) {
+        // A person who insists on a new copy also accepts that it is not redacted here.
+        let editions = vec![self.new_edition("", true, false)];
+        let file = SignedFile { name: name.to_owned(), former_names: Vec::new(), editions };
+        let lineage = self.lineage_of(name);
+        if let Some((facts, lineage)) = self.editions.get_mut(&file.editions[0].hash).zip(lineage) {
+            facts.lineage = lineage;
+        }
+        self.run("hand over", vec![Event::HandOver(vec![file])]);
+    }
+
+    fn unlink(&mut self) {
+        self.run(
+            "unlink",
+            vec![Event::Unlink { names: vec![LINK_NAME.to_owned()], is_listed: false }],
+        );
+    }
+
+    fn back_up_or_restore(&mut self) {
+        let Some((disk, local)) = self.backup.clone().filter(|_| !self.chance(3)) else {
+            self.log.push(("back up", Vec::new()));
+            self.erased_names.clear();
+            self.backup = Some((self.machine.disk.clone(), self.local.clone()));
+            return;
+        };
+        self.log.push(("restore backup", Vec::new()));
+        self.local = local;
+
+        // An erasure retracts the whole past of a name, and the backup cannot tell whose past that is.
+        let state = disk.state();
+        let public = state.files.iter().map(|file| (&file.name, &file.editions));
+        for (name, editions) in public.chain(state.trash.iter().map(|it| (&it.name, &it.editions)))
+        {
+            if self.erased_names.contains(name) {
+                self.released.extend(editions.iter().map(|edition| edition.hash));
+            }
+        }
+        self.forget_identities(&state.kept_hashes());
+        self.machine.restore(disk);
+    }
+
+    /// Records have no keys, so only its names tie a file to a backup that has none of its editions.
+    /// That must preserve its masks, but cannot prove that it is the same file.
+    fn forget_identities(&mut self, backed_up: &BTreeSet<FileId>) {
+        for file in self.machine.public() {
+            let own = hashes(&[file]);
+            if !own.is_disjoint(backed_up) {
+                continue;
+            }
+            let lineage = self.new_lineage();
+            for hash in own {
+                let facts = self.editions.get_mut(&hash).unwrap();
+                if self.local.masked.contains(&core::mem::replace(&mut facts.lineage, lineage)) {
+                    self.local.masked.insert(lineage);
+                }
+            }
+        }
+    }
+
+    fn check(&mut self, before: &[SignedFile]) -> Result<(), String> {
+        let public = self.machine.public();
+        let state = self.machine.state();
+        let disk = &self.machine.disk.bytes;
+        let require = |holds: bool, what: &str| if holds { Ok(()) } else { Err(what.to_owned()) };
+
+        require(signed_list(state) == public, "the state differs from the records")?;
+        require(state.places().is_subset(disk), "the state names bytes that are not on the disk")?;
+        let names: BTreeSet<_> = state.files.iter().map(|file| file.name_hash).collect();
+        require(names.len() == state.files.len(), "two files have one name")?;
+
+        let is_public = hashes(&public);
+        let kept = state.kept_hashes();
+        for hash in self.local.kept.difference(&kept) {
+            let may_go = self.released.contains(hash) || self.erased.contains(hash);
+            require(may_go, &format!("the upload {hash} is lost"))?;
+        }
+        if let Some((hash, place)) = disk.iter().find(|(hash, _)| self.erased.contains(hash)) {
+            return Err(format!("the erased edition {hash} is in {place:?}"));
+        }
+        require(is_public.is_disjoint(&self.trashed), "a removed edition is public")?;
+
+        let was_public = hashes(before);
+        let mut lineages = BTreeSet::new();
+        for file in &public {
+            let own: BTreeSet<u32> =
+                file.editions.iter().map(|it| self.editions[&it.hash].lineage).collect();
+            require(lineages.is_disjoint(&own), &format!("{} is public twice", file.name))?;
+            lineages.extend(own);
+
+            for edition in file.editions.iter().filter(|it| !was_public.contains(&it.hash)) {
+                let Facts { lineage, is_masked, .. } = self.editions[&edition.hash];
+                require(
+                    is_masked || !self.local.masked.contains(&lineage),
+                    "a masked file is public unmasked",
+                )?;
+            }
+        }
+
+        for (file, hold) in state.holds() {
+            let is_later = |edition: &OwnEdition| {
+                edition.hash > hold.hash && !self.editions[&edition.hash].is_masked
+            };
+            require(
+                !file.editions.first().is_some_and(is_later),
+                "a hold has outlived a later edition",
+            )?;
+        }
+
+        // A link can deliver its editions again, unless a person has put them into the trash.
+        let is_kept =
+            |hash: &FileId| !self.editions[hash].is_from_link || self.trashed.contains(hash);
+        self.local.kept = kept.into_iter().filter(is_kept).collect();
+        for source in &mut self.local.sources {
+            source.take_if(|lineage| !lineages.contains(lineage));
+        }
+        Ok(())
+    }
+}
+
+fn renaming(from: &str, to: &str) -> Vec<Event> {
+    let rename = Event::Rename { from: from.to_owned(), to: to.to_owned(), is_undone: true };
+    if from == to { Vec::new() } else { vec![rename] }
+}
