@@ -23,6 +23,7 @@ use dela_core::links::Links;
 use dela_core::links::listed::ListingBudget;
 use dela_core::membership::{CurrentFederation, MembershipError, moving};
 use dela_core::policy;
+use dela_core::publish::import_old_stores;
 use dela_core::query::hidden::Hidden;
 use dela_core::query::statistics::daily;
 use dela_core::query::statistics::history::History;
@@ -426,6 +427,9 @@ impl ReadSide {
         network: &Network,
         live: &watch::Receiver<DriverStatus>,
     ) -> Result<Self, StartError> {
+        import_old_stores(&config.data, reader.removals().of(&own).as_deref())
+            .map_err(system("importing the data folder of an earlier release"))?;
+
         // Some damage makes the engine panic. `open` catches that, and the index is rebuilt.
         let search =
             OnPanic::Unwind.run(|| Search::open(&config.data.join(data_folder::SEARCH)))?;

@@ -20,6 +20,7 @@ mod council;
 mod counts;
 mod damaged_tables;
 mod dataset_page;
+mod dataset_state;
 mod datastore;
 mod described;
 mod downloads;

@@ -16,6 +16,8 @@ use dela_protocol::dcat::Text;
 use dela_testnet::cluster::Cluster;
 use dela_testnet::sample;
 
+mod stores;
+
 const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
 
 /// Unpacks an archived data folder.
@@ -288,7 +290,7 @@ fn the_data_folder_and_the_backup_of_0_4_0_open_whole() {
         }
         for (name, expected) in [
             ("unpublished-files", "utkast.csv"),
-            ("guards/48dd489b8622a43b0af44ed1fd11da90", "okt.csv"),
+            ("datasets/48dd489b8622a43b0af44ed1fd11da90", "okt.csv"),
         ] {
             assert!(
                 fs::read_to_string(member.data.join(name)).unwrap().contains(expected),

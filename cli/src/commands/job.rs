@@ -147,10 +147,10 @@ fn run(client: &Client, id: &str, output: &mut Output) -> Result<(), Error> {
     if output.is_json() {
         output.json(&answer.json)?;
     }
+    let file = clean(answer.value.label()).into_owned();
     let run = answer.value.last_run.filter(|run| Some(run) != before.as_ref());
     let run = run.ok_or_else(|| Error::refused("the run was cancelled"))?;
     let is_every_file = answer.value.definition.is_every_file();
-    let file = clean(answer.value.definition.label());
     let why = clean(run.message.as_deref().unwrap_or_default());
     let rows =
         run.rows.map(|rows| format!(" with {}", count(rows, "row", "rows"))).unwrap_or_default();
@@ -187,6 +187,7 @@ fn list(list: &JobList, output: &mut Output) -> Result<(), Error> {
     ]);
     for job in &list.jobs {
         let NewJob { dataset, file, from, .. } = job.definition.clone();
+        let file = job.published_as.clone().unwrap_or(file);
         let next = job.next_at.map(moment).unwrap_or_default();
         table.row([job.id.clone(), state(job), next, format!("{dataset:.8}"), file, from]);
     }
@@ -203,7 +204,7 @@ fn list(list: &JobList, output: &mut Output) -> Result<(), Error> {
 
 fn files(job: &Job, output: &mut Output) -> Result<(), Error> {
     if !job.definition.is_every_file() {
-        output.say(&format!("the job publishes only {}", clean(&job.definition.file)));
+        output.say(&format!("the job publishes only {}", clean(job.label())));
         return Ok(());
     }
     let mut table = Table::new([Left("FILE"), Left("STATE"), Left("MESSAGE")]);

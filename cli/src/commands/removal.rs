@@ -125,13 +125,13 @@ impl RemovalArgs {
         // Nodes before 0.3.0 have no jobs. `dela doctor` lists a stopped job too.
         for job in client.jobs().map(|list| list.value.jobs).unwrap_or_default() {
             let is_its_file = places.iter().any(|(dataset, name)| {
-                job.definition.dataset == dataset.to_string() && job.definition.file == **name
+                job.definition.dataset == dataset.to_string() && job.label() == **name
             });
             if is_its_file && job.is(JobState::Removed) {
                 output.warning(&format!(
                     "the job that delivers {} has stopped; correct its source, then run `dela job \
                      set {} --resume`",
-                    clean(&job.definition.file),
+                    clean(job.label()),
                     clean(&job.id)
                 ));
             }

@@ -48,7 +48,8 @@ enum TrashSubcommand {
 /// that the trash has. After `delad restore`, check that it was not restricted later.
 #[derive(Debug, Args)]
 struct RestoreArgs {
-    /// The file: its id in the trash, its name, or the hash of an edition
+    /// The file: its id in the trash, its name, or the hash of an edition. The id of a dataset
+    /// restores all the files that left with it
     #[arg(value_name = "FILE", required_unless_present = "all")]
     file: Option<String>,
     /// Restore every file in the trash, except removed ones. Withdrawn datasets are published again
@@ -223,8 +224,15 @@ impl RestoreArgs {
             return Ok(output.json_line(&answer.json)?);
         }
         let report = &answer.value;
-        output.done(&format!("Restored {} to {}", clean(&report.name), report.dataset.short()))?;
-        for warning in answer.extension::<UploadNotices>().warnings {
+        let UploadNotices { mut restored_files, warnings, .. } = answer.extension();
+        // Earlier releases restore only one file, and do not list it.
+        if restored_files.is_empty() {
+            restored_files.push(report.name.clone());
+        }
+        for name in restored_files {
+            output.done(&format!("Restored {} to {}", clean(&name), report.dataset.short()))?;
+        }
+        for warning in warnings {
             output.warning(&clean(&warning.message));
         }
         Ok(())

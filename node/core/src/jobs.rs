@@ -2,10 +2,9 @@
 //!
 //! `source` parses where a job fetches from, `settings` has the operator's definitions, and `run`
 //! starts the jobs that are due. `deliver` gets the bytes from `fetch`, and submits them if `decision`
-//! finds a change. `entry` has a job's stored state, its schedule and its retries, and `interruption`
-//! keeps a job from undoing a person's change. `target` has the state of one file, `series` delivers
-//! every file of a folder, and `arrivals` notices an export that has stopped. `status` describes a job as
-//! it is now.
+//! finds a change. `entry` has a job's stored state, its schedule and its retries. `target` has its memory
+//! of one file's source, `series` delivers every file of a folder, and `arrivals` notices an export that has
+//! stopped. `status` describes a job as it is now. The dataset's state knows what became of each file.
 //!
 //! Invariants:
 //! - A run that fails or has a finding leaves the previous edition public.
@@ -18,6 +17,7 @@ use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use dela_dataset::{Event, JobEvent};
 use dela_os::clock::now;
 use dela_os::data_folder::{self, went_back};
 use dela_os::disk;
@@ -28,9 +28,7 @@ use parking_lot::Mutex;
 use tokio::sync::{Semaphore, watch};
 
 use self::entry::JobEntry;
-use self::interruption::{Interruption, delivery_age, editions_of};
 use self::source::Source;
-use self::target::Delivery;
 use crate::publish::Publisher;
 use crate::query::Index;
 use crate::tasks::{Tasks, blocking};
@@ -48,7 +46,6 @@ mod folder;
 #[cfg(feature = "fuzz")]
 #[doc(hidden)]
 pub mod fuzz;
-mod interruption;
 mod postgres;
 mod run;
 mod series;
@@ -110,7 +107,6 @@ impl Jobs {
         }
         let mut entries = BTreeMap::new();
         for mut entry in JOB.load_all(&folder)? {
-            entry.upgrade();
             if went_back::waits(&access.data, &state_name(&entry.id)) {
                 entry.is_restored = true;
                 entry.requests = 0;
@@ -157,22 +153,26 @@ impl Jobs {
         Ok(self.view(self.read(id, |entry| self.snapshot(entry))?))
     }
 
-    /// Returns whether a job is defined with this file name, which may be that for every file.
+    /// Returns whether a job has the file with this name, which may be that for every file.
     pub fn has_file(&self, dataset: EntityId, name: &str) -> bool {
-        self.0
-            .entries
-            .lock()
-            .values()
-            .any(|job| job.dataset == dataset && job.definition.file == name)
+        let files = self.known_files(dataset);
+        let entries = self.0.entries.lock();
+        let mut own = entries.values().filter(|job| job.dataset == dataset);
+        own.any(|job| match job.series {
+            Some(_) => job.definition.file == name,
+            None => job.publishes(&files, name),
+        })
     }
 
     /// Returns the files that a dataset has from the jobs that publish every file of a folder.
     pub fn folder_files(&self, dataset: EntityId) -> Vec<String> {
+        let files = self.known_files(dataset);
         let entries = self.0.entries.lock();
-        let folders = entries.values().filter(|job| job.dataset == dataset);
-        let members = folders.filter_map(|job| job.series.as_ref()).flat_map(|job| &job.members);
-        let submitted = members.filter(|(_, member)| member.was_submitted());
-        submitted.map(|(name, _)| name.clone()).collect()
+        let folders = entries.values().filter(|job| job.dataset == dataset && job.series.is_some());
+        folders
+            .flat_map(|job| files.submitted_by(&job.id))
+            .map(|(name, _)| name.to_owned())
+            .collect()
     }
 
     /// Returns a job's latest runs.
@@ -213,8 +213,13 @@ impl Jobs {
         dataset: Option<EntityId>,
         former: Option<&str>,
     ) -> Result<Option<String>, JobError> {
-        let is_replaced =
-            |job: &JobEntry| Some(job.dataset) == dataset && Some(&*job.definition.file) == former;
+        let files = dataset.map(|dataset| self.known_files(dataset));
+        let publishes = |job: &JobEntry, name: &str| {
+            Some(job.dataset) == dataset && files.as_ref().is_some_and(|it| job.publishes(it, name))
+        };
+        let is_replaced = |job: &JobEntry| {
+            job.series.is_none() && former.is_some_and(|name| publishes(job, name))
+        };
         // A job may have the only copy of its query.
         self.refuse_rival(|job| {
             is_replaced(job) && job.definition.query.is_some() && job.definition.query != new.query
@@ -225,7 +230,7 @@ impl Jobs {
                 let is_twin = other.dataset == dataset
                     && other.definition.file == new.file
                     && other.definition.from == new.from;
-                !is_replaced(other) && (is_twin || other.publishes(dataset, &new.file))
+                !is_replaced(other) && (is_twin || publishes(other, &new.file))
             })?;
         }
         let entries = self.0.entries.lock();
@@ -270,24 +275,12 @@ impl Jobs {
             let mut entry = JobEntry::new(new, dataset, publisher.dataset_title(dataset))?;
             entry.id = replaced.unwrap_or(entry.id);
             entry.next_at = now();
-            if let Some(mut target) = entry.only_target() {
-                jobs.acknowledge_removals(&mut target);
-                let files = jobs.public_files(dataset)?;
-                let editions = editions_of(&files, &target.name);
-                let state = &mut target.state;
-                state.first_editions = Some(editions.iter().map(|edition| edition.file).collect());
-                if is_published {
-                    state.delivered = editions
-                        .first()
-                        .map(|first| Delivery::reviewed(first.file, first.issued_at));
-                    state.interruption = None;
-                    entry.next_at = entry.next_regular(now());
-                }
-                entry.store(target);
+            let name = entry.only_target().map(|target| target.name);
+            if is_published && name.is_some() {
+                entry.next_at = entry.next_regular(now());
             }
-            if is_published && let Some(series) = &mut entry.series {
-                series.known_removal = Some(publisher.own_files().latest_removal());
-            }
+            jobs.note(&entry, JobEvent::Add { name, is_published })?;
+
             let path = jobs.0.folder.join(&entry.id);
             JOB.write(&path, &entry)?;
             let job = jobs.insert(entry);
@@ -298,6 +291,12 @@ impl Jobs {
             Ok(job)
         })
         .await
+    }
+
+    /// Tells a job's dataset of a change to the job. Writes to the disk.
+    fn note(&self, job: &JobEntry, event: JobEvent) -> Result<(), JobError> {
+        let event = Event::Job { job: job.id.clone(), event };
+        Ok(self.0.publisher.own_files().note(job.dataset, event)?)
     }
 
     fn insert(&self, entry: JobEntry) -> Job {
@@ -335,34 +334,28 @@ impl Jobs {
     /// Changes a job. A pause or another source cancels its current run. Writes to the disk.
     pub fn change(&self, id: &str, change: JobChange) -> Result<Job, JobError> {
         self.update(id, |entry| {
-            // A pause must work while the catalogue is unavailable. The job then counts as overruled.
-            let files = self.follow_editions(entry).ok();
-            let mut overruled = Vec::new();
-            for mut target in entry.targets() {
-                let age = files.as_ref().and_then(|files| delivery_age(&target, files));
-                if files.is_none() || (target.state.delivered.is_some() && age != Some(0)) {
-                    overruled.push(target.name.clone());
-                }
-                if change.is_paused == Some(false) && entry.has_source_for(&target.name) {
-                    self.acknowledge_removals(&mut target);
-                    // A file that is gone is fetched again, even from an unchanged source.
-                    if age.is_none() && !self.0.index.driver_status().is_recovering() {
-                        target.state.delivered = None;
-                    }
-                    entry.store(target);
-                }
-            }
+            let is_resumed = change.is_paused == Some(false);
             let before = entry.definition.clone();
             let is_outdated = entry.apply(change, now());
-            for mut target in entry.targets() {
-                let state = &mut target.state;
-                if state.delivered.is_none() && overruled.contains(&target.name) {
-                    state.interruption = state.interruption.max(Some(Interruption::Change));
-                    entry.store(target);
-                }
-            }
             if entry.definition != before {
                 Source::parse(&entry.definition, &self.0.access)?;
+            }
+
+            let has_new_source =
+                entry.definition.from != before.from || entry.definition.query != before.query;
+            if has_new_source && let Some(target) = entry.only_target() {
+                self.note(entry, JobEvent::ChangeSource { name: target.name })?;
+            }
+            if is_resumed {
+                let files = self.known_files(entry.dataset);
+                let mut targets = entry.targets();
+                targets.retain(|target| {
+                    let is_used =
+                        target.source.last_fetch.is_some() || files.file_of(target).is_known;
+                    is_used && entry.has_source_for(&target.name)
+                });
+                let names = targets.into_iter().map(|target| target.name).collect();
+                self.note(entry, JobEvent::Resume { names })?;
             }
             Ok(is_outdated)
         })

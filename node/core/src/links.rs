@@ -26,7 +26,7 @@ use dela_os::atomic_file::{list_folder, unless_missing};
 use dela_os::data_folder::went_back;
 use dela_os::state_file::{self, StateFile};
 use dela_protocol::api::{LinkList, LinkState};
-use dela_protocol::id::{EntityId, FileId};
+use dela_protocol::id::EntityId;
 use dela_protocol::time::Timestamp;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
@@ -268,13 +268,6 @@ impl Links {
         self.inner.changed.notify_one();
     }
 
-    /// Returns whether these bytes were fetched from a link, as the file `name` of a dataset.
-    pub(crate) fn has_fetched(&self, dataset: &EntityId, name: &str, file: &FileId) -> bool {
-        self.state().entries.values().any(|LinkEntry { wanted, ours, .. }| {
-            wanted.dataset == *dataset && wanted.file_name == name && ours.contains(file)
-        })
-    }
-
     /// Returns when the links of shared files were last found unchanged.
     pub(crate) fn source_checks(&self) -> Vec<((EntityId, String), Timestamp)> {
         let check = |LinkEntry { wanted, unchanged_at, .. }: &LinkEntry| {
@@ -361,7 +354,10 @@ impl Links {
         let current = || state.entries.values().filter(|entry| !gone_ids.contains(&*entry.id));
         let needed = current().filter_map(|it| Some((it.wanted.dataset, it.file()?.name)));
         let needed: BTreeSet<(EntityId, String)> = needed.collect();
-        let own = gone.iter().filter_map(|it| Some((it.wanted.dataset, it.file()?)));
+        // A crash may have kept a link from noting that it had shared its file.
+        let own = gone.iter().map(|it| {
+            (it.wanted.dataset, FormerFile { name: it.wanted.file_name.clone(), continues: true })
+        });
         let former = gone.iter().chain(current());
         let former = former.filter_map(|it| Some((it.wanted.dataset, it.former.clone()?)));
         let is_obsolete = |(dataset, file): &(EntityId, FormerFile)| {

@@ -23,7 +23,6 @@ use dela_catalogue::language::Language;
 use dela_catalogue::reading::{Place, Reading, Task, Unreadable};
 use dela_files::Files;
 use dela_os::clock::TimeBounds;
-use dela_os::{atomic_file, data_folder};
 use dela_protocol::agency::profile_iri;
 use dela_protocol::api::{
     ChangeKind, CheckReport, DatasetFiles, DatasetKind, Extended, Finding, ImportFiles,
@@ -38,11 +37,8 @@ use dela_store::StoreError;
 use tokio::sync::{Mutex, mpsc, watch};
 use tokio::task::JoinError;
 
-use self::dataset_states::DatasetStates;
 use self::descriptions::{identity_numbers, losses, messages};
 use self::editions::file_warnings;
-use self::review::held;
-use self::storage::Storage;
 use crate::control::command::{Command, PublishRefused};
 use crate::erased::Erased;
 use crate::files::tables::TableReader;
@@ -55,7 +51,6 @@ use crate::tasks::{self, Tasks, spawn_blocking};
 #[doc(hidden)]
 pub mod backup_receipt;
 pub mod community;
-mod dataset_states;
 pub mod descriptions;
 mod editions;
 pub mod grouping;
@@ -68,12 +63,13 @@ mod released;
 mod restrictions;
 pub(crate) mod review;
 pub mod series;
+mod state;
 mod statistics;
 pub mod storage;
 mod transaction;
 
 pub use community::notes::NoteOutcome;
-pub use dataset_states::GuardSettings;
+pub use dela_dataset::GuardSettings;
 pub use descriptions::filled_in::follow_other_file;
 pub(crate) use descriptions::plan::is_marked;
 pub use descriptions::plan::{ImportScope, PublishedEntries, UploadPolicy, Withdraw, title_of};
@@ -85,7 +81,7 @@ pub use descriptions::strict::refuse_errors;
 pub use descriptions::write::{DatasetFields, EntryChange, WriteOptions, WrittenEntry};
 pub use editions::commit::CommitError;
 pub use editions::file_warnings::table_warning;
-pub(crate) use editions::linked::{LinkedFile, Supplier};
+pub(crate) use editions::linked::{FileOwner, LinkedFile};
 pub use editions::prepare::{EditionOptions, EditionPlan, EditionSource, Submitter};
 pub use editions::reading::{FileOptions, ReadFile};
 pub use editions::{UploadReport, earlier_with_findings, in_language};
@@ -101,6 +97,8 @@ pub use review::concerns::{Concern, ConcernKind};
 pub use review::contracts::ContractTerm;
 pub use review::held::{HeldEdition, PendingEdition, UnreviewedChange};
 pub use review::verdict::Verdict;
+pub(crate) use state::DatasetState;
+pub use state::import::import_old_stores;
 pub use storage::removal::{Disposal, RemovalRequest};
 pub use storage::trash::{RecoverRequest, TrashError};
 pub(crate) use transaction::{PublishGuard, takes_away};
@@ -258,16 +256,13 @@ pub struct Publisher {
     uploads: Uploads,
     commands: Erased<mpsc::Sender<Command>>,
     mutex: Arc<Mutex<()>>,
-    /// Whether files wait for room on the disk before they can move to the trash.
-    awaits_room: watch::Sender<bool>,
+    /// Whether some cleanup has failed, as on a full disk, and must be tried again.
+    awaits_upkeep: watch::Sender<bool>,
     /// The month in which the earlier ones were last counted.
     counted_month: Arc<AtomicU32>,
     shares: Shares,
-    held: held::HeldFolder,
-    states: DatasetStates,
     review: Arc<Review>,
     redactor: Arc<Redactor>,
-    storage: Arc<Storage>,
 }
 
 impl Publisher {
@@ -279,35 +274,21 @@ impl Publisher {
         files: Files,
         commands: mpsc::Sender<Command>,
     ) -> Self {
-        let data = atomic_file::folder_of(files.folder());
         let tables = TableReader::new(readers.clone());
         let own_files = OwnFiles::new(index.clone(), files.clone());
         let uploads = Uploads::among(files.clone());
-        let held = held::HeldFolder(data.join(data_folder::HELD));
-        let states = DatasetStates(data.join(data_folder::GUARDS));
 
         let review = Review {
             index: index.clone(),
             files: files.clone(),
             own_files: own_files.clone(),
             tables: tables.clone(),
-            held: held.clone(),
-            states: states.clone(),
         };
-        let redactor =
-            Redactor { index: index.clone(), own_files: own_files.clone(), held: held.clone() };
-        let storage = Storage {
-            index: index.clone(),
-            files: files.clone(),
-            own_files: own_files.clone(),
-            uploads: uploads.clone(),
-            held: held.clone(),
-            review: review.clone(),
-        };
+        let redactor = Redactor { index: index.clone(), own_files: own_files.clone() };
         Self {
             commands: Erased::new(commands),
             mutex: Arc::default(),
-            awaits_room: watch::Sender::new(false),
+            awaits_upkeep: watch::Sender::new(false),
             counted_month: Arc::default(),
             shares: Shares::default(),
             index,
@@ -316,11 +297,8 @@ impl Publisher {
             files,
             own_files,
             uploads,
-            held,
-            states,
             review: Arc::new(review),
             redactor: Arc::new(redactor),
-            storage: Arc::new(storage),
         }
     }
 

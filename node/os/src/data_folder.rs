@@ -42,18 +42,14 @@ pub const COUNTS: &str = "counts";
 pub const SOURCES: &str = "sources";
 /// The files that the agency shares.
 pub const FILES: &str = "files";
-/// The names and datasets of those files, kept outside the store.
-pub const MANIFESTS: &str = "manifests";
+/// The state of each dataset's files, kept outside the store.
+pub const DATASETS: &str = "datasets";
 /// Uploaded files that no record names any more.
 pub const TRASH: &str = "trash";
 /// Editions that wait for a person's decision.
 pub const HELD: &str = "held";
-/// Each dataset's settings for sharp changes, and the last good editions of its files.
-pub const GUARDS: &str = "guards";
 /// The contract of each of the agency's files.
 pub const CONTRACTS: &str = "contracts";
-/// The redaction rules of the agency's files.
-pub const REDACTIONS: &str = "redactions";
 /// The agency's records from a backup, until they are back in the store.
 pub const RESTORED_RECORDS: &str = "restored-records";
 /// The address at which the running node serves HTTP.

@@ -21,6 +21,7 @@ mod apis;
 mod contracts;
 mod freshness;
 mod redaction;
+mod renaming;
 mod replacing;
 mod series;
 
@@ -372,10 +373,8 @@ async fn a_removal_stops_the_job_until_a_person_resumes_it() {
 }
 
 #[tokio::test]
-async fn a_job_brings_back_neither_a_renamed_file_nor_a_withdrawn_dataset() {
+async fn a_job_does_not_bring_back_a_withdrawn_dataset() {
     let steward = Steward::new().await;
-    steward.send("POST", "/files?name=dag.csv&replaces=natt.csv", &table(20, 1)).await;
-    assert_eq!(steward.failure().await, "removed");
     steward.send("DELETE", "?reason=Fel", "").await;
     assert_eq!(steward.failure().await, "dataset");
     assert_eq!(steward.site.asked("/export"), 1);
@@ -451,13 +450,14 @@ async fn a_restore_does_not_bring_back_a_superseded_held_edition() {
     let steward = Steward::new().await;
     let Node { dir, publisher, stop, .. } = &steward.node;
     assert_eq!(steward.export(&table(2, 0)).await, "held");
-    std::fs::rename(dir.path().join("held"), dir.path().join("saved")).unwrap();
+    let state = dir.path().join(format!("datasets/{}", steward.dataset));
+    let backup = std::fs::read(&state).unwrap();
     assert_eq!(steward.export(&table(21, 0)).await, "published");
-    std::fs::rename(dir.path().join("saved"), dir.path().join("held")).unwrap();
-    only_waiting(&steward.node).await;
+    std::fs::write(&state, backup).unwrap();
+    assert!(publisher.review().pending_editions().unwrap().is_empty());
 
     tokio::spawn(publisher.clone().tidy(stop.clone()));
-    poll_until(|| publisher.review().pending_editions().unwrap().is_empty()).await;
+    poll_until(|| !std::fs::read_to_string(&state).unwrap().contains("\"hold\"")).await;
 }
 
 #[tokio::test]

@@ -478,6 +478,25 @@ async fn a_file_that_cannot_be_checked_is_shared_with_a_warning() {
 }
 
 #[tokio::test]
+async fn a_dataset_is_published_again_with_one_button() {
+    let node = with_file().await;
+    put(&node, "bad", "name=personer.csv&anyway", PERSONAL).await;
+    call(&node, "POST", "/api/v1/withdrawals").await;
+    let dataset = trash(&node).await[0].dataset.unwrap().to_string();
+    let browser = Browser::sign_in(&node).await;
+    let page = browser.get("/share/trash?lang=en").await.text();
+    assert!(page.contains("Publish again with all its files") && page.contains(&dataset), "{page}");
+
+    let restore = async |anyway| {
+        let fields = [("id", dataset.as_str()), ("anyway", anyway)];
+        browser.follow(&browser.post("/share/trash/restore?lang=en", &fields).await).await.text()
+    };
+    assert!(restore("").await.contains("may contain personal identity numbers"));
+    assert!(restore("yes").await.contains("published again, with all its files"));
+    assert!(trash(&node).await.is_empty());
+}
+
+#[tokio::test]
 async fn the_trash_is_managed_on_the_page() {
     let node = with_file().await;
     put(&node, "bad", "name=personer.csv&anyway", PERSONAL).await;

@@ -44,9 +44,12 @@ async fn a_lost_state_does_not_open_a_withdrawn_dataset() {
     let id = EntityId::of(&node.own, IRI);
     import(&node, Some("RESTRICTED")).await;
     ok(&call(&node, "DELETE", &format!("/api/v1/datasets/{id}")).await);
-    fs::write(node.dir.path().join(format!("guards/{id}")), "trasig").unwrap();
+    let state = node.dir.path().join(format!("datasets/{id}"));
+    fs::write(&state, "trasig").unwrap();
 
     import(&node, None).await;
+    assert_eq!(upload(&node).await.status, 422);
+    fs::remove_file(state.with_extension("damaged")).unwrap();
     assert_eq!(upload(&node).await.status, 422);
     import(&node, Some("PUBLIC")).await;
     ok(&upload(&node).await);

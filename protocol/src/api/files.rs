@@ -40,6 +40,9 @@ pub struct UploadNotices {
     /// Warnings that did not stop the file, such as a format that cannot be checked.
     #[serde(skip_serializing_if = "Vec::is_empty", default)]
     pub warnings: Vec<Finding>,
+    /// The names of all files that have returned from the trash.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub restored_files: Vec<String>,
 }
 
 /// Further fields of the report of an import or of a source's run: its effects on uploaded files.

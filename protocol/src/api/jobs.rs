@@ -84,6 +84,17 @@ pub struct Job {
     /// The files in the folder at the last run, if the job publishes every matching file.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub files: Vec<JobFile>,
+    /// The name of its file in the dataset, if a person has renamed the file.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub published_as: Option<String>,
+}
+
+impl Job {
+    /// Returns the present name of its file, or the pattern of its files.
+    #[doc(hidden)]
+    pub fn label(&self) -> &str {
+        self.published_as.as_deref().unwrap_or_else(|| self.definition.label())
+    }
 }
 
 /// A file of a job that publishes every matching file.

@@ -8,7 +8,7 @@ use dela_catalogue::fetch::Validators;
 use dela_protocol::id::FileId;
 use dela_protocol::time::Timestamp;
 
-use super::target::Delivery;
+use super::target::Fetch;
 
 /// How long conditional requests are used, in case a server's validators are wrong.
 const CACHED_FOR: Duration = Duration::from_secs(7 * 24 * 60 * 60);
@@ -16,12 +16,12 @@ const CACHED_FOR: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 /// The state that a run compares its source with.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Baseline<'a> {
-    /// The last file that the job published.
-    pub(super) delivered: Option<&'a Delivery>,
-    /// A later file of the job that was held for review.
-    pub(super) held: Option<FileId>,
-    /// The file of the public edition, if it is on the disk.
-    pub(super) public: Option<FileId>,
+    /// The fetch of the last file that the job published.
+    pub(super) delivered: Option<&'a Fetch>,
+    /// Whether that file is the public edition, and is on the disk.
+    pub(super) is_public: bool,
+    /// Whether a later file of the job was held for review.
+    pub(super) was_held: bool,
     /// Whether a person requested the run.
     pub(super) is_requested: bool,
     /// When the file's redaction rules were last changed.
@@ -39,10 +39,9 @@ pub(super) enum Decision {
 
 impl<'a> Baseline<'a> {
     /// Returns the last delivery, unless a person wants it published again, or under other rules.
-    fn valid_delivery(self) -> Option<&'a Delivery> {
+    fn valid_delivery(self) -> Option<&'a Fetch> {
         let delivery = self.delivered?;
-        let is_public = self.public == Some(delivery.file);
-        let is_valid = if is_public {
+        let is_valid = if self.is_public {
             delivery.rules_changed_at == self.rules_changed_at
         } else {
             !self.is_requested
@@ -53,7 +52,7 @@ impl<'a> Baseline<'a> {
     /// Returns the validators for a conditional request, or `None` if the whole file is needed.
     pub(super) fn validators(self, now: Timestamp) -> Option<&'a Validators> {
         let delivery = self.valid_delivery()?;
-        if self.held.is_some() || now.since(delivery.fetched_at) >= CACHED_FOR {
+        if self.was_held || now.since(delivery.fetched_at) >= CACHED_FOR {
             return None;
         }
         // A date has whole seconds and may be copied with a file, so a person's request ignores it.
@@ -63,9 +62,9 @@ impl<'a> Baseline<'a> {
         Some(&delivery.validators)
     }
 
-    pub(super) fn decide(self, fetched: &Delivery) -> Decision {
+    pub(super) fn decide(self, fetched: &Fetch) -> Decision {
         match self.valid_delivery() {
-            Some(delivery) if delivery.has_same_rows(fetched) => Decision::SameAs(delivery.file),
+            Some(delivery) if delivery.has_same_rows(fetched) => Decision::SameAs(delivery.same_as),
             _ => Decision::Submit,
         }
     }
@@ -81,15 +80,15 @@ mod tests {
     const DAY: Duration = Duration::from_secs(24 * 60 * 60);
     const START: Timestamp = Timestamp::from_millis(0);
 
-    fn delivery(file: FileId, digest: Option<u64>) -> Delivery {
-        Delivery { digest, ..Delivery::reviewed(file, START) }
+    fn delivery(file: FileId, digest: Option<u64>) -> Fetch {
+        Fetch { digest, fetched_at: START, ..Fetch::reviewed(file) }
     }
 
-    fn scheduled(delivered: &Delivery) -> Baseline<'_> {
+    fn scheduled(delivered: &Fetch) -> Baseline<'_> {
         Baseline {
             delivered: Some(delivered),
-            held: None,
-            public: Some(OLD),
+            was_held: false,
+            is_public: true,
             is_requested: false,
             rules_changed_at: None,
         }
@@ -115,12 +114,10 @@ mod tests {
         for (case, baseline, expected) in [
             ("the first run", Baseline { delivered: None, ..usual }, Submit),
             ("a request", requested, SameAs(OLD)),
-            ("a correction", Baseline { public: Some(NEW), ..usual }, SameAs(OLD)),
-            ("a correction and a request", Baseline { public: Some(NEW), ..requested }, Submit),
-            ("a lost file", Baseline { public: None, ..usual }, SameAs(OLD)),
-            ("a lost file and a request", Baseline { public: None, ..requested }, Submit),
+            ("a correction or a lost file", Baseline { is_public: false, ..usual }, SameAs(OLD)),
+            ("the same and a request", Baseline { is_public: false, ..requested }, Submit),
             ("other rules", Baseline { rules_changed_at: Some(START), ..usual }, Submit),
-            ("a hold", Baseline { held: Some(NEW), ..usual }, SameAs(OLD)),
+            ("a hold", Baseline { was_held: true, ..usual }, SameAs(OLD)),
         ] {
             assert_eq!(baseline.decide(&old), expected, "{case}");
         }
@@ -135,12 +132,12 @@ mod tests {
         for (case, baseline, days, expected) in [
             ("within a week", scheduled(&dated), 6, true),
             ("after a week", scheduled(&tagged), 7, false),
-            ("during a hold", Baseline { held: Some(NEW), ..scheduled(&tagged) }, 0, false),
+            ("during a hold", Baseline { was_held: true, ..scheduled(&tagged) }, 0, false),
             ("a request with an ETag", requested(&tagged), 0, true),
             ("a request with only a date", requested(&dated), 0, false),
             (
                 "a request for a lost file",
-                Baseline { public: None, ..requested(&tagged) },
+                Baseline { is_public: false, ..requested(&tagged) },
                 0,
                 false,
             ),

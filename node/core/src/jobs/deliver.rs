@@ -1,18 +1,16 @@
 //! One run of a job: fetches its file, and submits it as an edition if it has changed.
 
 use dela_catalogue::language::Language;
+use dela_dataset::{Event, Interruption, JobEvent, JobFile, Origin};
 use dela_os::clock::now;
 use dela_protocol::api::{JobOutcome, JobRun, NewJob};
-use dela_protocol::edition::{DataFile, Edition};
-use dela_protocol::id::FileId;
 
 use super::decision::{Baseline, Decision};
 use super::entry::JobEntry;
 use super::fetch::{Previous, cancelled};
 use super::file_names::NamedPeriod;
-use super::interruption::{Interruption, editions_of};
 use super::source::{is_folder, not_a_folder};
-use super::target::{Delivery, Target};
+use super::target::{Fetch, Target};
 use super::{Fetched, JobError, Jobs, Reason, RunHandle};
 use crate::publish::review::concerns;
 use crate::publish::{
@@ -29,8 +27,8 @@ const REASONS_LOGGED: usize = 3;
 pub(super) struct Attempt<'a> {
     pub(super) definition: &'a NewJob,
     pub(super) handle: &'a RunHandle,
-    /// The dataset's shared files.
-    pub(super) files: &'a [DataFile],
+    /// The file as it is before the fetch.
+    pub(super) file: &'a JobFile,
     /// Whether a person requested the run.
     pub(super) is_requested: bool,
     /// For a new file in a series, the published file that it must resemble.
@@ -47,7 +45,7 @@ impl Jobs {
         run: &mut JobRun,
         handle: &RunHandle,
     ) -> Result<JobOutcome, JobError> {
-        let files = self.begin(job).await?;
+        self.begin(job).await?;
         if is_folder(&job.definition) {
             let listing = self.list_folder(&job.definition, handle.clone()).await?;
             job.arrivals.get_or_insert_default().observe(&listing.times(), now());
@@ -56,10 +54,11 @@ impl Jobs {
             }
         }
         let mut target = job.only_target().ok_or_else(not_a_folder)?;
+        let file = self.read_files(job.dataset).await?.file_of(&target);
         let attempt = Attempt {
             definition: &job.definition,
             handle,
-            files: &files,
+            file: &file,
             is_requested: job.requests > 0,
             predecessor: None,
             interruption: None,
@@ -125,9 +124,8 @@ impl Jobs {
         Ok(publisher.with_idle_rules(plan, idle).await?)
     }
 
-    /// Brings a job's state up to date, and returns its dataset's shared files. Fails if the job may
-    /// not publish.
-    async fn begin(&self, job: &mut JobEntry) -> Result<Vec<DataFile>, JobError> {
+    /// Fails if a job may not publish.
+    async fn begin(&self, job: &JobEntry) -> Result<(), JobError> {
         if job.is_restored {
             return Err(
                 Reason::Restored.because("the job waits, because the node has gone back in time")
@@ -141,114 +139,111 @@ impl Jobs {
         {
             return Err(Reason::Dataset.because("the dataset is withdrawn or not public"));
         }
-        let jobs = self.clone();
-        let mut entry = job.clone();
-        let follow = move || Ok::<_, JobError>((jobs.follow_editions(&mut entry)?, entry));
-        let (files, followed) = blocking(follow).await?;
-        *job = followed;
-        Ok(files)
+        Ok(())
     }
 
-    /// Fetches and submits one file. Updates its last delivery and its held file.
+    /// Fetches and submits one file, and remembers its source's response.
     pub(super) async fn deliver_file(
         &self,
         target: &mut Target,
         attempt: Attempt<'_>,
         run: &mut JobRun,
     ) -> Result<JobOutcome, JobError> {
-        let public = editions_of(attempt.files, &target.name).first();
-        let has_vanished = public.is_none() && target.state.delivered.is_some();
-        if has_vanished || self.is_removed(target) {
-            return Err(Reason::Removed.because("the job's file was removed or renamed"));
+        let file = attempt.file;
+        if file.feed.is_stopped || target.has_vanished(file) {
+            return Err(Reason::Removed.because("the job's file was removed"));
         }
-        let baseline = self.baseline(target, attempt, public).await?;
+
+        let delivered = target.delivered_fetch(file);
+        let baseline = self.baseline(target, attempt, delivered.as_ref()).await?;
         let validators = baseline.validators(now()).cloned();
         let definition = attempt.definition.clone();
         let handle = attempt.handle.clone();
         let fetched = if definition.is_every_file() {
-            let known = validators.filter(|_| !attempt.is_requested);
+            let known = if attempt.is_requested { None } else { validators };
             self.fetch_named(&definition, target.name.clone(), known, handle).await?
         } else {
-            let columns = public.map(column_names).unwrap_or_default();
+            let columns = self.column_names(target, file).await?;
             self.fetch(definition, Previous { validators, columns }, handle).await?
         };
         let Some(fetched) = fetched else {
-            target.state.confirm(now());
+            target.source.confirm(now());
             return Ok(JobOutcome::Unchanged);
         };
-        let delivery = Delivery {
+
+        let mut fetch = Fetch {
             file: fetched.received.file,
+            same_as: fetched.received.file,
             digest: fetched.digest,
             validators: fetched.validators.clone(),
             fetched_at: now(),
             modified_at: fetched.modified_at,
             name: fetched.name.clone(),
-            original: None,
             rules_changed_at: baseline.rules_changed_at,
         };
-        if let Decision::SameAs(file) = baseline.decide(&delivery) {
-            self.discard_held(target).await?;
-            target.state.delivered = Some(delivery.published_as(file));
-            target.state.confirm(now());
-            return Ok(JobOutcome::Unchanged);
-        }
-        target.state.interruption = target.state.interruption.max(attempt.interruption);
-        let (outcome, edition) = Box::pin(self.submit(target, fetched, attempt, run)).await?;
-        let state = &mut target.state;
-        if outcome == JobOutcome::Held {
-            state.held = Some(delivery.file);
-            state.held_at = Some(run.started_at);
+        let outcome = if let Decision::SameAs(delivery) = baseline.decide(&fetch) {
+            self.discard_held(target, file).await?;
+            fetch.same_as = delivery;
+            JobOutcome::Unchanged
         } else {
-            state.held = None;
-            state.interruption = None;
-            state.delivered = Some(delivery.published_as(edition));
-            if outcome == JobOutcome::Unchanged {
-                state.confirm(now());
-            }
+            Box::pin(self.submit(target, fetched, attempt, run)).await?
+        };
+
+        if outcome != JobOutcome::Held {
+            target.source.last_fetch = Some(fetch);
+        }
+        if outcome == JobOutcome::Unchanged {
+            target.source.confirm(now());
         }
         Ok(outcome)
     }
 
     async fn baseline<'a>(
         &self,
-        target: &'a Target,
+        target: &Target,
         attempt: Attempt<'_>,
-        public: Option<&Edition>,
+        delivered: Option<&'a Fetch>,
     ) -> Result<Baseline<'a>, JobError> {
+        let file = attempt.file;
+        let is_folder = attempt.definition.is_every_file();
         let publisher = self.0.publisher.clone();
-        let Target { dataset, name, .. } = target.clone();
-        let names =
-            [Some(name), attempt.definition.is_every_file().then(|| NewJob::EVERY_FILE.to_owned())];
+        let dataset = target.dataset;
+        let names = [Some(file.name.clone()), is_folder.then(|| NewJob::EVERY_FILE.to_owned())];
         let rules = blocking(move || {
-            names
-                .iter()
-                .flatten()
-                .map(|name| publisher.redactor().redaction_rules(dataset, name))
-                .collect::<Result<Vec<_>, _>>()
+            let rules_of = |name: &String| publisher.redactor().redaction_rules(dataset, name);
+            names.iter().flatten().map(rules_of).collect::<Result<Vec<_>, _>>()
         });
         let rules_changed_at = rules.await?.iter().filter_map(|rules| rules.changed_at).max();
-        let files = self.0.publisher.files();
-        let public = public.map(|edition| edition.file).filter(|file| files.find(file).is_some());
+
+        let public = file.newest().filter(|hash| self.0.publisher.files().find(hash).is_some());
         // A person who fetches a new month does not mean to reopen the corrections of old ones.
-        let is_meant = !attempt.definition.is_every_file() || public.is_none();
+        let is_meant = !is_folder || public.is_none();
         Ok(Baseline {
-            delivered: target.state.delivered.as_ref(),
-            held: target.state.held,
-            public,
+            delivered,
+            is_public: file.feed.delivered.is_some_and(|last| Some(last.edition) == public),
+            was_held: file.feed.withheld.is_some(),
             is_requested: attempt.is_requested && is_meant,
             rules_changed_at,
         })
     }
 
+    /// Returns the columns of a file's public edition.
+    async fn column_names(&self, target: &Target, file: &JobFile) -> Result<Vec<String>, JobError> {
+        let signed = self.signed_files(target.dataset).await?;
+        let newest =
+            signed.iter().find(|signed| signed.name == file.name).and_then(|it| it.newest());
+        let table = newest.and_then(|edition| edition.tables.first());
+        Ok(table.into_iter().flat_map(|table| &table.columns).map(|it| it.name.clone()).collect())
+    }
+
     /// Discards the job's held file, which its source no longer has.
-    async fn discard_held(&self, target: &mut Target) -> Result<(), JobError> {
-        let Some(file) = target.state.held.take() else { return Ok(()) };
-        let dataset = target.dataset;
-        let name = target.name.clone();
-        let dropping = self.0.publisher.drop_held(move |held| {
-            held.dataset == dataset && held.name == name && held.edition == file
-        });
-        Ok(dropping.await?)
+    async fn discard_held(&self, target: &Target, file: &JobFile) -> Result<(), JobError> {
+        if file.feed.withheld.is_none() {
+            return Ok(());
+        }
+        let event = JobEvent::Unchanged { name: target.name.clone() };
+        let event = Event::Job { job: target.job.clone(), event };
+        Ok(self.0.publisher.apply_privately(target.dataset, event).await?)
     }
 
     /// Returns a reason to hold a file that comes from its history, and not from its content.
@@ -258,88 +253,85 @@ impl Jobs {
         fetched: &Fetched,
         attempt: Attempt<'_>,
     ) -> Option<Concern> {
-        if let Some(interruption) = target.state.interruption {
-            return Some(interruption.concern());
+        let file = attempt.file;
+        match file.feed.interruption.max(attempt.interruption) {
+            Some(Interruption::Change) => return Some(concerns::overruled()),
+            Some(Interruption::PersonalData) => return Some(concerns::after_personal_data()),
+            None => {}
         }
+
         let hash = fetched.received.file;
-        let is_among = |editions: &[Edition]| editions.iter().any(|edition| edition.file == hash);
-        if !is_among(editions_of(attempt.files, &target.name))
-            && self.removals(target.dataset).iter().any(|removal| removal.file == hash)
-        {
+        let is_listed = file.editions.iter().any(|edition| edition.hash == hash);
+        let removals = self.0.publisher.own_files().removals(target.dataset);
+        if !is_listed && removals.of_dataset().any(|removal| removal.file == hash) {
             return Some(concerns::overruled());
         }
 
-        let last = target.state.delivered.as_ref()?;
+        let last = target.delivered_fetch(file)?;
         let period = |name: &Option<String>| NamedPeriod::of(name.as_ref()?);
         let is_older = match period(&fetched.name).zip(period(&last.name)) {
             Some((new, old)) if new.is_before(&old) => true,
             Some((new, old)) if old.is_before(&new) => false,
             _ => {
                 let is_other_file = last.name.is_some() && fetched.name != last.name;
-                let repeats_edition = is_other_file
-                    && hash != last.file
-                    && is_among(editions_of(attempt.files, &target.name));
+                let repeats_edition = is_other_file && hash != last.same_as && is_listed;
                 repeats_edition || fetched.modified_at? < last.modified_at?
             }
         };
         is_older.then(concerns::older_file)
     }
 
-    /// Also returns the hash that the file has as an edition.
     async fn submit(
         &self,
         target: &Target,
         fetched: Fetched,
         attempt: Attempt<'_>,
         run: &mut JobRun,
-    ) -> Result<(JobOutcome, FileId), JobError> {
+    ) -> Result<JobOutcome, JobError> {
         let publisher = &self.0.publisher;
-        let handle = attempt.handle;
-        let mut options = EditionOptions::new(
-            Some(target.dataset),
-            &target.name,
-            Submitter::Job,
-            Language::English,
-        );
+        let Attempt { definition, handle, file, interruption, .. } = attempt;
+        let name = if file.editions.is_empty() { file.name.clone() } else { file.next_name() };
+
+        let mut options =
+            EditionOptions::new(Some(target.dataset), &name, Submitter::Job, Language::English);
+        options.origin =
+            Origin::Job { job: target.job.clone(), name: target.name.clone(), interruption };
+        options.file.replaces = (name != file.name).then(|| file.name.clone());
         options.review = self.review_reason(target, &fetched, attempt);
-        options.series = attempt
-            .definition
+        options.series = definition
             .is_every_file()
             .then(|| attempt.predecessor.unwrap_or(NewJob::EVERY_FILE).to_owned());
         options.declared = fetched.declared;
         options.is_paged = fetched.is_paged;
-        options.succeeds = target.state.delivered.as_ref().map(|last| last.file);
+
         let reading = Box::pin(publisher.prepare(EditionSource::New(fetched.received), options));
         let plan = handle.stop.run_until_cancelled(reading).await.ok_or_else(cancelled)??;
-        let mut plan = Box::pin(self.try_rules_on_folder(attempt.definition, plan, handle)).await?;
-
-        // A person may have uploaded the first edition while the job was fetching.
-        if editions_of(attempt.files, &target.name).is_empty() && plan.replaced_edition().is_some()
-        {
-            plan.options.review.get_or_insert_with(concerns::overruled);
-        }
+        let plan = Box::pin(self.try_rules_on_folder(definition, plan, handle)).await?;
         run.rows = plan.file.edition.tables.first().map(|table| table.rows);
-        let edition = plan.file.edition.file;
 
-        let is_wanted = || !handle.stop.is_cancelled() && !self.is_removed(target);
-        match publisher.commit_if(target.dataset, plan, is_wanted).await {
-            Ok(Some(is_new)) => {
-                Ok((if is_new { JobOutcome::Published } else { JobOutcome::Unchanged }, edition))
-            }
-            Ok(None) => Err(Reason::Removed.because("the file was removed during the run")),
+        // Removals take the same lock.
+        let locked = publisher.lock_for_publishing().await?;
+        publisher.own_dataset(DatasetName::Id(target.dataset)).await?;
+        let present = self.read_files(target.dataset).await?.file_of(target);
+        let is_removed =
+            present.feed.is_stopped || present.feed.interruption > file.feed.interruption;
+        if handle.stop.is_cancelled() || is_removed {
+            return Err(Reason::Removed.because("the file was removed during the run"));
+        } else if present.name != file.name {
+            return Err(Reason::Node.because("the file was renamed during the run"));
+        }
+
+        match Box::pin(locked.commit(None, target.dataset, plan)).await {
+            Ok((report, _)) if report.is_new => Ok(JobOutcome::Published),
+            Ok(_) => Ok(JobOutcome::Unchanged),
             Err(CommitError::Held { findings, .. }) => {
                 let reasons =
                     findings.into_iter().take(REASONS_LOGGED).map(|finding| finding.message);
                 run.message = Some(reasons.collect::<Vec<_>>().join(" "));
                 run.hint = Some("`dela held` lists the editions that wait for review".to_owned());
-                Ok((JobOutcome::Held, edition))
+                Ok(JobOutcome::Held)
             }
             Err(error) => Err(PublishError::from(error).into()),
         }
     }
-}
-
-fn column_names(edition: &Edition) -> Vec<String> {
-    let Some(table) = edition.tables.first() else { return Vec::new() };
-    table.columns.iter().map(|column| column.name.clone()).collect()
 }

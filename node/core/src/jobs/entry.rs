@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::arrivals::Arrivals;
 use super::series::Series;
 use super::source::masked;
-use super::target::{Target, TargetState};
+use super::target::{DatasetFiles, SourceState, Target};
 use super::{JobError, Reason};
 use crate::fetch::backoff::{self, RunResult};
 
@@ -39,7 +39,7 @@ pub(super) struct JobEntry {
     pub(super) requests: u32,
     /// The state of its file, unless it publishes every matching file.
     #[serde(flatten)]
-    single: TargetState,
+    single: SourceState,
     /// The state of its files, if it does.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) series: Option<Series>,
@@ -83,40 +83,33 @@ impl JobEntry {
             is_restored: false,
             next_at: Timestamp::default(),
             requests: 0,
-            single: TargetState::default(),
+            single: SourceState::default(),
             arrivals: None,
             runs: Vec::new(),
         })
     }
 
-    /// Completes a job that an earlier release has stored.
-    pub(super) fn upgrade(&mut self) {
-        if self.single.held.is_some() && self.single.held_at.is_none() {
-            let hold = self.runs.iter().find(|run| run.known_outcome() == Some(JobOutcome::Held));
-            self.single.held_at = hold.map(|run| run.started_at);
-        }
-    }
-
     /// Returns its file, unless it publishes every matching file.
     pub(super) fn only_target(&self) -> Option<Target> {
         self.series.is_none().then(|| Target {
+            job: self.id.clone(),
             dataset: self.dataset,
             name: self.definition.file.clone(),
-            state: self.single.clone(),
+            source: self.single.clone(),
         })
     }
 
     /// Returns all its files.
     pub(super) fn targets(&self) -> Vec<Target> {
-        let members = self.series.iter().flat_map(|series| series.targets(self.dataset));
+        let members = self.series.iter().flat_map(|series| series.targets(&self.id, self.dataset));
         members.chain(self.only_target()).collect()
     }
 
     /// Replaces the state of one of its files.
     pub(super) fn store(&mut self, target: Target) {
         match &mut self.series {
-            Some(series) => series.members.entry(target.name).or_default().state = target.state,
-            None => self.single = target.state,
+            Some(series) => series.members.entry(target.name).or_default().state = target.source,
+            None => self.single = target.source,
         }
     }
 
@@ -127,16 +120,18 @@ impl JobEntry {
         self.arrivals.clone_from(&copy.arrivals);
     }
 
-    /// Returns whether it keeps this file of a dataset up to date.
-    pub(super) fn publishes(&self, dataset: EntityId, name: &str) -> bool {
-        self.dataset == dataset
-            && self.series.as_ref().map_or(self.definition.file == name, |series| series.owns(name))
+    /// Returns whether it keeps its dataset's file with this name up to date.
+    pub(super) fn publishes(&self, files: &DatasetFiles, name: &str) -> bool {
+        if self.series.is_none() {
+            return files.file(&self.id, &self.definition.file).name == name;
+        }
+        files.submitted_by(&self.id).any(|(file, own)| file == name && self.has_source_for(own))
     }
 
     /// Returns whether its source has one of its files. An archived file does not count.
     pub(super) fn has_source_for(&self, name: &str) -> bool {
         let member = self.series.as_ref().and_then(|series| series.members.get(name));
-        member.is_none_or(|member| member.is_present)
+        member.map_or(self.series.is_none(), |member| member.is_present)
     }
 
     pub(super) fn every(&self) -> Duration {
@@ -185,7 +180,7 @@ impl JobEntry {
         let has_new_source = (&job.from, &job.query) != (&before.from, &before.query);
         if has_new_source || change.is_paused == Some(false) {
             self.is_restored = false;
-            self.single.delivered.take_if(|_| has_new_source);
+            self.single.last_fetch.take_if(|_| has_new_source);
             self.arrivals.take_if(|_| has_new_source);
             self.next_at = now;
         } else if self.definition != before {
@@ -230,26 +225,6 @@ impl JobEntry {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_job_of_release_0_3_0_keeps_the_state_of_its_file() {
-        let file = dela_protocol::id::FileId::from_bytes([1; 32]);
-        let at = Timestamp::from_millis(1_000);
-        let validators = dela_catalogue::fetch::Validators::default();
-        let stored = serde_json::json!({
-            "id": "1", "definition": NewJob::default(), "title": "", "is_paused": false,
-            "dataset": EntityId::from_bytes([0; EntityId::BYTES]),
-            "known_removal": at, "next_at": at, "requests": 0, "held": file,
-            "delivered": { "file": file, "digest": u64::MAX, "validators": validators, "fetched_at": at },
-            "runs": [{ "started_at": at, "ended_at": at, "outcome": "held" }],
-        });
-        let mut job: JobEntry = serde_json::from_str(&stored.to_string()).unwrap();
-        job.upgrade();
-        let state = job.only_target().unwrap().state;
-        assert_eq!(state.delivered.unwrap().digest, Some(u64::MAX));
-        assert_eq!(state.held, Some(file));
-        assert_eq!([state.held_at, state.known_removal], [Some(at); 2]);
-    }
 
     #[test]
     fn a_daily_job_keeps_its_time_and_backs_off_after_failures() {

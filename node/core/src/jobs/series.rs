@@ -5,27 +5,24 @@
 //! - A file that leaves the folder stays published.
 //! - No file is added while the first waits for review, because it would have nothing to be compared with.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
+use dela_dataset::{Interruption, JobFile};
 use dela_protocol::api::{JobOutcome, JobRun};
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::EntityId;
 use dela_protocol::limits::FILES_PER_DATASET_MAX;
-use dela_protocol::removal::name_hash;
-use dela_protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::deliver::Attempt;
 use super::entry::JobEntry;
 use super::fetch::cancelled;
 use super::folder::Listing;
-use super::interruption::{Interruption, editions_of};
 use super::run::end_run;
 use super::source::check_file_name;
-use super::target::{Target, TargetState};
+use super::target::{DatasetFiles, SourceState, Target};
 use super::{JobError, Jobs, Reason, RunHandle};
 use crate::publish::PublishError;
-use crate::tasks::blocking;
 
 /// The most matching files. Each is part of the job's stored state, and a dataset has room for far fewer.
 const MATCHES_MAX: usize = 1_000;
@@ -37,16 +34,12 @@ const FILES_LOGGED: usize = 3;
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub(super) struct Series {
     pub(super) members: BTreeMap<String, Member>,
-    /// Why every new edition waits for a person, until one of them is accepted.
-    pub(super) interruption: Option<Interruption>,
-    /// The last removal for personal data that has caused an interruption.
-    pub(super) known_removal: Option<Timestamp>,
 }
 
 /// A file in a series.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub(super) struct Member {
-    pub(super) state: TargetState,
+    pub(super) state: SourceState,
     /// Whether it was in the folder at the last run.
     pub(super) is_present: bool,
     /// Its part of that run, or `None` if it waits for the review of the first file.
@@ -54,65 +47,61 @@ pub(super) struct Member {
 }
 
 impl Member {
-    pub(super) fn target(&self, dataset: EntityId, name: &str) -> Target {
-        Target { dataset, name: name.to_owned(), state: self.state.clone() }
-    }
-
-    pub(super) const fn was_submitted(&self) -> bool {
-        self.state.delivered.is_some() || self.state.held.is_some()
+    pub(super) fn target(&self, job: &str, dataset: EntityId, name: &str) -> Target {
+        Target { job: job.to_owned(), dataset, name: name.to_owned(), source: self.state.clone() }
     }
 }
 
 impl Series {
-    pub(super) fn targets(&self, dataset: EntityId) -> impl Iterator<Item = Target> {
-        self.members.iter().map(move |(name, member)| member.target(dataset, name))
-    }
-
-    pub(super) fn owns(&self, name: &str) -> bool {
-        self.members.get(name).is_some_and(|member| member.is_present && member.was_submitted())
+    pub(super) fn targets(&self, job: &str, dataset: EntityId) -> impl Iterator<Item = Target> {
+        self.members.iter().map(move |(name, member)| member.target(job, dataset, name))
     }
 
     pub(super) fn has_waiting_files(&self) -> bool {
         self.members.values().any(|member| member.is_present && member.last_run.is_none())
     }
+}
 
-    fn has_delivered(&self) -> bool {
-        self.members.values().any(|member| member.state.delivered.is_some())
+/// The files of a dataset at one moment of a folder job's run.
+struct Inventory<'a> {
+    job: &'a str,
+    files: DatasetFiles,
+    signed: Vec<DataFile>,
+}
+
+impl Inventory<'_> {
+    /// Returns the names of the files that the job has published.
+    fn delivered(&self) -> impl Iterator<Item = &str> {
+        let is_delivered =
+            |feed: &dela_dataset::JobFeed| feed.job == self.job && feed.delivered.is_some();
+        let files = self.files.state.files.iter();
+        files
+            .filter(move |file| file.job.as_ref().is_some_and(is_delivered))
+            .map(|it| it.name.as_str())
+    }
+
+    /// Returns the held files of a series, other than `own`.
+    fn other_holds(&self, series: &Series, own: &JobFile) -> Vec<&dela_dataset::File> {
+        let is_member = |file: &&dela_dataset::File| {
+            series.members.contains_key(&file.name)
+                || file.job.as_ref().is_some_and(|it| it.job == self.job)
+        };
+        let held = self.files.state.holds().map(|(file, _)| file);
+        held.filter(|file| file.name != own.name).filter(is_member).collect()
     }
 
     /// Returns the published file that a new one must resemble: the last that the job has added, or
     /// else the last that matches its pattern. A table comes before a document.
     ///
     /// A new edition of an old month does not count, since that may lack the rules of later months.
-    fn predecessor<'a>(&self, files: &'a [DataFile], listing: &Listing) -> Option<&'a str> {
-        let is_delivered = |file: &DataFile| {
-            self.members.get(&file.name).is_some_and(|member| member.state.delivered.is_some())
-        };
+    fn predecessor(&self, listing: &Listing) -> Option<&str> {
+        let is_delivered = |file: &DataFile| self.delivered().any(|name| name == file.name);
         let has_table =
             |file: &DataFile| file.newest().is_some_and(|newest| !newest.tables.is_empty());
         let siblings =
-            files.iter().filter(|file| is_delivered(file) || listing.matches(&file.name));
+            self.signed.iter().filter(|file| is_delivered(file) || listing.matches(&file.name));
         // A dataset lists its files in the order of their addition, and the last maximum wins.
         siblings.max_by_key(|file| (has_table(file), is_delivered(file))).map(|file| &*file.name)
-    }
-}
-
-/// The files of a dataset at one moment of a run.
-struct Inventory {
-    public: Vec<DataFile>,
-    /// The members of the series that have a held edition.
-    held: BTreeSet<String>,
-}
-
-impl Inventory {
-    fn is_new(&self, name: &str) -> bool {
-        editions_of(&self.public, name).is_empty()
-    }
-
-    /// Returns whether the dataset has room for a file, also if the held ones are accepted.
-    fn has_room_for(&self, name: &str) -> bool {
-        let reserved = self.held.iter().filter(|held| *held != name && self.is_new(held)).count();
-        !self.is_new(name) || self.public.len() + reserved < FILES_PER_DATASET_MAX
     }
 }
 
@@ -125,129 +114,140 @@ impl Jobs {
         run: &mut JobRun,
         handle: &RunHandle,
     ) -> Result<JobOutcome, JobError> {
+        let files = self.read_files(job.dataset).await?;
         let series = job.series.get_or_insert_default();
-        let mut inventory = self.follow_listing(series, job.dataset, listing).await?;
-        let mut names: Vec<&str> = listing.files.iter().map(|file| &*file.name).collect();
+        follow_listing(series, &job.id, &files, listing)?;
+
         // The files that a person has seen come first, and then the oldest.
-        names.sort_by_key(|name| (inventory.is_new(name), !inventory.held.contains(*name)));
+        let mut names: Vec<&str> = listing.files.iter().map(|file| &*file.name).collect();
+        names.sort_by_cached_key(|name| {
+            let file = files.file(&job.id, name);
+            (file.editions.is_empty(), !file.has_hold)
+        });
+
         let mut parts = Vec::new();
         for name in names {
             if handle.stop.is_cancelled() {
                 return Err(cancelled());
             }
-            // People may change the dataset during a long run.
-            inventory.public = self.take_inventory(job.dataset, Vec::new()).await?.public;
-            self.follow_personal_data(series, job.dataset);
-            let is_new = inventory.is_new(name);
-            let predecessor = series.predecessor(&inventory.public, listing);
-            let has_begun = predecessor.is_some() && series.has_delivered();
-            let is_all_removed = predecessor.is_none() && series.has_delivered();
-            let member = series.members.entry(name.to_owned()).or_default();
-            let is_unseen = is_new && member.state.delivered.is_none();
-            let is_other_held = !inventory.held.is_empty() && !inventory.held.contains(name);
-            if is_unseen && is_other_held && !has_begun {
-                member.last_run = None;
-                continue;
-            }
-            let is_by_hand = !is_new && member.state.delivered.is_none();
-            let overruled = (is_by_hand || is_all_removed).then_some(Interruption::Change);
-            let attempt = Attempt {
-                definition: &job.definition,
-                handle,
-                files: &inventory.public,
-                is_requested: job.requests > 0,
-                predecessor: predecessor.filter(|_| is_new),
-                interruption: series.interruption.max(overruled),
-            };
-            let mut target = member.target(job.dataset, name);
-            let mut part = JobRun::default();
-            part.started_at = run.started_at;
-            let result = match self.admit(&job.id, &target, &inventory) {
-                Ok(()) => self.deliver_file(&mut target, attempt, &mut part).await,
-                Err(error) => Err(error),
-            };
-            end_run(&mut part, &result);
-            if let Ok(JobOutcome::Held) = result {
-                inventory.held.insert(name.to_owned());
-            } else if result.is_ok() {
-                inventory.held.remove(name);
-            }
-            member.state = target.state;
-            member.last_run = Some(part.clone());
-            parts.push((name, part));
+            let part = Box::pin(self.deliver_member(job, name, listing, run, handle)).await?;
+            let member =
+                job.series.get_or_insert_default().members.entry(name.to_owned()).or_default();
+            member.last_run.clone_from(&part);
+            parts.extend(part.map(|part| (name, part)));
         }
-        summarise(&parts, series.has_waiting_files(), run)
+        summarise(&parts, job.series.as_ref().is_some_and(Series::has_waiting_files), run)
     }
 
-    /// Adds the folder's new files to a series, and forgets those that have left without a trace.
-    async fn follow_listing(
+    /// Delivers one file, and returns its part of the run. That is `None` if the file must wait.
+    async fn deliver_member(
         &self,
-        series: &mut Series,
-        dataset: EntityId,
+        job: &mut JobEntry,
+        name: &str,
         listing: &Listing,
-    ) -> Result<Inventory, JobError> {
-        if listing.files.len() > MATCHES_MAX {
-            return Err(Reason::Full.because(format!("more than {MATCHES_MAX} files match")));
-        }
-        series.members.values_mut().for_each(|member| member.is_present = false);
-        for file in &listing.files {
-            let member = series.members.entry(file.name.clone()).or_insert_with(|| {
-                let mut target = Member::default().target(dataset, &file.name);
-                self.acknowledge_removals(&mut target);
-                Member { state: target.state, ..Member::default() }
-            });
-            member.is_present = true;
-        }
-        self.follow_personal_data(series, dataset);
+        run: &JobRun,
+        handle: &RunHandle,
+    ) -> Result<Option<JobRun>, JobError> {
+        let Some(series) = &job.series else { return Ok(None) };
+        let mut target = series.members[name].target(&job.id, job.dataset, name);
+
+        // People may change the dataset during a long run.
+        let files = self.read_files(job.dataset).await?;
         let inventory =
-            self.take_inventory(dataset, series.members.keys().cloned().collect()).await?;
-        series.members.retain(|name, member| {
-            member.is_present || member.state.delivered.is_some() || inventory.held.contains(name)
-        });
-        if series.members.is_empty() {
-            return Err(listing.no_match());
+            Inventory { job: &job.id, files, signed: self.signed_files(job.dataset).await? };
+        let file = inventory.files.file_of(&target);
+        let is_new = file.editions.is_empty();
+        let is_delivered = file.feed.delivered.is_some();
+        let predecessor = inventory.predecessor(listing);
+        let has_delivered = inventory.delivered().next().is_some();
+
+        let has_begun = predecessor.is_some() && has_delivered;
+        let is_other_held = !file.has_hold && !inventory.other_holds(series, &file).is_empty();
+        if is_new && !is_delivered && is_other_held && !has_begun {
+            return Ok(None);
         }
-        Ok(inventory)
+
+        let DatasetFiles { state, removals } = &inventory.files;
+        let is_by_hand = !is_new && !is_delivered;
+        let is_all_removed = predecessor.is_none() && has_delivered;
+        let interruption = if state.is_folder_interrupted(&job.id, series.members.keys(), removals)
+        {
+            Some(Interruption::PersonalData)
+        } else {
+            (is_by_hand || is_all_removed).then_some(Interruption::Change)
+        };
+        let attempt = Attempt {
+            definition: &job.definition,
+            handle,
+            file: &file,
+            is_requested: job.requests > 0,
+            predecessor: if is_new { predecessor } else { None },
+            interruption,
+        };
+
+        let mut part = JobRun::default();
+        part.started_at = run.started_at;
+        let result = match self.admit(job, &target, &file, &inventory) {
+            Ok(()) => self.deliver_file(&mut target, attempt, &mut part).await,
+            Err(error) => Err(error),
+        };
+        end_run(&mut part, &result);
+        job.store(target);
+        Ok(Some(part))
     }
 
-    /// Interrupts a series if one of its files had personal data, since the next is likely to as well.
-    fn follow_personal_data(&self, series: &mut Series, dataset: EntityId) {
-        for removal in self.removals(dataset) {
-            if removal.is_personal_data
-                && Some(removal.removed_at) > series.known_removal
-                && series.members.keys().any(|name| name_hash(name) == removal.name)
-            {
-                series.known_removal = Some(removal.removed_at);
-                series.interruption = Some(Interruption::PersonalData);
-            }
-        }
-    }
-
-    /// Reads a dataset's files, and which of `names` are held.
-    async fn take_inventory(
+    /// Checks that a job can publish one of its folder's files.
+    fn admit(
         &self,
-        dataset: EntityId,
-        names: Vec<String>,
-    ) -> Result<Inventory, JobError> {
-        let jobs = self.clone();
-        blocking(move || {
-            let is_held =
-                |name: &String| jobs.0.publisher.review().has_held_edition(&dataset, name);
-            let held = names.into_iter().filter(is_held).collect();
-            Ok(Inventory { public: jobs.public_files(dataset)?, held })
-        })
-        .await
-    }
-
-    /// Checks that the job `id` can publish a file under its name.
-    fn admit(&self, id: &str, target: &Target, inventory: &Inventory) -> Result<(), JobError> {
+        job: &JobEntry,
+        target: &Target,
+        file: &JobFile,
+        inventory: &Inventory<'_>,
+    ) -> Result<(), JobError> {
         check_file_name(&target.name)?;
-        self.refuse_rival(|other| other.id != id && other.publishes(target.dataset, &target.name))?;
-        if target.state.delivered.is_none() && !inventory.has_room_for(&target.name) {
+        // The job is its own rival if a person has given this name to another of its files.
+        self.refuse_rival(|other| {
+            let is_other_source = other.id != job.id || !file.is_known;
+            let current = if other.id == job.id { job } else { other };
+            other.dataset == job.dataset
+                && is_other_source
+                && current.publishes(&inventory.files, &file.name)
+        })?;
+
+        // The held files need room too.
+        let held = job.series.iter().flat_map(|series| inventory.other_holds(series, file));
+        let reserved = held.filter(|held| !held.is_public()).count();
+        let is_added = file.editions.is_empty() && file.feed.delivered.is_none();
+        if is_added && inventory.signed.len() + reserved >= FILES_PER_DATASET_MAX {
             return Err(PublishError::TooManyFiles.into());
         }
         Ok(())
     }
+}
+
+/// Adds the folder's new files to a series, and forgets those that have left without a trace.
+fn follow_listing(
+    series: &mut Series,
+    job: &str,
+    files: &DatasetFiles,
+    listing: &Listing,
+) -> Result<(), JobError> {
+    if listing.files.len() > MATCHES_MAX {
+        return Err(Reason::Full.because(format!("more than {MATCHES_MAX} files match")));
+    }
+
+    series.members.values_mut().for_each(|member| member.is_present = false);
+    for file in &listing.files {
+        series.members.entry(file.name.clone()).or_default().is_present = true;
+    }
+    series.members.retain(|name, member| {
+        let has_trace = |file: JobFile| file.feed.delivered.is_some() || file.has_hold;
+        member.is_present || has_trace(files.file(job, name))
+    });
+    if series.members.is_empty() {
+        return Err(listing.no_match());
+    }
+    Ok(())
 }
 
 /// Describes a run by the files with its most serious outcome. A removed file does not fail it.

@@ -1,17 +1,13 @@
 //! The current state of jobs, for the API and for the list of problems.
-//!
-//! A job's stored state is that of its last run, so people's later decisions are applied to a copy.
 
 use dela_protocol::api::{Job, JobFile, JobOutcome, JobProgress, JobRun, JobState};
 use dela_protocol::dcat::Resource;
-use dela_protocol::edition::DataFile;
 use dela_protocol::id::EntityId;
 use dela_protocol::time::Timestamp;
 
 use super::entry::JobEntry;
-use super::interruption::{delivery_age, editions_of};
 use super::source::masked;
-use super::target::Target;
+use super::target::{DatasetFiles, Target};
 use super::{Jobs, Reason, RunHandle};
 use crate::publish::PublishError;
 use crate::query::deadline::stated_interval;
@@ -68,7 +64,7 @@ fn present_files(job: &JobEntry) -> Vec<(Target, Option<&JobRun>)> {
     let members = job.series.iter().flat_map(|series| &series.members);
     members
         .filter(|(_, member)| member.is_present)
-        .map(|(name, member)| (member.target(job.dataset, name), member.last_run.as_ref()))
+        .map(|(name, member)| (member.target(&job.id, job.dataset, name), member.last_run.as_ref()))
         .chain(job.only_target().map(|target| (target, job.runs.first())))
         .collect()
 }
@@ -82,23 +78,11 @@ fn idle_state(run: Option<&JobRun>, has_hold: bool) -> JobState {
 }
 
 impl Jobs {
-    /// Returns an up-to-date copy of a job, and its dataset's files if they were needed for that. After
-    /// an error, which [`Self::health`] reports, the copy has the stored state.
-    fn current(&self, stored: &JobEntry) -> (JobEntry, Result<Vec<DataFile>, PublishError>) {
-        let mut job = stored.clone();
-        let awaits_person = job
-            .targets()
-            .iter()
-            .any(|target| target.state.held.is_some() || self.is_removed(target));
-        let files = if awaits_person { self.follow_editions(&mut job) } else { Ok(Vec::new()) };
-        (job, files)
-    }
-
-    /// Returns whether the removal of its only file has stopped a job.
-    pub(super) fn is_stopped(&self, stored: &JobEntry) -> bool {
-        let is_removed =
-            |job: &JobEntry| job.only_target().is_some_and(|target| self.is_removed(&target));
-        is_removed(stored) && is_removed(&self.current(stored).0)
+    /// Returns whether the removal of its only file has stopped a job. Reads the disk.
+    pub(super) fn is_stopped(&self, job: &JobEntry) -> bool {
+        let is_stopped =
+            |target: Target| self.known_files(job.dataset).file_of(&target).feed.is_stopped;
+        job.only_target().is_some_and(is_stopped)
     }
 
     /// Returns a copy of a job with the progress of its run. It reads no disk, so it can be taken
@@ -109,14 +93,18 @@ impl Jobs {
     }
 
     pub(super) fn view(&self, snapshot: Snapshot) -> Job {
-        let (entry, _) = self.current(&snapshot.entry);
-        let is_stopped = self.is_stopped(&entry);
+        let entry = snapshot.entry;
+        let files = self.known_files(entry.dataset);
+        let only_file = entry.only_target().map(|target| files.file_of(&target));
+        let is_stopped = only_file.as_ref().is_some_and(|file| file.feed.is_stopped);
+
         let state = if snapshot.progress.is_some() || entry.requests > 0 {
             JobState::Running
         } else if is_stopped && !entry.is_paused {
             JobState::Removed
         } else if entry.is_scheduled() {
-            let has_hold = entry.targets().iter().any(|target| target.state.held.is_some());
+            let has_hold =
+                entry.targets().iter().any(|it| files.file_of(it).feed.withheld.is_some());
             idle_state(entry.runs.first(), has_hold)
         } else {
             JobState::Paused
@@ -127,29 +115,16 @@ impl Jobs {
         job.progress = snapshot.progress;
         job.last_run = entry.runs.first().cloned();
         if entry.series.is_some() {
-            let files = present_files(&entry).into_iter();
-            job.files = files.map(|(target, run)| self.file_view(target, run)).collect();
+            let present = present_files(&entry).into_iter();
+            job.files = present.map(|(target, run)| file_view(target, &files, run)).collect();
         }
         job.id = entry.id;
         job.title = entry.title;
         job.definition = entry.definition;
+        job.published_as =
+            only_file.map(|file| file.name).filter(|name| *name != job.definition.file);
         job.definition.from = masked(&job.definition.from);
         job
-    }
-
-    fn file_view(&self, target: Target, run: Option<&JobRun>) -> JobFile {
-        let is_removed =
-            self.is_removed(&target) || run.and_then(Reason::of_run) == Some(Reason::Removed);
-        let state = if is_removed {
-            JobState::Removed
-        } else {
-            idle_state(run, target.state.held.is_some())
-        };
-        let mut file = JobFile::default();
-        file.name = target.name;
-        file.state = state.as_str().into();
-        file.last_run = run.cloned();
-        file
     }
 
     /// Returns when the sources of the jobs' files were last found unchanged.
@@ -157,8 +132,16 @@ impl Jobs {
         let entries = self.0.entries.lock();
         let targets = entries.values().flat_map(JobEntry::targets);
         targets
-            .filter_map(|target| Some(((target.dataset, target.name), target.state.unchanged_at?)))
+            .filter_map(|target| Some(((target.dataset, target.name), target.source.unchanged_at?)))
             .collect()
+    }
+
+    /// Returns the name that a file's link or job has for it. Reads the disk.
+    pub(crate) fn source_name(&self, dataset: EntityId, name: &str) -> Option<String> {
+        let state = self.0.publisher.own_files().stored_state(dataset);
+        let file = state.file(name)?;
+        let of_job = file.job.as_ref().map(|feed| &feed.name).filter(|name| !name.is_empty());
+        file.link.as_ref().map(|link| &link.name).or(of_job).cloned()
     }
 
     /// Examines every job.
@@ -167,19 +150,18 @@ impl Jobs {
         entries.iter().map(|entry| self.job_health(entry)).collect()
     }
 
-    fn job_health(&self, stored: &JobEntry) -> JobHealth {
-        let (job, public) = self.current(stored);
-        let present = present_files(&job);
+    fn job_health(&self, job: &JobEntry) -> JobHealth {
+        let error = self.files(job.dataset).err();
+        let known = self.known_files(job.dataset);
+        let present = present_files(job);
         let is_explained_by_file = |run: &JobRun| {
             let mut parts = present.iter().filter_map(|(_, part)| *part);
             parts.any(|part| part.started_at == run.started_at && part.reason == run.reason)
         };
         let failure =
             job.runs.first().filter(|run| !is_explained_by_file(run)).and_then(Fault::of_run);
-        let files = present
-            .into_iter()
-            .map(|(target, run)| self.file_health(target, run, public.as_deref().ok()));
-        let missing = self.missing_export(&job);
+        let files = present.into_iter().map(|(target, run)| file_health(&target, &known, run));
+        let missing = self.missing_export(job);
         JobHealth {
             id: job.id.clone(),
             dataset: job.dataset,
@@ -190,7 +172,7 @@ impl Jobs {
             files: files.collect(),
             is_series: job.series.is_some(),
             missing_since: missing.as_ref().ok().copied().flatten(),
-            error: public.err().or(missing.err().map(PublishError::from)),
+            error: error.or(missing.err().map(PublishError::from)),
         }
     }
 
@@ -210,26 +192,37 @@ impl Jobs {
             Err(error) => Err(error),
         }
     }
+}
 
-    fn file_health(
-        &self,
-        target: Target,
-        run: Option<&JobRun>,
-        public: Option<&[DataFile]>,
-    ) -> FileHealth {
-        let was_held = target.state.held.is_some();
-        let is_waiting =
-            was_held && self.0.publisher.review().has_held_edition(&target.dataset, &target.name);
-        // Any other edition was uploaded by a person.
-        let is_outdated = |files: &[DataFile]| {
-            editions_of(files, &target.name).is_empty() || delivery_age(&target, files) == Some(0)
-        };
-        let is_discarded = was_held && !is_waiting && public.is_some_and(is_outdated);
-        let fault = match run.and_then(JobRun::known_outcome) {
-            _ if self.is_removed(&target) => Some(Fault::new(Reason::Removed)),
-            Some(JobOutcome::Held) if is_discarded => Some(Fault::new(Reason::Discarded)),
-            _ => run.and_then(Fault::of_run),
-        };
-        FileHealth { name: target.name, is_withheld: is_waiting || is_discarded, fault }
-    }
+fn file_view(target: Target, files: &DatasetFiles, run: Option<&JobRun>) -> JobFile {
+    let feed = files.file_of(&target).feed;
+    let state = if feed.is_stopped || run.and_then(Reason::of_run) == Some(Reason::Removed) {
+        JobState::Removed
+    } else {
+        idle_state(run, feed.withheld.is_some())
+    };
+
+    let mut file = JobFile::default();
+    file.name = target.name;
+    file.state = state.as_str().into();
+    file.last_run = run.cloned();
+    file
+}
+
+fn file_health(target: &Target, files: &DatasetFiles, run: Option<&JobRun>) -> FileHealth {
+    let file = files.file_of(target);
+    let was_held = file.feed.withheld.is_some();
+    let is_waiting = was_held && file.has_hold;
+    // Any other edition was uploaded by a person.
+    let is_outdated = file
+        .newest()
+        .is_none_or(|newest| file.feed.delivered.is_some_and(|last| last.edition == newest));
+    let is_discarded = was_held && !is_waiting && is_outdated;
+
+    let fault = match run.and_then(JobRun::known_outcome) {
+        _ if file.feed.is_stopped => Some(Fault::new(Reason::Removed)),
+        Some(JobOutcome::Held) if is_discarded => Some(Fault::new(Reason::Discarded)),
+        _ => run.and_then(Fault::of_run),
+    };
+    FileHealth { name: file.name, is_withheld: is_waiting || is_discarded, fault }
 }

@@ -1,53 +1,43 @@
-//! A file that a job publishes, and the job's memory of it.
+//! A file that a job publishes, and the job's memory of its source.
 
 use dela_catalogue::fetch::Validators;
+use dela_dataset::{JobFile, Removals};
+use dela_protocol::edition::DataFile;
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::interruption::Interruption;
+use super::Jobs;
+use crate::publish::{DatasetState, PublishError, blocking};
 
 /// A copy of the state of one of a job's files. `JobEntry::store` writes it back.
 #[derive(Debug, Clone)]
 pub(super) struct Target {
+    /// The id of the job.
+    pub(super) job: String,
     pub(super) dataset: EntityId,
+    /// The job's name for the file. A person may have given it another in the dataset.
     pub(super) name: String,
-    pub(super) state: TargetState,
+    pub(super) source: SourceState,
 }
 
 /// The stored part of a [`Target`].
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
-pub(super) struct TargetState {
-    /// Why the next new edition waits for a person, until one from the job is public again.
+pub(super) struct SourceState {
+    /// The last response that was not held.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) interruption: Option<Interruption>,
-    /// The editions that the job's first delivery may replace.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) first_editions: Option<Vec<FileId>>,
-    /// The file's last removal that does not stop the job.
-    pub(super) known_removal: Option<Timestamp>,
-    pub(super) delivered: Option<Delivery>,
-    /// The last file that was held.
-    pub(super) held: Option<FileId>,
-    /// The start of the run that held it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) held_at: Option<Timestamp>,
+    pub(super) last_fetch: Option<Fetch>,
     /// When the source was last known to have nothing new.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) unchanged_at: Option<Timestamp>,
 }
 
-impl TargetState {
-    /// Records that the source has nothing new. An export shows that only for the time when it was written.
-    pub(super) fn confirm(&mut self, now: Timestamp) {
-        self.unchanged_at = self.delivered.as_ref().map(|last| last.modified_at.unwrap_or(now));
-    }
-}
-
-/// The last file that a job published.
+/// The facts by which a later response is recognised as unchanged.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(super) struct Delivery {
+pub(super) struct Fetch {
     pub(super) file: FileId,
+    /// The delivery that has its rows. That had other bytes if only their order has changed.
+    pub(super) same_as: FileId,
     pub(super) digest: Option<u64>,
     pub(super) validators: Validators,
     pub(super) fetched_at: Timestamp,
@@ -57,38 +47,116 @@ pub(super) struct Delivery {
     /// Its name in that folder.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) name: Option<String>,
-    /// The file that was fetched, if `file` is its redacted form.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) original: Option<FileId>,
     /// When the redaction rules that it was published under were last changed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) rules_changed_at: Option<Timestamp>,
 }
 
-impl Delivery {
-    /// Returns the delivery of a file that a person has reviewed and published.
-    pub(super) fn reviewed(file: FileId, fetched_at: Timestamp) -> Self {
+/// A dataset's files at one moment, as its jobs see them.
+#[derive(Debug)]
+pub(super) struct DatasetFiles {
+    pub(super) state: DatasetState,
+    pub(super) removals: Removals,
+}
+
+impl Target {
+    /// Returns the fetch that the file's last delivery came from.
+    pub(super) fn delivered_fetch(&self, file: &JobFile) -> Option<Fetch> {
+        let fetched = file.feed.delivered?.fetched;
+        let last = self.source.last_fetch.clone().filter(|last| last.same_as == fetched);
+        Some(last.unwrap_or_else(|| Fetch::reviewed(fetched)))
+    }
+
+    /// Returns whether its file has been published, and is no longer public.
+    pub(super) fn has_vanished(&self, file: &JobFile) -> bool {
+        // A state that was rebuilt from the records has forgotten the job.
+        let is_forgotten = !file.is_known && self.source.last_fetch.is_some();
+        file.editions.is_empty() && (file.feed.delivered.is_some() || is_forgotten)
+    }
+}
+
+impl SourceState {
+    /// Records that the source has nothing new. An export shows that only for the time when it was written.
+    pub(super) fn confirm(&mut self, now: Timestamp) {
+        self.unchanged_at = self.last_fetch.as_ref().map(|last| last.modified_at.unwrap_or(now));
+    }
+}
+
+impl Fetch {
+    /// Describes a file that a person has reviewed and published, of which only the hash is known.
+    pub(super) fn reviewed(file: FileId) -> Self {
         Self {
             file,
+            same_as: file,
             digest: None,
             validators: Validators::default(),
-            fetched_at,
+            fetched_at: Timestamp::default(),
             modified_at: None,
             name: None,
-            original: None,
             rules_changed_at: None,
         }
     }
 
-    /// Records the edition that it has become, which is another if it was redacted.
-    pub(super) fn published_as(self, file: FileId) -> Self {
-        let original = self.original.or(Some(self.file)).filter(|original| *original != file);
-        Self { file, original, ..self }
-    }
-
     /// Returns whether it has the same bytes, or the same rows in another order.
     pub(super) fn has_same_rows(&self, other: &Self) -> bool {
-        self.original.unwrap_or(self.file) == other.file
-            || (self.digest.is_some() && self.digest == other.digest)
+        self.file == other.file || (self.digest.is_some() && self.digest == other.digest)
+    }
+}
+
+impl DatasetFiles {
+    /// Returns the file that a job knows by a name.
+    pub(super) fn file(&self, job: &str, name: &str) -> JobFile {
+        self.state.job_file(job, name, &self.removals)
+    }
+
+    /// Returns the file of a target.
+    pub(super) fn file_of(&self, target: &Target) -> JobFile {
+        self.file(&target.job, &target.name)
+    }
+
+    /// Returns each file that a job has published or that was held: its name in the dataset, and the
+    /// job's name for it.
+    pub(super) fn submitted_by<'a>(
+        &'a self,
+        job: &'a str,
+    ) -> impl Iterator<Item = (&'a str, &'a str)> {
+        self.state.files.iter().filter_map(move |file| {
+            let feed = file.job.as_ref().filter(|feed| feed.job == job)?;
+            let was_submitted = feed.delivered.is_some() || feed.withheld.is_some();
+            was_submitted.then_some((file.name.as_str(), feed.name.as_str()))
+        })
+    }
+}
+
+impl Jobs {
+    /// Returns a dataset's files as the signed records show them. Reads the disk.
+    pub(super) fn files(&self, dataset: EntityId) -> Result<DatasetFiles, PublishError> {
+        let own_files = self.0.publisher.own_files();
+        Ok(DatasetFiles { state: own_files.state(dataset)?, removals: own_files.removals(dataset) })
+    }
+
+    /// Like [`Self::files`], on a blocking thread.
+    pub(super) async fn read_files(&self, dataset: EntityId) -> Result<DatasetFiles, PublishError> {
+        let jobs = self.clone();
+        blocking(move || jobs.files(dataset)).await
+    }
+
+    /// Returns a dataset's signed files, with the outlines of their tables.
+    pub(super) async fn signed_files(
+        &self,
+        dataset: EntityId,
+    ) -> Result<Vec<DataFile>, PublishError> {
+        let index = self.0.index.clone();
+        blocking(move || Ok(index.public_files(&index.own(), &dataset)?)).await
+    }
+
+    /// Like [`Self::files`], but as they were last stored if the records cannot be read. The list of
+    /// problems reports that.
+    pub(super) fn known_files(&self, dataset: EntityId) -> DatasetFiles {
+        let own_files = self.0.publisher.own_files();
+        self.files(dataset).unwrap_or_else(|_| DatasetFiles {
+            state: own_files.stored_state(dataset),
+            removals: own_files.removals(dataset),
+        })
     }
 }

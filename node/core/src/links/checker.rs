@@ -24,7 +24,7 @@ use tokio_util::sync::CancellationToken;
 
 use self::declared::declared_links;
 use self::fetch::{LinkContent, LinkRequest};
-use self::share::{linked_file, not_shared, share};
+use self::share::{not_shared, share};
 use crate::fetch::{
     Limits, Networks, Outbound, Robots, RobotsCache, Web, is_not_saved, is_proxy_down,
 };
@@ -32,7 +32,7 @@ use crate::links::Links;
 use crate::links::entry::{CheckOutcome, LinkEntry};
 use crate::links::listed::{Allowance, Priority};
 use crate::links::paging::is_paged;
-use crate::publish::{HeldEdition, LinkedFile, PublishError, Publisher, blocking};
+use crate::publish::{PublishError, Publisher, blocking};
 use crate::query::Index;
 use crate::tasks::{Backoff, Tasks, Work};
 
@@ -245,16 +245,12 @@ impl LinkChecker {
         let links = self.links.clone();
         let gone = blocking(move || links.follow(wanted, now).map_err(PublishError::Disk)).await?;
         let obsolete = self.links.obsolete_files(&gone);
-        let linked = obsolete.iter().map(|(dataset, file)| linked_file(*dataset, file));
+        let linked = obsolete.iter().map(|(dataset, file)| (*dataset, file.name.clone()));
         self.publisher.retire_linked(linked.collect()).await?;
         let retired: Vec<_> = obsolete.into_iter().map(|(_, file)| file).collect();
         let links = self.links.clone();
         blocking(move || links.forget(&gone, &retired).map_err(PublishError::Disk)).await?;
-        let names = self.links.file_names();
-        let has_no_link = move |held: &HeldEdition| {
-            held.is_linked && !names.contains(&(held.dataset, held.name.clone()))
-        };
-        self.publisher.drop_held(has_no_link).await?;
+        self.publisher.discard_holds_of_other_links(self.links.file_names()).await?;
         *followed = Some(LastLookup { at: now, position, revision });
         Ok(())
     }
@@ -359,11 +355,7 @@ impl LinkChecker {
     /// Withdraws and deletes the copy of a listed file, if there is one.
     async fn take_down(&self, entry: &LinkEntry) -> Result<(), PublishError> {
         let dataset = entry.wanted.dataset;
-        let copies = entry.file_names().map(|name| LinkedFile {
-            dataset,
-            name: name.clone(),
-            editions: Vec::new(),
-        });
+        let copies = entry.file_names().map(|name| (dataset, name.clone()));
         self.publisher.retire_linked(copies.collect()).await?;
 
         let links = self.links.clone();
@@ -439,6 +431,9 @@ impl LinkChecker {
         let Allowance { disk_bytes, traffic_bytes, file_bytes } = allowance;
         let bytes_max = SHARED_FILE_BYTES_MAX.min(disk_bytes).min(traffic_bytes).min(file_bytes);
         let files = self.publisher.files().clone();
+        let own = self.publisher.linked_file(entry.wanted.dataset, &entry.wanted.file_name, None);
+        let delivered = own.await.map_err(std::io::Error::other)?.delivered;
+
         let is_table = entry.wanted.leads_to == LeadsTo::Table;
         let known_for = if is_table { TABLE_CACHED_FOR } else { FILE_CACHED_FOR };
         // A page may be unchanged although its table has grown.
@@ -460,6 +455,7 @@ impl LinkChecker {
             pause,
             files,
             entry,
+            delivered,
             links,
             now,
             downloaded,

@@ -1,4 +1,4 @@
-//! The state of one link: its description, the result of the last check, and the shared file.
+//! The state of one link: its description, the result of the last check, and its schedule.
 //!
 //! Invariant: the last result is reported until a new response arrives. If the link stops
 //! responding, that is reported as well, with the time when it began.
@@ -9,7 +9,7 @@ use dela_catalogue::fetch::{FetchError, Validators};
 use dela_catalogue::links::LeadsTo;
 use dela_protocol::api::{Link, LinkState};
 use dela_protocol::dcat::Resource;
-use dela_protocol::id::{EntityId, FileId};
+use dela_protocol::id::EntityId;
 use dela_protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
@@ -33,10 +33,6 @@ const SPREAD_MILLIS: u64 = 2 * 60 * 60 * 1000;
 
 /// The minimum delay of a check that could not be made, for example because the proxy is down.
 pub(super) const LATER: Duration = Duration::from_secs(60 * 60);
-
-/// How many hashes of a link's file are remembered: the shared one, and those whose signing a crash
-/// interrupted.
-const OURS_MAX: usize = 4;
 
 /// How many of a dataset's identifiers are tried as its table's identifier, at one request each.
 const IDENTIFIERS_MAX: usize = 2;
@@ -87,9 +83,7 @@ pub(crate) struct LinkEntry {
     error: Option<String>,
     /// The validators of the last response, and when it was received.
     known: Option<(Validators, Timestamp)>,
-    /// The hashes of its shared file and of any editions that were about to be signed, newest
-    /// first.
-    pub(crate) ours: Vec<FileId>,
+    /// When it last shared an edition.
     pub(crate) shared_at: Option<Timestamp>,
     /// When it last delivered the shared file again.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -154,7 +148,6 @@ impl CheckOutcome {
 /// A file that was shared from a link.
 #[derive(Debug)]
 pub(crate) struct SharedLinkFile {
-    pub(crate) file: FileId,
     /// Whether it is a new edition.
     pub(crate) is_new: bool,
     /// Its size on the disk, with all editions.
@@ -203,7 +196,6 @@ impl LinkEntry {
             failing_since: None,
             error: None,
             known: None,
-            ours: Vec::new(),
             shared_at: None,
             unchanged_at: None,
             bytes: 0,
@@ -227,7 +219,6 @@ impl LinkEntry {
         }
         if self.state == LinkState::ByHand {
             self.is_restored = false;
-            self.ours.clear();
             self.shared_at = None;
         }
     }
@@ -259,12 +250,6 @@ impl LinkEntry {
         self.is_requested || self.shared_at.is_none_or(|at| at > now || now.since(at) >= EVERY)
     }
 
-    /// Records that a file is about to be shared, so that its origin is known after a crash.
-    pub(crate) fn will_share(&mut self, file: FileId) {
-        self.ours.insert(0, file);
-        self.ours.truncate(OURS_MAX);
-    }
-
     /// Returns whether its state and its file still apply to the link as it is now declared.
     pub(super) fn continues_as(&self, now: &DeclaredLink) -> bool {
         let serves_former = self.former.is_some() && self.shared_at.is_none();
@@ -275,11 +260,10 @@ impl LinkEntry {
 
     /// Returns the file that is shared for it: its own, or else that of the link that it replaced.
     pub(crate) fn file(&self) -> Option<FormerFile> {
-        if self.ours.is_empty() || self.shared_at.is_none() && self.former.is_some() {
-            return self.former.clone();
+        match self.shared_at {
+            Some(_) => Some(FormerFile { name: self.wanted.file_name.clone(), continues: true }),
+            None => self.former.clone(),
         }
-        let (name, editions) = (self.wanted.file_name.clone(), self.ours.clone());
-        Some(FormerFile { name, editions, continues: true })
     }
 
     /// Returns the name of its file, and that of the file that it is yet to continue.
@@ -295,7 +279,6 @@ impl LinkEntry {
 
     /// Forgets its file, which has been taken down. The link shares it anew when it returns.
     pub(crate) fn forget_file(&mut self) {
-        self.ours.clear();
         self.shared_at = None;
         self.former = None;
         self.known = None;
@@ -303,9 +286,9 @@ impl LinkEntry {
     }
 
     /// Records that a person has published its held edition.
-    pub(crate) fn accept(&mut self, file: FileId, bytes: u64, now: Timestamp) {
+    pub(crate) fn accept(&mut self, bytes: u64, now: Timestamp) {
         let validators = self.known.take().map(|(known, _)| known).unwrap_or_default();
-        let shared = SharedLinkFile { file, is_new: true, bytes, validators, warning: None };
+        let shared = SharedLinkFile { is_new: true, bytes, validators, warning: None };
         self.record_check(CheckOutcome::Shared(shared), now, 0);
     }
 
@@ -379,11 +362,11 @@ impl LinkEntry {
                 (self.state, self.reason, self.known) =
                     (LinkState::Page, Some(reason.to_owned()), None);
             }
-            CheckOutcome::Shared(SharedLinkFile { file, is_new, bytes, validators, warning }) => {
+            CheckOutcome::Shared(SharedLinkFile { is_new, bytes, validators, warning }) => {
                 (self.state, self.reason, self.known) =
                     (LinkState::Shared, warning, Some((validators, now)));
                 self.shared_at = self.shared_at.filter(|_| !is_new).or(Some(now));
-                (self.ours, self.bytes) = (vec![file], bytes);
+                self.bytes = bytes;
                 self.is_restored = false;
             }
             CheckOutcome::Early => self.next_at = self.shared_at.unwrap_or(now).after(EVERY),

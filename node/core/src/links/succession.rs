@@ -4,7 +4,6 @@
 
 use std::collections::BTreeMap;
 
-use dela_protocol::id::FileId;
 use serde::{Deserialize, Serialize};
 
 use super::entry::{DeclaredLink, LinkEntry};
@@ -13,8 +12,6 @@ use super::entry::{DeclaredLink, LinkEntry};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct FormerFile {
     pub(crate) name: String,
-    /// Its latest editions.
-    pub(crate) editions: Vec<FileId>,
     /// Whether the new link's file is its next edition. Otherwise it moves to the trash.
     pub(crate) continues: bool,
 }

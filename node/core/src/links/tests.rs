@@ -53,9 +53,7 @@ fn unanswered() -> CheckOutcome {
 }
 
 fn shared(is_new: bool) -> CheckOutcome {
-    let file = FileId::from_bytes([7; 32]);
     CheckOutcome::Shared(SharedLinkFile {
-        file,
         is_new,
         bytes: 400,
         warning: None,
@@ -138,14 +136,11 @@ fn see_entry(links: &Links, entry: &LinkEntry, now: Timestamp) {
 }
 
 #[test]
-fn a_file_belongs_to_its_link_even_after_a_crash_during_signing() {
+fn a_link_has_a_file_once_it_has_shared_one_and_then_waits_a_day() {
     let mut entry = LinkEntry::new(String::new(), wanted("https://a.example/a.csv"), NOW);
-    let [one, other, signed] = [1, 2, 7].map(|byte| FileId::from_bytes([byte; 32]));
-    entry.will_share(one);
-    assert_eq!(entry.file().unwrap().editions, [one]);
+    assert_eq!(entry.file(), None);
     entry.record_check(shared(true), NOW, 0);
-    entry.will_share(other);
-    assert_eq!(entry.file().unwrap().editions, [other, signed]);
+    assert_eq!(entry.file().unwrap().name, entry.wanted.file_name);
     assert!(!entry.may_share(NOW.after(HOUR)) && entry.may_share(NOW.after(HOUR * 24)));
 }
 

@@ -60,18 +60,27 @@ pub(crate) fn leading_file(files: &[DataFile]) -> Option<&str> {
 }
 
 /// The times at which jobs and links last found the sources of the agency's files unchanged.
-pub(crate) struct SourceChecks(BTreeMap<(EntityId, String), Timestamp>);
+pub(crate) struct SourceChecks<'a> {
+    /// By dataset, and by the source's own name for the file.
+    times: BTreeMap<(EntityId, String), Timestamp>,
+    jobs: Option<&'a Jobs>,
+}
 
-impl SourceChecks {
+impl<'a> SourceChecks<'a> {
     /// Collects the checks, except those that a wrong clock has dated in the future.
-    pub(crate) fn gather(index: &Index, jobs: Option<&Jobs>, now: Timestamp) -> Self {
+    pub(crate) fn gather(index: &Index, jobs: Option<&'a Jobs>, now: Timestamp) -> Self {
         let time = index.clock().bounds(now);
         let of_jobs = jobs.into_iter().flat_map(Jobs::source_checks);
         let all = index.links().source_checks().into_iter().chain(of_jobs);
-        Self(all.filter(|(_, at)| !time.is_future(*at)).collect())
+        Self { times: all.filter(|(_, at)| !time.is_future(*at)).collect(), jobs }
     }
 
     pub(crate) fn get(&self, dataset: EntityId, file: &str) -> Option<Timestamp> {
-        self.0.get(&(dataset, file.to_owned())).copied()
+        let (first, _) = self.times.range((dataset, String::new())..).next()?;
+        if first.0 != dataset {
+            return None;
+        }
+        let name = self.jobs.and_then(|jobs| jobs.source_name(dataset, file));
+        self.times.get(&(dataset, name.unwrap_or_else(|| file.to_owned()))).copied()
     }
 }

@@ -1,6 +1,6 @@
 //! Redaction of the agency's files.
 //!
-//! `list` stores a dataset's rules, each with the files that it applies to, and `rules` finds those of
+//! A dataset's state has its rules, each with the files that it applies to, and `rules` finds those of
 //! one file. `reading` applies them to a new edition, and `changing` to files that are already shared.
 //! `exposure` finds the public editions that still show what is hidden.
 //!
@@ -16,22 +16,19 @@ use dela_tables::Sentence;
 use dela_tables::redaction::{Redaction, Report, Rule};
 
 use self::rules::StoredRules;
-use super::review::held::HeldFolder;
 use super::storage::own_files::OwnFiles;
 use crate::query::Index;
 
 pub(super) mod changing;
 pub(super) mod exposure;
-mod list;
 mod reading;
 pub(super) mod rules;
 
-/// Keeps the redaction rules. Its methods use the disk, and sign nothing.
+/// Finds the redaction rules. Its methods use the disk, and sign nothing.
 #[derive(Debug)]
 pub struct Redactor {
     pub(super) index: Index,
     pub(super) own_files: OwnFiles,
-    pub(super) held: HeldFolder,
 }
 
 /// A change to a file's redaction rules.

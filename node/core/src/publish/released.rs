@@ -326,7 +326,7 @@ impl Publisher {
         language: Language,
     ) -> Result<EditionPlan, PublishError> {
         let options = EditionOptions::new(dataset, file.name(), PROGRAM, language);
-        let is_submitted = file.is_uploaded;
+        let is_submitted = !file.is_shared;
         self.plan(file, EditionOptions { anyway: true, ..options }, is_submitted).await
     }
 }

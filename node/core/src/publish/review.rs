@@ -31,6 +31,4 @@ pub struct Review {
     pub(super) files: Files,
     pub(super) own_files: OwnFiles,
     pub(super) tables: TableReader,
-    pub(super) held: held::HeldFolder,
-    pub(super) states: super::dataset_states::DatasetStates,
 }

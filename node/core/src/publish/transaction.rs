@@ -3,15 +3,16 @@
 //! Invariant: nothing else is published while the lock is held, so no plan is based on state that
 //! is about to change. No publication starts while the node is recovering its own catalogue.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::sync::Arc;
 
 use dela_catalogue::reading::Reading;
+use dela_dataset::{Event, State, TrashReason};
 use dela_os::panics::OnPanic;
 use dela_protocol::api::Extended;
 use dela_protocol::edition::Editions;
-use dela_protocol::id::{EntityId, FileId};
+use dela_protocol::id::EntityId;
 use dela_protocol::listing::{Attachment, ListingBody as _, MarkBatch};
 use dela_protocol::record::{Position, RecordKind, Statement};
 use tokio::sync::OwnedMutexGuard;
@@ -19,7 +20,7 @@ use tokio::sync::OwnedMutexGuard;
 use super::descriptions::plan::{ImportPlan, ImportScope, PublishedEntries, Withdraw, is_marked};
 use super::editions::schemas;
 use super::listing::MarkChanges;
-use super::storage::own_files::{FileIntent, restricts};
+use super::storage::own_files::restricts;
 use super::storage::removal::whole_dataset::ReplacedLists;
 use super::{ImportOutcome, PublishError, Publisher};
 use crate::control::command::{Command, PublishRefused, Published, request};
@@ -33,6 +34,11 @@ pub(crate) struct PublishGuard {
 }
 
 impl PublishError {
+    /// Returns whether the disk is full.
+    pub(crate) fn is_disk_full(&self) -> bool {
+        matches!(self, Self::Disk(error) if error.kind() == io::ErrorKind::StorageFull)
+    }
+
     /// Returns whether the node is stopping, or is not ready to publish yet. Its status shows that,
     /// so background work only waits, and reports no failure.
     pub(crate) const fn is_not_ready(&self) -> bool {
@@ -50,10 +56,11 @@ impl Publisher {
     pub(crate) async fn lock_for_publishing(&self) -> Result<PublishGuard, PublishError> {
         let locked = self.lock().await;
         self.refuse_while_recovering()?;
-        if *self.awaits_room.borrow() {
+        Box::pin(locked.resume_interrupted()).await?;
+        if *self.awaits_upkeep.borrow() {
             // If this fails, the upkeep reports it. Further withdrawals must still work meanwhile.
-            if self.blocking(|this| this.own_files.update_all()).await.is_ok() {
-                self.awaits_room.send_replace(false);
+            if self.blocking(|this| this.own_files.finish_all()).await.is_ok() {
+                self.awaits_upkeep.send_replace(false);
             }
         }
         Box::pin(self.count_ended_months()).await;
@@ -121,24 +128,35 @@ impl PublishGuard {
         Ok(())
     }
 
-    /// Signs statements. Uploaded files that lose their record move to the trash.
+    /// Signs statements that add no edition. Uploaded files that lose their record move to the trash.
     pub(super) async fn send(&self, statements: Vec<Statement>) -> Result<Published, PublishError> {
-        self.send_with(statements, FileIntent::default()).await
+        let followed =
+            self.blocking(move |this| Ok((this.follow_before(&statements)?, statements)));
+        let (datasets, statements) = followed.await?;
+        let published = Box::pin(self.sign(statements)).await?;
+        if datasets.is_empty() {
+            return Ok(published);
+        }
+
+        let update = self.blocking(move |this| {
+            for (dataset, ending) in &datasets {
+                if let Some(reason) = ending {
+                    this.own_files.note_in_memory(*dataset, Event::Withdraw(*reason))?;
+                }
+                this.own_files.follow(*dataset)?;
+            }
+            this.finish_or_wait(&Vec::from_iter(datasets.into_keys()))
+        });
+        // The records are already signed, so the node must not go on with half of this done.
+        OnPanic::Abort.scope(update).await?;
+        Ok(published)
     }
 
-    /// Signs statements, and updates the files of the datasets that they concern.
-    pub(super) async fn send_with(
-        &self,
-        statements: Vec<Statement>,
-        intent: FileIntent,
-    ) -> Result<Published, PublishError> {
-        let before = FileIntent { released: intent.released.clone(), ..FileIntent::default() };
-        let prepared =
-            self.blocking(move |this| PreparedPublication::new(this, statements, &before));
-        let PreparedPublication { statements, lists, datasets, mut lost, is_redescribed } =
-            prepared.await?;
+    /// Signs statements, together with those that must accompany them. The caller updates the states.
+    pub(super) async fn sign(&self, statements: Vec<Statement>) -> Result<Published, PublishError> {
+        let prepared = self.blocking(move |this| PreparedPublication::new(this, statements));
+        let PreparedPublication { statements, lists, is_redescribed } = prepared.await?;
 
-        let is_taking_away = takes_away(&statements);
         let sent =
             request(&self.publisher.commands, |reply| Command::Publish { statements, reply });
         let published = sent.await.ok_or(PublishError::Stopped)??;
@@ -146,26 +164,6 @@ impl PublishGuard {
         self.retract_lists(lists).await?;
         if is_redescribed {
             self.publisher.index.links().refresh();
-        }
-
-        if !datasets.is_empty() {
-            let update_files = self.blocking(move |this| {
-                for dataset in &datasets {
-                    lost.extend(this.own_files.update(dataset, &intent)?);
-                }
-                this.own_files.delete_unused(&lost)
-            });
-            // The records are already signed, so the node must not go on with half of this done.
-            match OnPanic::Abort.scope(update_files).await {
-                // The files are no longer served, and the check of the disk reports that it is full.
-                Err(PublishError::Disk(error))
-                    if is_taking_away && error.kind() == io::ErrorKind::StorageFull =>
-                {
-                    tracing::warn!(%error, "the files will move to the trash when there is room");
-                    self.publisher.awaits_room.send_replace(true);
-                }
-                updated => updated?,
-            }
         }
         Ok(published)
     }
@@ -176,14 +174,46 @@ impl PublishGuard {
     }
 }
 
+impl Publisher {
+    /// Stores the states of the datasets that some statements concern, before their records change.
+    /// Returns the datasets that have a state, each with the reason if it is about to lose its files.
+    fn follow_before(
+        &self,
+        statements: &[Statement],
+    ) -> Result<BTreeMap<EntityId, Option<TrashReason>>, PublishError> {
+        let own = self.index.own();
+        let mut datasets = BTreeMap::new();
+        for statement in statements {
+            let (dataset, ending) = match (Editions::dataset_of(&statement.iri), statement.kind) {
+                (Some(dataset), _) => (dataset, None),
+                (None, RecordKind::Dataset) => (
+                    statement.entity(&own),
+                    ends_files(statement).then_some(TrashReason::Restricted),
+                ),
+                (
+                    None,
+                    RecordKind::Withdrawal | RecordKind::DatasetSeries | RecordKind::DataService,
+                ) => (statement.entity(&own), Some(TrashReason::Withdrawn)),
+                _ => continue,
+            };
+            if *self.own_files.follow(dataset)? != State::default() {
+                let known: &mut Option<TrashReason> = datasets.entry(dataset).or_default();
+                *known = known.or(ending);
+            }
+        }
+
+        // A restriction that is not stored now may be forgotten with its record.
+        for dataset in datasets.keys() {
+            self.own_files.remember_restriction(*dataset)?;
+        }
+        Ok(datasets)
+    }
+}
+
 /// A publication, completed with its effects on files.
 struct PreparedPublication {
     statements: Vec<Statement>,
     lists: ReplacedLists,
-    /// The datasets that have or get files.
-    datasets: BTreeSet<EntityId>,
-    /// Editions that had lost their records before this publication.
-    lost: BTreeSet<FileId>,
     /// Whether the description of a dataset with files, or of an entry that holds links, changes.
     is_redescribed: bool,
 }
@@ -191,17 +221,12 @@ struct PreparedPublication {
 impl PreparedPublication {
     /// Adds a withdrawal of the editions of each dataset that is withdrawn or restricted, and of
     /// the schemas of all editions that are dropped.
-    fn new(
-        publisher: &Publisher,
-        mut statements: Vec<Statement>,
-        before: &FileIntent,
-    ) -> Result<Self, PublishError> {
+    fn new(publisher: &Publisher, mut statements: Vec<Statement>) -> Result<Self, PublishError> {
         let own = publisher.index.own();
         let own_files = &publisher.own_files;
         if statements.iter().all(|statement| statement.kind != MarkBatch::KIND) {
             statements = publisher.with_marks(statements, MarkChanges::default())?;
         }
-        let mut datasets = BTreeSet::new();
         let mut withdrawals = Vec::new();
         // After an import the links are listed anyway, which spares decoding every description.
         let mut is_redescribed = statements.len() > 100
@@ -209,26 +234,14 @@ impl PreparedPublication {
                 .iter()
                 .any(|it| [MarkBatch::KIND, Attachment::KIND].contains(&it.kind) || is_marked(it));
 
-        for statement in &mut statements {
-            if let Some(dataset) = Editions::dataset_of(&statement.iri) {
-                publisher.storage.reissue_removed(statement)?;
-                datasets.insert(dataset);
-                continue;
-            }
+        for statement in statements.iter().filter(|it| Editions::dataset_of(&it.iri).is_none()) {
             let dataset = statement.entity(&own);
-            if statement.kind == RecordKind::Withdrawal {
-                own_files.keep_restriction(&dataset)?;
-            }
-            if matches!(statement.kind, RecordKind::Withdrawal | RecordKind::Dataset) {
-                publisher.remember_access_rights(&dataset)?;
-            }
             if own_files.signed(&dataset)?.is_empty() {
                 continue;
             }
-            datasets.insert(dataset);
             is_redescribed = true;
             if ends_files(statement) {
-                publisher.storage.refuse_while_fetching(&dataset)?;
+                own_files.refuse_while_fetching(&dataset)?;
                 withdrawals.push(withdraw_editions(&dataset));
             }
         }
@@ -237,15 +250,9 @@ impl PreparedPublication {
         statements.extend(withdrawals);
         statements.extend(schemas::removals(publisher, &statements)?);
 
-        // The manifests must describe the files as they are now, before the records change.
-        let mut lost = BTreeSet::new();
-        for dataset in &datasets {
-            lost.extend(own_files.update(dataset, before)?);
-        }
-
         let listed = statements.iter().filter_map(|statement| Editions::dataset_of(&statement.iri));
-        let lists = publisher.storage.replaced_lists(listed)?;
-        Ok(Self { statements, lists, datasets, lost, is_redescribed })
+        let lists = own_files.replaced_lists(listed)?;
+        Ok(Self { statements, lists, is_redescribed })
     }
 }
 

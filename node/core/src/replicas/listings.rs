@@ -355,7 +355,7 @@ impl Follower {
         let (own_files, mut datasets) = (shared.publisher.own_files(), Vec::new());
         for dataset in &self.unrecorded {
             let mut editions = Vec::new();
-            if matches!(own_files.standing(dataset)?, DatasetVisibility::Public(_)) {
+            if matches!(own_files.standing(dataset)?, DatasetVisibility::Public) {
                 for DataFile { name, editions: signed } in own_files.signed(dataset)? {
                     editions.extend(signed.iter().map(|edition| SharedEdition {
                         file: edition.file,

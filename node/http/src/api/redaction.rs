@@ -257,7 +257,7 @@ impl RedactedFile {
             outcome,
             rows: file.hidden_rows(),
             messages,
-            private_editions: app.publisher.own_files().superseded_editions(dataset, &file.name)?,
+            private_editions: app.publisher.own_files().superseded_editions(dataset, &file.name),
         })
     }
 }

@@ -108,6 +108,9 @@ async fn delete_trashed_file(
 ///
 /// Shares the file again with all its editions. If its dataset is no longer published, the dataset
 /// is published again from its last description. The file gets the same privacy check as an upload.
+///
+/// With the id of a dataset, it restores all the files that left when that was last withdrawn or
+/// restricted. The report is then that of the last file, and `restored_files` names all.
 #[utoipa::path(
     post,
     path = "/api/v1/trash/{id}/restore",

@@ -3,14 +3,16 @@
 //! Invariant: a damaged file that cannot be rebuilt is kept under another name, so that no later
 //! write destroys it. It remains a finding until a person deletes or restores it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use dela_protocol::id::FileId;
+use serde::Deserialize;
+use serde::de::IgnoredAny;
 
 use super::went_back::OLD_MARKER;
-use super::{Declaration, OnDamage, REGISTRY, TRASH};
+use super::{DATASETS, Declaration, OnDamage, REGISTRY, TRASH};
 use crate::atomic_file::{self, unless_missing, with_suffix};
 use crate::state_file::{Encoding, StateFile, StateFileError, is_json_line};
 
@@ -119,8 +121,7 @@ pub fn examine(data: &Path, path: PathBuf, declaration: &'static Declaration) ->
     let error = match declaration.encoding.verify_file(&file) {
         Err(StateFileError::System(error)) if error.kind() == io::ErrorKind::NotFound => {
             let is_expected = path.starts_with(TRASH)
-                && expected_editions(atomic_file::folder_of(&file))
-                    .is_ok_and(|all| all.iter().any(|edition| path.ends_with(edition.to_string())));
+                && missing_editions(data).is_ok_and(|missing| missing.contains(&path));
             is_expected.then(|| "it is missing; to give it up, use `dela trash empty` or `dela put --remove --edition`".to_owned())
         }
         verified => verified.err().map(|error| error.to_string()),
@@ -128,33 +129,68 @@ pub fn examine(data: &Path, path: PathBuf, declaration: &'static Declaration) ->
     (error.is_some() || is_set_aside(&file)).then_some(Damage { path, declaration, error })
 }
 
-/// The part of a label in the trash that lists the editions beside it. Releases up to 0.3.0 lack it.
-#[derive(serde::Deserialize)]
-struct TrashLabel {
+/// The part of a dataset's state that lists its editions in the trash.
+#[derive(Deserialize)]
+struct Journal {
+    state: TrashList,
+    /// Bytes may be on their way while there is any.
     #[serde(default)]
-    stored: Vec<FileId>,
+    cleanup: Vec<IgnoredAny>,
 }
 
-/// Returns the editions that an entry of the trash has, or should have by its label or its tables.
-pub fn expected_editions(entry: &Path) -> io::Result<BTreeSet<FileId>> {
-    const LABEL: StateFile<TrashLabel> = StateFile::declared("trash/*/label");
-    // A damaged label is a finding of its own.
-    let listed = LABEL.peek(&entry.join("label")).map(|label| label.stored).unwrap_or_default();
-    let present = atomic_file::list_folder(entry)?.into_iter().filter_map(|path| {
-        path.file_name()?.to_str()?.trim_end_matches(TABLES).parse::<FileId>().ok()
-    });
-    Ok(present.chain(listed).collect())
+#[derive(Deserialize)]
+struct TrashList {
+    #[serde(default)]
+    trash: Vec<TrashEntry>,
+}
+
+#[derive(Deserialize)]
+struct TrashEntry {
+    id: String,
+    editions: Vec<TrashedEdition>,
+}
+
+#[derive(Deserialize)]
+struct TrashedEdition {
+    hash: FileId,
+}
+
+/// Returns the editions that a folder of the trash has, or should have by their tables.
+pub fn editions_in(entry: &Path) -> io::Result<BTreeSet<FileId>> {
+    let hash = |path: &PathBuf| path.file_name()?.to_str()?.trim_end_matches(TABLES).parse().ok();
+    Ok(atomic_file::list_folder(entry)?.iter().filter_map(hash).collect())
 }
 
 /// Returns the paths, below the data folder, of the editions that are missing from the trash.
 pub fn missing_editions(data: &Path) -> io::Result<Vec<PathBuf>> {
-    let mut missing = Vec::new();
+    const JOURNAL: StateFile<Journal> = StateFile::declared("datasets/*");
+
+    let mut expected = BTreeMap::new();
     for entry in atomic_file::list_folder(&data.join(TRASH))?.iter().filter(|path| path.is_dir()) {
-        let folder = Path::new(TRASH).join(entry.file_name().unwrap_or_default());
-        let paths = expected_editions(entry)?.into_iter().map(|file| folder.join(file.to_string()));
-        missing.extend(paths.filter(|path| !data.join(path).exists()));
+        let id = entry.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        expected.insert(id, editions_in(entry)?);
     }
-    Ok(missing)
+    if expected.is_empty() {
+        return Ok(Vec::new());
+    }
+
+    // A damaged state is a finding of its own.
+    let paths = atomic_file::list_folder(&data.join(DATASETS))?;
+    let journals = paths
+        .iter()
+        .filter(|path| path.extension().is_none())
+        .filter_map(|it| JOURNAL.peek(it).ok());
+    for entry in journals.filter(|it| it.cleanup.is_empty()).flat_map(|journal| journal.state.trash)
+    {
+        if let Some(editions) = expected.get_mut(&entry.id) {
+            editions.extend(entry.editions.iter().map(|edition| edition.hash));
+        }
+    }
+
+    let paths = expected.iter().flat_map(|(id, editions)| {
+        editions.iter().map(move |edition| Path::new(TRASH).join(id).join(edition.to_string()))
+    });
+    Ok(paths.filter(|path| !data.join(path).exists()).collect())
 }
 
 /// Returns the path that a file had before it was set aside, or `None` for a review's marker.

@@ -44,12 +44,23 @@ pub const REGISTRY: &[Name] = &[
     )
     .rebuilt()
     .with_cells(Cells::Erased),
-    Name::new("manifests/*", "The names and datasets of those files", REBUILT)
-        .sealed("dela manifest 1")
-        .rebuilt(),
+    Name::new(
+        "datasets/*",
+        "A dataset's state: its files with their holds, redaction rules and trash, its settings for \
+         checks, and its earlier restriction",
+        "The dataset takes no files while the damaged file exists, but its data can be taken down. \
+         Without a backup, its holds are lost and its trash has no names. State its redaction rules \
+         and its checks again.",
+    )
+    .sealed("dela dataset 1")
+    .with_cells(Cells::Erased)
+    .urgent(
+        "Datamängden tar inte emot filer, men det går att ta bort data. Utan säkerhetskopia måste \
+         reglerna för maskering och skydden anges igen.",
+    ),
     Name::new(
         "trash/*/label",
-        "The origin of a file in the trash",
+        "Up to 0.5.0: the origin of a file in the trash",
         "The file is listed without its name and dataset.",
     )
     .sealed("dela trash 1")
@@ -60,7 +71,7 @@ pub const REGISTRY: &[Name] = &[
         .with_cells(Cells::Erased),
     Name::new(
         "held/*/label",
-        "The findings of a held edition",
+        "Up to 0.5.0: the findings of a held edition",
         "The edition cannot be reviewed. Delete its folder, and submit the file again.",
     )
     .sealed("dela held 1")
@@ -74,14 +85,6 @@ pub const REGISTRY: &[Name] = &[
     .warns("Utgåvan kan inte godkännas. Kasta den och lämna in filen igen.")
     .with_cells(Cells::Erased),
     Name::new(
-        "guards/*",
-        "A dataset's settings for checks, and its earlier restriction",
-        "Set the dataset's checks again. Until then, a damaged one holds uploads with a sharp \
-         change. A dataset without files takes none until its access rights are stated as public.",
-    )
-    .sealed("dela guard 1")
-    .warns("Ställ in datamängdens skydd igen. Tills dess stoppas filer med stora ändringar."),
-    Name::new(
         "contracts/*",
         "A file's contract",
         "It is learnt again from the kept editions. Relax its rules again, and check its schema.",
@@ -89,13 +92,6 @@ pub const REGISTRY: &[Name] = &[
     .sealed("dela contract 1")
     .with_cells(Cells::Erased)
     .warns("Kontrollerna lärs in igen från de sparade utgåvorna. Se över regler och enheter."),
-    Name::new(
-        "redactions/*",
-        "A dataset's redaction rules",
-        "No edition of its files is published until you state their rules again.",
-    )
-    .sealed("dela redaction 1")
-    .urgent("Ingen utgåva av filen publiceras förrän du har angett reglerna för maskering igen."),
     Name::new(
         "withdrawals",
         "Withdrawals that can still be undone",
@@ -146,11 +142,10 @@ pub const REGISTRY: &[Name] = &[
     Name::new(
         "links/*",
         "The results for one link",
-        "The link is checked again. Its file counts as uploaded if it has changed; remove it to \
-         have it fetched again.",
+        "The link is checked again.",
     )
     .sealed("dela link 1")
-    .warns("Länken kontrolleras igen. Har dess fil ändrats måste den tas bort för att hämtas."),
+    .warns("Länken kontrolleras igen."),
     Name::new(
         "expected-members",
         "The agencies that the seat votes for automatically",
@@ -374,16 +369,35 @@ pub const REGISTRY: &[Name] = &[
     )
     .encoded(Json)
     .warns("En nyare säkerhetskopia från före återställningen kan skrivas över."),
+    Name::new("before-damage", "Intact copies of damaged files, from a restored backup", NONE)
+        .rebuilt(),
+    Name::new("*.restored", "Restored files whose names were taken", NONE).rebuilt(),
+    // The stores of earlier releases. A start imports them, and leaves only those that are damaged.
+    Name::new("manifests/*", "Up to 0.5.0: the names of a dataset's files", REBUILT)
+        .sealed("dela manifest 1")
+        .rebuilt(),
+    Name::new(
+        "guards/*",
+        "Up to 0.5.0: a dataset's settings for checks, and its earlier restriction",
+        "Set the dataset's checks again. Until then, a damaged one holds uploads with a sharp \
+         change. A dataset without files takes none until its access rights are stated as public.",
+    )
+    .sealed("dela guard 1")
+    .warns("Ställ in datamängdens skydd igen. Tills dess stoppas filer med stora ändringar."),
+    Name::new(
+        "redactions/*",
+        "Up to 0.5.0: a dataset's redaction rules",
+        "No edition of its files is published until you state their rules again.",
+    )
+    .sealed("dela redaction 1")
+    .urgent("Ingen utgåva av filen publiceras förrän du har angett reglerna för maskering igen."),
     Name::new(
         "expired/*",
-        "The names and hashes of a dataset's latest expired editions",
+        "Up to 0.5.0: the names and hashes of a dataset's latest expired editions",
         "They can be removed only with their whole file.",
     )
     .sealed("dela expired 1")
     .warns("Utgångna utgåvor kan bara tas bort tillsammans med hela filen."),
-    Name::new("before-damage", "Intact copies of damaged files, from a restored backup", NONE)
-        .rebuilt(),
-    Name::new("*.restored", "Restored files whose names were taken", NONE).rebuilt(),
     // Status.
     Name::new("problems", "When each problem began", "Their times start again.")
         .sealed("dela problems 1")

@@ -86,13 +86,6 @@ impl Snapshot {
         if metadata.is_dir() {
             self.items.push(Item { name: name.clone(), metadata, content: Content::Folder });
             let names = unless_missing(names(&path))?.unwrap_or_default();
-            let is_trash_entry = name.parent() == Some(Path::new(data_folder::TRASH));
-            if is_trash_entry
-                && !names.is_empty()
-                && !names.iter().any(|name| name.starts_with("label"))
-            {
-                self.damaged.push(name.join("label"));
-            }
             for inside in names {
                 self.add(data, name.join(inside), skip)?;
             }

@@ -74,8 +74,7 @@ impl Steward {
     }
 
     fn rules_file(&self) -> PathBuf {
-        let mut files = fs::read_dir(self.node.dir.path().join("redactions")).unwrap();
-        files.next().unwrap().unwrap().path()
+        self.node.dir.path().join(format!("datasets/{}", self.dataset))
     }
 }
 
@@ -128,6 +127,11 @@ async fn lost_damaged_and_outdated_rules_stop_every_edition() {
     expect(&steward.redact("", &without_social()).await, 200, r#""rows":8"#);
     for (rows, content) in (41..).zip([Some(outdated), None, Some(b"trasig".to_vec())]) {
         content.map_or_else(|| fs::remove_file(&path), |bytes| fs::write(&path, bytes)).unwrap();
+        if rows == 43 {
+            expect(&steward.put("name=natt.csv&anyway=true", &ledger(rows)).await, 422, "damaged");
+            assert_eq!(steward.export(&ledger(rows)).await, "failed");
+            fs::remove_file(path.with_extension("damaged")).unwrap();
+        }
         expect(
             &steward.put("name=natt.csv&anyway=true", &ledger(rows)).await,
             409,

@@ -153,6 +153,18 @@ impl Ledger {
 }
 
 #[tokio::test]
+async fn a_month_that_a_person_has_renamed_is_not_published_twice() {
+    let ledger = Ledger::with_two_months().await;
+    let content = ledger.public(1).await.unwrap();
+    let name = ledger.path(1).file_name().unwrap().to_string_lossy().into_owned();
+    ledger.send("POST", &format!("name=januari.csv&replaces={name}"), &content).await;
+
+    assert_eq!(ledger.run().await, ["unchanged", "unchanged"]);
+    let files = ledger.jobs().folder_files(ledger.dataset);
+    assert!(files.len() == 2 && files.contains(&"januari.csv".to_owned()), "{files:?}");
+}
+
+#[tokio::test]
 async fn each_month_has_its_own_editions_and_outlasts_its_source() {
     let mut ledger = Ledger::with_two_months().await;
     ledger.restart().await;

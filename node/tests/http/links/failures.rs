@@ -38,6 +38,30 @@ async fn an_error_document_is_not_shared_as_a_first_edition() {
 }
 
 #[tokio::test]
+async fn a_link_follows_its_file_to_a_new_name() {
+    let (node, site) = linked("/a.csv", &table(50, 0)).await;
+    let files = format!("/api/v1/datasets/{}/files", dataset(&node).await.summary.id);
+    let names = async || Vec::from_iter(dataset(&node).await.files.into_iter().map(|it| it.name));
+    let name = names().await.remove(0);
+    write(&node, "POST", &format!("{files}?name=b.csv&replaces={name}"), CSV, &table(50, 0)).await;
+
+    site.serve("/a.csv", CSV, table(51, 0));
+    read(&node.link_reader, begin().after(DAY)).await;
+    assert_eq!(names().await, ["b.csv"]);
+    assert_eq!(rows(&node).await["total"], 51);
+
+    // A person's own edition is not replaced, and the link does not add its file beside it.
+    write(&node, "POST", &format!("{files}?name=c.csv&replaces=b.csv"), CSV, &table(52, 1)).await;
+    site.serve("/a.csv", CSV, table(53, 0));
+    for day in [3, 5] {
+        read(&node.link_reader, begin().after(DAY * day)).await;
+        assert_eq!(links(&node).await[0].state, LinkState::ByHand);
+        assert_eq!(names().await, ["c.csv"]);
+        turn(&node, true).await;
+    }
+}
+
+#[tokio::test]
 async fn a_link_is_fetched_again_after_its_held_edition_is_accepted_or_discarded() {
     let (node, site) = linked("/a.csv", &table(50, 0)).await;
     site.serve("/a.csv", CSV, table(10, 0));

@@ -86,7 +86,7 @@ fn list(ui: &AdminUi<'_>, jobs: &[Job], first: usize) -> Markup {
 fn row(ui: &AdminUi<'_>, job: &Job) -> Markup {
     html! { li {
         div { (summary(ui, job)) }
-        (ui.link_button(&ui.path_with(PATH, [("id", &*job.id)]), msg::OPEN, &job.definition.label()))
+        (ui.link_button(&ui.path_with(PATH, [("id", &*job.id)]), msg::OPEN, &job.label()))
     } }
 }
 
@@ -104,7 +104,7 @@ pub(super) fn of_dataset(ui: &AdminUi<'_>, all: &[Job], dataset: EntityId) -> Ma
 
 fn summary(ui: &AdminUi<'_>, job: &Job) -> Markup {
     let dataset = &job.definition.dataset;
-    let file = job.definition.label();
+    let file = job.label();
     html! {
         a href=(ui.path(&format!("/dataset/{dataset}"))) { (job.title) } ": " (file)
         div {
@@ -212,7 +212,7 @@ fn typed(fields: &auth::Fields) -> NewJob {
 
 fn one(ui: &AdminUi<'_>, job: &Job, log: &JobLog, refused: Option<&(NewJob, JobError)>) -> Markup {
     let id = &job.id;
-    let file = job.definition.label();
+    let file = job.label();
     let shown = refused.map_or(&job.definition, |(typed, _)| typed);
     let is_removed = job.last_run.as_ref().and_then(Reason::of_run) == Some(Reason::Removed);
     let has_removed_file =

@@ -8,6 +8,7 @@ use dela_http::App;
 use dela_http::error::ApiError;
 use dela_http::request::run_to_completion;
 use dela_protocol::api::TrashedFile;
+use dela_protocol::id::EntityId;
 use maud::{Markup, html};
 
 use super::AdminUi;
@@ -28,6 +29,13 @@ pub(super) const TEXT: Words = words(
 const EMPTY: Words = words("Papperskorgen är tom.", "The trash is empty.");
 const UNNAMED: Words = words("Fil utan känt namn", "Unnamed file");
 const RESTORE: Words = words("Publicera igen", "Publish again");
+const RESTORE_ALL: Words =
+    words("Publicera igen med alla filer", "Publish again with all its files");
+const RESTORE_ONLY: Words = words("Publicera bara den här filen", "Publish only this file");
+const LEFT_TOGETHER: Words = words(
+    "De här filerna avpublicerades tillsammans med datamängden:",
+    "These files were unpublished together with the dataset:",
+);
 const DELETE: Words = words("Radera", "Delete");
 const DELETE_FOR_GOOD: Words = words("Ja, radera för gott", "Yes, delete permanently");
 const DELETE_TEXT: Words = words(
@@ -35,6 +43,10 @@ const DELETE_TEXT: Words = words(
     "All its editions will be deleted. This cannot be undone.",
 );
 const RESTORED: Words = words("Filen är publicerad igen.", "The file is published again.");
+const ALL_RESTORED: Words = words(
+    "Datamängden är publicerad igen, med alla filer.",
+    "The dataset is published again, with all its files.",
+);
 const DELETED: Words = words("Filen är raderad.", "The file has been deleted.");
 const HAS_FINDINGS: Words = words(
     "Filen kan innehålla personnummer eller dolt innehåll. Ladda ner den och kontrollera den först.",
@@ -56,12 +68,26 @@ const NAME_TAKEN: Words = words(
 pub(super) async fn list(app: App, signed: SignedIn) -> Response {
     let (done, id) = (signed.param("done"), signed.param("id"));
     let publisher = app.publisher.clone();
-    signed.show(app, move |_, ui| Ok(page(ui, &publisher.trash()?.files, &done, &id))).await
+    let show = move |_: &_, ui: &AdminUi<'_>| {
+        let mut groups = publisher.trashed_datasets()?;
+        groups.retain(|(_, entries)| entries.len() > 1);
+        Ok(page(ui, &publisher.trash()?.files, &groups, &done, &id))
+    };
+    signed.show(app, show).await
 }
 
-fn page(ui: &AdminUi<'_>, files: &[TrashedFile], done: &str, id: &str) -> Markup {
+/// `groups` has the datasets that left with several files, and the ids of those.
+fn page(
+    ui: &AdminUi<'_>,
+    files: &[TrashedFile],
+    groups: &[(EntityId, Vec<String>)],
+    done: &str,
+    id: &str,
+) -> Markup {
+    let failure = |of: &str| if of == id { done } else { "" };
     let success = match done {
         "restored" => Some(RESTORED),
+        "all-restored" => Some(ALL_RESTORED),
         "deleted" => Some(DELETED),
         _ => None,
     };
@@ -69,7 +95,15 @@ fn page(ui: &AdminUi<'_>, files: &[TrashedFile], done: &str, id: &str) -> Markup
         h1 { (ui.text(NAME)) }
         @if let Some(text) = success { (ui.success(text)) }
         p { (ui.text(if files.is_empty() { EMPTY } else { TEXT })) }
-        @for file in files { (entry(ui, file, if file.id == id { done } else { "" })) }
+        @for (dataset, ids) in groups {
+            @let own: Vec<_> = ids.iter().filter_map(|id| files.iter().find(|it| it.id == *id)).collect();
+            @let dataset = dataset.to_string();
+            (group(ui, &dataset, &own, failure(&dataset)))
+        }
+        @for file in files {
+            @let is_grouped = groups.iter().any(|(_, ids)| ids.contains(&file.id));
+            (entry(ui, file, is_grouped, failure(&file.id)))
+        }
     };
     ui.around(ui.text(NAME), PATH, &main)
 }
@@ -109,14 +143,41 @@ fn reason(file: &TrashedFile) -> Words {
     }
 }
 
-fn entry(ui: &AdminUi<'_>, file: &TrashedFile, failure: &str) -> Markup {
-    let name = file.name.as_deref().unwrap_or(ui.text(UNNAMED));
-    let failure_text = match failure {
+/// Shows why a restore has failed, if it has.
+fn failure_message(ui: &AdminUi<'_>, failure: &str) -> Markup {
+    let text = match failure {
         "findings" => Some(HAS_FINDINGS),
         "restricted" => Some(STILL_RESTRICTED),
         "taken" => Some(NAME_TAKEN),
         _ => None,
     };
+    html! { @if let Some(text) = text { p.error role="alert" { "⚠ " (ui.text(text)) } } }
+}
+
+/// Shows a dataset, with the one action that brings back all its files.
+fn group(ui: &AdminUi<'_>, dataset: &str, files: &[&TrashedFile], failure: &str) -> Markup {
+    let title = files.iter().find_map(|file| file.title.as_deref()).unwrap_or(dataset);
+    let names: Vec<&str> = files.iter().filter_map(|file| file.name.as_deref()).collect();
+    html! {
+        section.preview id={ "file-" (dataset) } tabindex="-1" {
+            h2 { (title) }
+            p { (ui.text(LEFT_TOGETHER)) " " (names.join(", ")) }
+            (failure_message(ui, failure))
+            (ui.form("/share/trash/restore", &[("id", &dataset)], &html! {
+                @if failure == "findings" {
+                    (ui.checkbox("anyway", "anyway", msg::PUBLISH_ANYWAY, false))
+                }
+                p.buttons {
+                    button.button type="submit" { (ui.text(RESTORE_ALL)) span.hidden { " " (title) } }
+                }
+            }))
+        }
+    }
+}
+
+fn entry(ui: &AdminUi<'_>, file: &TrashedFile, is_grouped: bool, failure: &str) -> Markup {
+    let name = file.name.as_deref().unwrap_or(ui.text(UNNAMED));
+    let restore = if is_grouped { RESTORE_ONLY } else { RESTORE };
     html! {
         section.preview id={ "file-" (file.id) } tabindex="-1" {
             h2 { (name) }
@@ -127,14 +188,14 @@ fn entry(ui: &AdminUi<'_>, file: &TrashedFile, failure: &str) -> Markup {
                 @if !file.columns.is_empty() { " · " (file.columns.join(", ")) }
             }
             p { (ui.text(reason(file))) }
-            @if let Some(text) = failure_text { p.error role="alert" { "⚠ " (ui.text(text)) } }
+            (failure_message(ui, failure))
             (ui.form("/share/trash/restore", &[("id", &file.id)], &html! {
                 @if failure == "findings" {
                     (ui.checkbox("anyway", "anyway", msg::PUBLISH_ANYWAY, false))
                 }
                 p.buttons {
                     @if file.dataset.is_some() {
-                        button.button type="submit" { (ui.text(RESTORE)) span.hidden { " " (name) } } " "
+                        button.button type="submit" { (ui.text(restore)) span.hidden { " " (name) } } " "
                     }
                     @let href = ui.path_with("/share/trash/file", [("id", file.id.as_str())]);
                     (ui.link_button(&href, general::DOWNLOAD, &name))
@@ -159,25 +220,30 @@ pub(super) async fn download(app: App, signed: SignedIn, request: Request) -> Pa
     Ok(app.send_trashed(&signed.param("id"), request).await?)
 }
 
-/// Shares a file again.
+/// Shares a file again, or all that left with a dataset.
 pub(super) async fn restore(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let (language, id) = (signed.language(), fields.one("id").to_owned());
     let anyway = fields.one("anyway") == "yes";
     let request = RecoverRequest { dataset: None, name: None, anyway, language };
     let entry = id.clone();
     let outcome = run_to_completion(async move {
-        match app.publisher.recover_trashed(&entry, request).await {
+        match app.publisher.recover_trashed(&entry, request.clone()).await {
+            Ok(report) if report.more.restored_files.len() > 1 => Ok("all-restored"),
             Ok(_) => Ok("restored"),
             Err(TrashError::Publish(PublishError::Sensitive { .. }) | TrashError::PersonalData) => {
                 Ok("findings")
             }
-            Err(TrashError::Publish(PublishError::Dataset { .. })) => Ok("restricted"),
+            Err(TrashError::Publish(PublishError::Dataset { .. }))
+                if app.publisher.is_closed_to(&entry, &request).await =>
+            {
+                Ok("restricted")
+            }
             Err(TrashError::NameTaken(_)) => Ok("taken"),
             Err(error) => Err(ApiError::from(error)),
         }
     });
     match outcome.await? {
-        "restored" => redirect(language, PATH, [("done", "restored")], ""),
+        done @ ("restored" | "all-restored") => redirect(language, PATH, [("done", done)], ""),
         done => redirect(language, PATH, [("done", done), ("id", &id)], &format!("file-{id}")),
     }
 }

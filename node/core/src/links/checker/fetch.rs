@@ -16,6 +16,7 @@ use dela_catalogue::fetch::{Answer, Document, FetchError, Request, Validators};
 use dela_catalogue::links::LeadsTo;
 use dela_files::{Draft, Files};
 use dela_os::atomic_file::read_prefix;
+use dela_protocol::id::FileId;
 use dela_protocol::time::Timestamp;
 use dela_tables::collect::{Collected, Task};
 
@@ -48,6 +49,8 @@ pub(crate) struct LinkRequest {
     pub(crate) files: Files,
     /// The link's state before this check.
     pub(crate) entry: LinkEntry,
+    /// Its last file that was published.
+    pub(crate) delivered: Option<FileId>,
     pub(crate) links: Links,
     pub(crate) now: Timestamp,
     /// Receives the number of bytes that were downloaded.

@@ -1,15 +1,12 @@
 //! Submits a link's file as an edition, and converts the result to the outcome of the link check.
-//!
-//! Invariant: a fetched file is recorded before it is signed, so after a crash it is still known to
-//! have come from a link.
 
 use std::time::Duration;
 
 use dela_catalogue::fetch::Validators;
 use dela_catalogue::language::Language;
+use dela_dataset::Origin;
 use dela_files::Received;
 use dela_protocol::api::LinkState;
-use dela_protocol::id::EntityId;
 use dela_protocol::limits::EDITIONS_PER_FILE_MAX;
 use dela_protocol::time::Timestamp;
 use dela_tables::schema::TableSchema;
@@ -17,10 +14,9 @@ use dela_tables::schema::TableSchema;
 use crate::links::Links;
 use crate::links::entry::{CheckOutcome, DeclaredLink, LinkEntry, SharedLinkFile};
 use crate::links::paging::is_paged;
-use crate::links::succession::FormerFile;
 use crate::publish::{
-    CommitError, EditionOptions, EditionSource, HeldEdition, LinkedFile, PublishError, Publisher,
-    Submitter, Supplier, Verdict, blocking,
+    CommitError, EditionOptions, EditionSource, FileOwner, LinkedFile, PublishError, Publisher,
+    Submitter,
 };
 
 /// A file that a link has delivered.
@@ -33,10 +29,6 @@ pub(crate) struct FetchedFile {
     pub(super) joined: Option<TableSchema>,
 }
 
-pub(super) fn linked_file(dataset: EntityId, file: &FormerFile) -> LinkedFile {
-    LinkedFile { dataset, name: file.name.clone(), editions: file.editions.clone() }
-}
-
 /// Shares a fetched file, unless it is unchanged, early or held.
 pub(super) async fn share(
     publisher: &Publisher,
@@ -47,22 +39,24 @@ pub(super) async fn share(
     now: Timestamp,
 ) -> Result<CheckOutcome, CommitError> {
     let FetchedFile { received, media_type, validators, joined } = fetched;
-    let (DeclaredLink { dataset, file_name: name, address, .. }, file) =
-        (entry.wanted.clone(), received.file);
+    let DeclaredLink { dataset, file_name: link_name, address, .. } = entry.wanted.clone();
+    let own = publisher.linked_file(dataset, &link_name, Some(received.file)).await?;
+
     let submitter = if entry.is_listed() { Submitter::ListedLink } else { Submitter::Link };
-    let mut options = EditionOptions::new(Some(dataset), &name, submitter, Language::English);
-    (options.media_type, options.is_paged) = (media_type, joined.is_none() && is_paged(&address));
+    let mut options = EditionOptions::new(Some(dataset), &own.name, submitter, Language::English);
+    options.origin = Origin::Link { name: link_name.clone() };
+    options.media_type = media_type;
+    options.is_paged = joined.is_none() && is_paged(&address);
     options.declared = joined;
     options.is_public_link = is_public;
-    let mut own = LinkedFile { dataset, name: name.clone(), editions: entry.ours.clone() };
+
     let was_shared = entry.shared_at.is_some();
-    if was_shared && entry.ours.first() == Some(&file) {
-        if entry.is_held() {
-            let is_superseded = move |it: &HeldEdition| it.dataset == dataset && it.name == name;
-            publisher.drop_held(is_superseded).await?;
+    if was_shared && own.delivered == Some(received.file) {
+        if let Some(held) = own.held {
+            publisher.discard_held(dataset, &own.name, held).await?;
         }
         // Earlier releases shared a page without marking it.
-        if options.is_paged && publisher.supplier(own).await? == Supplier::Link {
+        if options.is_paged && own.owner == FileOwner::Link {
             publisher.commit(publisher.prepare(EditionSource::Current, options).await?).await?;
         }
         return Ok(CheckOutcome::Unchanged(Some(validators)));
@@ -71,17 +65,13 @@ pub(super) async fn share(
     if !entry.is_listed() && !entry.may_share(now) {
         return Ok(CheckOutcome::Early);
     }
-    if let Some(former) = entry.former.as_ref().filter(|_| !was_shared) {
-        if former.name == name {
-            own.editions.extend(&former.editions);
-        } else if former.continues
-            && publisher.supplier(linked_file(dataset, former)).await? == Supplier::Link
-            && publisher.supplier(own.clone()).await? == Supplier::Nobody
-        {
-            options.file.replaces = Some(former.name.clone());
-        }
+
+    if let Some(former) = continued_file(publisher, entry, &own).await? {
+        options.name.clone_from(&link_name);
+        options.file.replaces = Some(former);
     }
-    let plan = publisher.prepare(EditionSource::New(received), options).await?;
+    let name = options.name.clone();
+    let mut plan = publisher.prepare(EditionSource::New(received), options).await?;
     if entry.is_listed()
         && let Some(finding) = plan.file.contents.findings.first()
     {
@@ -96,21 +86,33 @@ pub(super) async fn share(
         .is_listed()
         .then(|| concerns.collect::<Vec<_>>().join(" "))
         .filter(|text| !text.is_empty());
-    if plan.verdict()? == Verdict::Publish {
-        let (links, id) = (links.clone(), entry.id.clone());
-        let note = move || links.update(&id, |entry| entry.will_share(file));
-        blocking(move || note().map_err(PublishError::Disk)).await?;
-        own.editions.push(file);
-    }
+    plan.verdict()?;
+
     // Half of the room is for earlier editions.
     let has_room = !entry.is_listed() && links.room() > links.inner.bytes_max / 2;
-    let editions_max = if has_room { EDITIONS_PER_FILE_MAX } else { 1 };
-    let is_new = publisher.commit_linked(plan, own, was_shared, editions_max).await?;
+    plan.file.editions_max = if has_room { EDITIONS_PER_FILE_MAX } else { 1 };
+    let is_new = publisher.commit_linked(plan, (dataset, &link_name), was_shared).await?;
     if entry.former.is_some() {
         links.refresh();
     }
-    let bytes = publisher.bytes_of(dataset, &name).await.unwrap_or_default();
-    Ok(CheckOutcome::Shared(SharedLinkFile { file, is_new, bytes, validators, warning }))
+    let bytes = publisher.blocking(move |this| Ok(this.bytes_of(dataset, &name))).await?;
+    Ok(CheckOutcome::Shared(SharedLinkFile { is_new, bytes, validators, warning }))
+}
+
+/// Returns the name of an earlier link's file, if the first file of this link is its next edition.
+async fn continued_file(
+    publisher: &Publisher,
+    entry: &LinkEntry,
+    own: &LinkedFile,
+) -> Result<Option<String>, PublishError> {
+    let Some(former) = &entry.former else { return Ok(None) };
+    if entry.shared_at.is_some() || !former.continues || former.name == entry.wanted.file_name {
+        return Ok(None);
+    }
+    let earlier = publisher.linked_file(entry.wanted.dataset, &former.name, None).await?;
+    // A held first file has already made the earlier file its own.
+    let has_no_other = own.owner == FileOwner::Nobody || own.name == earlier.name;
+    Ok((earlier.owner == FileOwner::Link && has_no_other).then_some(earlier.name))
 }
 
 /// Returns the outcome for a fetched file that was not shared, or the error if it is this node's.

@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 
 use dela_catalogue::compose::draft::{Draft, Existing, PublisherFields, with_publisher};
-use dela_os::{atomic_file, disk};
+use dela_dataset::Event;
 use dela_protocol::agency::profile_iri;
 use dela_protocol::description::Description;
 use dela_protocol::edition::{DataFile, Editions};
@@ -140,10 +140,10 @@ impl Publisher {
         if draft == *existing.draft() {
             return Ok(None);
         }
-        let store =
-            || self.states.update(&editions.dataset, |state| state.filled_in.clone_from(&next));
-        // A removal must also work on a full disk.
-        disk::with_reserve(atomic_file::folder_of(&self.states.0), store)?;
+        // A removal must also work on a full disk, so the state is stored after the publication.
+        let last_fields = self.own_files.states.read(editions.dataset).last_fields.clone();
+        self.own_files
+            .note_in_memory(editions.dataset, Event::NoteFields { last_fields, filled_in: next })?;
         // A person's own value may contradict the new one, as a period that would end before it begins.
         Ok(existing.edited(&draft, None).ok())
     }
@@ -158,8 +158,7 @@ impl Publisher {
 
         for editions in lists {
             let id = editions.dataset;
-            // A guard that cannot be read is a problem of its own, and must not stop a removal.
-            let filled_in = self.states.read(&id).unwrap_or_default().filled_in;
+            let filled_in = self.own_files.states.read(id).filled_in.clone();
             if filled_in.is_empty() || self.shares.keeper(&id).is_some() {
                 continue;
             }

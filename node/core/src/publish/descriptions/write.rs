@@ -14,6 +14,7 @@ use dela_catalogue::compose::ComposeError;
 use dela_catalogue::compose::changes;
 use dela_catalogue::compose::patch::Editor;
 use dela_catalogue::vocabulary::{self, is_restricted};
+use dela_dataset::Event;
 use dela_protocol::api::{
     ChangeKind, DatasetPatch, DescriptionChanges, EditionReport, Extended, NewDataset,
     NewDatasetDetails, PropertyValue, PublishReport,
@@ -26,7 +27,6 @@ use dela_protocol::record::{RecordKind, Statement};
 
 use super::{identity_numbers, losses, messages, other_publisher, plan};
 use crate::publish::community::specifications::with_conforms_to;
-use crate::publish::dataset_states::DatasetState;
 use crate::publish::transaction::ends_files;
 use crate::publish::{
     CommitError, EditionPlan, Precondition, PublishError, Publisher, refuse_errors, refused,
@@ -301,11 +301,8 @@ impl Publisher {
     ) -> Result<(), PublishError> {
         self.blocking(move |this| {
             let filled_in = follows_files.then(|| this.values_of_files(&id)).transpose()?;
-            let change = |state: &mut DatasetState| {
-                state.last_fields = hash;
-                state.filled_in = filled_in.unwrap_or_default();
-            };
-            Ok(this.states.update(&id, change)?)
+            let filled_in = filled_in.unwrap_or_default();
+            this.own_files.note(id, Event::NoteFields { last_fields: hash, filled_in })
         })
         .await
     }
@@ -313,7 +310,7 @@ impl Publisher {
     /// Returns whether the dataset's last request with fields and a file had the same fields.
     fn is_repeated(&self, change: &EntryChange) -> Result<bool, PublishError> {
         let Some(hash) = change.fields_hash()? else { return Ok(false) };
-        Ok(self.states.read(&change.entry(&self.index.own()))?.last_fields == Some(hash))
+        Ok(self.own_files.states.read(change.entry(&self.index.own())).last_fields == Some(hash))
     }
 
     /// Returns the kind and the description of a published entry, even a hidden one. Reads the disk.
@@ -359,8 +356,7 @@ impl Publisher {
             (EntryChange::Fields(mut fields), None) => {
                 let rights = &mut fields.details.access_rights;
                 if rights.as_ref().is_none_or(|text| text.trim().is_empty()) {
-                    *rights =
-                        self.states.read(&fields.id).map_err(PublishError::from)?.withdrawn_rights;
+                    *rights = self.own_files.states.read(fields.id).withdrawn_rights.clone();
                 }
                 fields.merged(None)?
             }

@@ -3,29 +3,26 @@
 //! [`PublishGuard::commit`] has the whole path. `prepare` has read, redacted and checked the file.
 //!
 //! Invariants:
-//! - Nothing is signed before its bytes are durable.
 //! - A dataset's description, its schemas and its editions are signed in one publication.
 //! - The findings are determined again under the publishing lock, so no other upload evades them.
-//! - The limit on editions never deletes the last edition that had no concern.
 
 use std::collections::BTreeSet;
 
+use dela_dataset::Refusal;
 use dela_files::Condition;
 use dela_os::clock::now;
 use dela_protocol::api::{EditionReport, Extended, Finding, UploadNotices};
-use dela_protocol::edition::{DataFile, Editions};
+use dela_protocol::edition::Editions;
 use dela_protocol::id::{EntityId, FileId};
-use dela_protocol::limits::EDITIONS_PER_FILE_MAX;
 use dela_protocol::record::{Position, Statement};
 
 use super::file_warnings;
 use crate::files::uploads::UploadId;
 use crate::publish::grouping::{self, Arrival, Placed};
-use crate::publish::review::contracts::PublishedFile;
-use crate::publish::storage::own_files::{FileIntent, hashes};
+use crate::publish::state::{Change, list_files};
 use crate::publish::{
-    EditionPlan, HeldEdition, PublishError, PublishGuard, Publisher, ReadFile, Submitter,
-    UploadReport, Verdict, blocking, earlier_with_findings, in_language,
+    DatasetState, EditionPlan, HeldEdition, PublishError, PublishGuard, Publisher, UploadReport,
+    Verdict, earlier_with_findings, in_language, refused,
 };
 use crate::query::DatasetName;
 
@@ -135,6 +132,15 @@ impl Publisher {
     }
 }
 
+/// The result of publishing a plan, worked out beforehand.
+struct Preview {
+    report: UploadReport,
+    /// The statement that changes the dataset's multi-file tables.
+    grouping: Option<Statement>,
+    /// The earlier editions that would show what the plan hides.
+    superseded: BTreeSet<FileId>,
+}
+
 impl PublishGuard {
     /// Commits a plan together with `entry`, a new description of its dataset. Returns the report,
     /// and the position of the agency's catalogue.
@@ -151,296 +157,174 @@ impl PublishGuard {
             let report = Box::pin(self.repair_earlier(dataset, edition, plan)).await?;
             return Ok((report, self.position().await?));
         }
-        let plan = self.blocking(move |this| {
+        let checked = self.blocking(move |this| {
             // The dataset may have been marked since the plan was made.
             let is_link = plan.options.submitter.is_link();
             if !is_link && (plan.is_submitted || plan.options.redaction.is_some()) {
                 this.refuse_listed(&dataset)?;
             }
+            let state = this.own_files.follow(dataset)?;
+            if state.is_damaged && plan.is_submitted {
+                return Err(Refusal::Damaged.into());
+            }
             plan.check(&this.review, Some(dataset))?;
             this.redactor.check_rules(dataset, &plan)?;
-            Ok((this.attachment_after(dataset, &plan)?, plan))
+            Ok((this.attachment_after(dataset, &plan)?, state, plan))
         });
-        let (attachment, plan) = plan.await?;
+        let (attachment, state, plan) = checked.await?;
         let verdict = plan.verdict()?;
-        let placed = self.place(dataset, &plan).await?;
 
+        // A plan that cannot be published for another reason than its findings is not held either.
+        let before = state.clone();
+        let previewed =
+            self.blocking(move |this| Ok((this.preview(dataset, &before, &plan)?, plan)));
+        let (preview, plan) = previewed.await?;
         if verdict == Verdict::Hold && !plan.options.dry_run {
             let findings = plan.errors();
-            let held = Box::new(self.hold(dataset, plan).await?);
+            let held = Box::new(Box::pin(self.hold(dataset, plan)).await?);
             return Err(CommitError::Held { held, findings });
         }
 
-        let (report, superseded) = self.report(dataset, &plan, &placed).await?;
-        if plan.options.dry_run {
-            return Ok((report, self.position().await?));
+        let Preview { report, grouping, superseded } = preview.ok_or_else(|| plan.refusal())?;
+        if !plan.options.dry_run {
+            let mut change = Change::new(dataset, plan.events(&state, superseded.clone()));
+            change.statements = entry.into_iter().chain(attachment).chain(grouping).collect();
+            Box::pin(self.publish(change, plan, &superseded)).await?;
         }
-        let others = entry.into_iter().chain(attachment).chain(placed.statement).collect();
-        let position = Box::pin(self.publish(others, dataset, plan, superseded)).await?;
-        Ok((report, position))
+        Ok((report, self.position().await?))
     }
 
-    /// Signs a plan after `others`, and updates the unsigned state of its file. The `superseded`
-    /// editions move to the trash.
+    /// Signs a plan's events, and stores what its file's checks have learnt.
     async fn publish(
         &self,
-        others: Vec<Statement>,
-        dataset: EntityId,
+        mut change: Change,
         plan: EditionPlan,
-        superseded: BTreeSet<FileId>,
-    ) -> Result<Option<Position>, PublishError> {
-        let is_script = matches!(plan.options.submitter, Submitter::Program { .. });
-        let is_seen = !is_script && !plan.history.is_same_as(&plan.file.edition);
-        let mut doubtful = plan.next_doubtful();
-        if let Some(doubtful) = &mut doubtful {
-            doubtful.is_private |= superseded.contains(&doubtful.last_good);
-            // A script's change keeps its baseline until somebody reviews it.
-            if is_seen {
-                doubtful.baseline = None;
-            }
-        }
-        let published = PublishedFile {
-            dataset,
-            name: plan.file.name.clone(),
-            former_name: plan.file.replaces.clone(),
-            is_seen,
-            is_submitted: plan.is_submitted,
-            contract: plan.next_contract(),
-            doubtful,
-        };
-
-        // The link checker records its own files.
-        let hash = plan.file.edition.file;
-        let is_accepted_link = plan.is_linked && !plan.options.submitter.is_link();
-        let links = self.publisher.index.links().clone();
-        let name = published.name.clone();
-        if is_accepted_link {
-            let links = links.clone();
-            let name = name.clone();
-            blocking(move || Ok(links.update_file(&dataset, &name, |link| link.will_share(hash))?))
-                .await?;
-        }
-
-        let kept = published.doubtful.as_ref().map(|doubtful| doubtful.last_good);
-        let position = self.sign(others, dataset, plan.file, kept, superseded).await?;
-        self.blocking(move |this| this.review.record(&published)).await?;
-
-        if is_accepted_link {
-            let bytes = self.publisher.bytes_of(dataset, &name).await?;
-            blocking(move || {
-                links.update_file(&dataset, &name, |entry| entry.accept(hash, bytes, now()))?;
-                links.refresh();
-                Ok(())
-            })
-            .await?;
-        }
-        Ok(position)
-    }
-
-    /// Decides which multi-file table a planned file is a part of.
-    async fn place(&self, dataset: EntityId, plan: &EditionPlan) -> Result<Placed, PublishError> {
-        let mut editions = self.editions(dataset).await?;
-        let files_before = editions.files.len();
-        plan.file.enter(&mut editions)?;
-        let arrival = Arrival {
-            name: plan.file.name.clone(),
-            replaces: plan.file.replaces.clone(),
-            is_new_file: editions.files.len() > files_before,
-            membership: plan.options.membership.clone(),
-        };
-        self.blocking(move |this| grouping::place(this, &editions, &arrival)).await
-    }
-
-    /// Describes the result of signing a plan. Also returns the earlier editions that would show what
-    /// it hides.
-    async fn report(
-        &self,
-        dataset: EntityId,
-        plan: &EditionPlan,
-        placed: &Placed,
-    ) -> Result<(UploadReport, BTreeSet<FileId>), PublishError> {
-        let file = &plan.file;
-        let language = plan.options.language;
-        let mut editions = self.editions(dataset).await?;
-        let is_new = file.enter(&mut editions)?;
-
-        let hash = file.edition.file;
-        let former = file.replaces.clone().unwrap_or_else(|| file.name.clone());
-        // Without a schema, nothing shows that the new edition is redacted.
-        let schema = is_new.then(|| file.contents.schema.clone().unwrap_or_default());
-        let listed = editions.files.into_iter().find(|listed| listed.name == file.name);
-        let listed = listed.ok_or_else(|| PublishError::NoFile(file.name.clone()))?;
-        let checked = self.blocking(move |this| {
-            let superseded = this.redactor.revealing_after(dataset, &former, &listed, schema)?;
-            let mut flagged = earlier_with_findings(&this.files, &listed);
-            flagged.retain(|edition| !superseded.contains(edition));
-            Ok((this.files.condition(&hash) == Condition::Intact, flagged, superseded))
-        });
-        let (was_intact, editions_with_findings, superseded) = checked.await?;
-
-        let mut more = UploadNotices::default();
-        more.repaired = !(is_new || was_intact || plan.options.dry_run);
-        more.warnings = plan.warnings();
-        more.warnings.extend(file_warnings::like_files(&file.name, &placed.apart_from, language));
-        more.part_of.clone_from(&placed.table);
-        let remains = |one| file_warnings::earlier_findings(dataset, &file.name, one, language);
-        more.warnings.extend(editions_with_findings.iter().map(remains));
-        more.editions_with_findings = editions_with_findings;
-        more.warnings.extend(file_warnings::superseded(&file.name, superseded.len(), language));
-
-        let no_table = file.contents.refusal.as_ref();
-        let no_table = no_table.map(|refusal| in_language(&refusal.message, language));
-        let name = file.name.clone();
-        let edition = file.edition.clone();
-        let base = EditionReport { dataset, name, is_new, edition, no_table };
-        Ok((Extended { base, more }, superseded))
-    }
-
-    async fn hold(
-        &self,
-        dataset: EntityId,
-        plan: EditionPlan,
-    ) -> Result<HeldEdition, PublishError> {
-        let concerns = plan.all_concerns();
-        let EditionPlan { file, options, joining, is_linked, interruption, .. } = plan;
-        let mut held = HeldEdition {
-            dataset,
-            name: file.name.clone(),
-            edition: file.submitted().file,
-            bytes: file.submitted().bytes,
-            media_type: file.edition.media_type.clone(),
-            replaces: file.replaces.clone(),
-            is_original: file.redacted.is_some(),
-            series: options.series,
-            membership: options.membership,
-            is_linked,
-            is_stored: true,
-            concerns,
-            review: interruption,
-            since: file.edition.issued_at,
-            known_editions: Vec::new(),
-            known_removal: Some(self.publisher.own_files.latest_removal()),
-            is_paged: options.is_paged,
-            schemas: options.file.schemas,
-            declared: options.declared,
-            conforms_to: joining.iris,
-        };
-
-        let rules = file.rules.clone();
-        let upload = file.into_submitted().draft;
-        self.blocking(move |this| {
-            if rules.is_changed {
-                this.redactor.save_rules(dataset, &[(&held.name, &rules.after)])?;
-            }
-            held.known_editions = this.review.shared_editions(&held)?;
-            let held = this.held.hold(held, upload.path())?;
-            upload.forget();
-            Ok(held)
-        })
-        .await
-    }
-
-    /// Takes earlier editions off a file's list, once the trash has them.
-    async fn supersede(
-        &self,
-        editions: &mut Editions,
-        file: &mut ReadFile,
-        signed: &Editions,
-        superseded: BTreeSet<FileId>,
-        kept: Option<FileId>,
+        superseded: &BTreeSet<FileId>,
     ) -> Result<(), PublishError> {
-        for listed in editions.files.iter_mut().filter(|listed| listed.name == file.name) {
-            listed.editions.retain(|edition| !superseded.contains(&edition.file));
-        }
+        let dataset = change.dataset;
+        let contract = plan.next_contract();
+        // The link checker records its own files.
+        let is_accepted_link = plan.is_linked && !plan.options.submitter.is_link();
+        let mut file = plan.file;
+        let name = file.name.clone();
+
         // Even the number of rows that have left may be confidential.
         if let Some(schema) = &mut file.contents.schema {
             schema.changes.take_if(|changes| superseded.contains(&changes.since));
         }
+        change.files.push(file);
+        self.transact(vec![change]).await?;
 
-        let former = file.replaces.as_ref().unwrap_or(&file.name);
-        let before = signed.files.iter().filter(|listed| listed.name == *former);
-        let mut private: Vec<_> = before.flat_map(|listed| listed.editions.clone()).collect();
-        private.retain(|edition| superseded.contains(&edition.file));
-        let private = DataFile { name: file.name.clone(), editions: private };
-        let dataset = signed.dataset;
-        self.blocking(move |this| this.own_files.trash_superseded(dataset, &private, kept)).await
+        self.blocking(move |this| {
+            let state = this.own_files.states.read(dataset);
+            let Some(file) = state.file(&name) else { return Ok(()) };
+            this.review.save_contract(dataset, file.key, &contract)?;
+            this.redactor.end_loss(dataset)?;
+
+            if is_accepted_link && let Some(link) = &file.link {
+                let bytes = this.bytes_of(dataset, &name);
+                let links = this.index.links();
+                links.update_file(&dataset, &link.name, |entry| entry.accept(bytes, now()))?;
+                links.refresh();
+            }
+            Ok(())
+        })
+        .await
     }
 
-    /// Stores a file and signs it, after `others`. The edition `kept` outlasts the limit on editions.
-    async fn sign(
+    /// Returns the statement that keeps a file in its multi-file table under a new name.
+    pub(in crate::publish) async fn regroup(
         &self,
-        others: Vec<Statement>,
         dataset: EntityId,
-        mut file: ReadFile,
-        kept: Option<FileId>,
-        superseded: BTreeSet<FileId>,
-    ) -> Result<Option<Position>, PublishError> {
-        let signed = self.editions(dataset).await?;
-        let mut editions = signed.clone();
-        file.enter(&mut editions)?;
-        limit_editions(&mut editions, &signed, &file, kept);
-        if !superseded.is_empty() {
-            self.supersede(&mut editions, &mut file, &signed, superseded, kept).await?;
+        from: String,
+        to: String,
+    ) -> Result<Option<Statement>, PublishError> {
+        let mut editions = self.editions(dataset).await?;
+        for file in editions.files.iter_mut().filter(|file| file.name == from) {
+            file.name.clone_from(&to);
         }
+        let arrival =
+            Arrival { name: to, replaces: Some(from), is_new_file: false, membership: None };
+        self.blocking(move |this| Ok(grouping::place(this, &editions, &arrival)?.statement)).await
+    }
+}
 
-        let expired: BTreeSet<FileId> = &hashes(&signed.files) - &hashes(&editions.files);
-        if let Some(dropped) = dropped_editions(&signed, &editions, &file) {
-            self.blocking(move |this| Ok(this.storage.note_expired(dataset, &dropped)?)).await?;
-        }
-        let uploaded = file.is_uploaded.then_some(file.edition.file);
-        let intent = FileIntent { released: expired, uploaded };
-        let schemas = self.schemas_statement(&editions, core::slice::from_ref(&file)).await?;
-
-        // The rules come before the edition, which would otherwise show them as lost.
-        let name = file.name.clone();
-        let rules = file.rules.after.clone();
-        self.blocking(move |this| this.redactor.save_rules(dataset, &[(&name, &rules)])).await?;
-        // Stored even if nothing is signed: the bytes on the disk may be lost or damaged.
-        let upload = self.store(file).await?;
-        let editions = (editions != signed).then(|| editions.statement());
-
-        // The schemas come first, so that no node reads the new edition without them.
-        let statements: Vec<_> = others.into_iter().chain(schemas).chain(editions).collect();
-        let position = if statements.is_empty() {
-            let tidy = move |Publisher { own_files, .. }: &Publisher| {
-                own_files.delete_unused(&own_files.update(&dataset, &intent)?)
+impl Publisher {
+    /// Returns `None` if the plan's redaction rules are lost. Reads the disk.
+    fn preview(
+        &self,
+        dataset: EntityId,
+        state: &DatasetState,
+        plan: &EditionPlan,
+    ) -> Result<Option<Preview>, PublishError> {
+        let file = &plan.file;
+        let after =
+            match self.own_files.preview(dataset, state, plan.events(state, BTreeSet::new())) {
+                Err(Refusal::NotRedacted(_)) if file.rules.after.is_lost => return Ok(None),
+                Err(Refusal::NameTaken(name)) => {
+                    return Err(refused(
+                        format!("the dataset has both \"{name}\" and \"{}\"", plan.present_name()),
+                        "share the file under another name, or remove one of the two first",
+                    ));
+                }
+                after => after?,
             };
-            self.blocking(tidy).await?;
-            self.position().await?
-        } else {
-            Some(self.send_with(statements, intent).await?.position)
+        let signed = self.own_files.signed(&dataset)?;
+        let editions = Editions { dataset, files: list_files(state, &after, &signed, &[file])? };
+
+        let arrival = Arrival {
+            name: file.name.clone(),
+            replaces: file.replaces.clone(),
+            is_new_file: editions.files.len() > signed.len(),
+            membership: plan.options.membership.clone(),
         };
-        upload.forget();
-        self.blocking(move |this| this.own_files.drop_recovered(&dataset)).await?;
-        Ok(position)
+        let placed = grouping::place(self, &editions, &arrival)?;
+
+        let listed = editions.files.iter().find(|listed| listed.name == file.name);
+        let listed = listed.ok_or_else(|| PublishError::NoFile(file.name.clone()))?;
+        // Without a schema, nothing shows that the new edition is redacted.
+        let is_new = !plan.history.is_same_as(&file.edition);
+        let schema = is_new.then(|| file.contents.schema.clone().unwrap_or_default());
+        let superseded =
+            self.redactor.revealing_after(dataset, plan.present_name(), listed, schema)?;
+        let mut flagged = earlier_with_findings(&self.files, listed);
+        flagged.retain(|edition| !superseded.contains(edition));
+
+        let mut report = report(dataset, plan, &placed, flagged, superseded.len());
+        report.more.repaired = !is_new
+            && !plan.options.dry_run
+            && self.files.condition(&file.edition.file) != Condition::Intact;
+        Ok(Some(Preview { report, grouping: placed.statement, superseded }))
     }
 }
 
-/// Returns a file with only the editions that it has lost to a new one, if there are any.
-fn dropped_editions(before: &Editions, after: &Editions, file: &ReadFile) -> Option<DataFile> {
-    let former_name = file.replaces.as_ref().unwrap_or(&file.name);
-    let mut dropped = before.files.iter().find(|listed| listed.name == *former_name)?.clone();
-    let kept = &after.files.iter().find(|listed| listed.name == file.name)?.editions;
-    dropped.editions.retain(|old| kept.iter().all(|edition| edition.file != old.file));
-    (!dropped.editions.is_empty()).then_some(dropped)
-}
+/// Describes the result of signing a plan.
+fn report(
+    dataset: EntityId,
+    plan: &EditionPlan,
+    placed: &Placed,
+    editions_with_findings: Vec<FileId>,
+    superseded_count: usize,
+) -> UploadReport {
+    let file = &plan.file;
+    let language = plan.options.language;
 
-/// Drops the oldest editions of a file that exceed its limit, except the edition `kept`.
-fn limit_editions(
-    editions: &mut Editions,
-    before: &Editions,
-    file: &ReadFile,
-    kept: Option<FileId>,
-) {
-    let Some(entered) = editions.files.iter_mut().find(|one| one.name == file.name) else { return };
-    entered.editions.truncate(file.editions_max);
-    let mut earlier = before.files.iter().flat_map(|one| &one.editions);
-    if let Some(kept) = earlier.find(|edition| Some(edition.file) == kept)
-        && entered.editions.iter().all(|edition| edition.file != kept.file)
-    {
-        entered.editions.truncate(EDITIONS_PER_FILE_MAX - 1);
-        entered
-            .editions
-            .push(dela_protocol::edition::Edition { tables: Vec::new(), ..kept.clone() });
-    }
+    let mut more = UploadNotices::default();
+    more.warnings = plan.warnings();
+    more.warnings.extend(file_warnings::like_files(&file.name, &placed.apart_from, language));
+    more.part_of.clone_from(&placed.table);
+    let remains = |one| file_warnings::earlier_findings(dataset, &file.name, one, language);
+    more.warnings.extend(editions_with_findings.iter().map(remains));
+    more.editions_with_findings = editions_with_findings;
+    more.warnings.extend(file_warnings::superseded(&file.name, superseded_count, language));
+
+    let no_table = file.contents.refusal.as_ref();
+    let base = EditionReport {
+        dataset,
+        name: file.name.clone(),
+        is_new: !plan.history.is_same_as(&file.edition),
+        edition: file.edition.clone(),
+        no_table: no_table.map(|refusal| in_language(&refusal.message, language)),
+    };
+    Extended { base, more }
 }

@@ -153,6 +153,19 @@ pub(crate) fn from_backup(name: &str, language: Language) -> Finding {
     finding("from-backup", name, message.text(language).to_owned(), words("", ""), remedy, language)
 }
 
+/// The warning that a dataset has returned with only one of its files.
+pub(crate) fn left_in_trash(dataset: EntityId, names: &[String], language: Language) -> Finding {
+    let message = words(
+        "Datamängden är publicerad igen, men dessa filer ligger kvar i papperskorgen:",
+        "The dataset is published again, but these files are still in the trash:",
+    );
+    let message = format!("{} {}", message.text(language), names.join(", "));
+    let remedy = words("återställ dem också", "restore them too");
+    let mut warning = finding("left-in-trash", "", message, words("", ""), remedy, language);
+    warning.remedy = format!("{}: `dela trash restore {}`", warning.remedy, dataset.short());
+    warning
+}
+
 /// The warning that an upload has the bytes of a lost earlier edition, and so only repairs that.
 pub(crate) fn only_repaired(name: &str, language: Language) -> Finding {
     let message = words(

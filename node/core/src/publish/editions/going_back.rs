@@ -51,7 +51,7 @@ impl Publisher {
         language: Language,
     ) -> Result<UploadReport, CommitError> {
         let mut options = EditionOptions::new(Some(dataset), name, Submitter::Reviewer, language);
-        if let Some(former) = self.former_name(dataset, edition).await? {
+        if let Some(former) = self.former_name(dataset, name, edition).await? {
             options.file.replaces = Some(core::mem::replace(&mut options.name, former));
         }
         self.revert(options, edition).await
@@ -94,7 +94,7 @@ impl Publisher {
         let files = self.blocking(move |this| Ok(this.own_files.signed(&dataset)?)).await?;
         if let Some(newest) =
             files.iter().find(|file| file.name == name).and_then(|file| file.newest())
-            && self.former_name(dataset, newest.file).await?.is_some()
+            && self.former_name(dataset, name, newest.file).await?.is_some()
         {
             Box::pin(self.go_back(dataset, name, newest.file, language)).await?;
         }
@@ -105,12 +105,15 @@ impl Publisher {
     async fn former_name(
         &self,
         dataset: EntityId,
+        name: &str,
         edition: FileId,
     ) -> Result<Option<String>, PublishError> {
+        let name = name.to_owned();
         self.blocking(move |this| {
-            let files = this.own_files.signed(&dataset)?;
-            let former = this.states.read(&dataset)?.former_names.remove(&edition);
-            Ok(former.filter(|former| files.iter().all(|file| file.name != *former)))
+            let state = this.own_files.state(dataset)?;
+            let former =
+                state.file(&name).and_then(|file| file.edition(edition)?.former_name.clone());
+            Ok(former.filter(|former| state.public_file(former).is_none()))
         })
         .await
     }

@@ -1,30 +1,30 @@
 //! Sharing and retiring the files that were fetched from links.
 //!
-//! Invariants: a manually uploaded file is never replaced or removed automatically. A fetched file
-//! whose link is gone moves to the trash, because it may be the only copy. A listed file is
-//! deleted, because its owner has the last word.
+//! Invariant: a manually uploaded file is never replaced or removed automatically.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use dela_protocol::edition::DataFile;
+use dela_dataset::{Event, File, Supplier};
 use dela_protocol::id::{EntityId, FileId};
 
-use super::without_files;
-use crate::publish::storage::own_files::{FileIntent, hashes};
+use crate::publish::state::Change;
 use crate::publish::{CommitError, EditionPlan, PublishError, Publisher};
 
-/// A file that was fetched from a link.
+/// The file that a link delivers, as it is now.
 #[derive(Debug, Clone)]
 pub(crate) struct LinkedFile {
-    pub(crate) dataset: EntityId,
+    /// Its name in the dataset, which a person may have changed.
     pub(crate) name: String,
-    /// The link's latest editions.
-    pub(crate) editions: Vec<FileId>,
+    pub(crate) owner: FileOwner,
+    /// The link's last file that was published.
+    pub(crate) delivered: Option<FileId>,
+    /// The link's file that is held.
+    pub(crate) held: Option<FileId>,
 }
 
 /// The origin of a file's newest edition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Supplier {
+pub(crate) enum FileOwner {
     /// The dataset has no such file.
     Nobody,
     Link,
@@ -32,99 +32,116 @@ pub(crate) enum Supplier {
 }
 
 impl Publisher {
-    /// Returns the origin of the newest edition under a link's file name.
-    pub(crate) async fn supplier(&self, linked: LinkedFile) -> Result<Supplier, PublishError> {
-        self.blocking(move |this| {
-            let own_files = &this.own_files;
-            let file = own_files
-                .signed(&linked.dataset)?
-                .into_iter()
-                .find(|file| file.name == linked.name);
-            let Some(newest) = file.as_ref().and_then(DataFile::newest) else {
-                return Ok(Supplier::Nobody);
-            };
-            // Staff may have made an edition current that the link no longer remembers.
-            let is_linked = linked.editions.contains(&newest.file)
-                || own_files.is_linked(&linked.dataset, &newest.file)?
-                || this.is_listed(&linked.dataset)?;
-            Ok(if is_linked { Supplier::Link } else { Supplier::Upload })
-        })
-        .await
-    }
-
-    /// Commits a file from a link, unless someone has replaced it, or has removed it after it
-    /// `was_shared`. Returns whether it is a new edition.
-    pub(crate) async fn commit_linked(
-        &self,
-        mut plan: EditionPlan,
-        linked: LinkedFile,
-        was_shared: bool,
-        editions_max: usize,
-    ) -> Result<bool, CommitError> {
-        let locked = self.lock_for_publishing().await?;
-        let dataset = linked.dataset;
-        // The file may have been removed while it was being fetched.
-        if self.is_link_paused(dataset, &linked.name) {
-            return Err(PublishError::NoFile(linked.name).into());
-        }
-        match self.supplier(linked).await? {
-            Supplier::Upload => return Err(PublishError::OtherFile.into()),
-            Supplier::Nobody if was_shared => return Err(PublishError::OtherFile.into()),
-            Supplier::Nobody | Supplier::Link => {}
-        }
-        plan.file.editions_max = editions_max;
-        Ok(Box::pin(locked.commit(None, dataset, plan)).await?.0.is_new)
-    }
-
-    /// Returns how many bytes a file takes on the disk, with all its editions.
-    pub(crate) async fn bytes_of(
+    /// Returns the file that a link knows by a name. `fetched` is the file that it has just returned.
+    pub(crate) async fn linked_file(
         &self,
         dataset: EntityId,
         name: &str,
-    ) -> Result<u64, PublishError> {
+        fetched: Option<FileId>,
+    ) -> Result<LinkedFile, PublishError> {
         let name = name.to_owned();
         self.blocking(move |this| {
-            let shared = this.own_files.signed(&dataset)?.into_iter();
-            let editions = shared.filter(|file| file.name == name).flat_map(|file| file.editions);
-            Ok(editions.map(|edition| this.files.bytes_of(&edition.file)).sum())
+            let state = this.own_files.state(dataset)?;
+            let file = state.link_file(&name);
+            // A state that was rebuilt from the records does not know where its editions came from.
+            let is_recognised = |file: &File| {
+                let newest = &file.editions[0];
+                file.link.is_none()
+                    && newest.supplier == Supplier::Unknown
+                    && Some(newest.hash) == fetched
+            };
+            let owner = match file.filter(|file| file.is_public()) {
+                None => FileOwner::Nobody,
+                Some(file) if file.is_from_link() || is_recognised(file) => FileOwner::Link,
+                Some(_) if this.is_listed(&dataset)? => FileOwner::Link,
+                Some(_) => FileOwner::Upload,
+            };
+
+            let hold = file.and_then(|file| file.hold.as_ref());
+            Ok(LinkedFile {
+                name: state.present_name(file.map(|file| file.key), &name).to_owned(),
+                owner,
+                delivered: file.and_then(|file| file.link.as_ref()?.delivered),
+                held: hold.filter(|hold| hold.supplier == Supplier::Link).map(|hold| hold.hash),
+            })
         })
         .await
     }
 
-    /// Withdraws files that still come from their links, and moves them to the trash.
-    pub(crate) async fn retire_linked(&self, linked: Vec<LinkedFile>) -> Result<(), PublishError> {
-        if linked.is_empty() {
+    /// Commits a file from the link `name`, unless someone has replaced it, or has removed it after it
+    /// `was_shared`. Returns whether it is a new edition.
+    pub(crate) async fn commit_linked(
+        &self,
+        plan: EditionPlan,
+        (dataset, name): (EntityId, &str),
+        was_shared: bool,
+    ) -> Result<bool, CommitError> {
+        let locked = self.lock_for_publishing().await?;
+        // The file may have been removed while it was being fetched.
+        if self.is_link_paused(dataset, name) {
+            return Err(PublishError::NoFile(name.to_owned()).into());
+        }
+        match self.linked_file(dataset, name, Some(plan.file.edition.file)).await?.owner {
+            FileOwner::Upload => return Err(PublishError::OtherFile.into()),
+            FileOwner::Nobody if was_shared => return Err(PublishError::OtherFile.into()),
+            FileOwner::Nobody | FileOwner::Link => {}
+        }
+        Ok(Box::pin(locked.commit(None, dataset, plan)).await?.0.is_new)
+    }
+
+    /// Returns how many bytes a file takes on the disk, with all its editions. Reads the disk.
+    pub(crate) fn bytes_of(&self, dataset: EntityId, name: &str) -> u64 {
+        let state = self.own_files.states.read(dataset);
+        let editions = state.file(name).into_iter().flat_map(|file| &file.editions);
+        editions.map(|edition| self.files.bytes_of(&edition.hash)).sum()
+    }
+
+    /// Withdraws the files that still come from these links, which are gone.
+    pub(crate) async fn retire_linked(
+        &self,
+        links: Vec<(EntityId, String)>,
+    ) -> Result<(), PublishError> {
+        if links.is_empty() {
             return Ok(());
+        }
+        let mut by_dataset: BTreeMap<EntityId, Vec<String>> = BTreeMap::new();
+        for (dataset, name) in links {
+            by_dataset.entry(dataset).or_default().push(name);
         }
 
         let locked = self.lock_for_publishing().await?;
-        let mut by_dataset: BTreeMap<EntityId, Vec<String>> = BTreeMap::new();
-        for file in linked {
-            if self.supplier(file.clone()).await? == Supplier::Link {
-                by_dataset.entry(file.dataset).or_default().push(file.name);
-            }
-        }
-
-        let mut statements = Vec::new();
-        let mut intent = FileIntent::default();
-        for (dataset, names) in by_dataset {
-            let mut editions = locked.editions(dataset).await?;
-            let retired: Vec<DataFile> =
-                editions.files.extract_if(.., |file| names.contains(&file.name)).collect();
-            intent.released.extend(hashes(&retired));
-            let retire = move |this: &Self| {
-                if !this.is_listed(&dataset)? {
-                    this.own_files.trash_unlinked(&dataset, retired.clone())?;
+        let changes = self.blocking(move |this| {
+            let mut changes = Vec::new();
+            for (dataset, names) in by_dataset {
+                let state = this.own_files.follow(dataset)?;
+                if names.iter().any(|name| state.link_file(name).is_some_and(File::is_public)) {
+                    let event = Event::Unlink { names, is_listed: this.is_listed(&dataset)? };
+                    changes.push(Change::new(dataset, vec![event]));
                 }
-                this.storage.retract_files(dataset, &retired)
-            };
-            self.blocking(retire).await?;
-            statements.push(without_files(&editions));
-        }
+            }
+            Ok(changes)
+        });
+        locked.transact(changes.await?).await
+    }
 
-        if statements.is_empty() {
-            return Ok(());
-        }
-        locked.send_with(statements, intent).await.map(drop)
+    /// Discards the held files of all links except these.
+    pub(crate) async fn discard_holds_of_other_links(
+        &self,
+        links: BTreeSet<(EntityId, String)>,
+    ) -> Result<(), PublishError> {
+        let _lock = self.lock().await;
+        self.blocking(move |Self { own_files, .. }| {
+            for dataset in own_files.states.find(|summary| summary.held.0 > 0)? {
+                for (file, hold) in own_files.states.read(dataset).holds() {
+                    let link = file.link.as_ref().map_or(&hold.name, |link| &link.name);
+                    if hold.supplier == Supplier::Link && !links.contains(&(dataset, link.clone()))
+                    {
+                        own_files.discard(dataset, &hold.name, hold.hash)?;
+                    }
+                }
+            }
+            Ok(())
+        })
+        .await
     }
 }

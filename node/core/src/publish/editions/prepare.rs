@@ -4,6 +4,7 @@
 //! differ only in their [`Submitter`], which determines how findings are handled.
 
 use dela_catalogue::language::Language;
+use dela_dataset::{Origin, Supplier};
 use dela_files::Received;
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::{EntityId, FileId};
@@ -17,6 +18,7 @@ use crate::publish::grouping::Membership;
 use crate::publish::review::concerns::{self, Shape};
 use crate::publish::review::content_kind::ContentKind;
 use crate::publish::review::findings::{self, Finding, Submission};
+use crate::publish::review::held::HoldDetails;
 use crate::publish::review::history::History;
 use crate::publish::review::verdict::Doubt;
 use crate::publish::{
@@ -92,10 +94,10 @@ pub struct EditionOptions {
     pub is_paged: bool,
     /// Whether it was fetched from a link that anybody can read.
     pub is_public_link: bool,
-    /// Whether a job fetched it, even if a person reviews it.
+    /// Whether a person reviews it as the first file of a job.
     pub is_from_job: bool,
-    /// The job's own last edition. If another is public, this one needs a review.
-    pub succeeds: Option<FileId>,
+    /// The job or link that sends it, if one does.
+    pub origin: Origin,
     /// A reason to review it, whatever it contains.
     pub review: Option<Concern>,
     /// The concerns that a reviewer has seen. Any other holds the edition again.
@@ -136,8 +138,8 @@ impl EditionOptions {
             anyway: false,
             is_paged: false,
             is_public_link: false,
-            is_from_job: submitter == Submitter::Job,
-            succeeds: None,
+            is_from_job: false,
+            origin: Origin::Upload,
             review: None,
             accepted: None,
             redaction: None,
@@ -228,9 +230,11 @@ impl EditionPlan {
 
         // These come from the file's source, and not from its content.
         self.interruption = self.find_interruption();
-        if self.redaction_misfit().is_none() {
-            let interruption = self.interruption.clone();
-            self.findings.splice(..0, interruption.map(|concern| Doubt::Change.because(concern)));
+        let interruption = self.interruption.clone().map(|concern| Doubt::Change.because(concern));
+        if self.redaction_misfit().is_some() {
+            self.findings.extend(interruption);
+        } else {
+            self.findings.splice(..0, interruption);
             if self.is_linked && self.file.redacted.is_some() {
                 self.findings.push(Doubt::MissedRows.because(concerns::redacted_link()));
             }
@@ -243,14 +247,7 @@ impl EditionPlan {
         if !self.is_submitted || self.history.is_same_as(&self.file.edition) {
             return None;
         }
-        let contract = &self.history.contract;
-        let last_from_job = match self.options.submitter {
-            Submitter::Job => self.options.succeeds.or(contract.job_edition),
-            _ => self.options.succeeds,
-        };
-        let is_overruled = last_from_job
-            .is_some_and(|own| self.replaced_edition() != Some(contract.published_form(own)));
-        self.options.review.clone().or_else(|| is_overruled.then(concerns::overruled))
+        self.options.review.clone().or_else(|| self.history.is_overruled.then(concerns::overruled))
     }
 }
 
@@ -331,10 +328,12 @@ impl Publisher {
             let mut signed = Vec::new();
             if let Some(dataset) = options.dataset {
                 // Held bytes keep their origin, however they are submitted again.
-                let held = this.held.find(&dataset, &file.name);
-                if let Some(held) = held.filter(|held| held.edition == file.submitted().file) {
+                let state = this.own_files.state(dataset)?;
+                let hold = state.hold_named(&file.name).map(|(_, hold)| hold);
+                if let Some(hold) = hold.filter(|hold| hold.hash == file.submitted().file) {
+                    let held = HoldDetails::of(hold)?;
                     is_held = true;
-                    is_linked |= held.is_linked;
+                    is_linked |= hold.supplier == Supplier::Link;
                     options.is_paged |= held.is_paged;
                     options.membership = options.membership.or(held.membership);
                     if matches!(options.submitter, Submitter::Person | Submitter::Reviewer) {
@@ -357,7 +356,6 @@ impl Publisher {
             file.mark_redacted(&signed);
             // A redacted file no longer has its link's bytes, so a person publishes it as an upload.
             is_linked &= file.redacted.is_none() || options.submitter.is_link();
-            file.is_uploaded &= !is_linked;
             let dataset = options.dataset;
             let mut plan = EditionPlan {
                 profile: file.profile()?,
@@ -403,9 +401,7 @@ impl Publisher {
         let options = FileOptions { schemas: Some(schemas), replaces };
         let received = self.stored_bytes(name, hash).await?;
         let kind = (name, Some(media_type.as_str()));
-        let mut file = self.read_for(received, kind, Some(dataset), &options).await?;
-        file.is_uploaded = false;
-        Ok(file)
+        self.read_for(received, kind, Some(dataset), &options).await
     }
 }
 

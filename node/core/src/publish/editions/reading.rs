@@ -12,7 +12,7 @@ use dela_catalogue::language::Language;
 use dela_files::{Changes, Draft, EditionSchema, Instructions, Received, StoredTable, table_in};
 use dela_os::clock::now;
 use dela_protocol::api::Finding;
-use dela_protocol::edition::{DataFile, Edition, Editions, is_bidi_control, is_file_name};
+use dela_protocol::edition::{DataFile, Edition, is_bidi_control, is_file_name};
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::limits::EDITIONS_PER_FILE_MAX;
 use dela_tables::diff::{self, Difference};
@@ -20,7 +20,6 @@ use dela_tables::redaction::{is_notice, is_redacted};
 use dela_tables::schema::{Dialect, Status, TableSchema};
 use dela_tables::{Kind, Sentence, Table, TableFile, Warning, WarningCode};
 
-use super::add;
 use super::file_warnings;
 use crate::files::cache::DatasetRef;
 use crate::files::tables::{file_schemas, instructions};
@@ -44,7 +43,6 @@ pub struct FileOptions {
 
 /// A file that was read, and can be shared.
 #[derive(Debug)]
-#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub struct ReadFile {
     /// The uploaded bytes.
     pub received: Received,
@@ -62,8 +60,6 @@ pub struct ReadFile {
     pub(crate) replaces: Option<String>,
     /// The maximum number of editions to keep.
     pub(crate) editions_max: usize,
-    /// Whether a person uploaded it; otherwise it was read from a link or is shared already.
-    pub(crate) is_uploaded: bool,
     /// Whether it was read from the newest edition, which must still be the newest.
     pub(crate) is_shared: bool,
     /// Whether its schema is to be signed.
@@ -167,35 +163,6 @@ impl ReadFile {
             format!("the schema does not fit {}: {}", self.name, reasons.join(" ")),
             "nothing was changed; a dry run without the schema shows how the file is read",
         ))
-    }
-
-    /// Enters the file among a dataset's editions. Returns whether it is a new edition.
-    pub(crate) fn enter(&self, editions: &mut Editions) -> Result<bool, PublishError> {
-        if let Some(former) = &self.replaces {
-            if editions.files.iter().any(|file| file.name == self.name) {
-                return Err(refused(
-                    format!("the dataset has both \"{}\" and \"{former}\"", self.name),
-                    "share the file under another name, or remove one of the two first",
-                ));
-            }
-            let file = editions.files.iter_mut().find(|file| file.name == *former);
-            file.ok_or_else(|| PublishError::NoFile(former.clone()))?.name.clone_from(&self.name);
-        }
-        let is_new = add(editions, &self.name, self.edition.clone())?;
-        if is_new && self.is_shared {
-            return Err(refused(
-                format!("\"{}\" was replaced or removed meanwhile", self.name),
-                "nothing was changed; look at the file again",
-            ));
-        }
-        let file = editions.files.iter_mut().find(|file| file.name == self.name);
-        let newest = file.and_then(|file| file.editions.first_mut());
-        if self.has_new_schema
-            && let Some(newest) = newest
-        {
-            newest.tables.clone_from(&self.edition.tables);
-        }
-        Ok(is_new)
     }
 }
 
@@ -340,7 +307,6 @@ impl Publisher {
             file = self.read_stored(received, name, media_type, &Instructions::INFER).await?;
         }
         file.edition.issued_at = edition.issued_at;
-        file.is_uploaded = false;
         file.is_shared = true;
         Ok(file)
     }
@@ -410,7 +376,6 @@ impl Publisher {
             is_too_large_to_compare: false,
             replaces: None,
             editions_max: EDITIONS_PER_FILE_MAX,
-            is_uploaded: true,
             is_shared: false,
             redacted: None,
             rules: Box::default(),
@@ -441,7 +406,10 @@ impl Publisher {
             let confirmed = signed.map(EditionSchema::confirmed).find(|all| !all.is_empty());
             let confirmed = match confirmed {
                 Some(confirmed) => confirmed,
-                None => this.review.stored_contract(dataset, &name)?.confirmed,
+                None => {
+                    let state = this.own_files.state(dataset)?;
+                    this.review.stored_contract(dataset, &state, &name)?.confirmed
+                }
             };
             Ok(Some(PreviousEdition { name, edition, how, confirmed }))
         })

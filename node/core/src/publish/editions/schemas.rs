@@ -4,53 +4,51 @@
 //! names, cell values in its warnings and the values of a chart.
 
 use dela_files::EditionSchema;
-use dela_protocol::edition::{DataFile, Editions};
+use dela_protocol::edition::{DataFile, Edition, Editions};
 use dela_protocol::id::EntityId;
-use dela_protocol::limits::{DESCRIPTION_BYTES_MAX, EDITIONS_PER_FILE_MAX};
+use dela_protocol::limits::DESCRIPTION_BYTES_MAX;
 use dela_protocol::record::{RecordKind, Statement};
 use dela_protocol::table_schema::FileSchemas;
 
 use crate::files::cache::DatasetRef;
 use crate::files::tables::file_schemas;
-use crate::publish::{PublishError, PublishGuard, Publisher, ReadFile, blocking};
+use crate::publish::{PublishError, Publisher, ReadFile};
+use crate::query::Index;
 
-impl PublishGuard {
-    /// Returns the statement that signs the schemas of new editions of one file, oldest first, or
-    /// `None` if nothing changes. `editions` already has them.
-    pub(crate) async fn schemas_statement(
-        &self,
-        editions: &Editions,
-        files: &[ReadFile],
-    ) -> Result<Option<Statement>, PublishError> {
-        let Some(newest) = files.last() else { return Ok(None) };
-        let index = self.publisher.index.clone();
-        let dataset = editions.dataset;
-        let former = newest.replaces.clone().unwrap_or_else(|| newest.name.clone());
-        let named = DatasetRef { agency: index.own(), dataset };
-        let signed = blocking(move || Ok(file_schemas(&index, named, &former)?)).await?;
+/// Returns the statement that signs the schemas of a file's new editions, or `None` if nothing changes.
+/// `listed` already has the editions, which were `read` oldest first.
+pub(in crate::publish) fn schemas_statement(
+    index: &Index,
+    dataset: EntityId,
+    (signed_name, former_names): (&str, &[String]),
+    listed: &DataFile,
+    read: &[&ReadFile],
+) -> Result<Option<Statement>, PublishError> {
+    let signed = file_schemas(index, DatasetRef { agency: index.own(), dataset }, signed_name)?;
+    let mut schemas = signed.clone().unwrap_or_else(|| FileSchemas::new(dataset, ""));
+    schemas.name.clone_from(&listed.name);
+    schemas.former_names = former_names.to_vec();
 
-        let mut schemas = signed.clone().unwrap_or_else(|| FileSchemas::new(dataset, ""));
-        schemas.name.clone_from(&newest.name);
-        schemas.former_names.splice(..0, newest.replaces.clone());
-        schemas.former_names.retain(|former| *former != newest.name);
-        schemas.former_names.truncate(EDITIONS_PER_FILE_MAX);
-
-        for file in files.iter().filter(|file| file.has_new_schema) {
-            if let Some(schema) = file.contents.schema.clone() {
-                insert(&mut schemas, file, schema);
-            }
+    let newest = listed.newest().map(|edition| edition.file);
+    let has_newest = read.iter().any(|file| Some(file.edition.file) == newest);
+    for file in read.iter().filter(|file| file.has_new_schema) {
+        let Some(mut schema) = file.contents.schema.clone() else { continue };
+        if has_newest {
+            insert(&mut schemas, file, schema);
+        } else {
+            schema.chart = None;
+            schemas.editions.push((file.edition.file, schema.encode()));
         }
-
-        let file = editions.files.iter().find(|file| file.name == newest.name);
-        retain_editions(&mut schemas, file);
-        // The oldest schemas give way to the newest. Their editions are then read by inference.
-        while schemas.editions.len() > 1 && schemas.encode().len() > DESCRIPTION_BYTES_MAX {
-            schemas.editions.pop();
-        }
-
-        let is_empty = schemas.editions.is_empty() && schemas.former_names.is_empty();
-        Ok((!is_empty && signed.as_ref() != Some(&schemas)).then(|| schemas.statement()))
     }
+
+    retain_editions(&mut schemas, Some(listed));
+    // The oldest schemas give way to the newest. Their editions are then read by inference.
+    while schemas.editions.len() > 1 && schemas.encode().len() > DESCRIPTION_BYTES_MAX {
+        schemas.editions.pop();
+    }
+
+    let is_empty = schemas.editions.is_empty() && schemas.former_names.is_empty();
+    Ok((!is_empty && signed.as_ref() != Some(&schemas)).then(|| schemas.statement()))
 }
 
 /// Makes a schema the newest. Only the newest keeps its chart.
@@ -89,7 +87,11 @@ pub(crate) fn removals(
             let iri = FileSchemas::iri(&dataset, &before.name);
             let now = after.iter().find(|file| file.name == before.name);
             let is_restated = |one: &Statement| one.kind == FileSchemas::KIND && one.iri == iri;
-            if !statements.iter().any(is_restated) {
+            let keeps_all = |now: &DataFile| {
+                let is_kept = |old: &Edition| now.editions.iter().any(|it| it.file == old.file);
+                before.editions.iter().all(is_kept)
+            };
+            if !now.is_some_and(keeps_all) && !statements.iter().any(is_restated) {
                 removals.extend(removal(publisher, dataset, &before.name, now)?);
             }
         }

@@ -7,10 +7,11 @@
 
 use dela_catalogue::export::handover::taken_over;
 use dela_catalogue::vocabulary::is_restricted;
+use dela_dataset::{Event, OwnEdition, SignedFile, Supplier};
 use dela_files::{Condition, Received};
 use dela_protocol::api::{HandoverEntry, HandoverReport, NewHandover};
 use dela_protocol::dcat::term;
-use dela_protocol::edition::{Edition, Editions};
+use dela_protocol::edition::{DataFile, Edition};
 use dela_protocol::file_grouping::FileGrouping;
 use dela_protocol::handover::Handover;
 use dela_protocol::id::{AgencyId, EntityId};
@@ -21,7 +22,7 @@ use super::{Entry, explained, new_report};
 use crate::files::availability::{ensure_served, is_served};
 use crate::files::cache::{CacheError, DatasetRef, FileCache};
 use crate::files::tables::instructions;
-use crate::publish::editions::without_files;
+use crate::publish::state::Change;
 use crate::publish::{PublishError, Publisher, ReadFile, as_publisher, refused};
 use crate::query::specifications::DatasetKey;
 
@@ -104,11 +105,8 @@ impl Publisher {
         }
         report.files = read.files.len() as u64;
         report.warnings.extend(tasks_left(&read, &files));
-        let statements = self.blocking(move |this| this.statements_of_copy(&read)).await?;
-        for file in files {
-            drop(locked.store(file).await?);
-        }
-        locked.send(statements).await?;
+        let change = self.blocking(move |this| this.change_of_copy(&read)).await?;
+        locked.transact(vec![Change { files, ..change }]).await?;
         Ok(true)
     }
 
@@ -327,8 +325,8 @@ impl Publisher {
         self.read_by(received, (name, Some(&edition.media_type)), &how).await
     }
 
-    /// Returns the statements that publish a copy of an entry as the agency's own.
-    fn statements_of_copy(&self, read: &Entry) -> Result<Vec<Statement>, PublishError> {
+    /// Returns the change that publishes a copy of an entry as the agency's own.
+    fn change_of_copy(&self, read: &Entry) -> Result<Change, PublishError> {
         let own = self.index.own();
         let former = read.named.agency;
         let iri = read.description.iri();
@@ -362,10 +360,19 @@ impl Publisher {
         if grouping != FileGrouping::new(dataset) && !is_restricted(&copy.description) {
             statements.push(grouping.statement());
         }
-        if !copy.files.is_empty() || !self.own_files.signed(&dataset)?.is_empty() {
-            statements.push(without_files(&Editions { dataset, files: copy.files }));
-        }
-        Ok(statements)
+
+        let event =
+            Event::HandOver(copy.files.iter().map(|file| signed_file(&copy, file)).collect());
+        Ok(Change { statements, copied: Some(copy.files), ..Change::new(dataset, vec![event]) })
+    }
+}
+
+fn signed_file(entry: &Entry, file: &DataFile) -> SignedFile {
+    let schemas = entry.schemas.iter().find(|schemas| schemas.name == file.name);
+    SignedFile {
+        name: file.name.clone(),
+        former_names: schemas.map(|schemas| schemas.former_names.clone()).unwrap_or_default(),
+        editions: file.editions.iter().map(|it| OwnEdition::new(it, Supplier::Upload)).collect(),
     }
 }
 

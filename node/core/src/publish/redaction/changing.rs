@@ -270,7 +270,7 @@ impl Publisher {
             if this.own_files.signed(&dataset)?.iter().any(|file| file.name == name) {
                 return Err(refused(format!("\"{name}\" was shared meanwhile"), "repeat the request"));
             }
-            if !is_meant && before.are_unset() && !this.review.has_held_edition(&dataset, &name) {
+            if !is_meant && before.are_unset() && this.own_files.state(dataset)?.hold_named(&name).is_none() {
                 return Err(refused(
                     format!("the dataset has no file \"{name}\""),
                     "check the name; for a file that is not shared yet, add --future (?future=true)",

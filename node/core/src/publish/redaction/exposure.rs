@@ -6,7 +6,6 @@
 use std::collections::BTreeSet;
 
 use dela_files::EditionSchema;
-use dela_os::atomic_file::list_folder;
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::{EntityId, FileId};
 use dela_tables::redaction::is_redacted;
@@ -31,9 +30,7 @@ pub struct Exposure {
 impl Redactor {
     /// Returns the datasets that have stored rules.
     pub(crate) fn redacted_datasets(&self) -> Result<BTreeSet<EntityId>, PublishError> {
-        let paths = list_folder(&self.folder())?;
-        let names = paths.iter().filter_map(|path| path.file_name()?.to_str());
-        Ok(names.filter_map(|name| name.split(['-', '.']).next()?.parse().ok()).collect())
+        Ok(BTreeSet::from_iter(self.own_files.states.find(|summary| summary.has_rules)?))
     }
 
     /// Returns what a dataset still shows.

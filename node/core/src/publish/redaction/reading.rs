@@ -179,13 +179,15 @@ impl Publisher {
             }
             (self.files.find(&hash), self.own_files.signed_schemas(dataset, name, &hash)?)
         } else {
-            let entries = self.own_files.superseded(dataset, name)?;
-            let Some(entry) = entries.iter().find(|entry| entry.editions.contains(&hash)) else {
+            let state = self.own_files.state(dataset)?;
+            let Some(entry) = state.superseded(name).into_iter().find(|entry| entry.has(hash))
+            else {
                 return Ok(None);
             };
+            let path = self.own_files.trash.folder(&entry.id).join(hash.to_string());
             // Without its stored tables, the edition is read by inference.
-            let schema = contents_beside(&entry.path(&hash)).ok().and_then(|read| read.schema);
-            (Some(entry.path(&hash)), schema.unwrap_or_default().tables)
+            let schema = contents_beside(&path).ok().and_then(|read| read.schema);
+            (Some(path), schema.unwrap_or_default().tables)
         };
 
         let received = path.map(|path| self.files.receive_from(&path)).transpose()?;

@@ -6,26 +6,23 @@
 //!   a restore, count as lost.
 
 use std::cmp::Reverse;
-use std::path::PathBuf;
 use std::time::Duration;
 
 use dela_catalogue::language::Language;
+use dela_dataset::{Event, FileKey, FileRules, RuleList, State, TrashEntry};
 use dela_files::EditionSchema;
 use dela_os::clock::now;
-use dela_os::data_folder;
 use dela_protocol::api::NewJob;
 use dela_protocol::edition::DataFile;
-use dela_protocol::id::{Digest, EntityId};
-use dela_protocol::removal::name_hash;
+use dela_protocol::id::EntityId;
 use dela_protocol::time::Timestamp;
 use dela_tables::redaction::{Redaction, Rule, SourceTable, is_redacted};
 
-use super::list::{ListedFile, RuleList};
 use super::{PlannedRules, RedactionChange, Redactor, lost_rules};
 use crate::files::cache::DatasetRef;
 use crate::files::tables::file_schemas;
 use crate::publish::series::{Candidate, Scope, Series, series_of};
-use crate::publish::{EditionPlan, PublishError, in_language, refused};
+use crate::publish::{DatasetState, EditionPlan, PublishError, in_language, refused};
 
 /// The redaction rules of one file.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -37,7 +34,7 @@ pub struct StoredRules {
     pub changed_at: Option<Timestamp>,
     /// Whether the file has had other rules, which this node no longer knows.
     pub is_lost: bool,
-    /// See [`ListedFile::settled_at`].
+    /// See [`FileRules::settled_at`].
     pub(super) settled_at: Option<Timestamp>,
     /// The rules that its public edition has been redacted by, and their time.
     pub(super) applied: Vec<Rule>,
@@ -147,31 +144,37 @@ impl StoredRules {
     }
 
     /// Adds the rules that another file has got since these were settled.
-    fn take_over(&mut self, list: &RuleList, other: &ListedFile) -> Result<(), PublishError> {
+    fn take_over(&mut self, list: &RuleList, other: &FileRules) -> Result<(), PublishError> {
         let is_new = |since: Timestamp| Some(since) > self.settled_at;
-        let rules = list.rules_of(other.name).filter(|(_, since)| is_new(*since));
-        let rules: Vec<Rule> = rules.map(|(rule, _)| rule.clone()).collect();
+        let rules = list.rules_of(other.key).filter(|(_, since)| is_new(*since));
+        let mut redaction = other.originals.clone();
+        redaction.rules = rules.map(|(rule, _)| rule.clone()).collect();
+        self.add_all(&Self { redaction, changed_at: other.changed_at, ..Self::default() })
+    }
 
+    /// Adds all the rules of another file.
+    fn add_all(&mut self, other: &Self) -> Result<(), PublishError> {
         let before = self.redaction.rules.clone();
-        self.redaction.add(&rules).map_err(|reason| {
+        self.redaction.add(&other.redaction.rules).map_err(|reason| {
             refused(reason.english, "remove some rules from the dataset's files")
         })?;
         if self.redaction.rules != before {
-            self.redaction.learn_from(&other.originals);
+            self.redaction.learn_from(&other.redaction);
             let later = self.changed_at.map(|at| at.after(Duration::from_millis(1)));
             self.changed_at = later.max(other.changed_at);
         }
+        self.is_lost |= other.is_lost;
         Ok(())
     }
 
     /// Reads the entry of a file, without regard to its editions.
-    fn listed(list: &RuleList, name: Digest) -> Self {
-        let Some(file) = list.file(name) else {
+    fn listed(list: &RuleList, file: Option<&FileRules>) -> Self {
+        let Some(file) = file else {
             return Self { is_lost: list.was_lost, ..Self::default() };
         };
         let mut redaction = file.originals.clone();
-        redaction.rules = list.rules_of(name).map(|(rule, _)| rule.clone()).collect();
-        let ListedFile { changed_at, settled_at, is_lost, .. } = *file;
+        redaction.rules = list.rules_of(file.key).map(|(rule, _)| rule.clone()).collect();
+        let FileRules { changed_at, settled_at, is_lost, .. } = *file;
         Self { redaction, changed_at, is_lost, settled_at, ..Self::default() }
     }
 }
@@ -180,14 +183,14 @@ impl StoredRules {
 pub(super) struct DatasetRules<'a> {
     redactor: &'a Redactor,
     dataset: EntityId,
-    list: RuleList,
+    state: DatasetState,
     pub(super) files: Vec<DataFile>,
 }
 
 impl DatasetRules<'_> {
     /// Returns the rules of a file, which need not be shared.
     pub(super) fn of(&self, name: &str) -> Result<StoredRules, PublishError> {
-        let mut rules = StoredRules::listed(&self.list, name_hash(name));
+        let mut rules = StoredRules::listed(&self.state.rules, self.state.rules_of(name));
         let index = &self.redactor.index;
         let named = DatasetRef { agency: index.own(), dataset: self.dataset };
         let Some(signed) = file_schemas(index, named, name)? else { return Ok(rules) };
@@ -204,10 +207,18 @@ impl DatasetRules<'_> {
 
         let newest = self.files.iter().find(|file| file.name == name).and_then(DataFile::newest);
         rules.applied_at = newest.and_then(|newest| time_of(signed.of(&newest.file)?));
-        let applied = self.list.rules_of(name_hash(name));
+        let applied = self
+            .state
+            .rules_of(name)
+            .into_iter()
+            .flat_map(|file| self.state.rules.rules_of(file.key));
         let applied = applied.filter(|(_, since)| Some(*since) <= rules.applied_at);
         rules.applied = applied.map(|(rule, _)| rule.clone()).collect();
         Ok(rules)
+    }
+
+    fn is_named(&self, rules: &FileRules, name: &str) -> bool {
+        self.state.file_by_key(rules.key).is_some_and(|file| file.name == name)
     }
 
     /// Returns the rules that a new file starts with, and the file that they come from. `series` begins
@@ -219,31 +230,29 @@ impl DatasetRules<'_> {
         is_from_folder: bool,
         tables: &[SourceTable],
     ) -> Result<(Option<String>, StoredRules), PublishError> {
+        let list = &self.state.rules;
         let folder = is_from_folder.then_some(NewJob::EVERY_FILE);
         let related: Vec<&str> = series.iter().copied().chain(folder).collect();
         let mut sources: Vec<_> =
-            related.iter().filter_map(|name| self.list.file(name_hash(name))).collect();
+            related.iter().filter_map(|name| self.state.rules_of(name)).collect();
 
         // Public files show neither the columns that are left out, nor the files that were removed.
-        let mut alike: Vec<_> = self.list.files.iter().collect();
-        alike.retain(|file| {
-            StoredRules::listed(&self.list, file.name).redaction.is_made_for(tables)
-        });
+        let mut alike: Vec<_> = list.files.iter().collect();
+        alike.retain(|file| StoredRules::listed(list, Some(file)).redaction.is_made_for(tables));
         alike.sort_by_key(|file| Reverse(file.changed_at));
         sources.extend(alike);
 
         // Ending the redaction of one file does not end that of its series, unless a folder follows it.
-        let has_rules = |file: &&&ListedFile| self.list.rules_of(file.name).next().is_some();
-        let is_shared =
-            |file: &&&ListedFile| series.iter().any(|name| name_hash(name) == file.name);
+        let has_rules = |file: &&&FileRules| list.rules_of(file.key).next().is_some();
+        let is_shared = |file: &&&FileRules| series.iter().any(|name| self.is_named(file, name));
         let with_rules = sources.iter().filter(is_shared).find(has_rules);
         let first = if is_from_folder { sources.first() } else { with_rules.or(sources.first()) };
         let mut rules = match first {
-            Some(first) if own.are_unset() => StoredRules::listed(&self.list, first.name),
+            Some(first) if own.are_unset() => StoredRules::listed(list, Some(first)),
             _ => own,
         };
         for source in &sources {
-            rules.take_over(&self.list, source)?;
+            rules.take_over(list, source)?;
             rules.is_lost |= source.is_lost;
         }
         for source in &sources {
@@ -254,7 +263,7 @@ impl DatasetRules<'_> {
         let mut source = None;
         for file in self.files.iter().rev() {
             let other = self.of(&file.name)?;
-            let is_source = sources.iter().any(|source| source.name == name_hash(&file.name));
+            let is_source = sources.iter().any(|source| self.is_named(source, &file.name));
             let is_lost = other.is_lost && (!tables.is_empty() || series.contains(&&*file.name));
             rules.is_lost |= is_lost;
             if source.is_none() && (is_lost || (is_source && other.are_in_force())) {
@@ -266,13 +275,9 @@ impl DatasetRules<'_> {
 }
 
 impl Redactor {
-    pub(super) fn folder(&self) -> PathBuf {
-        self.index.reader().removals().data_folder().join(data_folder::REDACTIONS)
-    }
-
     pub(super) fn open(&self, dataset: EntityId) -> Result<DatasetRules<'_>, PublishError> {
-        let list = RuleList::read(&self.folder(), dataset)?;
-        Ok(DatasetRules { redactor: self, dataset, list, files: self.own_files.signed(&dataset)? })
+        let state = self.own_files.state(dataset)?;
+        Ok(DatasetRules { redactor: self, dataset, state, files: self.own_files.signed(&dataset)? })
     }
 
     /// Returns the redaction rules of a file, which need not be shared yet.
@@ -328,33 +333,25 @@ impl Redactor {
         all.inherited(own, &series, candidate.is_from_folder(), tables)
     }
 
-    /// Returns today's rules for a file that returns from the trash.
+    /// Returns today's rules for a file that returns from the trash. `owner` is the file that it was.
     pub(crate) fn rules_on_return(
         &self,
         dataset: EntityId,
+        owner: Option<FileKey>,
         candidate: &Candidate,
         tables: &[SourceTable],
     ) -> Result<Redaction, PublishError> {
-        let own = self.redaction_rules(dataset, candidate.name())?;
-        let (_, today) = self.inherited_rules(dataset, own, candidate, tables)?;
+        let all = self.open(dataset)?;
+        let (_, mut today) =
+            self.inherited_rules(dataset, all.of(candidate.name())?, candidate, tables)?;
+        let list = &all.state.rules;
+        if let Some(owner) = owner.and_then(|owner| list.file(owner)) {
+            today.add_all(&StoredRules::listed(list, Some(owner)))?;
+        }
+
         let with_folder = self.with_folder_rules(dataset, today.clone())?.redaction;
         let mut added = with_folder.rules.iter().filter(|it| !today.redaction.rules.contains(it));
         Ok(if added.any(|rule| rule.fits(tables)) { with_folder } else { today.redaction })
-    }
-
-    /// Returns the rules that a file had been redacted by at some time, each with its own time.
-    pub(crate) fn rules_applied_by(
-        &self,
-        dataset: EntityId,
-        name: &str,
-        time: Timestamp,
-    ) -> Result<Vec<(Rule, Timestamp)>, PublishError> {
-        let list = RuleList::read(&self.folder(), dataset)?;
-        let Some(file) = list.file(name_hash(name)) else { return Ok(Vec::new()) };
-        let rules = list.rules_of(file.name);
-        let applied =
-            rules.filter(|(rule, since)| *since <= time && file.originals.has_tried(rule));
-        Ok(applied.map(|(rule, since)| (rule.clone(), since)).collect())
     }
 
     /// Returns the rules of a dataset's other files that hide rows there, or have not been tried yet.
@@ -366,7 +363,8 @@ impl Redactor {
         let all = self.open(dataset)?;
         let mut needed = Vec::new();
         for file in all.files.iter().filter(|file| file.name != name) {
-            let redaction = StoredRules::listed(&all.list, name_hash(&file.name)).redaction;
+            let redaction =
+                StoredRules::listed(&all.state.rules, all.state.rules_of(&file.name)).redaction;
             needed.extend(redaction.rules.iter().filter(|rule| !redaction.is_idle(rule)).cloned());
         }
         Ok(needed)
@@ -378,9 +376,9 @@ impl Redactor {
         dataset: EntityId,
         mut own: StoredRules,
     ) -> Result<StoredRules, PublishError> {
-        let list = RuleList::read(&self.folder(), dataset)?;
-        if let Some(folder) = list.file(name_hash(NewJob::EVERY_FILE)) {
-            own.take_over(&list, folder)?;
+        let state = self.own_files.state(dataset)?;
+        if let Some(folder) = state.rules_of(NewJob::EVERY_FILE) {
+            own.take_over(&state.rules, folder)?;
             own.is_lost |= folder.is_lost;
         }
         Ok(own)
@@ -412,29 +410,22 @@ impl Redactor {
         dataset: EntityId,
         files: &[(&str, &StoredRules)],
     ) -> Result<(), PublishError> {
-        let mut known =
-            files.iter().filter(|(_, rules)| !rules.is_lost && !rules.are_unset()).peekable();
-        if known.peek().is_none() {
+        self.own_files.follow(dataset)?;
+        self.own_files.note_all(dataset, rule_events(files))?;
+        self.end_loss(dataset)
+    }
+
+    /// Notes that a list which was lost is whole again, once every table has had its rules stated.
+    pub(in crate::publish) fn end_loss(&self, dataset: EntityId) -> Result<(), PublishError> {
+        let state = self.own_files.stored_state(dataset);
+        if !state.rules.was_lost || state.rules.files.is_empty() {
             return Ok(());
         }
-
-        let DatasetRules { mut list, files: shared, .. } = self.open(dataset)?;
-        for (name, rules) in known {
-            if rules.are_in_force() {
-                self.held.mark_as_original(&dataset, name)?;
-            }
-            let StoredRules { changed_at, settled_at, .. } = **rules;
-            let since =
-                if rules.is_restated { rules.applied_at.or(changed_at) } else { changed_at };
-            let originals = rules.redaction.clone();
-            let name = name_hash(name);
-            let file = ListedFile { name, changed_at, settled_at, is_lost: false, originals };
-            list.set(file, since.unwrap_or_default());
+        let files = self.own_files.signed(&dataset)?;
+        if files.iter().all(|file| !file.has_table() || state.rules_of(&file.name).is_some()) {
+            self.own_files.note(dataset, Event::RulesRestated)?;
         }
-
-        let mut tables = shared.iter().filter(|file| file.has_table());
-        list.was_lost &= tables.any(|file| list.file(name_hash(&file.name)).is_none());
-        Ok(list.write(&self.folder(), dataset)?)
+        Ok(())
     }
 
     /// Fails unless a plan was made under the rules that its file has now. The caller holds the
@@ -474,9 +465,46 @@ impl Redactor {
     ) -> Result<StoredRules, PublishError> {
         let all = self.open(dataset)?;
         let own = all.of(name)?;
-        let Some(former) = replaces else { return Ok(own) };
-        let former = all.of(former)?;
-        let is_later = former.changed_at > own.changed_at && !own.is_lost;
-        Ok(if former.is_lost || is_later { former } else { own })
+        let Some(former) = replaces.filter(|former| all.state.public_file(former).is_some()) else {
+            return Ok(own);
+        };
+
+        // The file keeps its rules, and gets any that wait for its new name.
+        let mut rules = all.of(former)?;
+        if all.state.rules_of(name).is_some() {
+            rules.add_all(&own)?;
+        }
+        Ok(rules)
     }
+}
+
+/// Returns the events that store the rules of some files.
+pub(in crate::publish) fn rule_events(files: &[(&str, &StoredRules)]) -> Vec<Event> {
+    let known = files.iter().filter(|(_, rules)| !rules.is_lost && !rules.are_unset());
+    let change = |(name, rules): &(&str, &StoredRules)| {
+        let StoredRules { changed_at, settled_at, .. } = **rules;
+        let since = if rules.is_restated { rules.applied_at.or(changed_at) } else { changed_at };
+        Event::ChangeRules {
+            name: (*name).to_owned(),
+            redaction: Box::new(rules.redaction.clone()),
+            changed_at,
+            settled_at,
+            since: since.unwrap_or_default(),
+        }
+    };
+    known.map(change).collect()
+}
+
+/// Returns the rules that the file of an entry had been redacted by when it went to the trash, each with
+/// its own time.
+pub(in crate::publish) fn rules_applied_to(
+    state: &State,
+    entry: &TrashEntry,
+) -> Vec<(Rule, Timestamp)> {
+    let own = entry.file.and_then(|key| state.rules.file(key));
+    let Some(file) = own.or_else(|| state.rules_of(&entry.name)) else { return Vec::new() };
+    let rules = state.rules.rules_of(file.key);
+    let applied =
+        rules.filter(|(rule, since)| *since <= entry.trashed_at && file.originals.has_tried(rule));
+    applied.map(|(rule, since)| (rule.clone(), since)).collect()
 }

@@ -1,4 +1,4 @@
-//! The stored contract of each of the agency's files.
+//! The stored contract of each of the agency's files, under the file's key.
 //!
 //! Invariants:
 //! - A contract learns only from approved editions: those without a concern, and those that a person
@@ -9,20 +9,19 @@
 
 use std::collections::BTreeSet;
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
+use dela_dataset::{File, FileKey, State};
+use dela_os::atomic_file::list_folder;
 use dela_os::state_file::{self, StateFile};
 use dela_os::{data_folder, disk};
 use dela_protocol::edition::{DataFile, Edition};
-use dela_protocol::id::{Digest, EntityId, FileId};
-use dela_protocol::removal::name_hash;
-use dela_protocol::time::Timestamp;
+use dela_protocol::id::{EntityId, FileId};
 use dela_tables::Sentence;
 use dela_tables::contract::{Approval, Contract, Profile, Rule};
 use dela_tables::schema::{Status, TableSchema};
 use serde::{Deserialize, Serialize};
 
-use crate::publish::dataset_states::{DatasetState, DoubtfulFile};
 use crate::publish::review::Review;
 use crate::publish::{Concern, PublishError, Publisher, refused};
 
@@ -35,20 +34,12 @@ pub(crate) struct FileContract {
     pub(crate) contract: Contract,
     /// The last edition that it has learnt from.
     pub(crate) approved: Option<FileId>,
-    /// The last edition from a job, which a later job of the file continues.
-    pub(crate) job_edition: Option<FileId>,
-    /// When that edition was published.
-    pub(crate) job_edition_at: Timestamp,
-    /// The hashes that it had before it was redacted, oldest first.
-    pub(crate) job_originals: Vec<FileId>,
     /// The schemas that a person last confirmed, which outlive their edition.
     pub(crate) confirmed: Vec<TableSchema>,
     /// The concerns about a public edition that no person has seen.
     pub(crate) unreviewed: Vec<Concern>,
     /// Whether the file is meant to be a table. A removal does not change that.
     pub(crate) is_table: bool,
-    /// The time of the last removal that has been applied to it.
-    known_removal: Option<Timestamp>,
 }
 
 /// One rule of a file's contract, for people.
@@ -66,14 +57,6 @@ pub struct ContractTerm {
 }
 
 impl FileContract {
-    /// Returns the edition that a job's file has become, which is another if it was redacted.
-    pub(crate) fn published_form(&self, file: FileId) -> FileId {
-        match self.job_edition {
-            Some(edition) if self.job_originals.contains(&file) => edition,
-            _ => file,
-        }
-    }
-
     pub(crate) fn learn(&mut self, edition: FileId, profile: &Profile, approval: Approval) {
         self.contract.learn(profile, approval);
         self.approved = Some(edition);
@@ -114,12 +97,14 @@ impl Publisher {
         let lock = self.lock().await;
         self.blocking(move |this| {
             let _lock = lock;
-            let state = this.states.read(&dataset)?;
+            let state = this.own_files.follow(dataset)?;
+            this.own_files.finish(&[dataset])?;
             for name in names {
                 let file = this.own_files.signed_file(dataset, &name)?;
                 let mut stored = this.review.current_contract(dataset, &file, &state)?;
                 stored.contract.relaxed = &(&stored.contract.relaxed | &relax) - &enforce;
-                this.review.save_contract(dataset, &name, stored)?;
+                let key = state.file(&name).ok_or(PublishError::NoFile(name.clone()))?.key;
+                this.review.save_contract(dataset, key, &stored)?;
             }
             Ok(())
         })
@@ -127,109 +112,80 @@ impl Publisher {
     }
 }
 
-/// The unsigned state of a file after its edition was signed.
-#[derive(Debug)]
-pub(crate) struct PublishedFile {
-    pub(crate) dataset: EntityId,
-    pub(crate) name: String,
-    pub(crate) former_name: Option<String>,
-    /// Whether the edition is new, and did not come from a script.
-    pub(crate) is_seen: bool,
-    pub(crate) is_submitted: bool,
-    pub(crate) contract: FileContract,
-    pub(crate) doubtful: Option<DoubtfulFile>,
+fn path(data: &Path, dataset: EntityId, file: FileKey) -> PathBuf {
+    data.join(data_folder::CONTRACTS).join(format!("{dataset}-{file}"))
+}
+
+/// Erases from a contract what it has learnt from its file's content.
+pub(in crate::publish) fn forget_content(
+    data: &Path,
+    dataset: EntityId,
+    file: FileKey,
+    with_schemas: bool,
+) -> io::Result<()> {
+    let path = path(data, dataset, file);
+    let Some(mut stored) = CONTRACT.read(&path)?.present() else { return Ok(()) };
+    if with_schemas {
+        stored.confirmed.clear();
+    }
+    stored.contract.forget_content();
+    stored.approved = None;
+    stored.unreviewed.clear();
+
+    match disk::with_spare_reserve(data, || CONTRACT.write(&path, &stored)) {
+        // Erasing matters more than the relaxed rules.
+        Err(error) if error.kind() == io::ErrorKind::StorageFull => state_file::remove(&path),
+        written => written,
+    }
+}
+
+/// Deletes a file's contract, if it has one.
+pub(in crate::publish) fn delete(data: &Path, dataset: EntityId, file: FileKey) -> io::Result<()> {
+    let path = path(data, dataset, file);
+    if path.exists() { state_file::remove(&path) } else { Ok(()) }
+}
+
+/// Deletes the contracts of a dataset that belong to none of its files.
+pub(in crate::publish) fn delete_strays(
+    data: &Path,
+    dataset: EntityId,
+    state: &State,
+) -> io::Result<()> {
+    let prefix = dataset.to_string();
+    let own: BTreeSet<PathBuf> =
+        state.files.iter().map(|file| path(data, dataset, file.key)).collect();
+    for path in list_folder(&data.join(data_folder::CONTRACTS))? {
+        let is_of_dataset =
+            path.file_name().is_some_and(|it| it.to_string_lossy().starts_with(&prefix));
+        if is_of_dataset && path.extension().is_none() && !own.contains(&path) {
+            state_file::remove(&path)?;
+        }
+    }
+    Ok(())
+}
+
+/// Returns a file's editions without those that await a review, newest first.
+pub(super) fn approved_editions<'a>(state: &State, signed: &'a DataFile) -> &'a [Edition] {
+    let Some(baseline) = state.file(&signed.name).and_then(File::baseline) else {
+        return &signed.editions;
+    };
+    let first = signed.editions.iter().position(|edition| edition.file == baseline.edition);
+    first.map_or(&[], |first| &signed.editions[first..])
 }
 
 impl Review {
-    /// Stores the state of a file whose edition was signed. The caller holds the publishing lock.
-    pub(crate) fn record(&self, published: &PublishedFile) -> Result<(), PublishError> {
-        let PublishedFile { dataset, name, former_name, contract, doubtful, .. } = published;
-        let files = self.own_files.signed(dataset)?;
-        self.states.update(dataset, |state| {
-            // A script goes on using the new name, so only a person's renaming is undone later.
-            let undone_name = if published.is_seen { former_name.as_ref() } else { None };
-            state.note_names(&files, name, undone_name);
-            state.doubtful.remove(former_name.as_ref().unwrap_or(name));
-            state.doubtful.extend(doubtful.clone().map(|doubtful| (name.clone(), doubtful)));
-        })?;
-
-        self.save_contract(*dataset, name, contract.clone())?;
-        if let Some(former) = former_name {
-            self.delete_contract(*dataset, former)?;
-        }
-        if published.is_submitted {
-            self.held.delete(dataset, name)?;
-        }
-        Ok(())
-    }
-
-    fn contract_path(&self, dataset: EntityId, name: Digest) -> PathBuf {
-        let folder = self.index.reader().removals().data_folder().join(data_folder::CONTRACTS);
-        folder.join(format!("{dataset}-{name}"))
-    }
-
-    /// Reads a file's contract, without catching up.
+    /// Reads the contract of the file with a name, without catching up.
     pub(crate) fn stored_contract(
         &self,
         dataset: EntityId,
+        state: &State,
         name: &str,
-    ) -> Result<FileContract, PublishError> {
-        let path = self.contract_path(dataset, name_hash(name));
-        let mut stored = CONTRACT.read(&path)?.present().unwrap_or_default();
-        self.apply_removals(&mut stored, dataset, name_hash(name))?;
-        Ok(stored)
-    }
-
-    /// Applies the removals that a contract does not know yet. Returns whether there were any.
-    fn apply_removals(
-        &self,
-        stored: &mut FileContract,
-        dataset: EntityId,
-        name: Digest,
-    ) -> Result<bool, PublishError> {
-        let set = self.index.reader().removals().of(&self.index.own());
-        let removals = set.iter().flat_map(|set| set.removals()).filter(|removal| {
-            (removal.dataset, removal.name) == (dataset, name)
-                && Some(removal.removed_at) > stored.known_removal
-        });
-        let removals: Vec<_> = removals.collect();
-        if removals.is_empty() {
-            return Ok(false);
-        }
-        let remains =
-            self.own_files.signed(&dataset)?.iter().any(|file| name_hash(&file.name) == name);
-        if !remains || removals.iter().any(|removal| removal.is_personal_data) {
-            stored.confirmed.clear();
-        }
-        stored.contract.forget_content();
-        stored.approved = None;
-        stored.unreviewed.clear();
-        stored.known_removal = removals.iter().map(|removal| removal.removed_at).max();
-        Ok(true)
-    }
-
-    /// Erases removed content from the stored contracts. The caller holds the publishing lock.
-    pub(in crate::publish) fn purge_contracts(&self) -> Result<(), PublishError> {
-        let removals = self.index.reader().removals();
-        let Some(set) = removals.of(&self.index.own()) else { return Ok(()) };
-        let files: BTreeSet<_> =
-            set.removals().map(|removal| (removal.dataset, removal.name)).collect();
-        for (dataset, name) in files {
-            let path = self.contract_path(dataset, name);
-            let Some(mut stored) = CONTRACT.read(&path)?.present() else { continue };
-            if self.apply_removals(&mut stored, dataset, name)? {
-                match disk::with_spare_reserve(removals.data_folder(), || {
-                    CONTRACT.write(&path, &stored)
-                }) {
-                    // Erasing matters more than the relaxed rules.
-                    Err(error) if error.kind() == io::ErrorKind::StorageFull => {
-                        state_file::remove(&path)?;
-                    }
-                    written => written?,
-                }
-            }
-        }
-        Ok(())
+    ) -> io::Result<FileContract> {
+        let Some(file) = state.file(name) else { return Ok(FileContract::default()) };
+        Ok(CONTRACT
+            .read(&path(&self.own_files.data, dataset, file.key))?
+            .present()
+            .unwrap_or_default())
     }
 
     /// Returns the contract of a shared file, after it has learnt from all approved editions.
@@ -237,10 +193,10 @@ impl Review {
         &self,
         dataset: EntityId,
         file: &DataFile,
-        state: &DatasetState,
+        state: &State,
     ) -> Result<FileContract, PublishError> {
-        let mut stored = self.stored_contract(dataset, &file.name)?;
-        let approved = state.approved_editions(file).iter();
+        let mut stored = self.stored_contract(dataset, state, &file.name)?;
+        let approved = approved_editions(state, file).iter();
         let missed: Vec<_> =
             approved.take_while(|edition| Some(edition.file) != stored.approved).collect();
         for edition in missed.into_iter().rev() {
@@ -271,16 +227,10 @@ impl Review {
     pub(crate) fn save_contract(
         &self,
         dataset: EntityId,
-        name: &str,
-        mut contract: FileContract,
+        file: FileKey,
+        contract: &FileContract,
     ) -> io::Result<()> {
-        contract.known_removal = self.own_files.last_removal(dataset, name);
-        CONTRACT.write(&self.contract_path(dataset, name_hash(name)), &contract)
-    }
-
-    /// Deletes the contract under a file's former name.
-    pub(crate) fn delete_contract(&self, dataset: EntityId, name: &str) -> io::Result<()> {
-        state_file::remove(&self.contract_path(dataset, name_hash(name)))
+        CONTRACT.write(&path(&self.own_files.data, dataset, file), contract)
     }
 
     /// Returns the rules of a shared file's contract. Reads the disk.
@@ -289,7 +239,7 @@ impl Review {
         dataset: EntityId,
         name: &str,
     ) -> Result<Vec<ContractTerm>, PublishError> {
-        let state = self.states.read(&dataset)?;
+        let state = self.own_files.state(dataset)?;
         let contract = self
             .current_contract(dataset, &self.own_files.signed_file(dataset, name)?, &state)?
             .contract;
@@ -297,7 +247,7 @@ impl Review {
             rule,
             text,
             is_relaxed: contract.relaxed.contains(&rule),
-            is_relaxed_by_guard: state.settings.relaxes(rule),
+            is_relaxed_by_guard: state.guard.relaxes(rule),
         };
         Ok(contract.terms().into_iter().map(term).collect())
     }

@@ -276,8 +276,10 @@ impl Submission<'_> {
         let contract = &history.contract;
         let rules = &self.file.rules;
         let hides_more = rules.hides_more() && (rules.is_changed || contract.approved.is_some());
+        let submitted = self.file.submitted().file;
+        let delivery = history.delivery.filter(|delivery| delivery.fetched == submitted);
         let is_same_original =
-            contract.approved == Some(contract.published_form(self.file.submitted().file));
+            contract.approved == Some(delivery.map_or(submitted, |delivery| delivery.edition));
         if hides_more && is_same_original {
             return true;
         }

@@ -6,26 +6,24 @@
 use std::path::PathBuf;
 
 use dela_catalogue::language::Language;
+use dela_dataset::{Event, File, GuardSettings, State};
 use dela_files::Draft;
-use dela_protocol::edition::DataFile;
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::time::Timestamp;
 
 use super::concerns;
 use crate::links::entry::LinkEntry;
-use crate::publish::dataset_states::{Baseline, GuardSettings};
 use crate::publish::review::Review;
-use crate::publish::storage::dataset_state;
 use crate::publish::{
     CommitError, Concern, EditionOptions, EditionPlan, EditionSource, FileOptions, PublishError,
     Publisher, RedactionChange, Submitter, blocking, refused, title_of,
 };
-use crate::query::{DatasetName, IndexError};
+use crate::query::DatasetName;
 
-mod folder;
+mod edition;
 
-pub use folder::HeldEdition;
-pub(crate) use folder::HeldFolder;
+pub use edition::HeldEdition;
+pub(crate) use edition::HoldDetails;
 
 /// A file whose public edition has a sharp change that no person has seen.
 #[derive(Debug, Clone)]
@@ -60,7 +58,7 @@ impl PendingEdition {
     /// mistake.
     pub fn id(&self) -> String {
         let (dataset, name) = self.file();
-        folder::id_of(&dataset, name, &self.edition())
+        edition::id_of(&dataset, name, &self.edition())
     }
 
     /// Returns its dataset and the name of its file.
@@ -116,7 +114,7 @@ impl Publisher {
     pub(crate) async fn find_held(&self, id: &str) -> Result<(HeldEdition, PathBuf), CommitError> {
         match self.pending_edition(id).await? {
             PendingEdition::Held(held) if held.is_stored => {
-                let path = self.held.path(&held);
+                let path = self.own_files.held_path(held.dataset, held.edition);
                 Ok((held, path))
             }
             PendingEdition::Held(held) => Err(not_stored(&held.name).into()),
@@ -155,10 +153,10 @@ impl Publisher {
         let received = received.ok_or_else(|| not_stored(&held.name))?;
         let options = EditionOptions {
             media_type: Some(held.media_type),
-            file: FileOptions { schemas: held.schemas, replaces: held.replaces },
-            conforms_to: held.conforms_to,
-            declared: held.declared,
-            series: held.series,
+            file: FileOptions { schemas: held.details.schemas, replaces: held.replaces },
+            conforms_to: held.details.conforms_to,
+            declared: held.details.declared,
+            series: held.details.series,
             accepted: Some(held.concerns),
             ..EditionOptions::new(Some(held.dataset), &held.name, Submitter::Reviewer, language)
         };
@@ -214,15 +212,7 @@ impl Publisher {
         let pending = self.pending_edition(id).await?;
         match pending.clone() {
             PendingEdition::Held(held) => {
-                self.locked(move |publisher| {
-                    let now = publisher.held.find(&held.dataset, &held.name);
-                    if now.is_some_and(|now| now.edition == held.edition) {
-                        publisher.held.delete(&held.dataset, &held.name)?;
-                    }
-                    let links = publisher.index.links();
-                    links.update_file(&held.dataset, &held.name, LinkEntry::end_hold)
-                })
-                .await?;
+                self.discard_held(held.dataset, &held.name, held.edition).await?;
             }
             PendingEdition::Published(UnreviewedChange { dataset, name, previous, .. }) => {
                 match self.make_current(dataset, &name, previous, Language::English).await {
@@ -241,14 +231,22 @@ impl Publisher {
         Ok(pending)
     }
 
-    /// Deletes the held editions that `is_obsolete` selects.
-    pub(crate) async fn drop_held(
+    /// Deletes a held edition, if the file still has it. That works while the node cannot sign.
+    pub(crate) async fn discard_held(
         &self,
-        is_obsolete: impl Fn(&HeldEdition) -> bool + Send + 'static,
+        dataset: EntityId,
+        name: &str,
+        hash: FileId,
     ) -> Result<(), PublishError> {
-        self.locked(move |publisher| {
-            let mut obsolete = publisher.held.all()?.into_iter().filter(is_obsolete);
-            obsolete.try_for_each(|held| publisher.held.delete(&held.dataset, &held.name))
+        let name = name.to_owned();
+        let _lock = self.lock().await;
+        self.blocking(move |this| {
+            let state = this.own_files.follow(dataset)?;
+            this.own_files.discard(dataset, &name, hash)?;
+
+            let file = state.hold_named(&name).map(|(file, _)| file).or(state.file(&name));
+            let link = file.and_then(|file| file.link.as_ref()).map_or(&name, |link| &link.name);
+            Ok(this.index.links().update_file(&dataset, link, LinkEntry::end_hold)?)
         })
         .await
     }
@@ -256,7 +254,7 @@ impl Publisher {
     /// Returns how sharp changes in a dataset's files are treated. Reads the disk.
     #[doc(hidden)]
     pub fn guard_settings(&self, dataset: &EntityId) -> Result<GuardSettings, PublishError> {
-        Ok(self.states.read(dataset)?.settings)
+        Ok(self.own_files.states.read(*dataset).guard)
     }
 
     /// Changes the settings that are given, and returns all.
@@ -267,66 +265,61 @@ impl Publisher {
         holds_uploads: Option<bool>,
         may_shrink: Option<bool>,
     ) -> Result<GuardSettings, PublishError> {
-        self.locked(move |publisher| {
-            publisher.states.update(&dataset, |state| {
-                let settings = &mut state.settings;
-                settings.holds_uploads = holds_uploads.unwrap_or(settings.holds_uploads);
-                settings.may_shrink = may_shrink.unwrap_or(settings.may_shrink);
-            })?;
-            Ok(publisher.states.read(&dataset)?.settings)
+        self.blocking(move |this| {
+            this.own_files.note(dataset, Event::SetGuard { holds_uploads, may_shrink })?;
+            this.guard_settings(&dataset)
         })
         .await
-    }
-
-    /// Changes unsigned state under the publishing lock. That works while the node cannot sign.
-    async fn locked<T: Send + 'static>(
-        &self,
-        work: impl FnOnce(&Self) -> std::io::Result<T> + Send + 'static,
-    ) -> Result<T, PublishError> {
-        let _lock = self.lock().await;
-        self.blocking(move |this| work(this).map_err(PublishError::Disk)).await
     }
 }
 
 impl Review {
-    /// Lists the held editions, and then the unreviewed changes. Reads the disk.
+    /// Lists the held editions, oldest first, and then the unreviewed changes. Reads the disk.
     pub fn pending_editions(&self) -> Result<Vec<PendingEdition>, PublishError> {
-        let held = self.held.all()?;
-        let mut all: Vec<_> = held.into_iter().map(PendingEdition::Held).collect();
-        for dataset in dataset_state::datasets(&self.states.0)? {
-            let state = self.states.read(&dataset)?;
-            for file in self.own_files.signed(&dataset)? {
-                if let Some(baseline) = state.baseline(&file) {
-                    let change = self.unreviewed(dataset, &file, baseline, state.settings)?;
-                    all.extend(change.map(PendingEdition::Published));
-                }
+        let mut held = Vec::new();
+        let mut published = Vec::new();
+        for dataset in self.own_files.states.find(|summary| summary.needs_review)? {
+            let state = self.own_files.state(dataset)?;
+            for (file, hold) in state.holds() {
+                let mut edition = HeldEdition::new(dataset, &state, file, hold)?;
+                // A backup may have left the bytes out.
+                edition.is_stored &= self.own_files.held_path(dataset, hold.hash).exists();
+                held.push(edition);
+            }
+            for file in state.public_files() {
+                published.extend(self.unreviewed(dataset, &state, file)?);
             }
         }
-        Ok(all)
+
+        held.sort_by(|a, b| (a.since, &a.name).cmp(&(b.since, &b.name)));
+        let published = published.into_iter().map(PendingEdition::Published);
+        Ok(held.into_iter().map(PendingEdition::Held).chain(published).collect())
     }
 
     /// Returns how the newest edition of a file differs from its baseline.
     fn unreviewed(
         &self,
         dataset: EntityId,
-        file: &DataFile,
-        baseline: &Baseline,
-        settings: GuardSettings,
+        state: &State,
+        file: &File,
     ) -> Result<Option<UnreviewedChange>, PublishError> {
-        let Some(newest) = file.newest().filter(|newest| newest.file != baseline.edition) else {
+        let Some((baseline, newest)) = file.baseline().zip(file.newest()) else { return Ok(None) };
+        if newest == baseline.edition {
             return Ok(None);
-        };
-        let stored = self.stored_contract(dataset, &file.name)?;
+        }
+
+        let stored = self.stored_contract(dataset, state, &file.name)?;
         let mut concerns = stored.unreviewed;
         if concerns.is_empty() {
             concerns.push(concerns::unspecified_change());
         }
-        let is_relaxed = |rule| settings.relaxes(rule) || stored.contract.relaxed.contains(&rule);
+        let is_relaxed =
+            |rule| state.guard.relaxes(rule) || stored.contract.relaxed.contains(&rule);
         concerns.retain(|concern| !concern.rule.is_some_and(is_relaxed));
         Ok((!concerns.is_empty()).then(|| UnreviewedChange {
             dataset,
             name: file.name.clone(),
-            edition: newest.file,
+            edition: newest,
             previous: baseline.edition,
             concerns,
             since: baseline.since,
@@ -340,37 +333,13 @@ impl Review {
         let newest = file.newest().filter(|newest| newest.file == *edition).ok_or_else(|| {
             refused(format!("\"{name}\" was replaced meanwhile"), "look at the file again")
         })?;
-        let mut stored = self.current_contract(*dataset, &file, &self.states.read(dataset)?)?;
+
+        let state = self.own_files.follow(*dataset)?;
+        let key = state.file(name).ok_or_else(|| PublishError::NoFile(name.clone()))?.key;
+        let mut stored = self.current_contract(*dataset, &file, &state)?;
         self.learn_shared(&mut stored, *dataset, name, newest)?;
-        self.save_contract(*dataset, name, stored)?;
-        Ok(self.states.update(dataset, |state| {
-            state.doubtful.entry(name.clone()).and_modify(|file| file.baseline = None);
-        })?)
-    }
-
-    /// Returns whether a file has a held edition. Reads the disk.
-    pub(crate) fn has_held_edition(&self, dataset: &EntityId, name: &str) -> bool {
-        self.held.find(dataset, name).is_some()
-    }
-
-    /// Returns the shared editions of a held edition's file.
-    pub(crate) fn shared_editions(&self, held: &HeldEdition) -> Result<Vec<FileId>, IndexError> {
-        let files = self.own_files.signed(&held.dataset)?.into_iter();
-        let editions = files.filter(|file| file.name == held.name).flat_map(|file| file.editions);
-        Ok(editions.map(|edition| edition.file).collect())
-    }
-
-    /// Deletes the held editions that a later one has superseded, and that a restore has brought back.
-    pub(crate) fn drop_superseded_holds(&self) -> Result<(), PublishError> {
-        for held in self.held.all()? {
-            let known = &held.known_editions;
-            if !known.is_empty()
-                && self.shared_editions(&held)?.iter().any(|file| !known.contains(file))
-            {
-                self.held.delete(&held.dataset, &held.name)?;
-            }
-        }
-        Ok(())
+        self.save_contract(*dataset, key, &stored)?;
+        self.own_files.note(*dataset, Event::Approve { name: name.clone() })
     }
 }
 

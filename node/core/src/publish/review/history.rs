@@ -1,5 +1,6 @@
 //! Reads everything that a new edition is compared with.
 
+use dela_dataset::{Baseline, Delivery, DoubtfulFile, File, GuardSettings, Origin, State};
 use dela_protocol::edition::{DataFile, Edition};
 use dela_protocol::id::EntityId;
 use dela_tables::contract::Contract;
@@ -7,8 +8,7 @@ use dela_tables::redaction::is_redacted;
 use dela_tables::schema::TableSchema;
 
 use super::Review;
-use super::contracts::FileContract;
-use crate::publish::dataset_states::{Baseline, DatasetState, DoubtfulFile, GuardSettings};
+use super::contracts::{FileContract, approved_editions};
 use crate::publish::series::{Candidate, series_of};
 use crate::publish::{EditionPlan, PublishError};
 use crate::query::similar_files::{Appearance, Period, period_of};
@@ -25,6 +25,10 @@ pub(crate) struct History {
     pub(crate) is_next_file: bool,
     /// The other files of its series.
     pub(crate) series: Vec<Sibling>,
+    /// The last file that a job has published as the file.
+    pub(crate) delivery: Option<Delivery>,
+    /// Whether a job sends the edition, and a person has changed its file.
+    pub(crate) is_overruled: bool,
     /// The name of another file that has the same bytes.
     pub(crate) copy_of: Option<String>,
 }
@@ -61,16 +65,21 @@ impl Review {
     ) -> Result<History, PublishError> {
         let new = &plan.file;
         let name = new.replaces.as_ref().unwrap_or(&new.name);
-        let state = self.states.read(&dataset)?;
+        let state = self.own_files.state(dataset)?;
         let files = self.own_files.signed(&dataset)?;
-        let mut history = History { settings: state.settings, ..History::default() };
+        let mut history = History { settings: state.guard, ..History::default() };
+        history.delivery = state.file(name).and_then(|file| file.job.as_ref()?.delivered);
+        if let Origin::Job { job, name, .. } = &plan.options.origin {
+            let own = state.job_file(job, name, &self.own_files.removals(dataset));
+            history.is_overruled = own.is_overruled();
+        }
 
         if let Some(signed) = files.iter().find(|file| file.name == *name) {
             history.contract = self.current_contract(dataset, signed, &state)?;
             history.public = self.public_edition(dataset, signed, &state, &new.edition)?;
         } else {
             // The file may have left with its dataset, and is then compared with its own past.
-            history.contract = self.stored_contract(dataset, name)?;
+            history.contract = self.stored_contract(dataset, &state, name)?;
         }
         if !plan.is_submitted || history.is_same_as(&new.edition) {
             return Ok(history);
@@ -105,18 +114,19 @@ impl Review {
         &self,
         dataset: EntityId,
         signed: &DataFile,
-        state: &DatasetState,
+        state: &State,
         new: &Edition,
     ) -> Result<Option<PublicEdition>, PublishError> {
         let Some(newest) = signed.newest() else { return Ok(None) };
-        let approved = state.approved_editions(signed).first().unwrap_or(newest);
+        let approved = approved_editions(state, signed).first().unwrap_or(newest);
 
-        let doubtful = state.doubtful.get(&signed.name).cloned();
-        let last_good = doubtful.as_ref().filter(|doubtful| doubtful.has_last_good(signed));
+        let file = state.file(&signed.name);
+        let doubtful = file.and_then(|file| file.doubtful.clone());
+        let last_good = file.and_then(File::last_good);
         let first = Baseline { edition: newest.file, since: new.issued_at };
         let next_doubtful = DoubtfulFile {
             last_good: last_good.map_or(newest.file, |doubtful| doubtful.last_good),
-            baseline: Some(state.baseline(signed).cloned().unwrap_or(first)),
+            baseline: Some(file.and_then(File::baseline).cloned().unwrap_or(first)),
             is_private: last_good.is_some_and(|doubtful| doubtful.is_private),
         };
 

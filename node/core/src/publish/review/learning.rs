@@ -1,12 +1,12 @@
 //! Works out what a file's checks remember once an edition is published.
 
+use dela_dataset::DoubtfulFile;
 use dela_tables::contract::{Approval, Profile};
 
 use super::concerns::Shape;
 use super::content_kind::ContentKind;
 use super::contracts::FileContract;
 use super::verdict::Doubt;
-use crate::publish::dataset_states::DoubtfulFile;
 use crate::publish::{ConcernKind, EditionPlan, Submitter};
 
 impl EditionPlan {
@@ -33,7 +33,6 @@ impl EditionPlan {
     pub(crate) fn next_contract(&self) -> FileContract {
         let mut next = self.history.contract.clone();
         let hash = self.file.edition.file;
-        self.note_job_edition(&mut next);
         if self.options.file.schemas.is_some() {
             next.confirmed.clear();
         }
@@ -59,24 +58,6 @@ impl EditionPlan {
             self.teach(&mut next);
         }
         next
-    }
-
-    /// Records which edition a job may replace without a review.
-    fn note_job_edition(&self, contract: &mut FileContract) {
-        let hash = self.file.edition.file;
-        // A held edition does not say whether a job or a guarded script sent it.
-        if self.options.is_from_job || self.is_held {
-            contract.job_edition = Some(hash);
-            contract.job_edition_at = self.file.edition.issued_at;
-            contract.job_originals =
-                Vec::from_iter(self.file.redacted().map(|redacted| redacted.original.file));
-        } else if let Some(source) = self.file.rules.rewrites
-            && contract.job_edition.is_none_or(|own| own == source)
-        {
-            // The job applies the same rules, so its next edition undoes nothing.
-            contract.job_edition = Some(hash);
-            contract.job_originals.push(source);
-        }
     }
 
     /// Makes an accepted edition the one that the next is compared with.

@@ -124,12 +124,17 @@ impl Publisher {
         tables: &Draft,
     ) -> Result<bool, PublishError> {
         let Self { own_files, files, .. } = self;
-        let is_public = matches!(own_files.standing(&dataset)?, DatasetVisibility::Public(_));
+        let is_public = matches!(own_files.standing(&dataset)?, DatasetVisibility::Public);
         if !(is_public && hashes(&own_files.signed(&dataset)?).contains(&received.file)) {
             return Ok(false);
         }
         files.keep(received, tables)?;
-        own_files.drop_recovered(&dataset)?;
+        // A publication that a crash has interrupted may yet be repeated.
+        if !own_files.is_proposing(dataset) {
+            own_files.follow(dataset)?;
+            own_files.drop_recovered(dataset)?;
+            own_files.finish(&[dataset])?;
+        }
         // A disk that corrupts every write must cause a backoff, not a loop of repairs.
         if files.condition(&received.file) != Condition::Intact {
             let error = io::Error::other("the repaired file cannot be read back");

@@ -1,12 +1,13 @@
-//! Background maintenance of the agency's own files: rebuilds manifests, moves unreferenced files
-//! to the trash, and withdraws the files of restricted datasets.
+//! Background maintenance of the agency's own files: makes their states follow the records, moves
+//! unreferenced files to the trash, and withdraws the files of restricted datasets.
 
 use std::time::Duration;
 
 use dela_catalogue::language::words;
+use dela_protocol::id::EntityId;
 use tokio_util::sync::CancellationToken;
 
-use super::own_files::OwnFiles;
+use super::own_files::{DatasetVisibility, OwnFiles};
 use crate::files::cache::FileCache;
 use crate::publish::transaction::withdraw_editions;
 use crate::publish::{PublishError, Publisher, blocking};
@@ -46,11 +47,11 @@ impl Publisher {
     }
 
     /// Runs the upkeep at startup, whenever the agency's catalogue has been recovered from peers or
-    /// a backup, when files wait for room, and every hour. Returns when the driver has stopped.
+    /// a backup, when cleanup has failed, and every hour. Returns when the driver has stopped.
     async fn run_upkeep(&self) {
         let mut live = self.index.live();
         let reporter = UPKEEP.reporter();
-        let mut awaits_room = self.awaits_room.subscribe();
+        let mut awaits_upkeep = self.awaits_upkeep.subscribe();
         loop {
             let was_whole = live.borrow_and_update().is_whole();
             let pause = match self.upkeep(was_whole).await {
@@ -60,7 +61,7 @@ impl Publisher {
             let changed = live.wait_for(|live| live.is_whole() != was_whole);
             tokio::select! {
                 is_running = async { changed.await.is_ok() } => if !is_running { return },
-                _ = awaits_room.changed() => {}
+                _ = awaits_upkeep.changed() => {}
                 () = tokio::time::sleep(pause) => {}
             }
         }
@@ -74,13 +75,9 @@ impl Publisher {
             return blocking(move || own_files.secure_restricted().map(drop)).await;
         }
         let locked = self.lock_for_publishing().await?;
-        let restricted = blocking(move || {
-            own_files.update_all()?;
-            own_files.secure_restricted()
-        });
-        let withdrawals: Vec<_> = restricted.await?.iter().map(withdraw_editions).collect();
-        self.blocking(|this| this.storage.purge_trash()).await?;
-        self.blocking(|this| this.review.drop_superseded_holds()).await?;
+        let (updated, restricted) =
+            blocking(move || Ok((own_files.update_all(), own_files.secure_restricted()))).await?;
+        let withdrawals: Vec<_> = restricted?.iter().map(withdraw_editions).collect();
         locked.retract_withdrawn_lists().await?;
         if !withdrawals.is_empty() {
             tracing::warn!(
@@ -89,6 +86,49 @@ impl Publisher {
             );
             locked.send(withdrawals).await?;
         }
-        Ok(())
+        updated
+    }
+}
+
+impl OwnFiles {
+    /// Moves the files of restricted datasets to the trash. Returns the datasets whose editions
+    /// are still signed and must be withdrawn. Safe while the catalogue is incomplete.
+    fn secure_restricted(&self) -> Result<Vec<EntityId>, PublishError> {
+        let mut restricted = Vec::new();
+        for dataset in self.all_signed()?.into_keys() {
+            if matches!(self.standing(&dataset)?, DatasetVisibility::Restricted) {
+                self.follow(dataset)?;
+                restricted.push(dataset);
+            }
+        }
+        self.finish(&restricted)?;
+        Ok(restricted)
+    }
+
+    /// Updates every state, and disposes of the bytes that none of them names. The agency's catalogue
+    /// must be complete.
+    fn update_all(&self) -> Result<(), PublishError> {
+        let mut datasets = self.states.datasets()?;
+        datasets.extend(self.all_signed()?.into_keys());
+        for dataset in datasets {
+            self.damage.track(self.follow(dataset)?.public_hashes());
+        }
+        self.finish_all()?;
+
+        let unused = &self.files.all()? - &self.in_use()?;
+        for orphan in &unused {
+            self.trash.add_stray(&self.files, *orphan)?;
+        }
+        self.files.remove(&unused)?;
+        self.forget_check();
+
+        // A damaged state may be put back, and then needs its holds.
+        self.delete_stray_holds(|_, state, _| !state.is_damaged)?;
+        self.purge_strays()
+    }
+
+    /// Does all cleanup that is left.
+    pub(in crate::publish) fn finish_all(&self) -> Result<(), PublishError> {
+        self.finish(&self.states.find(|summary| summary.is_unfinished && !summary.is_proposing)?)
     }
 }

@@ -7,15 +7,15 @@
 use std::time::Duration;
 
 use dela_catalogue::language::Language;
+use dela_dataset::Supplier;
 use dela_os::clock::now;
 use dela_os::data_folder::restore_point::RestorePoint;
 use dela_protocol::api::Finding;
 use dela_protocol::id::{EntityId, FileId};
 
-use super::own_files::{DatasetVisibility, RecoveryState};
+use super::own_files::{OwnFiles, RecoveryState};
 use crate::control::command::PublishRefused;
 use crate::publish::editions::file_warnings;
-use crate::publish::storage::Storage;
 use crate::publish::{PublishError, Publisher};
 
 /// How long after a restore a failed fetch is not final. The node has yet to find the holders.
@@ -32,7 +32,7 @@ impl Publisher {
             let mut warnings = Vec::new();
             for dataset in datasets {
                 let mut names: Vec<String> = this
-                    .storage
+                    .own_files
                     .missing_editions(&dataset)?
                     .into_iter()
                     .map(|(name, _)| name)
@@ -48,17 +48,14 @@ impl Publisher {
     }
 }
 
-impl Storage {
+impl OwnFiles {
     /// Returns the uploaded editions of a public dataset that are not on the disk, with their names.
     fn missing_editions(&self, dataset: &EntityId) -> Result<Vec<(String, FileId)>, PublishError> {
         let mut missing = Vec::new();
-        if !matches!(self.own_files.standing(dataset)?, DatasetVisibility::Public(_)) {
-            return Ok(missing);
-        }
-        for file in self.own_files.signed(dataset)? {
-            for hash in file.editions.iter().map(|edition| edition.file) {
-                if self.files.find(&hash).is_none() && !self.own_files.is_linked(dataset, &hash)? {
-                    missing.push((file.name.clone(), hash));
+        for file in self.state(*dataset)?.public_files() {
+            for edition in file.editions.iter().filter(|it| it.supplier != Supplier::Link) {
+                if self.files.find(&edition.hash).is_none() {
+                    missing.push((file.name.clone(), edition.hash));
                 }
             }
         }
@@ -84,7 +81,7 @@ impl Storage {
                     .contains(&now())
             });
 
-        let damage = self.own_files.damage();
+        let damage = self.damage();
         for (name, hash) in missing {
             match damage.recovery_of(&hash) {
                 RecoveryState::InProgress => {}

@@ -45,7 +45,7 @@ pub(super) async fn record_if_closed(
     };
     let empty = visit.files.draft();
     drop(File::create(empty.path())?);
-    let last = visit.entry.ours.iter().find_map(|file| visit.files.find(file));
+    let last = visit.delivered.and_then(|file| visit.files.find(&file));
     let files = visit.files.clone();
     let last = crate::tasks::blocking(move || last.map(|path| files.plain_copy(&path)).transpose())
         .await?;

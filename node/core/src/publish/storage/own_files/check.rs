@@ -2,11 +2,12 @@
 
 use std::time::{Duration, Instant};
 
+use dela_dataset::TrashReason;
 use dela_files::Condition;
 use dela_protocol::edition::Edition;
 use dela_protocol::id::EntityId;
 
-use super::{DatasetVisibility, OwnFiles, RecoveryState, TrashEntry};
+use super::{DatasetVisibility, OwnFiles, RecoveryState, Trashed};
 use crate::publish::PublishError;
 
 /// How long a hash counts for a file whose metadata are unchanged. Every file is therefore read
@@ -70,11 +71,11 @@ impl OwnFiles {
             (Depth::Step, _) => Duration::from_secs(2),
         };
 
-        let (superseded, trash): (Vec<_>, Vec<_>) = self
-            .trash
-            .entries()?
-            .into_iter()
-            .partition(|entry| entry.is_superseded() || entry.is_kept_by_removal());
+        let needs_no_decision = |entry: &Trashed| {
+            matches!(entry.reason(), TrashReason::Superseded | TrashReason::Removed)
+        };
+        let (superseded, trash): (Vec<_>, Vec<_>) =
+            self.trashed()?.into_iter().partition(needs_no_decision);
         let mut check = FileCheck {
             at: Instant::now(),
             editions: 0,
@@ -82,11 +83,11 @@ impl OwnFiles {
             bad: Vec::new(),
             trashed: trash.len(),
             superseded: superseded.len(),
-            trashed_bytes: trash.iter().map(TrashEntry::bytes).sum(),
+            trashed_bytes: trash.iter().map(Trashed::bytes).sum(),
         };
 
         for (dataset, files) in self.all_signed()? {
-            if !matches!(self.standing(&dataset)?, DatasetVisibility::Public(_)) {
+            if !matches!(self.standing(&dataset)?, DatasetVisibility::Public) {
                 continue;
             }
             for file in files {

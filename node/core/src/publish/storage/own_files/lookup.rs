@@ -4,8 +4,7 @@ use std::sync::Arc;
 
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::{EntityId, FileId};
-use dela_protocol::removal::{RemovalSet, name_hash};
-use dela_protocol::time::Timestamp;
+use dela_protocol::removal::RemovalSet;
 use dela_tables::schema::TableSchema;
 
 use super::OwnFiles;
@@ -35,22 +34,16 @@ impl OwnFiles {
         Ok(edition_schema(&self.index, named, name, edition)?.unwrap_or_default().tables)
     }
 
-    /// Returns when a file, or an edition of it, was last removed.
-    pub(crate) fn last_removal(&self, dataset: EntityId, name: &str) -> Option<Timestamp> {
-        let set = self.own_removals()?;
-        let name = name_hash(name);
-        set.removals()
-            .filter(|removal| removal.dataset == dataset && removal.name == name)
-            .map(|removal| removal.removed_at)
-            .max()
-    }
-
-    /// Returns the time of the agency's latest removal, or zero. Every later one has a later time,
-    /// whatever the clock shows.
-    pub(crate) fn latest_removal(&self) -> Timestamp {
-        let set = self.own_removals();
-        let removals = set.iter().flat_map(|set| set.removals());
-        removals.map(|removal| removal.removed_at).max().unwrap_or_default()
+    /// Changes the agency's removals. They take effect at once, and the driver signs and stores them.
+    pub(crate) fn change_removals(
+        &self,
+        change: impl Fn(&mut RemovalSet),
+    ) -> Result<(), IndexError> {
+        let reader = self.index.reader();
+        let own = self.index.own();
+        let catalogue = reader.catalogue(&own).ok_or(IndexError::Incomplete(own))?;
+        reader.removals().change(&catalogue.agency, change);
+        Ok(())
     }
 
     pub(crate) fn own_removals(&self) -> Option<Arc<RemovalSet>> {

@@ -1,165 +1,71 @@
-//! The trash folder: uploaded files that no record names any more.
+//! The trash folder: the bytes of editions that no record names any more.
 //!
-//! Each entry is a folder with the editions of one file, under their hashes, and a label with the
-//! file's origin. Nothing is served to the public. Only superseded editions expire.
+//! Each entry is a folder with the editions of one file, under their hashes. The state of its dataset
+//! describes it. A folder that no state describes is a *stray*, and is listed without a name. Nothing
+//! here is served to the public.
 
+use std::collections::BTreeSet;
 use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
+use std::time::UNIX_EPOCH;
 use std::{fs, io};
 
+use dela_dataset::{TrashEntry, TrashReason};
 use dela_files::{Files, contents_beside};
-use dela_os::atomic_file;
-use dela_os::atomic_file::{list_folder, unless_missing};
-use dela_os::clock::now;
-use dela_os::data_folder::damage::expected_editions;
-use dela_os::state_file::StateFile;
+use dela_os::atomic_file::{self, folder_of, list_folder, unless_missing};
+use dela_os::data_folder::damage::{TABLES, editions_in};
 use dela_protocol::api::TrashedFile;
 use dela_protocol::description::Description;
-use dela_protocol::edition::DataFile;
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::time::Timestamp;
-use serde::{Deserialize, Serialize};
 
+use super::OwnFiles;
+use crate::publish::state::{DatasetState, link_privately};
 use crate::publish::title_of;
 
-const METADATA: StateFile<TrashMetadata> = StateFile::declared("trash/*/label");
-const LABEL: &str = "label";
-
-/// The length of an entry's id, in hexadecimal digits.
+/// The length of a stray's id, which is the start of its hash.
 const ID_DIGITS: usize = 12;
 
 /// How many column names are listed for an entry: enough to recognise a table.
 const COLUMNS_LISTED: usize = 8;
 
-/// Why a file is in the trash.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub(crate) enum TrashReason {
-    /// Its dataset was withdrawn.
-    Withdrawn,
-    /// Its dataset is not public.
-    Restricted,
-    /// It was fetched from a link that is gone.
-    Unlinked,
-    /// It is an earlier edition of a redacted file, and shows more than the newest.
-    Superseded,
-    /// A person removed it, and may want it back.
-    Removed,
-    /// The catalogue has no record of it, as after a lost store.
-    #[default]
-    Unlisted,
-}
-
-impl TrashReason {
-    const fn name(self) -> &'static str {
-        match self {
-            Self::Withdrawn => "withdrawn",
-            Self::Restricted => "restricted",
-            Self::Unlinked => "unlinked",
-            Self::Superseded => "superseded",
-            Self::Removed => "removed",
-            Self::Unlisted => "unlisted",
-        }
-    }
+/// One file in the trash.
+#[derive(Debug, Clone)]
+pub(crate) struct Trashed {
+    pub(crate) id: String,
+    /// Its editions, newest first. One whose bytes are missing is listed too.
+    pub(crate) editions: Vec<FileId>,
+    /// `None` for a stray.
+    pub(crate) origin: Option<TrashOrigin>,
+    trashed_at: Timestamp,
+    folder: PathBuf,
 }
 
 /// Where a file in the trash came from.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone)]
 pub(crate) struct TrashOrigin {
     pub(crate) dataset: EntityId,
-    /// The dataset's last encoded description, in Base64.
-    pub(super) description: Option<String>,
-    pub(crate) file: DataFile,
+    pub(crate) state: DatasetState,
+    pub(crate) entry: TrashEntry,
 }
 
 impl TrashOrigin {
     /// Returns the last description of the dataset, if it is known.
     pub(crate) fn description(&self) -> Option<Description> {
-        let body = data_encoding::BASE64.decode(self.description.as_ref()?.as_bytes()).ok()?;
+        let body =
+            data_encoding::BASE64.decode(self.state.description.as_ref()?.as_bytes()).ok()?;
         Description::decode(&body).ok()
     }
 }
 
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
-struct TrashMetadata {
-    origin: Option<TrashOrigin>,
-    reason: TrashReason,
-    trashed_at: Timestamp,
-    /// The editions that were put beside it and not deleted since.
-    #[serde(default)]
-    stored: Vec<FileId>,
-}
-
-/// One file in the trash.
-#[derive(Debug, Clone)]
-pub(crate) struct TrashEntry {
-    pub(crate) id: String,
-    /// The editions in the entry, newest first. One whose bytes are missing is listed too, so that
-    /// a removal reaches its tables.
-    pub(crate) editions: Vec<FileId>,
-    folder: PathBuf,
-    label: TrashMetadata,
-}
-
-impl TrashEntry {
-    fn read(folder: PathBuf) -> io::Result<Self> {
-        // Without a readable label the bytes are still listed, as of unknown origin.
-        let label = METADATA.load(&folder.join(LABEL)).unwrap_or_default();
-        let mut editions = Vec::from_iter(expected_editions(&folder)?);
-        let listed = label.origin.as_ref().map(|origin| origin.file.editions.as_slice());
-        let order = |file: &FileId| listed?.iter().position(|one| one.file == *file);
-        editions.sort_by_key(|file| (order(file), *file));
-        let id = folder.file_name().unwrap_or_default().to_string_lossy().into_owned();
-        Ok(Self { id, editions, folder, label })
-    }
-
-    pub(crate) fn origin(&self) -> Option<&TrashOrigin> {
-        self.label.origin.as_ref()
-    }
-
-    /// Returns when the entry was made, if that was only because the catalogue lacked its file.
-    pub(crate) fn unlisted_at(&self) -> Option<Timestamp> {
-        (self.label.reason == TrashReason::Unlisted).then_some(self.label.trashed_at)
-    }
-
-    /// Returns whether it is an earlier edition of a file that is still shared, and so needs no decision.
-    pub(crate) fn is_superseded(&self) -> bool {
-        self.label.reason == TrashReason::Superseded
-    }
-
-    /// Returns whether a removal put it here, so that only a later erasure deletes it.
-    pub(crate) fn is_kept_by_removal(&self) -> bool {
-        self.label.reason == TrashReason::Removed
+impl Trashed {
+    pub(crate) fn reason(&self) -> TrashReason {
+        self.origin.as_ref().map(|origin| origin.entry.reason).unwrap_or_default()
     }
 
     /// Returns the path of one edition.
     pub(crate) fn path(&self, edition: &FileId) -> PathBuf {
         self.folder.join(edition.to_string())
-    }
-
-    /// Deletes the entry permanently.
-    pub(crate) fn delete(&self) -> io::Result<()> {
-        fs::remove_dir_all(&self.folder)?;
-        atomic_file::sync_folder(atomic_file::folder_of(&self.folder))
-    }
-
-    /// Deletes some of its editions, with the files that are derived from them.
-    pub(crate) fn delete_editions(&self, editions: &[FileId]) -> io::Result<()> {
-        for edition in editions.iter().map(FileId::to_string) {
-            for path in list_folder(&self.folder)? {
-                if path.file_name().is_some_and(|name| name.to_string_lossy().starts_with(&edition))
-                {
-                    fs::remove_file(path)?;
-                }
-            }
-        }
-        let mut label = self.label.clone();
-        label.stored.retain(|stored| !editions.contains(stored));
-        if label.stored == self.label.stored {
-            return Ok(());
-        }
-        let data = atomic_file::folder_of(atomic_file::folder_of(&self.folder));
-        dela_os::disk::with_reserve(data, || METADATA.write(&self.folder.join(LABEL), &label))
     }
 
     /// Returns the size of all its editions.
@@ -173,17 +79,79 @@ impl TrashEntry {
         let contents = self.editions.first().and_then(|one| contents_beside(&self.path(one)).ok());
         let table = contents.and_then(|contents| contents.tables.into_iter().next());
         let columns = table.into_iter().flat_map(|table| table.columns).take(COLUMNS_LISTED);
+        let origin = self.origin.as_ref();
+
         let mut view = TrashedFile::default();
         view.id.clone_from(&self.id);
-        view.name = self.origin().map(|origin| origin.file.name.clone());
-        view.dataset = self.origin().map(|origin| origin.dataset);
-        view.title = self.origin().and_then(TrashOrigin::description).as_ref().map(title_of);
+        view.name = origin.map(|origin| origin.entry.name.clone());
+        view.dataset = origin.map(|origin| origin.dataset);
+        view.title = origin.and_then(TrashOrigin::description).as_ref().map(title_of);
         view.editions.clone_from(&self.editions);
         view.bytes = self.bytes();
         view.columns = columns.map(|column| column.name).collect();
-        self.label.reason.name().clone_into(&mut view.reason);
-        view.trashed_at = self.label.trashed_at;
+        self.reason().name().clone_into(&mut view.reason);
+        view.trashed_at = self.trashed_at;
         view
+    }
+}
+
+impl OwnFiles {
+    /// Returns all files in the trash, newest first.
+    pub(crate) fn trashed(&self) -> io::Result<Vec<Trashed>> {
+        let mut all = self.strays()?;
+        for dataset in self.states.find(|summary| !summary.trash.is_empty())? {
+            all.extend(self.trashed_of(dataset));
+        }
+        all.sort_by(|a, b| (b.trashed_at, &a.id).cmp(&(a.trashed_at, &b.id)));
+        Ok(all)
+    }
+
+    /// Returns a dataset's files in the trash, oldest first. A folder that a person has deleted by hand
+    /// counts as emptied.
+    pub(crate) fn trashed_of(&self, dataset: EntityId) -> Vec<Trashed> {
+        let state = self.states.read(dataset);
+        let describe = |entry: &TrashEntry| Trashed {
+            id: entry.id.clone(),
+            editions: entry.hashes(),
+            origin: Some(TrashOrigin { dataset, state: state.clone(), entry: entry.clone() }),
+            trashed_at: entry.trashed_at,
+            folder: self.trash.folder(&entry.id),
+        };
+        state.trash.iter().map(describe).filter(|trashed| trashed.folder.is_dir()).collect()
+    }
+
+    /// Returns the files in the trash that no state describes.
+    pub(crate) fn strays(&self) -> io::Result<Vec<Trashed>> {
+        let folders = list_folder(&self.trash.0)?;
+        if folders.is_empty() {
+            return Ok(Vec::new());
+        }
+
+        let known = BTreeSet::from_iter(self.states.collect(|_, summary| summary.trash.clone())?);
+        let mut strays = Vec::new();
+        for folder in folders {
+            let id = folder.file_name().unwrap_or_default().to_string_lossy().into_owned();
+            if known.contains(&id) {
+                continue;
+            }
+            let metadata = unless_missing(folder.symlink_metadata())?.filter(fs::Metadata::is_dir);
+            let Some(metadata) = metadata else { continue };
+            let age = metadata.modified()?.duration_since(UNIX_EPOCH).unwrap_or_default();
+
+            let editions = Vec::from_iter(editions_in(&folder)?);
+            if !editions.is_empty() {
+                let trashed_at = Timestamp::default().after(age);
+                strays.push(Trashed { id, editions, origin: None, trashed_at, folder });
+            }
+        }
+        Ok(strays)
+    }
+
+    /// Returns the hashes of a file's superseded editions, newest first.
+    #[doc(hidden)]
+    pub fn superseded_editions(&self, dataset: EntityId, name: &str) -> Vec<FileId> {
+        let state = self.states.read(dataset);
+        state.superseded(name).into_iter().flat_map(TrashEntry::hashes).collect()
     }
 }
 
@@ -192,80 +160,75 @@ impl TrashEntry {
 pub(crate) struct Trash(pub(super) PathBuf);
 
 impl Trash {
-    /// Returns all entries, newest first.
-    pub(crate) fn entries(&self) -> io::Result<Vec<TrashEntry>> {
-        let mut entries = Vec::new();
-        for folder in list_folder(&self.0)? {
-            if unless_missing(folder.symlink_metadata())?.is_some_and(|metadata| metadata.is_dir())
-            {
-                entries.extend(unless_missing(TrashEntry::read(folder))?);
-            }
-        }
-        entries.retain(|entry| !entry.editions.is_empty());
-        entries.sort_by(|a, b| (b.label.trashed_at, &a.id).cmp(&(a.label.trashed_at, &b.id)));
-        Ok(entries)
+    pub(crate) fn folder(&self, id: &str) -> PathBuf {
+        self.0.join(id)
     }
 
-    /// Replaces the description with which a dataset's entries would publish it again.
-    pub(super) fn redescribe(&self, dataset: &EntityId, body: &[u8]) -> io::Result<()> {
-        let description = Some(data_encoding::BASE64.encode(body));
-        for TrashEntry { folder, mut label, .. } in self.entries()? {
-            let origin = label.origin.as_mut().filter(|origin| origin.dataset == *dataset);
-            if let Some(origin) = origin.filter(|origin| origin.description != description) {
-                origin.description.clone_from(&description);
-                let write = || METADATA.write(&folder.join(LABEL), &label);
-                dela_os::disk::with_reserve(atomic_file::folder_of(&self.0), write)?;
-            }
-        }
-        Ok(())
-    }
-
-    /// Adds the editions of one file, durably, and leaves them in `files` too. Repeating this
-    /// after a crash completes the same entry.
-    pub(super) fn add(
+    /// Adds an edition to an entry, durably, from the shared files or from one of the `former` entries.
+    /// Returns whether the entry has it afterwards.
+    pub(crate) fn add<'a>(
         &self,
         files: &Files,
-        editions: &[FileId],
-        origin: Option<TrashOrigin>,
-        reason: TrashReason,
-    ) -> io::Result<()> {
-        if editions.iter().all(|edition| files.find(edition).is_none()) {
-            return Ok(());
+        id: &str,
+        hash: FileId,
+        former: impl Iterator<Item = &'a str>,
+    ) -> io::Result<bool> {
+        let folder = self.folder(id);
+        let name = hash.to_string();
+        if files.find(&hash).is_some() {
+            // The editions become hard links, so on a full disk only the folder needs room.
+            dela_os::disk::with_spare_reserve(folder_of(&self.0), || {
+                create_private(&folder)?;
+                files.link_into(&hash, &folder)
+            })?;
+            for made in [&folder, &self.0, folder_of(&self.0)] {
+                atomic_file::sync_folder(made)?;
+            }
+            return Ok(true);
         }
 
-        let folder = self.0.join(id_of(editions, origin.as_ref()));
-        create_private(&folder)?;
-        let name = origin.as_ref().map(|origin| origin.file.name.clone());
-        let mut label = TrashMetadata { origin, reason, trashed_at: now(), stored: Vec::new() };
-        METADATA.write(&folder.join(LABEL), &label)?;
-
-        for edition in editions {
-            files.link_into(edition, &folder)?;
+        for source in former.map(|id| self.folder(id)) {
+            for name in [format!("{name}{TABLES}"), name.clone()] {
+                if source.join(&name).exists() {
+                    link_privately(&source.join(&name), &folder.join(&name))?;
+                }
+            }
         }
-        label.stored.extend(expected_editions(&folder)?);
-        METADATA.write(&folder.join(LABEL), &label)?;
-
-        for made in [&folder, &self.0, atomic_file::folder_of(&self.0)] {
-            atomic_file::sync_folder(made)?;
-        }
-        if !matches!(reason, TrashReason::Superseded | TrashReason::Removed) {
-            tracing::warn!(
-                name, reason = reason.name(), folder = %folder.display(),
-                "moved a file to the trash; `dela trash` lists it"
-            );
-        }
-        Ok(())
+        Ok(folder.join(name).exists())
     }
-}
 
-/// Returns the id of an entry. That of a file of unknown origin is the start of its hash.
-fn id_of(editions: &[FileId], origin: Option<&TrashOrigin>) -> String {
-    let mut id = editions.iter().map(FileId::to_string).collect::<String>();
-    if let Some(TrashOrigin { dataset, file, .. }) = origin {
-        id = blake3::hash(format!("{dataset}/{}/{id}", file.name).as_bytes()).to_string();
+    /// Adds a shared file that nothing names, as a stray.
+    pub(crate) fn add_stray(&self, files: &Files, hash: FileId) -> io::Result<()> {
+        let id = format!("{:.ID_DIGITS$}", hash.to_string());
+        tracing::warn!(id, "moved a file without a record to the trash; `dela trash` lists it");
+        self.add(files, &id, hash, core::iter::empty()).map(drop)
     }
-    id.truncate(ID_DIGITS);
-    id
+
+    /// Deletes an edition from an entry, with the files that are derived from it.
+    pub(crate) fn delete_edition(&self, id: &str, hash: FileId) -> io::Result<()> {
+        let folder = self.folder(id);
+        let name = hash.to_string();
+        for path in list_folder(&folder)? {
+            if path.file_name().is_some_and(|it| it.to_string_lossy().starts_with(&name)) {
+                fs::remove_file(path)?;
+            }
+        }
+        unless_missing(atomic_file::sync_folder(&folder)).map(drop)
+    }
+
+    /// Like [`Self::delete_edition`], and deletes the entry once it has no edition left.
+    pub(crate) fn delete_last(&self, id: &str, hash: FileId) -> io::Result<()> {
+        self.delete_edition(id, hash)?;
+        if editions_in(&self.folder(id))?.is_empty() { self.delete(id) } else { Ok(()) }
+    }
+
+    /// Deletes an entry with all its editions.
+    pub(crate) fn delete(&self, id: &str) -> io::Result<()> {
+        match unless_missing(fs::remove_dir_all(self.folder(id)))? {
+            Some(()) => atomic_file::sync_folder(&self.0),
+            None => Ok(()),
+        }
+    }
 }
 
 /// Creates a folder that only its owner can read: the trash may hold private data.

@@ -16,13 +16,13 @@ use dela_protocol::removal::retraction::Retraction;
 use dela_protocol::time::Timestamp;
 use dela_store::FileList;
 
-use crate::publish::storage::Storage;
+use crate::publish::storage::own_files::OwnFiles;
 use crate::publish::{PublishError, PublishGuard, Publisher};
 
 /// The datasets whose lists of files a publication replaces, with the time of each present list.
 pub(crate) type ReplacedLists = BTreeMap<EntityId, Timestamp>;
 
-impl Storage {
+impl OwnFiles {
     /// Returns the kind and the time of the record about a dataset's list of files.
     fn list_record(
         &self,
@@ -59,15 +59,15 @@ impl Storage {
                 None => {}
             }
         }
-        if retractions.is_empty() && self.own_files.own_removals().is_none() {
+        if retractions.is_empty() && self.own_removals().is_none() {
             return Ok(());
         }
-        self.change_removals(|set| {
+        Ok(self.change_removals(|set| {
             set.retract(&retractions, now());
             for (dataset, signed_at) in &shared {
                 set.exempt_list(*dataset, *signed_at, now());
             }
-        })
+        })?)
     }
 }
 
@@ -77,7 +77,7 @@ impl PublishGuard {
         if lists.is_empty() {
             return Ok(());
         }
-        self.blocking(move |this| this.storage.follow_lists(&lists)).await?;
+        self.blocking(move |this| this.own_files.follow_lists(&lists)).await?;
         if !self.publisher.index.reader().removals().is_stored(&self.publisher.index.own()) {
             self.publisher.save_removals().await?;
         }

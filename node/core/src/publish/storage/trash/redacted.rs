@@ -1,19 +1,20 @@
 //! Recovers files that would show more than today's redaction rules allow.
 
 use dela_catalogue::language::Language;
+use dela_dataset::WayBack;
 use dela_protocol::api::{Finding, Severity};
 use dela_protocol::id::EntityId;
-use dela_tables::redaction::{Redaction, is_redacted};
+use dela_tables::redaction::is_redacted;
 
+use super::restore::Returning;
 use super::{RecoverRequest, TrashError};
 use crate::publish::editions::UploadReport;
 use crate::publish::redaction::RedactionChange;
+use crate::publish::redaction::rules::rules_applied_to;
 use crate::publish::review::concerns;
 use crate::publish::series::Candidate;
-use crate::publish::storage::own_files::TrashEntry;
-use crate::publish::{
-    EditionOptions, EditionSource, PublishError, Publisher, ReadFile, Submitter, refused,
-};
+use crate::publish::storage::own_files::Trashed;
+use crate::publish::{EditionOptions, EditionSource, PublishError, Publisher, Submitter, refused};
 use crate::query::DatasetName;
 use crate::query::similar_files::Appearance;
 
@@ -30,58 +31,62 @@ fn stays_in_trash(name: &str, language: Language) -> Finding {
 }
 
 impl Publisher {
-    /// Returns the rules that a file or its series has now, unless its newest edition follows them all.
+    /// Finds the rules that a file's newest edition follows, and those that it or its series has now.
     /// That edition also gets back the time of its rules, which the trash does not keep.
-    pub(super) async fn rules_since_removal(
+    pub(super) async fn compare_rules(
         &self,
         dataset: EntityId,
-        entry: &TrashEntry,
-        newest: &mut ReadFile,
+        returning: &mut Returning,
         request: &RecoverRequest,
-    ) -> Result<Option<Redaction>, PublishError> {
+    ) -> Result<(), PublishError> {
+        let origin = returning.trashed.origin.clone();
+        let newest = &mut returning.files[0];
         let tables = newest.source_tables();
         let columns = tables.first().map(|main| main.columns.iter().map(String::as_str));
         let appearance = columns.map(|columns| Appearance::new(&newest.name, columns));
         let candidate = Candidate::new(&options(dataset, &newest.name, request), appearance);
-        let today =
-            self.blocking(move |this| this.redactor.rules_on_return(dataset, &candidate, &tables));
-        let today = today.await?;
 
-        let mut applied = Vec::new();
+        let own = origin.as_ref().filter(|origin| origin.dataset == dataset);
+        let owner = own.and_then(|origin| origin.entry.file);
+        let today = self
+            .blocking(move |this| {
+                this.redactor.rules_on_return(dataset, owner, &candidate, &tables)
+            })
+            .await?;
+
         if let Some(schema) = &mut newest.contents.schema
             && is_redacted(&schema.tables)
-            && let Some(origin) = entry.origin()
+            && let Some(origin) = &origin
         {
-            let former = origin.dataset;
-            let name = origin.file.name.clone();
-            let time = entry.view().trashed_at;
-            let read = move |this: &Self| this.redactor.rules_applied_by(former, &name, time);
-            applied = self.blocking(read).await?;
+            let applied = rules_applied_to(&origin.state, &origin.entry);
             schema.rules_changed_at = applied.iter().map(|(_, since)| *since).max();
+            returning.applied = applied.into_iter().map(|(rule, _)| rule).collect();
         }
 
-        let is_applied = |rule| applied.iter().any(|(known, _)| known.covers(rule));
-        Ok(if today.rules.iter().all(is_applied) { None } else { Some(today) })
+        let is_applied = |rule| returning.applied.iter().any(|known| known.covers(rule));
+        if !today.rules.iter().all(is_applied) {
+            returning.missing_rules = Some(today);
+        }
+        Ok(())
     }
 
-    /// Shares only the newest edition, as an upload under these rules. The entry stays in the trash,
+    /// Shares only the newest edition, as an upload under today's rules. The entry stays in the trash,
     /// because it may be the only copy of what they hide.
-    pub(super) async fn recover_under(
+    pub(super) async fn recover_under_rules(
         &self,
         dataset: EntityId,
-        newest: ReadFile,
-        rules: Redaction,
-        is_withdrawn: bool,
+        returning: Returning,
         request: &RecoverRequest,
     ) -> Result<UploadReport, TrashError> {
-        if is_withdrawn {
-            let reason = "the file lacks some of its redaction rules, and its dataset is withdrawn";
-            return Err(refused(reason, "publish the dataset again first").into());
+        let Returning { way, mut files, missing_rules, .. } = returning;
+        let mut options = options(dataset, way.name(), request);
+        options.redaction = missing_rules.map(|rules| RedactionChange::Copy(Box::new(rules)));
+        if let WayBack::AsNewest { from, .. } = way {
+            options.file.replaces = Some(from);
         }
 
-        let mut options = options(dataset, &newest.name, request);
-        options.redaction = Some(RedactionChange::Copy(Box::new(rules)));
-        let plan = Box::pin(self.prepare(EditionSource::New(newest.received), options)).await?;
+        let source = EditionSource::New(files.swap_remove(0).received);
+        let plan = Box::pin(self.prepare(source, options)).await?;
         let mut report = Box::pin(self.commit(plan)).await.map_err(PublishError::from)?;
         report.more.warnings.push(stays_in_trash(&report.base.name, request.language));
         Ok(report)
@@ -90,11 +95,14 @@ impl Publisher {
     /// Makes a superseded edition current again, under the rules that its file has now.
     pub(super) async fn recover_superseded(
         &self,
-        entry: &TrashEntry,
+        trashed: &Trashed,
         request: RecoverRequest,
     ) -> Result<UploadReport, TrashError> {
-        let (origin, edition) =
-            entry.origin().zip(entry.editions.first()).ok_or(TrashError::UnknownOrigin)?;
+        let (origin, edition) = trashed
+            .origin
+            .as_ref()
+            .zip(trashed.editions.first())
+            .ok_or(TrashError::UnknownOrigin)?;
         if request.dataset.is_some() || request.name.is_some() {
             let reason = "an earlier edition of a redacted file can only return to that file";
             let hint = "restore it without a dataset or a name, or save it and upload it";
@@ -102,7 +110,8 @@ impl Publisher {
         }
 
         let dataset = self.own_dataset(DatasetName::Id(origin.dataset)).await?;
-        let options = options(dataset, &origin.file.name, &request);
+        let name = origin.state.present_name(origin.entry.file, &origin.entry.name);
+        let options = options(dataset, name, &request);
         Ok(self.revert(options, *edition).await.map_err(PublishError::from)?)
     }
 }

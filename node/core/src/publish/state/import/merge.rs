@@ -1,0 +1,342 @@
+//! Adds the old stores of one dataset to its state.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use dela_dataset::{
+    ExpiredEdition, FileKey, FileRules, Hold, OwnEdition, Removals, RuleList, State, Supplier,
+    TrashEntry, TrashReason,
+};
+use dela_os::atomic_file::folder_of;
+use dela_os::data_folder::damage::{DAMAGED, editions_in};
+use dela_os::state_file::Stored;
+use dela_protocol::id::{Digest, FileId};
+use dela_protocol::removal::name_hash;
+use dela_protocol::time::Timestamp;
+
+use super::formats::{
+    CONTRACT, EXPIRED, FILE_RULES, GUARD, MANIFEST, OldContract, OldFileRules, OldGuard, OldHold,
+    OldManifest, OldTrashLabel, RULES,
+};
+use super::{OldDataset, feeds};
+
+/// The longest pause between two files of one withdrawal. Each got its own time in the trash.
+const SAME_ACTION_WITHIN: Duration = Duration::from_secs(5);
+
+/// A state, while the old stores are added to it.
+pub(super) struct Import<'a> {
+    pub(super) state: &'a mut State,
+    pub(super) removals: &'a Removals,
+    /// By the hash of their file's name.
+    pub(super) contracts: BTreeMap<Digest, OldContract>,
+}
+
+/// A damaged store counts only if this `is_first` import, because a person may have dealt with it since.
+pub(super) fn merge(
+    state: &mut State,
+    old: &OldDataset,
+    removals: &Removals,
+    is_first: bool,
+) -> io::Result<()> {
+    let mut import = Import { state, removals, contracts: BTreeMap::new() };
+    // A later release has stored its contracts under keys, and not under names.
+    for path in old.contracts.iter().filter(|_| is_first) {
+        if let Some((name, contract)) = name_of(path).zip(CONTRACT.read(path)?.present()) {
+            import.contracts.insert(name, contract);
+        }
+    }
+
+    for path in paths_in(old, "manifests") {
+        import.add_manifest(MANIFEST.read(&path)?.present().unwrap_or_default());
+    }
+    for name in import.contracts.keys().copied().collect::<Vec<_>>() {
+        import.unnamed_file(name);
+    }
+    for path in paths_in(old, "guards") {
+        match GUARD.read(&path)? {
+            Stored::Present(guard) => import.add_guard(guard),
+            Stored::Lost if is_first => {
+                import.state.guard.holds_uploads = true;
+                import.state.may_be_restricted = true;
+            }
+            Stored::Lost | Stored::Missing => {}
+        }
+    }
+    import.add_rules(&read_rules(&paths_in(old, "redactions"), is_first)?);
+
+    for path in paths_in(old, "expired").iter().filter(|_| is_first) {
+        for old in EXPIRED.read(path)?.present().unwrap_or_default() {
+            let file = import.owner(&old.name, old.issued_at);
+            let edition =
+                ExpiredEdition { file, name: old.name, hash: old.file, issued_at: old.issued_at };
+            import.state.expired.push(edition);
+        }
+    }
+    import.add_trash(&old.trash)?;
+    for (_, hold) in &old.holds {
+        import.add_hold(hold)?;
+    }
+    feeds::add(&mut import, &old.jobs, &old.links);
+    Ok(())
+}
+
+/// Returns a dataset's paths in one of the old folders. A damaged file has its original name.
+fn paths_in(old: &OldDataset, folder: &str) -> Vec<PathBuf> {
+    let is_state =
+        |path: &&PathBuf| path.extension().is_none() || path.to_string_lossy().ends_with(DAMAGED);
+    let own = old.paths.iter().filter(|path| folder_of(path).ends_with(folder)).filter(is_state);
+    let mut paths: Vec<PathBuf> = own.map(|path| path.with_extension("")).collect();
+    paths.sort();
+    paths.dedup();
+    paths
+}
+
+/// Reads the hash of a file's name from `DATASET-NAME`.
+fn name_of(path: &Path) -> Option<Digest> {
+    path.file_name()?.to_str()?.split_once('-')?.1.parse().ok()
+}
+
+/// Returns the old rules, with each file under the key of its name.
+fn read_rules(paths: &[PathBuf], is_first: bool) -> io::Result<RuleList> {
+    let mut list = RuleList::default();
+    for path in paths {
+        let Some(name) = name_of(path) else {
+            // The list of 0.5.0 replaces any files of 0.4.0.
+            match RULES.read(path)? {
+                Stored::Present(list) => return Ok(list),
+                Stored::Lost => list.was_lost = is_first,
+                Stored::Missing => {}
+            }
+            continue;
+        };
+
+        let (old, is_lost) = match FILE_RULES.read(path)? {
+            Stored::Present(old) => (old, false),
+            Stored::Lost if is_first => (OldFileRules::default(), true),
+            Stored::Lost | Stored::Missing => continue,
+        };
+        let OldFileRules { redaction, changed_at, tightened_at, merged_at } = old;
+        let key = FileKey::first(name);
+        let rules =
+            FileRules { key, changed_at, settled_at: merged_at, is_lost, originals: redaction };
+        list.set(rules, tightened_at.unwrap_or_default());
+    }
+    Ok(list)
+}
+
+impl Import<'_> {
+    /// Returns the position of the file with a name, and adds that file if there is none.
+    pub(super) fn file(&mut self, name: &str) -> usize {
+        self.unnamed_file(name_hash(name));
+        self.state.ensure_file(name, None)
+    }
+
+    fn unnamed_file(&mut self, name: Digest) -> usize {
+        // A contract and a hold were purged together, and only the contract noted when.
+        let contract = self.contracts.get(&name);
+        let known = contract.map_or_else(|| self.removals.last_of(name), |it| it.known_removal);
+        self.state.ensure_unnamed_file(name, known)
+    }
+
+    /// Returns the position of the file that has a name, or had it and one of some editions.
+    pub(super) fn file_or_successor(&mut self, name: &str, editions: &[FileId]) -> usize {
+        let is_successor = |file: &dela_dataset::File| {
+            file.editions.iter().any(|edition| {
+                editions.contains(&edition.hash)
+                    && edition.former_name.as_ref().is_none_or(|it| it == name)
+            })
+        };
+        let successor = self.state.files.iter().position(is_successor);
+        match successor {
+            Some(position) if self.state.public_file(name).is_none() => position,
+            _ => self.file(name),
+        }
+    }
+
+    /// Returns the file that an edition which is no longer public belongs to.
+    fn owner(&mut self, name: &str, issued_at: Timestamp) -> Option<FileKey> {
+        if let Some(file) = self.state.public_file(name) {
+            let is_earlier_file = self.removals.retracting(name, issued_at).next().is_some();
+            return (!is_earlier_file).then_some(file.key);
+        }
+
+        let was_named = |edition: &OwnEdition| edition.former_name.as_deref() == Some(name);
+        let renamed = self.state.files.iter().position(|file| file.editions.iter().any(was_named));
+        let position = renamed.unwrap_or_else(|| self.file(name));
+        Some(self.state.files[position].key)
+    }
+
+    fn add_manifest(&mut self, manifest: OldManifest) {
+        // The signed records have the last word anyway.
+        if self.state.public_files().next().is_some() {
+            return;
+        }
+
+        let OldManifest { description, files, linked } = manifest;
+        self.state.description = description;
+        self.state.lacks_former_names = !files.is_empty();
+        for signed in files {
+            let supplier =
+                |hash| if linked.contains(hash) { Supplier::Link } else { Supplier::Unknown };
+            let editions = signed.editions.iter().map(|it| OwnEdition::new(it, supplier(&it.file)));
+            let position = self.file(&signed.name);
+            self.state.files[position].editions = editions.collect();
+        }
+    }
+
+    fn add_guard(&mut self, old: OldGuard) {
+        let state = &mut *self.state;
+        state.guard.holds_uploads |= old.settings.holds_uploads;
+        state.guard.may_shrink |= old.settings.may_shrink;
+        state.may_be_restricted |= old.may_be_restricted;
+        state.withdrawn_rights = state.withdrawn_rights.take().or(old.withdrawn_rights);
+        state.last_fields = state.last_fields.take().or(old.last_fields);
+        state.filled_in.extend(old.filled_in);
+
+        for edition in state.files.iter_mut().flat_map(|file| &mut file.editions) {
+            let former_name = old.former_names.get(&edition.hash).cloned();
+            edition.former_name = edition.former_name.take().or(former_name);
+        }
+        for (name, doubtful) in old.doubtful {
+            let position = self.file(&name);
+            self.state.files[position].doubtful.get_or_insert(doubtful);
+        }
+    }
+
+    fn add_rules(&mut self, old: &RuleList) {
+        self.state.rules.was_lost |= old.was_lost;
+        for file in &old.files {
+            let position = self.unnamed_file(file.key.first_name());
+            let key = self.state.files[position].key;
+            self.state.rules.merge(key, old, file.key);
+        }
+    }
+
+    fn add_trash(&mut self, old: &[(PathBuf, OldTrashLabel)]) -> io::Result<()> {
+        let mut old: Vec<_> = old.iter().collect();
+        old.sort_by_key(|(folder, label)| (label.trashed_at, folder));
+
+        let mut description = None;
+        for (folder, OldTrashLabel { origin, reason, trashed_at, stored }) in old {
+            let id = folder.file_name().unwrap_or_default().to_string_lossy().into_owned();
+            let Some(origin) = origin.as_ref().filter(|_| self.state.trash_entry(&id).is_none())
+            else {
+                continue;
+            };
+            description = origin.description.clone().or(description);
+
+            let present = editions_in(folder)?;
+            let kept = origin
+                .file
+                .editions
+                .iter()
+                .filter(|it| present.contains(&it.file) || stored.contains(&it.file));
+            let editions: Vec<_> =
+                kept.map(|edition| OwnEdition::new(edition, Supplier::Unknown)).collect();
+            let Some(newest) = editions.first() else { continue };
+
+            // A file that left whole is not the one that has its name now.
+            let name = origin.file.name.clone();
+            let is_part = matches!(
+                reason,
+                TrashReason::Removed | TrashReason::Superseded | TrashReason::Unlisted
+            );
+            let file = self.owner(&name, newest.issued_at);
+            let file = file.filter(|key| {
+                is_part || self.state.file_by_key(*key).is_some_and(|it| !it.is_public())
+            });
+
+            let is_together = |last: &&TrashEntry| {
+                last.reason == *reason
+                    && last.name != name
+                    && trashed_at.since(last.trashed_at) <= SAME_ACTION_WITHIN
+            };
+            let left_at = self
+                .state
+                .trash
+                .last()
+                .filter(is_together)
+                .map_or(*trashed_at, |last| last.left_at);
+            let entry = TrashEntry {
+                id,
+                file,
+                name,
+                editions,
+                reason: *reason,
+                trashed_at: *trashed_at,
+                left_at,
+            };
+            self.state.trash.push(entry);
+        }
+        self.state.description = self.state.description.take().or(description);
+        Ok(())
+    }
+
+    fn add_hold(&mut self, old: &OldHold) -> io::Result<()> {
+        // Release 0.5.0 kept a hold under the old name of a file that was renamed.
+        let name = old.replaces.as_ref().filter(|name| self.state.public_file(name).is_some());
+        let position = self.file_or_successor(name.unwrap_or(&old.name), &old.known_editions);
+        let hold = Hold {
+            name: old.name.clone(),
+            hash: old.edition,
+            bytes: old.bytes,
+            supplier: if old.is_linked { Supplier::Link } else { Supplier::Upload },
+            since: old.since,
+            is_stored: old.is_stored,
+            is_original: old.is_original,
+            review: serde_json::to_value(&old.details)?,
+        };
+
+        // Of two holds under different names of one file, the later supersedes the other.
+        let file = &mut self.state.files[position];
+        if file.hold.as_ref().is_none_or(|other| other.since < hold.since) {
+            file.hold = Some(hold);
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use dela_os::state_file;
+    use dela_protocol::id::EntityId;
+    use dela_tables::redaction::{Action, Redaction, Rule};
+
+    use crate::publish::state::StateStore;
+    use crate::publish::state::import::import_old_stores;
+
+    #[test]
+    fn the_rules_of_release_0_4_keep_their_files_and_lost_ones_stay_lost() {
+        let data = tempfile::tempdir().unwrap();
+        let dataset = EntityId::from_bytes([1; 16]);
+        let path =
+            |name| data.path().join(format!("redactions/{dataset}-{}", super::name_hash(name)));
+        let files = [("jan.csv", vec!["a"]), ("feb.csv", vec!["a", "b"]), ("*", vec!["c"])];
+        for (name, columns) in &files {
+            let drop_column =
+                |name: &&str| Rule::new(Action::DropColumns, vec![(*name).to_owned()]);
+            let mut redaction = Redaction::default();
+            redaction.rules = columns.iter().map(drop_column).collect();
+            let old = serde_json::json!({ "redaction": redaction });
+            state_file::write(&path(name), "dela redaction 1", &old).unwrap();
+        }
+        std::fs::write(path("mar.csv"), "trasig").unwrap();
+
+        for _ in 0..2 {
+            import_old_stores(data.path(), None).unwrap();
+            let state = StateStore::new(data.path()).read(dataset);
+            let listed = serde_json::to_value(&state.rules).unwrap();
+            assert_eq!(listed["rules"].as_array().unwrap().len(), 3, "each rule is listed once");
+            for (name, columns) in &files {
+                let rules = state.rules.rules_of(state.file(name).unwrap().key);
+                let mut rules: Vec<_> = rules.map(|(rule, _)| &*rule.columns[0]).collect();
+                rules.sort_unstable();
+                assert_eq!(rules, *columns, "{name}");
+            }
+            assert!(state.rules_of("mar.csv").unwrap().is_lost);
+            assert!(!path("jan.csv").exists());
+        }
+    }
+}

@@ -1,0 +1,105 @@
+//! Writes the statements that publish a state's files. No other code adds an edition to a signed list.
+
+use dela_dataset::{File, State};
+use dela_protocol::edition::{DataFile, Edition, Editions};
+use dela_protocol::record::Statement;
+
+use super::Change;
+use crate::publish::editions::schemas::schemas_statement;
+use crate::publish::editions::without_files;
+use crate::publish::storage::own_files::OwnFiles;
+use crate::publish::{PublishError, ReadFile};
+
+impl OwnFiles {
+    /// Returns the statements that take a dataset from one state to the next.
+    pub(super) fn statements_between(
+        &self,
+        before: &State,
+        after: &State,
+        change: &Change,
+    ) -> Result<Vec<Statement>, PublishError> {
+        let dataset = change.dataset;
+        let signed = self.signed(&dataset)?;
+        let mut statements = change.statements.clone();
+        if let Some(copied) = &change.copied {
+            let files = after
+                .public_files()
+                .zip(copied)
+                .map(|(file, copy)| list_file(file, Some(copy), &[]));
+            let files = files.collect::<Result<Vec<_>, _>>()?;
+            if !files.is_empty() || !signed.is_empty() {
+                statements.push(without_files(&Editions { dataset, files }));
+            }
+            return Ok(statements);
+        }
+
+        let read: Vec<&ReadFile> = change.files.iter().collect();
+        let editions = Editions { dataset, files: list_files(before, after, &signed, &read)? };
+        for (file, listed) in after.public_files().zip(&editions.files) {
+            let own: Vec<&ReadFile> =
+                read.iter().copied().filter(|it| it.name == file.name).collect();
+            if !own.is_empty() {
+                let signed_name = signed_name(before, file).unwrap_or(&file.name);
+                let names = (signed_name, file.former_names.as_slice());
+                statements.extend(schemas_statement(&self.index, dataset, names, listed, &own)?);
+            }
+        }
+
+        // The schemas come first, so that no node reads a new edition without them.
+        if editions.files != signed {
+            statements.push(without_files(&editions));
+        }
+        Ok(statements)
+    }
+}
+
+/// Returns the list of a state's public files. The details of each edition come from the `signed` list,
+/// which belongs to the state `before`, or from the files that were `read`.
+pub(in crate::publish) fn list_files(
+    before: &State,
+    after: &State,
+    signed: &[DataFile],
+    read: &[&ReadFile],
+) -> Result<Vec<DataFile>, PublishError> {
+    let list = |file: &File| {
+        let name = signed_name(before, file);
+        let signed = signed.iter().find(|signed| Some(signed.name.as_str()) == name);
+        let own: Vec<&ReadFile> = read.iter().copied().filter(|it| it.name == file.name).collect();
+        list_file(file, signed, &own)
+    };
+    after.public_files().map(list).collect()
+}
+
+fn signed_name<'a>(before: &'a State, file: &File) -> Option<&'a str> {
+    let old = before.file_by_key(file.key).filter(|old| old.is_public())?;
+    Some(&old.name)
+}
+
+fn list_file(
+    file: &File,
+    signed: Option<&DataFile>,
+    read: &[&ReadFile],
+) -> Result<DataFile, PublishError> {
+    if let Some(signed) = signed.filter(|signed| read.is_empty() && file.agrees_with(signed)) {
+        return Ok(signed.clone());
+    }
+
+    let signed = signed.map_or(&[][..], |signed| &signed.editions);
+    let mut editions: Vec<Edition> = Vec::new();
+    for own in &file.editions {
+        let old = signed.iter().position(|edition| edition.file == own.hash);
+        let new = read.iter().find(|read| read.edition.file == own.hash);
+        // The same bytes keep their outlines unless they have got another schema.
+        let known = match (old, new) {
+            (Some(0), Some(new)) if !new.has_new_schema => &signed[0],
+            (_, Some(new)) => &new.edition,
+            (Some(old), None) => &signed[old],
+            (None, None) => return Err(dela_dataset::Refusal::Outdated(file.name.clone()).into()),
+        };
+
+        let tables = if editions.is_empty() { known.tables.clone() } else { Vec::new() };
+        let media_type = own.media_type.clone();
+        editions.push(Edition { issued_at: own.issued_at, media_type, tables, ..*known });
+    }
+    Ok(DataFile { name: file.name.clone(), editions })
+}
