@@ -239,6 +239,14 @@ fn a_snapshot_undoes_no_decision_and_a_removal_can_be_undone() {
 }
 
 #[test]
+fn a_file_keeps_its_job_its_rules_and_its_trash_through_new_names_restores_and_damage() {
+    let names = ["renamed-job-file", "renamed-beside-trash", "trashed-after-backup", "damaged-state"];
+    let files = names.map(|name| root().join(format!("testnet/model/{name}.txt")));
+    let output = model_command(&["--replay"]).args(files).output().unwrap();
+    assert!(output.status.success(), "{}", messages(&output));
+}
+
+#[test]
 fn datasets_follow_a_renamed_agency_through_a_restore() {
     let file = root().join("testnet/model/renamed-agency.txt");
     let output = model_command(&["--replay", file.to_str().unwrap()]).output().unwrap();

@@ -57,7 +57,7 @@ impl Model {
         let node = &mut self.nodes[operation.node];
         let dataset = &mut node.catalogue.datasets[operation.dataset];
         match operation.kind {
-            Kind::Publish | Kind::Edit | Kind::Reopen => {
+            Kind::Publish | Kind::Edit | Kind::Reopen | Kind::ReopenWhole => {
                 dataset.access = Access::Public;
                 dataset.title = self.serial;
                 node.catalogue.secrets.retain(|id, secret| {
@@ -158,6 +158,7 @@ impl Model {
             Kind::Trash => {
                 let file = self.file(operation);
                 file.trashed.clone_from(&file.editions);
+                file.trashed_name.clone_from(&file.name);
                 self.remove(operation, Reason::Trashed);
             }
             Kind::Untrash => {
@@ -166,11 +167,7 @@ impl Model {
                     self.share(operation, edition, true);
                 }
             }
-            Kind::Erase => {
-                let file = self.file(operation);
-                file.past.extend(file.trashed.drain(..));
-                self.remove(operation, Reason::Erased);
-            }
+            Kind::Erase => self.erase(operation),
             Kind::EraseEdition => {
                 let file = self.file(operation);
                 let newest = BTreeSet::from_iter(file.editions.pop());
@@ -423,6 +420,16 @@ impl Model {
         }
     }
 
+    /// Erases everything that has the name which the operation gives.
+    fn erase(&mut self, target: Operation) {
+        let file = self.file(target);
+        let name = file.name_to_erase().to_owned();
+        if file.trashed_name == name {
+            file.past.extend(file.trashed.drain(..));
+        }
+        self.remove(target, Reason::Erased);
+    }
+
     /// Removes a file's editions from the trash. Held and expired ones are not there.
     fn empty_trash(&mut self, target: Operation) {
         let file = self.file(target);
@@ -499,19 +506,47 @@ impl Model {
         node.local.job = node.local.job.map(|_| Job::Doubtful);
         self.is_fetching_back =
             !kept_editions(&node.catalogue).is_subset(&kept_editions(&catalogue));
-        // The trash is as old as the backup.
-        for (dataset, saved) in node.catalogue.datasets.iter_mut().zip(&catalogue.datasets) {
-            if dataset.is_closed() && dataset != saved {
-                for file in &mut dataset.files {
-                    file.editions.clear();
-                    file.past.clear();
-                }
-            }
+        node.catalogue.keep_only_files_of(&catalogue);
+    }
+}
+
+impl Catalogue {
+    /// Leaves in the trash what a restored backup had, in public or in its own trash, and what nobody
+    /// has erased since. Peers return only the public files.
+    fn keep_only_files_of(&mut self, backup: &Self) {
+        let reason = |edition: &EditionId| self.secrets.get(edition).map(|secret| secret.reason);
+        let mut closed = Vec::new();
+
+        for (dataset, saved) in self.datasets.iter_mut().zip(&backup.datasets) {
+            let was_closed_since = dataset.is_closed() && dataset != saved;
             for (file, saved) in dataset.files.iter_mut().zip(&saved.files) {
                 if file.trashed != saved.trashed {
-                    file.trashed.clear();
+                    let was_public = file.trashed.iter().any(|it| saved.editions.contains(it));
+                    let (editions, name) = if was_public {
+                        (&saved.editions, &saved.name)
+                    } else {
+                        (&saved.trashed, &saved.trashed_name)
+                    };
+                    let is_still_there = editions.iter().any(|it| file.trashed.contains(it));
+                    file.trashed.clone_from(editions);
+                    file.trashed.retain(|it| is_still_there && reason(it) == Some(Reason::Trashed));
+                    file.trashed_name.clone_from(name);
+                }
+                if was_closed_since {
+                    file.editions.clone_from(&saved.editions);
+                    file.editions.retain(|it| reason(it) < Some(Reason::Trashed));
+                    file.past = file.editions.iter().copied().collect();
+                    closed.extend(file.editions.iter().copied());
+                }
+                // Only a public file tells its new name.
+                if was_closed_since || file.editions.is_empty() {
+                    file.name.clone_from(&saved.name);
                 }
             }
+        }
+
+        for edition in closed {
+            self.secrets.entry(edition).and_modify(|secret| secret.reason = Reason::Closed);
         }
     }
 }

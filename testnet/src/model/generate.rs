@@ -64,7 +64,9 @@ fn draw_kinds(chance: &mut Chance, permitted: &[Kind]) -> Vec<Kind> {
 const fn companions(kind: Kind) -> &'static [Kind] {
     match kind {
         Kind::Reopen | Kind::EmptyTrash => &[Kind::Withdraw, Kind::Reopen],
-        Kind::Restrict | Kind::Withdraw => &[Kind::Reopen],
+        Kind::ReopenWhole => &[Kind::Withdraw],
+        Kind::Restrict | Kind::Withdraw => &[Kind::Reopen, Kind::ReopenWhole],
+        Kind::Rename => &[Kind::Run, Kind::Trash, Kind::Untrash],
         Kind::Nightly | Kind::Patch => &[Kind::Restrict, Kind::Reopen],
         Kind::Join | Kind::Split => &[Kind::Join, Kind::Remove],
         Kind::UploadPage => &[Kind::Remove],
@@ -73,7 +75,7 @@ const fn companions(kind: Kind) -> &'static [Kind] {
             &[Kind::Run]
         }
         Kind::Repoint | Kind::NextHour => &[Kind::Run, Kind::NextHour],
-        Kind::Redact => &[Kind::Run, Kind::RunPrivate, Kind::BackUp, Kind::MaskMore],
+        Kind::Redact => &[Kind::Run, Kind::RunPrivate, Kind::BackUp, Kind::MaskMore, Kind::Rename],
         Kind::MaskMore => &[Kind::Run],
         Kind::DamageJob => &[Kind::Run, Kind::BackUp],
         Kind::Accept | Kind::Discard | Kind::DamageHeld => &[Kind::Run, Kind::RunShort],

@@ -47,6 +47,8 @@ pub enum Kind {
     Withdraw,
     /// Publish a restricted or withdrawn dataset again, with its files from the trash
     Reopen,
+    /// The same, with one request for all the files
+    ReopenWhole,
     /// Hand a dataset over to the next node
     HandOver,
     /// Empty the trash
@@ -159,8 +161,10 @@ pub enum Kind {
     DamageCaches,
     /// Truncate the job's state file
     DamageJob,
-    /// Truncate the held edition's label
+    /// Truncate the held edition
     DamageHeld,
+    /// Truncate a dataset's state file, try an upload, and put an intact copy back
+    DamageState,
     /// Truncate the source's state file
     DamageSource,
     /// Let time pass at all nodes until jobs and sources are due
@@ -193,7 +197,9 @@ impl Kind {
             | Self::Restrict
             | Self::Withdraw
             | Self::HandOver
-            | Self::Reopen => 2,
+            | Self::Reopen
+            | Self::ReopenWhole
+            | Self::DamageState => 2,
             Self::Upload
             | Self::Nightly
             | Self::UploadPage
@@ -241,6 +247,7 @@ impl Kind {
                 | Self::DamageCaches
                 | Self::DamageJob
                 | Self::DamageHeld
+                | Self::DamageState
                 | Self::DamageSource
         )
     }

@@ -38,6 +38,10 @@ impl Model {
             Kind::SeparateStore | Kind::NoSwap => is_idle && node.store == Store::Ordinary,
             Kind::DamageJob => is_idle && node.local.job == Some(Job::Active),
             Kind::DamageHeld => is_idle && matches!(node.local.held, Some(Held::Waiting(_))),
+            Kind::DamageState => {
+                let has_files = dataset.files.iter().any(|file| !file.editions.is_empty());
+                is_idle && self.is_calm() && dataset.access == Access::Public && has_files
+            }
             Kind::DamageSource => is_idle && node.local.source == Some(Source::Intact),
             Kind::Ask => is_idle && node.local.submissions.len() < SUBMISSIONS_MAX,
             Kind::RenameAgency => self.is_calm() && node.standing == Standing::Member,
@@ -132,8 +136,8 @@ impl Model {
         let file = &dataset.files[operation.file];
         let is_public = dataset.access == Access::Public;
         let is_job_file = operation.dataset == 0 && operation.file == 0;
-        let is_job_busy = is_job_file
-            && (node.local.held.is_some() || matches!(node.local.job, Some(Job::Behind { .. })));
+        let is_job_behind = is_job_file && matches!(node.local.job, Some(Job::Behind { .. }));
+        let is_job_busy = is_job_behind || (is_job_file && node.local.held.is_some());
         let has_source = node.local.source == Some(Source::Intact);
         match operation.kind {
             Kind::Publish => dataset.access == Access::Unpublished,
@@ -142,22 +146,12 @@ impl Model {
             Kind::Split => is_public && dataset.is_one_table,
             Kind::Withdraw | Kind::Patch => dataset.is_listed(),
             Kind::Nightly => dataset.is_listed() && !is_job_busy,
-            Kind::Reopen => dataset.is_closed(),
+            Kind::Reopen | Kind::ReopenWhole => dataset.is_closed(),
             Kind::EmptyTrash => node.catalogue.datasets.iter().any(has_trash),
-            Kind::Upload => {
-                is_public && !(is_job_file && matches!(node.local.job, Some(Job::Behind { .. })))
-            }
+            Kind::Upload => is_public && !is_job_behind,
+            Kind::Rename => is_public && !is_job_behind && !file.editions.is_empty(),
             Kind::UploadPage => is_public && !is_job_busy && !node.catalogue.secrets.is_empty(),
             Kind::Expire => is_public && !is_job_busy && !file.editions.is_empty(),
-            // The job's file keeps its name, and a backup would lack the rules under a new one.
-            Kind::Rename => {
-                let is_redacted = node.redacts() && operation.dataset == 0;
-                is_public
-                    && !is_job_file
-                    && !is_redacted
-                    && !file.editions.is_empty()
-                    && file.trashed.is_empty()
-            }
             Kind::Trash => is_public && !file.editions.is_empty() && file.trashed.is_empty(),
             Kind::Untrash => {
                 // A later rule would rewrite the file.

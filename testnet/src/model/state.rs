@@ -141,6 +141,8 @@ pub struct File {
     pub editions: Vec<EditionId>,
     /// The editions that a removal has put into the trash, oldest first.
     pub trashed: Vec<EditionId>,
+    /// The name that those editions had. A later file can take it, and then get another.
+    pub trashed_name: String,
     /// All editions since the file was last removed, including expired and held ones.
     pub past: BTreeSet<EditionId>,
     /// Whether a person, and not the job, chose the newest edition.
@@ -388,6 +390,17 @@ impl Catalogue {
         let public = self.datasets.iter().filter(|dataset| dataset.access == Access::Public);
         let files = public.flat_map(|dataset| &dataset.files);
         files.filter_map(|file| file.editions.last().copied()).collect()
+    }
+}
+
+impl File {
+    /// Returns its name, or that of its editions in the trash if it has no others.
+    pub fn name_to_erase(&self) -> &str {
+        if self.editions.is_empty() && !self.trashed.is_empty() {
+            &self.trashed_name
+        } else {
+            &self.name
+        }
     }
 }
 

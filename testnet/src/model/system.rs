@@ -160,7 +160,12 @@ impl System {
         let Operation { kind, node, .. } = step.operation;
         match kind {
             Kind::Settle => {}
-            Kind::Publish | Kind::Edit | Kind::Restrict | Kind::Withdraw | Kind::Reopen => {
+            Kind::Publish
+            | Kind::Edit
+            | Kind::Restrict
+            | Kind::Withdraw
+            | Kind::Reopen
+            | Kind::ReopenWhole => {
                 self.change_dataset(step)?;
             }
             Kind::Upload | Kind::Rename | Kind::Expire => return self.upload(step),
@@ -213,6 +218,7 @@ impl System {
             | Kind::DamageJob
             | Kind::DamageHeld
             | Kind::DamageSource => self.change_data_folder(step)?,
+            Kind::DamageState => self.damage_state(step)?,
             Kind::NextHour | Kind::NextMonth => self.let_time_pass(step)?,
             Kind::WrongMonth | Kind::WrongYear | Kind::BackUpAhead => {
                 self.run_with_wrong_clock(step)?;

@@ -93,12 +93,21 @@ impl System {
             kind => {
                 let body = description("PUBLIC");
                 let report = self.send(step, "POST", "/api/v1/datasets", "text/turtle", &body)?;
-                self.datasets.insert((node, index), text(&report.json()?["id"]).to_owned());
-                let trashed = dataset.files.iter().filter_map(|file| file.editions.last());
-                for newest in trashed.filter(|_| kind == Kind::Reopen) {
-                    self.restore_from_trash(node, &step.after.editions[*newest].hash())?;
+                let id = text(&report.json()?["id"]).to_owned();
+                self.datasets.insert((node, index), id.clone());
+
+                let newest = dataset.files.iter().filter_map(|file| file.editions.last());
+                let hashes: Vec<String> =
+                    newest.map(|it| step.after.editions[*it].hash()).collect();
+                match kind {
+                    Kind::Reopen => {
+                        hashes.iter().try_for_each(|hash| self.restore_from_trash(node, hash, None))
+                    }
+                    Kind::ReopenWhole if !hashes.is_empty() => {
+                        self.restore_from_trash(node, &id, None)
+                    }
+                    _ => Ok(()),
                 }
-                Ok(())
             }
         }
     }
@@ -172,15 +181,23 @@ impl System {
         Ok(Outcome::Acknowledged)
     }
 
-    fn restore_from_trash(&self, node: usize, hash: &str) -> anyhow::Result<()> {
-        let path = format!("/api/v1/trash/{hash}/restore");
+    /// Restores the file with an edition's hash, or all files of the dataset with an id.
+    fn restore_from_trash(&self, node: usize, id: &str, name: Option<&str>) -> anyhow::Result<()> {
+        let query = name.map(|name| format!("?name={name}")).unwrap_or_default();
+        let path = format!("/api/v1/trash/{id}/restore{query}");
         let response = self.apis[node].send_patiently("POST", &path, "application/json", b"")?;
         Invariant::NothingLost.require(response.is_success(), || response.to_string())
     }
 
     pub(super) fn undo_removal(&self, step: Step<'_>) -> anyhow::Result<()> {
-        let newest = step.file(step.before).trashed.last().context("nothing is in the trash")?;
-        self.restore_from_trash(step.operation.node, &step.before.editions[*newest].hash())
+        let file = step.file(step.before);
+        let newest = file.trashed.last().context("nothing is in the trash")?;
+        let new_name = (file.trashed_name != file.name).then_some(file.name.as_str());
+        self.restore_from_trash(
+            step.operation.node,
+            &step.before.editions[*newest].hash(),
+            new_name,
+        )
     }
 
     pub(super) fn empty_trash(&self, node: usize) -> anyhow::Result<()> {
@@ -248,7 +265,8 @@ impl System {
             }
             _ => String::new(),
         };
-        let path = format!("{}/files?name={}{options}", self.dataset_path(step), file.name);
+        let path =
+            format!("{}/files?name={}{options}", self.dataset_path(step), file.name_to_erase());
         self.take_away(step, "DELETE", &path, "")
     }
 

@@ -11,12 +11,13 @@ use super::machine::{self, Volume};
 use super::{Step, System};
 use crate::model::edition::files_below;
 use crate::model::operation::Kind;
+use crate::model::violation::Invariant;
 
 /// The space that `low-disk` leaves: too little to replicate, but enough to publish.
 const LOW_FREE_BYTES: u64 = 40 << 20;
 
 /// The parts of the data folder that the manual says are rebuilt.
-const CACHES: [&str; 5] = ["search", "values", "manifests", "combined", "exports"];
+const CACHES: [&str; 4] = ["search", "values", "combined", "exports"];
 
 impl System {
     pub(super) fn change_disk(&self, step: Step<'_>) -> anyhow::Result<()> {
@@ -49,10 +50,7 @@ impl System {
             }
             Kind::DamageJob => files_below(&data.join("jobs")),
             Kind::DamageSource => files_below(&data.join("sources")),
-            Kind::DamageHeld => {
-                let files = files_below(&data.join("held")).into_iter();
-                files.filter(|path| path.ends_with("label")).collect()
-            }
+            Kind::DamageHeld => files_below(&data.join("held")),
             Kind::SeparateStore => {
                 self.separate_store(node)?;
                 return self.launch(node, step.after);
@@ -63,6 +61,37 @@ impl System {
         for path in damaged {
             truncate(&path)?;
         }
+        self.launch(node, step.after)
+    }
+
+    /// Runs a node with a damaged state, which must close the dataset and lose nothing.
+    pub(super) fn damage_state(&mut self, step: Step<'_>) -> anyhow::Result<()> {
+        let node = step.operation.node;
+        let id = self.datasets[&(node, step.operation.dataset)].clone();
+        let path = self.data(node).join("datasets").join(&id);
+        self.wait_until_ready(node)?;
+        self.stop(node, step.before)?;
+        let intact = fs::read(&path)?;
+        truncate(&path)?;
+
+        self.launch(node, step.after)?;
+        self.wait_until_ready(node)?;
+        let api = &self.apis[node];
+        let upload = format!("{}/files?name=new.csv", self.dataset_path(step));
+        let response = api.send_patiently("POST", &upload, "text/csv", b"a,b\n1,2\n")?;
+        Invariant::NothingPrivate.require(response.status == 422, || {
+            format!("a dataset takes a file although its rules may be lost: {response}")
+        })?;
+        self.wait(|| {
+            let problems = api.read("/api/v1/problems")?.to_string();
+            Invariant::NoFalseGreen.require(problems.contains(&format!("datasets/{id}")), || {
+                format!("no problem names the damaged state: {problems}")
+            })
+        })?;
+
+        self.stop(node, step.before)?;
+        fs::write(&path, intact)?;
+        fs::remove_file(path.with_extension("damaged"))?;
         self.launch(node, step.after)
     }
 
