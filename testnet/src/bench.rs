@@ -183,6 +183,8 @@ enum Measurement {
     MultiFile,
     /// CPU time that a contract and a redaction add to an upload
     Safeguards,
+    /// Time of an upload to a dataset with 64 files; with --binaries, beside that node's
+    Upload,
     /// Peak memory while ten visitors query large tables and two download
     TableVisitors,
     /// Time and memory of a table combined from many files, beside one table of the same rows
@@ -248,6 +250,7 @@ impl Measurement {
             Self::WideTables => tables::wide::measure(settings),
             Self::MultiFile => tables::multi_file::measure(settings),
             Self::Safeguards => tables::safeguards::measure(settings),
+            Self::Upload => tables::upload::measure(settings),
             Self::TableVisitors => tables::visitors::measure(settings),
             Self::Combined => tables::combined::measure(settings),
             Self::Night => tables::night::measure(settings),
@@ -285,6 +288,7 @@ impl Measurement {
             Self::WideTables => tables::wide::NAME,
             Self::MultiFile => tables::multi_file::NAME,
             Self::Safeguards => tables::safeguards::NAME,
+            Self::Upload => tables::upload::NAME,
             Self::TableVisitors => tables::visitors::NAME,
             Self::Combined => tables::combined::NAME,
             Self::Night => tables::night::NAME,

@@ -7,7 +7,7 @@ use std::process::Command;
 
 use serde_json::Value;
 
-const NEED_LINUX: [&str; 8] = [
+const NEED_LINUX: [&str; 9] = [
     "--skip=night",
     "--skip=crowd",
     "--skip=hubs",
@@ -16,6 +16,7 @@ const NEED_LINUX: [&str; 8] = [
     "--skip=table-visitors",
     "--skip=combined",
     "--skip=safeguards",
+    "--skip=upload",
 ];
 
 #[test]
@@ -66,6 +67,7 @@ fn a_quick_bench_prints_a_row_for_every_target() {
         assert_eq!(targets("table-visitors"), 3, "{talk}");
         assert_eq!(targets("combined"), 6, "{talk}");
         assert_eq!(targets("safeguards"), 1, "{talk}");
+        assert!(rows.iter().any(|row| row["measurement"] == "upload"), "{talk}");
         assert_eq!(targets("night"), 8, "{talk}");
         assert_eq!(targets("crowd"), 6, "{talk}");
         assert_eq!(targets("hubs"), 1, "{talk}");

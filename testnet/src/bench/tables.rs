@@ -13,6 +13,7 @@ pub(super) mod night;
 mod node;
 pub(super) mod safeguards;
 pub(super) mod time_series;
+pub(super) mod upload;
 pub(super) mod visitors;
 pub(super) mod wide;
 

@@ -58,11 +58,15 @@ pub(super) struct Cost {
 
 impl Node {
     pub(super) fn start(settings: &Settings) -> anyhow::Result<Self> {
+        Self::start_program(&settings.program, settings)
+    }
+
+    pub(super) fn start_program(program: &Path, settings: &Settings) -> anyhow::Result<Self> {
         ensure!(
             cfg!(target_os = "linux"),
             "this benchmark needs Linux's /proc\nhint: leave it out with --skip"
         );
-        let mut cluster = Cluster::prepare_alone(&settings.program, sample::agencies(1))?;
+        let mut cluster = Cluster::prepare_alone(program, sample::agencies(1))?;
         // Reading a new table's searchable values would count as the time of the next query.
         cluster.member(0)?.search_settings = vec!["value_bytes = 0".to_owned()];
         let measured_min = if settings.quick { MEASURED_MIN_QUICK } else { MEASURED_MIN };
