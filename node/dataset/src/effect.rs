@@ -53,7 +53,7 @@ pub enum Effect {
 
 impl Effect {
     /// Returns whether the event has not happened until this is done. All other effects are cleanup.
-    pub const fn is_decisive(&self) -> bool {
+    pub(crate) const fn is_decisive(&self) -> bool {
         matches!(self, Self::Store { .. } | Self::SignRemovals { .. } | Self::SignList)
     }
 

@@ -45,7 +45,7 @@ pub enum Event {
     Restore(Return),
     /// An entry of the trash is deleted for good.
     EmptyTrash { entry: String },
-    /// An entry of the trash is not needed, because all its editions are public and intact.
+    /// An entry of the trash is not needed, if its file is public again with all its editions, which are intact.
     Recovered { entry: String },
     /// An entry of the trash lacks an edition: its bytes were missing, or another dataset has them now.
     DropFromTrash { entry: String, hash: FileId },

@@ -121,7 +121,9 @@ impl State {
 
     /// Returns whether a held edition must be redacted before anybody but staff can have it.
     pub fn is_original(&self, file: &File, hold: &Hold) -> bool {
-        hold.is_original || self.rules.rules_of(file.key).next().is_some()
+        let has_rules = |file: &File| self.rules.rules_of(file.key).next().is_some();
+        // A hold that renames its file also follows the rules of the new name.
+        hold.is_original || has_rules(file) || self.file(&hold.name).is_some_and(has_rules)
     }
 
     /// Returns the hashes of the public editions.

@@ -5,7 +5,7 @@ use dela_protocol::removal::name_hash;
 use dela_protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::{FileKey, OwnEdition, State};
+use crate::{File, FileKey, OwnEdition, State};
 
 /// The length of an entry's id, in hexadecimal digits.
 const ID_DIGITS: usize = 12;
@@ -62,7 +62,7 @@ impl TrashReason {
     }
 
     /// Returns whether the file left together with its dataset.
-    pub const fn is_with_dataset(self) -> bool {
+    pub(crate) const fn is_with_dataset(self) -> bool {
         matches!(self, Self::Withdrawn | Self::Restricted)
     }
 }
@@ -92,7 +92,7 @@ impl State {
     }
 
     /// Returns the entries of the file with a name, and those of earlier files with that name.
-    pub fn trash_of<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a TrashEntry> {
+    pub(crate) fn trash_of<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a TrashEntry> {
         let hash = name_hash(name);
         self.trash.iter().filter(move |entry| {
             match entry.file.and_then(|key| self.file_by_key(key)) {
@@ -108,6 +108,14 @@ impl State {
         let mut entries: Vec<_> = self.trash_of(name).filter(is_superseded).collect();
         entries.reverse();
         entries
+    }
+
+    /// Returns whether an entry's file is public again with all its editions. Another file with the
+    /// same bytes does not count, because a person may still want this one back.
+    pub fn is_recovered(&self, entry: &TrashEntry) -> bool {
+        let is_its_file = |file: &&File| Some(file.key) == entry.file || file.name == entry.name;
+        let has_all = |file: &File| entry.editions.iter().all(|it| file.edition(it.hash).is_some());
+        self.public_files().filter(is_its_file).any(has_all)
     }
 
     /// Returns the entries that left when the dataset was last withdrawn or restricted.

@@ -220,6 +220,55 @@ async fn a_damaged_state_takes_no_files_but_lets_data_be_taken_down() {
 }
 
 #[tokio::test]
+async fn a_file_stays_in_the_trash_although_another_has_the_same_bytes() {
+    let ledger = Ledger::new().await;
+    ledger.put("name=a.csv", &table(20, 0)).await;
+    ledger.put("name=b.csv&anyway=true", &table(20, 0)).await;
+    ledger.send("DELETE", "/files?name=a.csv&trash=true", "").await;
+    ledger.put("name=c.csv", "Ort;Antal\nAby;1\n").await;
+
+    assert_eq!(ledger.trash().await, json!([["a.csv", "removed"]]));
+    assert_eq!(ledger.restore("a.csv").await.status, 200);
+    assert_eq!(ledger.files().await, json!([["b.csv", 1], ["c.csv", 1], ["a.csv", 1]]));
+}
+
+#[tokio::test]
+async fn a_hold_under_a_new_name_follows_the_rules_of_that_name() {
+    let ledger = Ledger::new().await;
+    ledger.put("name=a.csv", &table(20, 0)).await;
+    ledger.hold("b.csv&replaces=a.csv").await;
+    let column = "badplats";
+    let rules = json!({ "rules": [{ "action": "drop-columns", "columns": [column] }] });
+    let path = format!("/api/v1/datasets/{}/redaction?name=b.csv", ledger.id);
+    let saved = write(&ledger.node, "PATCH", &path, "application/json", &rules.to_string()).await;
+    assert!(saved.status.is_success(), "{}", saved.text());
+
+    let (hold, _) = only_waiting(&ledger.node).await;
+    let download = call(&ledger.node, "GET", &format!("{hold}/file")).await;
+    assert!(download.status == 200 && !download.text().contains(column), "{}", download.text());
+}
+
+#[tokio::test]
+async fn a_removal_leaves_the_holds_of_a_damaged_state_unless_it_is_of_personal_data() {
+    let ledger = Ledger::new().await;
+    ledger.put("name=a.csv", &table(20, 0)).await;
+    ledger.put("name=b.csv", &table(20, 1)).await;
+    ledger.hold("a.csv").await;
+    fs::write(ledger.state_path(), "trasig").unwrap();
+
+    // Release 0.5.0 named a hold's folder after its file.
+    let old_name = blake3::hash(format!("{}/a.csv", ledger.id).as_bytes());
+    let old_hold = ledger.node.dir.path().join(format!("held/{old_name}"));
+    fs::create_dir(&old_hold).unwrap();
+    fs::write(old_hold.join("label.damaged"), "trasig").unwrap();
+
+    ledger.send("DELETE", "/files?name=b.csv&trash=true", "").await;
+    assert_eq!(ledger.node.files_in("held"), 2);
+    ledger.send("DELETE", "/files?name=a.csv&personal_data=true", "").await;
+    assert_eq!(ledger.node.files_in("held"), 0);
+}
+
+#[tokio::test]
 async fn an_interrupted_publication_is_repeated_but_not_after_a_restore() {
     for is_restored in [false, true] {
         let ledger = Ledger::new().await;

@@ -150,10 +150,9 @@ impl Change<'_> {
     }
 
     pub(super) fn drop_recovered(&mut self, id: &str) {
-        let public = self.state.public_hashes();
-        let is_back =
-            |entry: &TrashEntry| entry.editions.iter().all(|it| public.contains(&it.hash));
-        self.state.trash.retain(|entry| entry.id != id || !is_back(entry));
+        if self.state.trash_entry(id).is_some_and(|entry| self.state.is_recovered(entry)) {
+            self.state.trash.retain(|entry| entry.id != id);
+        }
     }
 
     pub(super) fn drop_from_trash(&mut self, id: &str, hash: FileId) {

@@ -200,7 +200,8 @@ impl OwnFiles {
             public.contains(hash) && self.files.condition(hash) == Condition::Intact
         };
 
-        for entry in state.trash.iter().filter(|entry| entry.hashes().iter().all(is_back)) {
+        let recovered = state.trash.iter().filter(|entry| state.is_recovered(entry));
+        for entry in recovered.filter(|entry| entry.hashes().iter().all(is_back)) {
             self.note_in_memory(dataset, Event::Recovered { entry: entry.id.clone() })?;
         }
         for stray in self.strays()?.iter().filter(|stray| stray.editions.iter().all(is_back)) {

@@ -85,6 +85,16 @@ pub(in crate::publish) fn may_back_up(bytes: &Path) -> bool {
     })
 }
 
+/// Deletes a file's held edition of an earlier release. The import leaves it if its label is damaged.
+pub(in crate::publish) fn delete_old_hold(
+    data: &Path,
+    dataset: EntityId,
+    name: &str,
+) -> io::Result<()> {
+    let folder = blake3::hash(format!("{dataset}/{name}").as_bytes()).to_string();
+    unless_missing(fs::remove_dir_all(data.join(data_folder::HELD).join(folder))).map(drop)
+}
+
 fn find_old_stores(data: &Path) -> io::Result<BTreeMap<EntityId, OldDataset>> {
     let mut datasets: BTreeMap<EntityId, OldDataset> = BTreeMap::new();
     for name in FOLDERS {

@@ -26,6 +26,7 @@ use crate::publish::backup_receipt::kept_since;
 use crate::publish::editions::without_files;
 use crate::publish::review::contracts;
 use crate::publish::state::Change;
+use crate::publish::state::import::delete_old_hold;
 use crate::publish::{CommitError, Precondition, PublishError, PublishGuard, Publisher};
 use crate::query::DatasetName;
 
@@ -148,8 +149,16 @@ impl Publisher {
 
         // A state that was damaged has left its holds and contracts behind.
         let own_files = &self.own_files;
-        own_files
-            .delete_stray_holds(|dataset, _, _| chosen.iter().any(|it| it.dataset == dataset))?;
+        for Chosen { dataset, targets, .. } in chosen {
+            let is_removed = |hash| targets.iter().any(|target| Some(target.hash) == hash);
+            // Their names are unknown, and any of them may have the same personal data.
+            own_files.delete_stray_holds(|of, _, hash| {
+                of == *dataset && (is_personal_data || is_removed(hash))
+            })?;
+            for Target { name, .. } in targets {
+                delete_old_hold(&own_files.data, *dataset, name)?;
+            }
+        }
         if is_personal_data {
             for Chosen { dataset, .. } in chosen {
                 contracts::delete_strays(

@@ -142,12 +142,17 @@ impl Import<'_> {
 
     /// Returns the position of the file that has a name, or had it and one of some editions.
     pub(super) fn file_or_successor(&mut self, name: &str, editions: &[FileId]) -> usize {
-        let is_successor = |file: &dela_dataset::File| {
-            file.editions.iter().any(|edition| {
-                editions.contains(&edition.hash)
-                    && edition.former_name.as_ref().is_none_or(|it| it == name)
-            })
+        // If the file was taken down, another one with its bytes is only a copy.
+        let was_taken_down = self.removals.last_of(name_hash(name)).is_some()
+            || self.state.trash.iter().any(|entry| entry.name == name);
+        let is_renamed = |edition: &OwnEdition| match &edition.former_name {
+            Some(former) => former == name,
+            None => !was_taken_down,
         };
+        let is_successor = |file: &dela_dataset::File| {
+            file.editions.iter().any(|it| editions.contains(&it.hash) && is_renamed(it))
+        };
+
         let successor = self.state.files.iter().position(is_successor);
         match successor {
             Some(position) if self.state.public_file(name).is_none() => position,
@@ -301,18 +306,47 @@ impl Import<'_> {
 #[cfg(test)]
 mod tests {
     use dela_os::state_file;
-    use dela_protocol::id::EntityId;
+    use dela_protocol::edition::Edition;
+    use dela_protocol::id::{EntityId, Sha256};
+    use dela_protocol::removal::Removal;
     use dela_tables::redaction::{Action, Redaction, Rule};
 
+    use super::*;
     use crate::publish::state::StateStore;
     use crate::publish::state::import::import_old_stores;
+
+    #[test]
+    fn a_copy_of_a_removed_file_is_not_its_successor() {
+        let dataset = EntityId::from_bytes([1; 16]);
+        let edition = Edition {
+            file: FileId::from_bytes([2; 32]),
+            issued_at: Timestamp::from_millis(1),
+            sha256: Sha256::from_bytes([0; 32]),
+            bytes: 1,
+            media_type: "text/csv".to_owned(),
+            tables: Vec::new(),
+        };
+        let removal = Removal::new(dataset, "aktuell.csv", &edition, Timestamp::from_millis(2));
+
+        for (removed, expected) in [(None, "arkiv.csv"), (Some(&removal), "aktuell.csv")] {
+            let mut removals = Removals::new(dataset, None);
+            removals.extend(removed, None);
+            let mut state = State::default();
+            let copy = state.ensure_file("arkiv.csv", None);
+            state.files[copy].editions = vec![OwnEdition::new(&edition, Supplier::Unknown)];
+
+            let contracts = BTreeMap::new();
+            let mut import = Import { state: &mut state, removals: &removals, contracts };
+            let found = import.file_or_successor("aktuell.csv", &[edition.file]);
+            assert_eq!(state.files[found].name, expected);
+        }
+    }
 
     #[test]
     fn the_rules_of_release_0_4_keep_their_files_and_lost_ones_stay_lost() {
         let data = tempfile::tempdir().unwrap();
         let dataset = EntityId::from_bytes([1; 16]);
-        let path =
-            |name| data.path().join(format!("redactions/{dataset}-{}", super::name_hash(name)));
+        let path = |name| data.path().join(format!("redactions/{dataset}-{}", name_hash(name)));
         let files = [("jan.csv", vec!["a"]), ("feb.csv", vec!["a", "b"]), ("*", vec!["c"])];
         for (name, columns) in &files {
             let drop_column =
