@@ -109,6 +109,10 @@ impl EditionFiles {
         };
         // Also after a failure: the background recovery may have moved the file out of the cache.
         if is_own && repair().await? {
+            // The background recovery may find nothing left to repair, and so not remove this copy.
+            if let Some(cache) = &self.cache {
+                super::file_repair::remove_cached(cache, edition.file).await?;
+            }
             return Ok(self.publisher.files().clone());
         }
         match fetched {

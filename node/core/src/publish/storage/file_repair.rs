@@ -154,7 +154,7 @@ impl Publisher {
     }
 }
 
-async fn remove_cached(cache: &FileCache, hash: FileId) -> Result<(), PublishError> {
+pub(super) async fn remove_cached(cache: &FileCache, hash: FileId) -> Result<(), PublishError> {
     let copies = cache.files().clone();
     blocking(move || copies.remove(&BTreeSet::from([hash])).map_err(PublishError::Disk)).await
 }
