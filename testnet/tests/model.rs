@@ -240,7 +240,8 @@ fn a_snapshot_undoes_no_decision_and_a_removal_can_be_undone() {
 
 #[test]
 fn a_file_keeps_its_job_its_rules_and_its_trash_through_new_names_restores_and_damage() {
-    let names = ["renamed-job-file", "renamed-beside-trash", "trashed-after-backup", "damaged-state"];
+    let names =
+        ["renamed-job-file", "renamed-beside-trash", "trashed-after-backup", "damaged-state"];
     let files = names.map(|name| root().join(format!("testnet/model/{name}.txt")));
     let output = model_command(&["--replay"]).args(files).output().unwrap();
     assert!(output.status.success(), "{}", messages(&output));

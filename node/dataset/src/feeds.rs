@@ -172,19 +172,14 @@ impl State {
 
     /// Returns whether personal data were removed from one of the files of a folder's job, and no
     /// person has reviewed a file of it since. The next is then likely to have such data too.
-    pub fn is_folder_interrupted<'a>(
-        &self,
-        job: &str,
-        names: impl Iterator<Item = &'a String> + Clone,
-        removals: &Removals,
-    ) -> bool {
+    pub fn is_folder_interrupted(&self, job: &str, names: &[&String], removals: &Removals) -> bool {
         let reviewed = self.reviewed_removals.get(job).copied();
         let mut unseen = removals
             .of_dataset()
             .filter(|removal| removal.is_personal_data && Some(removal.removed_at) > reviewed);
         unseen.any(|removal| {
             let is_own = |file: &&File| file.job.as_ref().is_some_and(|feed| feed.job == job);
-            names.clone().any(|name| name_hash(name) == removal.name)
+            names.iter().any(|name| name_hash(name) == removal.name)
                 || self.files.iter().filter(is_own).any(|file| file.has_had_name(removal))
         })
     }

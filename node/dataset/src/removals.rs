@@ -26,7 +26,7 @@ const MILLISECOND: Duration = Duration::from_millis(1);
 #[derive(Debug, Clone)]
 pub struct Removals {
     dataset: EntityId,
-    removals: Vec<Removal>,
+    of_files: Vec<Removal>,
     marks: Vec<Removal>,
     retractions: Vec<Retraction>,
     /// The time of the agency's latest removal.
@@ -47,7 +47,7 @@ impl Removals {
     pub fn new(dataset: EntityId, set: Option<&RemovalSet>) -> Self {
         let mut selected = Self {
             dataset,
-            removals: Vec::new(),
+            of_files: Vec::new(),
             marks: Vec::new(),
             retractions: Vec::new(),
             latest: None,
@@ -71,7 +71,7 @@ impl Removals {
             if removal.dataset != self.dataset && !removal.is_personal_data {
                 continue;
             }
-            let list = if removal.name == mark { &mut self.marks } else { &mut self.removals };
+            let list = if removal.name == mark { &mut self.marks } else { &mut self.of_files };
             let mut removal = *removal;
             if !is_fresh {
                 let key = |it: &Removal| (it.dataset, it.name, it.file);
@@ -96,7 +96,7 @@ impl Removals {
 
     /// Returns the removals from the dataset.
     pub fn of_dataset(&self) -> impl Iterator<Item = &Removal> {
-        self.removals.iter().filter(|removal| removal.dataset == self.dataset)
+        self.of_files.iter().filter(|removal| removal.dataset == self.dataset)
     }
 
     /// Returns the time of the last removal from the file whose name has this hash.
@@ -117,7 +117,7 @@ impl Removals {
 
     /// Returns whether these bytes were removed from any dataset as personal data.
     fn is_personal_data(&self, hash: FileId) -> bool {
-        self.removals.iter().any(|removal| removal.is_personal_data && removal.file == hash)
+        self.of_files.iter().any(|removal| removal.is_personal_data && removal.file == hash)
     }
 
     /// Returns whether a held edition must be deleted: it has personal data, or a restore has brought it
@@ -147,7 +147,7 @@ impl Removals {
         now: Timestamp,
     ) -> Timestamp {
         let mut issued_at = edition.issued_at;
-        for removal in self.removals.iter().filter(|removal| removal.file == edition.hash) {
+        for removal in self.of_files.iter().filter(|removal| removal.file == edition.hash) {
             let is_named = removal.dataset == self.dataset && removal.name == name_hash(name);
             if is_named && issued_at <= removal.through {
                 issued_at = removal.through.after(MILLISECOND).max(now);
@@ -163,9 +163,9 @@ impl Removals {
     }
 
     /// Returns the fate of an edition that has the name `name`, by the removals of its own bytes.
-    pub fn fate_by_hash(&self, name: &str, edition: &OwnEdition) -> Option<Fate> {
+    pub(crate) fn fate_by_hash(&self, name: &str, edition: &OwnEdition) -> Option<Fate> {
         let mut last: Option<&Removal> = None;
-        for removal in self.removals.iter().filter(|removal| removal.file == edition.hash) {
+        for removal in self.of_files.iter().filter(|removal| removal.file == edition.hash) {
             // A backup may have the edition under a former name, and with an earlier time.
             let is_named = removal.name == name_hash(name)
                 || self.retracting(name, edition.issued_at).next().is_some();

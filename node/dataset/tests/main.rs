@@ -1,4 +1,6 @@
 //! Tests of the state machine alone.
 
+#![expect(clippy::unwrap_used, reason = "a failure ends the test")]
+
 mod model;
 mod rules;

@@ -13,6 +13,7 @@ use operations::World;
 const SEQUENCES: u64 = 100_000;
 const STEPS: usize = 16;
 
+#[expect(clippy::disallowed_methods, reason = "a longer run chooses its seeds")]
 fn setting(name: &str, default: u64) -> u64 {
     std::env::var(name).map_or(default, |value| value.parse().unwrap())
 }

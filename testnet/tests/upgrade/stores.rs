@@ -2,6 +2,8 @@
 //!
 //! Each fixture's `shown.json` has the responses of release 0.5.0 for its data folder.
 
+#![expect(clippy::unwrap_used, reason = "a failure ends the test")]
+
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -83,9 +85,8 @@ fn expect_as_before(cluster: &mut Cluster, release: &str, is_backup: bool) {
 
     let differences =
         || shown.iter().find_map(|(path, expected)| difference(expected, &node.get(path), path));
-    if cluster.wait_for(0, "the earlier responses", |_| differences().is_none()).is_err() {
-        panic!("{release}: {:?}", differences());
-    }
+    let waited = cluster.wait_for(0, "the earlier responses", |_| differences().is_none());
+    assert!(waited.is_ok(), "{release}: {:?}", differences());
 }
 
 #[test]

@@ -170,8 +170,8 @@ impl Jobs {
         let DatasetFiles { state, removals } = &inventory.files;
         let is_by_hand = !is_new && !is_delivered;
         let is_all_removed = predecessor.is_none() && has_delivered;
-        let interruption = if state.is_folder_interrupted(&job.id, series.members.keys(), removals)
-        {
+        let names: Vec<&String> = series.members.keys().collect();
+        let interruption = if state.is_folder_interrupted(&job.id, &names, removals) {
             Some(Interruption::PersonalData)
         } else {
             (is_by_hand || is_all_removed).then_some(Interruption::Change)

@@ -145,7 +145,8 @@ impl PublishGuard {
                 }
                 this.own_files.follow(*dataset)?;
             }
-            this.finish_or_wait(&Vec::from_iter(datasets.into_keys()))
+            let changed: Vec<_> = datasets.into_keys().collect();
+            this.finish_or_wait(&changed)
         });
         // The records are already signed, so the node must not go on with half of this done.
         OnPanic::Abort.scope(update).await?;

@@ -204,6 +204,9 @@ fn shares_edition(file: &File, signed: &SignedFile) -> bool {
     file.editions.iter().any(is_same)
 }
 
+/// A test of whether a signed file is a file of the state.
+type Evidence<'a> = &'a dyn Fn(&File, &SignedFile) -> bool;
+
 /// Finds the file that each signed file is, by the strongest evidence first.
 fn identify(state: &State, signed: &[SignedFile]) -> Vec<Option<FileKey>> {
     // An edition that returns from the trash, or whose file is renamed, may get another time.
@@ -215,7 +218,7 @@ fn identify(state: &State, signed: &[SignedFile]) -> Vec<Option<FileKey>> {
         let mut editions = all.flat_map(|(_, editions)| editions);
         editions.any(|own| signed.editions.iter().any(|it| it.hash == own.hash))
     };
-    let evidence: [&dyn Fn(&File, &SignedFile) -> bool; 7] = [
+    let evidence: [Evidence<'_>; 7] = [
         &|file, signed| file.name == signed.name && shares_edition(file, signed),
         &shares_edition,
         &|file, signed| file.is_public() && has_bytes(file, signed),

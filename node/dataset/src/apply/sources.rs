@@ -44,7 +44,7 @@ impl Change<'_> {
 
         match event {
             JobEvent::Add { name: Some(name), is_published } => {
-                self.add_job(job, &name, is_published)
+                self.add_job(job, &name, is_published);
             }
             JobEvent::Add { name: None, is_published } => {
                 if let Some(latest) = self.context.removals.latest()

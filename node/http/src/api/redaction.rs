@@ -236,13 +236,7 @@ struct RedactedFile {
 }
 
 impl RedactedFile {
-    /// Reads the disk.
-    fn new(
-        app: &App,
-        dataset: EntityId,
-        file: &ChangedFile,
-        language: Language,
-    ) -> Result<Self, PublishError> {
+    fn new(app: &App, dataset: EntityId, file: &ChangedFile, language: Language) -> Self {
         let (outcome, messages) = match &file.outcome {
             FileOutcome::Redacted(report) => {
                 let about_rules = report.more.warnings.iter().filter(|it| it.rule == "redaction");
@@ -252,13 +246,13 @@ impl RedactedFile {
             FileOutcome::AwaitsOriginal => ("awaits-original", Vec::new()),
             FileOutcome::Skipped(reason) => ("skipped", vec![in_language(reason, language)]),
         };
-        Ok(Self {
+        Self {
             name: file.name.clone(),
             outcome,
             rows: file.hidden_rows(),
             messages,
             private_editions: app.publisher.own_files().superseded_editions(dataset, &file.name),
-        })
+        }
     }
 }
 
@@ -402,7 +396,7 @@ async fn change_file(
     let mut report = publisher.commit(plan).await?;
     changed.outcome = FileOutcome::Redacted(Box::new(report.clone()));
     blocking(move || {
-        let described = RedactedFile::new(&app, dataset, &changed, language)?;
+        let described = RedactedFile::new(&app, dataset, &changed, language);
         let mut other_files = app.series_with(dataset, &changed.name)?.files;
         other_files.retain(|name| *name != changed.name);
 
@@ -435,7 +429,7 @@ async fn change_series(
         Ok::<_, PublishError>(ChangedRedaction {
             redaction: FileRedaction::of_series(rules, &changed, language),
             file: None,
-            files: files.collect::<Result<_, _>>()?,
+            files: files.collect(),
             other_files: others.into_iter().map(|file| file.name).collect(),
         })
     })

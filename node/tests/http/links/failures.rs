@@ -41,7 +41,9 @@ async fn an_error_document_is_not_shared_as_a_first_edition() {
 async fn a_link_follows_its_file_to_a_new_name() {
     let (node, site) = linked("/a.csv", &table(50, 0)).await;
     let files = format!("/api/v1/datasets/{}/files", dataset(&node).await.summary.id);
-    let names = async || Vec::from_iter(dataset(&node).await.files.into_iter().map(|it| it.name));
+    let names = async || -> Vec<String> {
+        dataset(&node).await.files.into_iter().map(|file| file.name).collect()
+    };
     let name = names().await.remove(0);
     write(&node, "POST", &format!("{files}?name=b.csv&replaces={name}"), CSV, &table(50, 0)).await;
 

@@ -356,7 +356,7 @@ impl Publisher {
             (EntryChange::Fields(mut fields), None) => {
                 let rights = &mut fields.details.access_rights;
                 if rights.as_ref().is_none_or(|text| text.trim().is_empty()) {
-                    *rights = self.own_files.states.read(fields.id).withdrawn_rights.clone();
+                    rights.clone_from(&self.own_files.states.read(fields.id).withdrawn_rights);
                 }
                 fields.merged(None)?
             }

@@ -404,12 +404,11 @@ impl Publisher {
                 .flat_map(|schemas| schemas.editions);
             let signed = signed.filter_map(|(_, json)| EditionSchema::decode(&json));
             let confirmed = signed.map(EditionSchema::confirmed).find(|all| !all.is_empty());
-            let confirmed = match confirmed {
-                Some(confirmed) => confirmed,
-                None => {
-                    let state = this.own_files.state(dataset)?;
-                    this.review.stored_contract(dataset, &state, &name)?.confirmed
-                }
+            let confirmed = if let Some(confirmed) = confirmed {
+                confirmed
+            } else {
+                let state = this.own_files.state(dataset)?;
+                this.review.stored_contract(dataset, &state, &name)?.confirmed
             };
             Ok(Some(PreviousEdition { name, edition, how, confirmed }))
         })

@@ -85,10 +85,8 @@ fn add_job(import: &mut Import<'_>, job: &str, name: &str, old: &OldTarget) {
     let is_new = |removal: &&Removal| {
         removal.name == name_hash(name) && Some(removal.removed_at) > old.known_removal
     };
-    feed.note_removals(
-        &Vec::from_iter(import.removals.of_dataset().filter(is_new)),
-        &file.editions,
-    );
+    let new_removals: Vec<&Removal> = import.removals.of_dataset().filter(is_new).collect();
+    feed.note_removals(&new_removals, &file.editions);
 
     for edition in file.editions.iter_mut().filter(|edition| Some(edition.hash) == own_edition) {
         edition.supplier = Supplier::Job;

@@ -37,7 +37,7 @@ pub(crate) struct Trashed {
     pub(crate) editions: Vec<FileId>,
     /// `None` for a stray.
     pub(crate) origin: Option<TrashOrigin>,
-    trashed_at: Timestamp,
+    since: Timestamp,
     folder: PathBuf,
 }
 
@@ -90,7 +90,7 @@ impl Trashed {
         view.bytes = self.bytes();
         view.columns = columns.map(|column| column.name).collect();
         self.reason().name().clone_into(&mut view.reason);
-        view.trashed_at = self.trashed_at;
+        view.trashed_at = self.since;
         view
     }
 }
@@ -102,7 +102,7 @@ impl OwnFiles {
         for dataset in self.states.find(|summary| !summary.trash.is_empty())? {
             all.extend(self.trashed_of(dataset));
         }
-        all.sort_by(|a, b| (b.trashed_at, &a.id).cmp(&(a.trashed_at, &b.id)));
+        all.sort_by(|a, b| (b.since, &a.id).cmp(&(a.since, &b.id)));
         Ok(all)
     }
 
@@ -114,7 +114,7 @@ impl OwnFiles {
             id: entry.id.clone(),
             editions: entry.hashes(),
             origin: Some(TrashOrigin { dataset, state: state.clone(), entry: entry.clone() }),
-            trashed_at: entry.trashed_at,
+            since: entry.trashed_at,
             folder: self.trash.folder(&entry.id),
         };
         state.trash.iter().map(describe).filter(|trashed| trashed.folder.is_dir()).collect()
@@ -140,8 +140,8 @@ impl OwnFiles {
 
             let editions = Vec::from_iter(editions_in(&folder)?);
             if !editions.is_empty() {
-                let trashed_at = Timestamp::default().after(age);
-                strays.push(Trashed { id, editions, origin: None, trashed_at, folder });
+                let since = Timestamp::default().after(age);
+                strays.push(Trashed { id, editions, origin: None, since, folder });
             }
         }
         Ok(strays)
