@@ -60,6 +60,7 @@ mod network;
 mod notes;
 mod notices;
 mod own_files;
+mod own_writes;
 mod page_errors;
 mod panics;
 mod partial_tables;

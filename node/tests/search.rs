@@ -521,6 +521,49 @@ fn the_first_change_after_a_pause_is_committed_at_once_and_a_burst_is_batched() 
 }
 
 #[test]
+fn a_change_that_a_search_waits_for_ends_its_batch() {
+    let dir = tempfile::tempdir().unwrap();
+    let search = Search::open(dir.path()).unwrap();
+    let log = Log::default();
+    let mut follower = Follower::new(log.clone(), &search).unwrap();
+    let start = Instant::now();
+    log.put(document(0, "Luft", "x"));
+    assert_eq!(follower.step(start).unwrap(), Step::Idle);
+
+    follower.expedite(log.put(document(1, "Vatten", "x")));
+    assert_eq!(follower.step(start).unwrap(), Step::Idle);
+    assert_eq!(search.len(), 2);
+
+    log.put(document(2, "Jord", "x"));
+    assert_eq!(follower.step(start).unwrap(), Step::CommitAt(start + COMMIT_INTERVAL));
+}
+
+#[test]
+fn searches_wait_only_for_own_writes_and_time_out_once_for_each() {
+    let dir = tempfile::tempdir().unwrap();
+    let search = Search::open(dir.path()).unwrap();
+    let log = Log::default();
+    let indexer = Indexer::start(log.clone(), &search).unwrap();
+    let notifier = indexer.notifier();
+    let patience = Duration::from_secs(60);
+
+    notifier.record_own_write(log.put(document(0, "Luft", "x")));
+    assert!(notifier.wait_for_own_writes(patience));
+    assert_eq!(search.len(), 1);
+
+    // Without its thread, the indexer falls behind for good.
+    indexer.stop();
+    log.put(document(1, "Another agency's", "x"));
+    assert!(notifier.wait_for_own_writes(Duration::ZERO));
+
+    notifier.record_own_write(log.put(document(2, "Vatten", "x")));
+    assert!(!notifier.wait_for_own_writes(Duration::ZERO));
+    let begun = Instant::now();
+    assert!(!notifier.wait_for_own_writes(patience));
+    assert!(begun.elapsed() < patience, "the second search does not wait");
+}
+
+#[test]
 fn very_many_changes_are_batched_until_they_pause() {
     let dir = tempfile::tempdir().unwrap();
     let search = Search::open(dir.path()).unwrap();

@@ -6,6 +6,8 @@
 //!   arrival, and is returned unchanged.
 //! - A partial search index is never used. While it is being rebuilt, queries that need it fail
 //!   with [`IndexError::Rebuilding`].
+//! - A search finds the writes that this node has acknowledged. [`Index::await_own_writes`] waits
+//!   for them, within a limit.
 //! - This module uses no types from the HTTP server, the storage engine or the search engine.
 
 use core::time::Duration;
@@ -404,6 +406,26 @@ impl Index {
             return Ok(());
         }
         Err(IndexError::Rebuilding { behind: self.search_behind()? })
+    }
+
+    /// Waits until the node's own writes are searchable. After [`SEARCH_WAIT`], the caller uses the
+    /// index as it is.
+    fn await_own_writes(&self) {
+        self.parts.indexer.wait_for_own_writes(SEARCH_WAIT);
+    }
+
+    /// Like [`Self::demand_ready`], and then waits for the node's own writes.
+    fn demand_searchable(&self) -> Result<(), IndexError> {
+        self.demand_ready()?;
+        self.await_own_writes();
+        Ok(())
+    }
+
+    /// Makes later searches wait for the changes that are now in the store. Call it before a write
+    /// is acknowledged.
+    pub(crate) fn record_own_write(&self) -> Result<(), IndexError> {
+        self.parts.indexer.record_own_write(self.parts.reader.last_change()?);
+        Ok(())
     }
 
     /// Fails while clock skew makes this node and its peers reject each other's signed messages.

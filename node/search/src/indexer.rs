@@ -5,7 +5,8 @@
 //!
 //! A commit costs about ten milliseconds regardless of its size. The first change after an idle
 //! period is therefore committed at once. Under load, changes are batched until half a second after
-//! the previous commit, and under very heavy load until they pause.
+//! the previous commit, and under very heavy load until they pause. A search that waits for one of
+//! the node's own writes ends the batch early.
 
 use core::fmt;
 use core::time::Duration;
@@ -134,6 +135,8 @@ pub struct Follower<S> {
     read_at: Instant,
     /// The time of this process's last commit.
     committed_at: Option<Instant>,
+    /// The change that is committed as soon as it has been read.
+    urgent: u64,
     rebuilds: u64,
 }
 
@@ -142,7 +145,15 @@ impl<S: Source> Follower<S> {
     pub fn new(source: S, search: &Search) -> Result<Self, IndexerError> {
         let mut writer = search.writer()?;
         let read = writer.follow(source.origin())?;
-        Ok(Self { source, writer, read, read_at: Instant::now(), committed_at: None, rebuilds: 0 })
+        Ok(Self {
+            source,
+            writer,
+            read,
+            read_at: Instant::now(),
+            committed_at: None,
+            urgent: 0,
+            rebuilds: 0,
+        })
     }
 
     /// Returns the number of the last searchable change.
@@ -155,6 +166,12 @@ impl<S: Source> Follower<S> {
         self.read
     }
 
+    /// Makes the commit of a change due as soon as it has been read.
+    #[doc(hidden)]
+    pub const fn expedite(&mut self, change: u64) {
+        self.urgent = change;
+    }
+
     /// Returns whether more than [`MANY`] changes are uncommitted.
     fn has_many(&self) -> bool {
         self.read.saturating_sub(self.writer.cursor()) > MANY
@@ -163,6 +180,10 @@ impl<S: Source> Follower<S> {
     /// Returns the time at which the next commit is due.
     fn due(&self, now: Instant) -> Instant {
         let Some(at) = self.committed_at else { return now };
+        if self.writer.cursor() < self.urgent && self.urgent <= self.read {
+            return now;
+        }
+
         let times =
             u32::try_from(1 + self.writer.entries() / COMMIT_INTERVAL_PER).unwrap_or(u32::MAX);
         let soonest = at + COMMIT_INTERVAL.saturating_mul(times).min(COMMIT_INTERVAL_MAX);
@@ -292,6 +313,18 @@ struct State {
     stalled_at: Option<u64>,
     /// How many erasures of deleted documents were requested, and how many of those are done.
     erasures: (u64, u64),
+    own_writes: OwnWrites,
+}
+
+/// The numbers of the changes that matter to searches after the node's own writes.
+#[derive(Default)]
+struct OwnWrites {
+    /// The last change of the latest write.
+    latest: u64,
+    /// The last change that a search has waited for.
+    awaited: u64,
+    /// The last change for which such a wait timed out.
+    timed_out: u64,
 }
 
 impl State {
@@ -370,6 +403,7 @@ impl Indexer {
         let thread = std::thread::Builder::new().name("indexer".to_owned()).spawn(move || {
             loop {
                 let (requested, done) = of_thread.state.lock().erasures;
+                follower.expedite(of_thread.state.lock().own_writes.awaited);
                 let step = follower.step(Instant::now());
                 of_thread.report((follower.indexed(), follower.read()), &step);
                 let until = match step {
@@ -456,6 +490,39 @@ impl Notifier {
     /// Waits up to `timeout` for a change to become searchable, and returns whether it is.
     pub fn wait_for(&self, change: u64, timeout: Duration) -> bool {
         self.wait_until(timeout, |indexed| indexed.change >= change)
+    }
+
+    /// Records that the node is about to acknowledge a write of its own, which ends with `change`.
+    #[doc(hidden)]
+    pub fn record_own_write(&self, change: u64) {
+        let own_writes = &mut self.shared.state.lock().own_writes;
+        own_writes.latest = own_writes.latest.max(change);
+    }
+
+    /// Waits up to `timeout` for the node's own writes to become searchable, and returns whether
+    /// they are. It returns at once while the indexer is failing, and for a write that has already
+    /// caused a timeout, so that a slow indexer does not delay every search.
+    #[doc(hidden)]
+    pub fn wait_for_own_writes(&self, timeout: Duration) -> bool {
+        let mut state = self.shared.state.lock();
+        let change = state.own_writes.latest;
+        if state.indexed.change >= change {
+            return true;
+        }
+        if state.indexed.failure.is_some() || state.own_writes.timed_out >= change {
+            return false;
+        }
+
+        state.own_writes.awaited = change;
+        drop(state);
+        self.notify();
+        if self.wait_for(change, timeout) {
+            return true;
+        }
+
+        let own_writes = &mut self.shared.state.lock().own_writes;
+        own_writes.timed_out = own_writes.timed_out.max(change);
+        false
     }
 
     /// Waits up to `timeout` for the indexer to read a change. If it makes no progress in that

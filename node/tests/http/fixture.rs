@@ -296,6 +296,11 @@ impl World {
         self.indexer.notifier().notify();
     }
 
+    /// Stops waking the indexer and waiting for it, so that writes return before they are searchable.
+    pub(crate) const fn stop_notifying_indexer(&mut self) {
+        self.stalled = true;
+    }
+
     /// Sets the active alerts.
     pub(crate) fn alert(&self, troubles: Vec<dela_protocol::api::Trouble>) {
         self.live.send_modify(|live| live.troubles = troubles);

@@ -161,6 +161,7 @@ impl PublishGuard {
         let sent =
             request(&self.publisher.commands, |reply| Command::Publish { statements, reply });
         let published = sent.await.ok_or(PublishError::Stopped)??;
+        self.publisher.index.record_own_write()?;
 
         self.retract_lists(lists).await?;
         if is_redescribed {

@@ -146,7 +146,7 @@ impl Index {
 
     /// Returns a page of the agencies that match the request.
     pub fn agencies(&self, request: &AgencyRequest) -> Result<AgencyList, IndexError> {
-        self.demand_ready()?;
+        self.demand_searchable()?;
         let mut found = Vec::new();
         for catalogue in self.catalogues() {
             let state = self.state_of(&catalogue);
@@ -181,7 +181,7 @@ impl Index {
 
     /// Returns one agency, with its profile and keys.
     pub fn agency(&self, agency: &AgencyId) -> Result<AgencySummary, IndexError> {
-        self.demand_ready()?;
+        self.demand_searchable()?;
         let catalogue = self.catalogue(agency)?;
         let profile = self.profile_of(&catalogue)?;
         let about = self.full_profile(agency, &profile)?;

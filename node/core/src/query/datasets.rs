@@ -146,7 +146,7 @@ impl Index {
         &self,
         request: &SearchRequest,
     ) -> Result<(SearchPage, Vec<ValueMatch>, WordNotices), IndexError> {
-        self.demand_ready()?;
+        self.demand_searchable()?;
         let mut query = self.query(request)?;
         // Catalogue entries are left out unless the filters name them.
         query.filters = with_default_kinds(query.filters, &SEARCHED_KINDS);
@@ -169,7 +169,7 @@ impl Index {
     /// before the first one was requested and still is, whatever changes meanwhile.
     #[doc(hidden)]
     pub fn search_by_id(&self, request: &SearchRequest) -> Result<SearchPage, IndexError> {
-        self.demand_ready()?;
+        self.demand_searchable()?;
         let after = request.after.as_deref().map(str::parse::<EntityId>).transpose();
         let after = after.map_err(|_| IndexError::BadCursor)?;
         if after.is_none() && !self.await_search()? {
@@ -207,7 +207,7 @@ impl Index {
     }
 
     /// Returns the visible datasets that have a `dcterms:conformsTo` with one of these keys, on the
-    /// dataset or on a distribution. A key is an `iri_key`. The result lags as a search does.
+    /// dataset or on a distribution. A key is an `iri_key`. The result may lag behind the store.
     pub fn conforming(&self, keys: &[String]) -> Result<Vec<(AgencyId, EntityId)>, IndexError> {
         self.demand_ready()?;
         let ids = self.parts.search.conforming(keys).map_err(refused)?.into_iter();

@@ -87,7 +87,7 @@ impl Index {
         refinement: &Refinement,
         mut visit: impl FnMut(Entry) -> Result<(), E>,
     ) -> Result<Visited, E> {
-        self.demand_ready()?;
+        self.demand_searchable()?;
         let Selected { total, ids, counts } =
             self.parts.search.select_refined(selection, refinement).map_err(refused)?;
         let mut agencies = BTreeMap::new();
@@ -132,7 +132,7 @@ impl Index {
         offset: usize,
         limit: usize,
     ) -> Result<Vec<String>, IndexError> {
-        self.demand_ready()?;
+        self.demand_searchable()?;
         self.parts.search.package_names(condition, offset, limit).map_err(refused)
     }
 
@@ -143,7 +143,7 @@ impl Index {
         condition: Condition,
         term: Term,
     ) -> Result<Vec<(String, u64)>, IndexError> {
-        self.demand_ready()?;
+        self.demand_searchable()?;
         let selection =
             Selection { condition, order: Vec::new(), offset: 0, limit: 0, counted: vec![term] };
         let counts = self.parts.search.select(&selection).map_err(refused)?.counts;
@@ -179,7 +179,7 @@ impl Index {
 
     /// Returns all agencies, by name.
     pub fn agency_entries(&self) -> Result<Vec<Agency>, IndexError> {
-        self.demand_ready()?;
+        self.demand_searchable()?;
         let catalogues = self.catalogues();
         let mut agencies = catalogues
             .iter()

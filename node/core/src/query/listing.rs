@@ -107,7 +107,7 @@ impl Index {
     /// Returns one batch of a listing. A client that follows `next` sees every entry that exists
     /// throughout exactly once, despite concurrent changes.
     pub fn list(&self, request: &ListRequest) -> Result<Listing, IndexError> {
-        self.demand_ready()?;
+        self.demand_searchable()?;
         let mut query = self.query(&request.search)?;
         query.filters = with_harvested_kinds(query.filters);
         let changed = request.since.map(|since| self.changed_since(since)).transpose()?.flatten();
@@ -162,7 +162,7 @@ impl Index {
         limit: usize,
         time_of: impl Fn(&Record) -> Result<Timestamp, IndexError>,
     ) -> Result<(u64, Vec<SignedEntry>), IndexError> {
-        self.demand_ready()?;
+        self.demand_searchable()?;
         let part = Part { among: None, after: None, skip, limit };
         let found = self.parts.search.list(&Query::default(), part).map_err(refused)?;
         let mut signed = Vec::with_capacity(found.ids.len());

@@ -130,7 +130,7 @@ fn has_joined(summary: &NoteSummary) -> bool {
 impl Index {
     /// Returns a page of notes, newest first, or by relevance if the request has words.
     pub fn notes(&self, request: &NotesRequest) -> Result<NoteList, IndexError> {
-        self.demand_ready()?;
+        self.demand_searchable()?;
         self.notes_at_hand(request)
     }
 
@@ -177,7 +177,7 @@ impl Index {
     /// Returns the signing time of every unanswered request and question to an agency, newest
     /// first.
     pub fn unanswered_since(&self, agency: &AgencyId) -> Result<Vec<Timestamp>, IndexError> {
-        self.demand_ready()?;
+        self.demand_searchable()?;
         self.caches.unanswered.get(self.now()?, *agency, || self.find_unanswered(agency))
     }
 
@@ -332,6 +332,7 @@ impl Index {
 
     /// Returns the total number of notes that match a query, and those on its page, newest first.
     fn summaries(&self, query: &Query) -> Result<(u64, Vec<NoteSummary>), IndexError> {
+        self.await_own_writes();
         let hits = self.parts.search.query(query).map_err(refused)?;
         let mut found = Vec::with_capacity(hits.ids.len());
         for id in &hits.ids {

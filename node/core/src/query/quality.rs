@@ -27,7 +27,7 @@ impl Index {
         agency: Option<&AgencyId>,
         language: Language,
     ) -> Result<QualityReport, IndexError> {
-        self.demand_ready()?;
+        self.demand_searchable()?;
         let agency_name = agency.map(|id| self.agency_name(id)).transpose()?;
         let tally = self.tally(agency)?;
         let mut indicators = shares(&tally, language);

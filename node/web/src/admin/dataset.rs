@@ -1,7 +1,5 @@
 //! Request handlers for filling in, validating and publishing a dataset.
 
-use core::time::Duration;
-
 use axum::http::StatusCode;
 use dela_catalogue::compose::draft::{
     DISTRIBUTIONS_MAX, Draft, DraftDistribution, PublisherFields,
@@ -11,7 +9,6 @@ use dela_catalogue::vocabulary::is_restricted;
 use dela_core::publish::descriptions::identity_numbers;
 use dela_core::publish::{EntryChange, Precondition, WriteOptions, title_of};
 use dela_core::query::Index;
-use dela_core::tasks::spawn_blocking;
 use dela_http::App;
 use dela_http::error::ApiError;
 use dela_http::request::run_to_completion;
@@ -347,23 +344,10 @@ pub(super) async fn publish(app: App, submitted: Submitted) -> PageResult {
         workspace.drafts.forget(&draft);
         workspace.published = Some((draft.clone(), report.id));
     });
-    wait_until_searchable(&app).await;
     signed.about.set_target(report.id);
     confirmation(
         language,
         if report.change.is_some() { "published" } else { "unchanged" },
         report.id,
     )
-}
-
-/// Waits briefly for the search index, so that the next page lists the newly published entry. A
-/// timeout is harmless, because that page confirms the publication regardless.
-pub(super) async fn wait_until_searchable(app: &App) {
-    /// The index normally applies a change within a few tens of milliseconds.
-    const LIST_WITHIN: Duration = Duration::from_secs(2);
-    let index = app.index.clone();
-    let waited = spawn_blocking(move || index.wait_for_search(LIST_WITHIN));
-    if let Ok(Err(error)) = waited.await {
-        tracing::debug!(%error, "could not read the progress of the search index");
-    }
 }

@@ -295,7 +295,6 @@ async fn withdraw_now(app: App, id: EntityId, reason: String, language: Language
         forget_pending(node, id).await
     };
     run_to_completion(withdraw).await?;
-    super::dataset::wait_until_searchable(&app).await;
     redirect(language, "/share/datasets", [("done", "withdrawn")], "")
 }
 

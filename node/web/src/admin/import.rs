@@ -27,7 +27,6 @@ use dela_protocol::time::Timestamp;
 use maud::{Markup, html};
 
 use super::auth::{SignedIn, Submitted, begin_upload, csrf_failure};
-use super::dataset::wait_until_searchable;
 use super::dataset_page::by_dataset;
 use super::findings::technical;
 use super::layout::{redirect, reject_with};
@@ -520,7 +519,6 @@ pub(super) async fn execute(app: App, Submitted { signed, fields }: Submitted) -
         async move { publisher.import_read_with(reading, &request, UploadPolicy::Keep).await };
     let report = app.clear_unread_links(run_to_completion(import).await?);
     let over = StagedImport { at: now(), reading: None, report, ..shown };
-    wait_until_searchable(&app).await;
     app.with_workspace(&signed.key, |workspace| workspace.import = Some(over));
     redirect(language, "/share/import/report", [], "")
 }

@@ -17,7 +17,6 @@ use dela_search::note_words;
 use maud::{Markup, html};
 
 use super::auth::{Fields, SignedIn, Submitted};
-use super::dataset::wait_until_searchable;
 use super::field::{Fields as Form, Line};
 use super::findings::technical;
 use super::layout::redirect;
@@ -72,7 +71,6 @@ async fn publish(app: App, signed: SignedIn, fields: Fields) -> PageResult {
     });
     let (known, why) = match done.await {
         Ok((report, true)) => {
-            wait_until_searchable(&app).await;
             // An answer is shown below its question.
             let shown: EntityId = fields.one("answers").parse().unwrap_or(report.id);
             return redirect(language, &format!("/note/{shown}"), [], "");

@@ -113,7 +113,8 @@ impl Council {
     /// again.
     async fn reindex(&self, entry: &HiddenEntry) -> Result<(), CouncilError> {
         let (agency, entity) = (entry.agency, entry.id);
-        Ok(self.request(|reply| Command::Shown { agency, entity, reply }).await??)
+        self.request(|reply| Command::Shown { agency, entity, reply }).await??;
+        Ok(self.index.record_own_write()?)
     }
 }
 

@@ -16,7 +16,6 @@ use super::publishing::{consent, personal_data};
 use super::{refusal, state_field, state_of};
 use crate::admin::AdminUi;
 use crate::admin::auth::{Fields, SignedIn, Submitted, run_blocking};
-use crate::admin::dataset::wait_until_searchable;
 use crate::admin::field::{Fields as Form, Line};
 use crate::admin::layout::redirect;
 use crate::i18n::general;
@@ -80,7 +79,6 @@ pub(in crate::admin) async fn save(
         let publish = async move { publisher.note_with_warnings(sent, false).await };
         match run_to_completion(Box::pin(publish)).await {
             Ok(_) => {
-                wait_until_searchable(&app).await;
                 // An answer is shown below its question.
                 let question = found.subjects.first().filter(|_| note.kind == NoteKind::Answer);
                 let shown = question.and_then(|question| question.id.clone());
@@ -102,7 +100,6 @@ pub(in crate::admin) async fn withdraw(
     let id = own_note(&app, fields.one("id")).await?.id;
     let publisher = app.publisher.clone();
     run_to_completion(Box::pin(async move { publisher.withdraw_note(id).await })).await?;
-    wait_until_searchable(&app).await;
     redirect(signed.language(), super::PATH, [("done", "withdrawn")], "")
 }
 

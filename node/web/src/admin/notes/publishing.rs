@@ -12,7 +12,6 @@ use maud::{Markup, html};
 use super::{PATH, refusal, state_field, state_of};
 use crate::admin::AdminUi;
 use crate::admin::auth::{Fields, SignedIn};
-use crate::admin::dataset::wait_until_searchable;
 use crate::admin::field::{Fields as Form, Line};
 use crate::admin::layout::redirect;
 use crate::i18n::notes::moderation as msg;
@@ -58,7 +57,6 @@ pub(super) async fn submit(
         let publish = async move { publisher.publish_message(inbox, id, sent).await };
         match run_to_completion(Box::pin(publish)).await {
             Ok(Some(note)) => {
-                wait_until_searchable(&app).await;
                 return redirect(signed.language(), &format!("/note/{note}"), [], "");
             }
             Ok(None) => {}
