@@ -124,6 +124,27 @@ impl DatasetName {
         }
     }
 
+    /// Like [`Self::id_or_iri`], for a dataset or a specification. A title that both have means the
+    /// dataset, unless `is_specification` is set.
+    pub(crate) fn table_name(
+        &self,
+        client: &Client,
+        is_specification: bool,
+    ) -> Result<String, Error> {
+        let Self::Title(title) = self else { return self.id_or_iri(client) };
+        if is_specification {
+            return find_specification(client, title)?.ok_or_else(|| {
+                Error::not_found(format!("no specification has the title \"{title}\""))
+                    .hint("`dela spec list` lists them all")
+            });
+        }
+
+        match find_title(client, title, None) {
+            Err(error) if error.is_not_found => find_specification(client, title)?.ok_or(error),
+            found => found,
+        }
+    }
+
     /// Returns the full id, for endpoints that do not accept a prefix.
     pub(crate) fn resolve_full_id(&self, client: &Client) -> Result<String, Error> {
         let id = self.resolve(client)?;
@@ -188,8 +209,41 @@ fn find_title(client: &Client, wanted: &str, agency: Option<AgencyId>) -> Result
     Err(Error::refused(format!("too many datasets match \"{wanted}\"")).hint(SEARCH_HINT))
 }
 
+/// Returns the id of the specification with a title, if there is one.
+fn find_specification(client: &Client, wanted: &str) -> Result<Option<String>, Error> {
+    let mut found = Vec::new();
+    let mut after: Option<String> = None;
+    for _ in 0..TITLE_PAGES_MAX {
+        let mut query = vec![("q", wanted)];
+        query.extend(after.as_deref().map(|id| ("after", id)));
+        let page = match client.specifications(&query) {
+            // The first releases have no specifications.
+            Err(error) if error.status() == Some(404) => return Ok(None),
+            page => page?.value,
+        };
+
+        found.extend(page.specifications.into_iter().filter(|it| fold(&it.title) == fold(wanted)));
+        after = page.next.map(|id| id.to_string());
+        if after.is_none() {
+            break;
+        }
+    }
+
+    if found.len() > 1 {
+        let message = format!("{} specifications have the title \"{wanted}\"", found.len());
+        let shown = found.iter().take(CANDIDATES_SHOWN_MAX);
+        let hints = shown.map(|it| format!("{} is from {}", it.id, clean(&it.agency_name)));
+        return Err(Error::refused(message).hints(hints));
+    }
+    Ok(found.first().map(|only| only.id.to_string()))
+}
+
+/// Returns a title without differences in spacing and letter case.
+fn fold(title: &str) -> String {
+    title.split_whitespace().collect::<Vec<_>>().join(" ").to_lowercase()
+}
+
 fn only_with_title(wanted: &str, found: Vec<DatasetSummary>) -> Result<String, Error> {
-    let fold = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ").to_lowercase();
     let has_title = |dataset: &DatasetSummary| {
         dataset.title.iter().any(|title| fold(&title.text) == fold(wanted))
     };

@@ -110,6 +110,18 @@ fn the_pages_of_an_older_node_are_joined_unless_the_table_changes() {
 fn combining_node() -> FakeNode {
     FakeNode::answering(|request| {
         let agency = "ab".repeat(32);
+        if request.line.contains("/datasets?") {
+            let page = serde_json::json!({ "total": 0, "datasets": [], "facets": [] });
+            return CannedResponse::json(&page);
+        }
+        if request.line.contains("/specifications?") {
+            let ledger = serde_json::json!({
+                "id": ID, "iri": "urn:x:1", "iris": [], "title": "Ledger", "agency": agency,
+                "agency_name": "Sydby", "issued_at": "2026-01-01T00:00:00Z",
+            });
+            let page = serde_json::json!({ "total": 1, "specifications": [ledger] });
+            return CannedResponse::json(&page);
+        }
         if request.line.contains("/datasets/") {
             return CannedResponse::problem(404, "not-found", "there is no dataset", "");
         }
@@ -136,6 +148,20 @@ fn combining_node() -> FakeNode {
         });
         CannedResponse::json(&body)
     })
+}
+
+#[test]
+fn a_specification_is_named_by_its_whole_title() {
+    for arguments in [&["rows", "ledger"][..], &["rows", "Ledger", "--spec"]] {
+        let node = combining_node();
+        let ended = node.dela(arguments);
+        assert_eq!(ended.code, 0, "{ended:?}");
+        let line = node.received().pop().unwrap().line;
+        assert!(line.contains(&format!("/specifications/{ID}/rows")), "{line}");
+    }
+
+    let ended = combining_node().dela(&["rows", "Ledg"]);
+    assert!(ended.stderr.contains("no dataset has the id or title"), "{ended:?}");
 }
 
 #[test]

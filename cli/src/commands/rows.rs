@@ -272,7 +272,7 @@ impl RowsArgs {
         self.file = self.file.or(self.dataset.take_file());
         let format = self.download_format(output)?;
         let client = global.client();
-        let name = &self.dataset.id_or_iri(&client)?;
+        let name = &self.dataset.table_name(&client, self.combined.spec)?;
         if let Some(edition) = &self.edition {
             self.edition_hash = Some(edition.resolve(&client, name, self.file.as_deref())?);
         }

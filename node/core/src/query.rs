@@ -45,6 +45,7 @@ mod campaigns;
 mod dataset_cache;
 mod datasets;
 pub(crate) mod deadline;
+mod edition_prefix;
 mod entries;
 mod events;
 mod federation;

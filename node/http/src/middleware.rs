@@ -6,6 +6,7 @@ pub mod caching;
 pub(crate) mod compression;
 pub(crate) mod cors;
 mod dataset_token;
+pub(crate) mod edition_prefix;
 pub(crate) mod gaps;
 pub(crate) mod header_size;
 pub(crate) mod moved;

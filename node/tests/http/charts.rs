@@ -99,7 +99,10 @@ async fn an_image_names_its_source_and_edition() {
 
     let image = get(&node, &path).await;
     assert_eq!(image.header("content-type"), "image/svg+xml; charset=utf-8");
-    assert_eq!(image.header("content-disposition"), "attachment; filename*=UTF-8''antal.svg");
+    assert_eq!(
+        image.header("content-disposition"),
+        "attachment; filename=\"antal.svg\"; filename*=UTF-8''antal.svg"
+    );
     let (_, text) = parse(&image.text());
     assert_has(
         &text,

@@ -61,3 +61,23 @@ async fn a_compressed_edition_keeps_its_bytes_ranges_and_rows() {
     ok(&call("POST", "/api/v1/trash/a.csv/restore").await);
     assert!(get(&node, &path).await.text() == first);
 }
+
+#[tokio::test]
+async fn an_edition_is_named_by_a_prefix_of_its_hash() {
+    let first = "Namn;Belopp\nBygg AB;1\n";
+    let hash = blake3::hash(first.as_bytes()).to_string();
+    let node = empty_node();
+    let id = publish_bare(&node, "reskontra").await;
+    upload(&node, &id, "a.csv", "text/csv", first).await;
+    upload(&node, &id, "a.csv", "text/csv", &format!("{first}Taxi AB;2\n")).await;
+    let api = format!("/api/v1/datasets/{id}");
+
+    for path in ["rows?_edition=", "rows?_file=a.csv&_edition=", "changes?_since="] {
+        let whole = get(&node, &format!("{api}/{path}{hash}")).await;
+        let short = get(&node, &format!("{api}/{path}{hash:.8}")).await;
+        assert_eq!(ok(&short), ok(&whole), "{path}");
+    }
+
+    assert_eq!(get(&node, &format!("{api}/rows?_edition={hash:.7}")).await.status, 400);
+    assert_eq!(get(&node, &format!("{api}/rows?_edition=00000000")).await.status, 410);
+}

@@ -10,10 +10,24 @@ use crate::response::{Accounted, set_header};
 use crate::url;
 
 /// Returns the `Content-Disposition` value that makes a browser save a file under this name (RFC
-/// 6266).
+/// 6266). Some clients, such as curl, read only the plain `filename`.
 pub fn attachment_disposition(name: &str) -> String {
     let name = name.replace(is_bidi_control, "_");
-    format!("attachment; filename*=UTF-8''{}", url::segment(&name))
+    let plain: String = name.chars().map(plain_character).collect();
+    format!("attachment; filename=\"{plain}\"; filename*=UTF-8''{}", url::segment(&name))
+}
+
+/// Returns an ASCII character that no client takes for a quote, an escape or a path.
+const fn plain_character(character: char) -> char {
+    match character {
+        'a'..='z' | 'A'..='Z' | '0'..='9' | ' ' | '-' | '.' | '(' | ')' => character,
+        'å' | 'ä' => 'a',
+        'Å' | 'Ä' => 'A',
+        'ö' => 'o',
+        'Ö' => 'O',
+        'é' => 'e',
+        _ => '_',
+    }
 }
 
 /// Responds with a file that is not public, as an attachment.
@@ -38,11 +52,11 @@ mod tests {
     fn a_file_is_saved_under_its_name() {
         assert_eq!(
             attachment_disposition("a b\"å.csv"),
-            "attachment; filename*=UTF-8''a%20b%22%C3%A5.csv"
+            "attachment; filename=\"a b_a.csv\"; filename*=UTF-8''a%20b%22%C3%A5.csv"
         );
         assert_eq!(
             attachment_disposition("r\u{202e}vsc.exe"),
-            "attachment; filename*=UTF-8''r_vsc.exe"
+            "attachment; filename=\"r_vsc.exe\"; filename*=UTF-8''r_vsc.exe"
         );
     }
 }
