@@ -13,6 +13,7 @@ mod error;
 mod events;
 mod federation;
 mod files;
+pub(crate) mod from_message;
 mod gaps;
 mod held;
 mod jobs;
@@ -51,6 +52,7 @@ use dela_outbound::{ConnectError, Policy, Proxy, ProxyError, Roots};
 use dela_protocol::api::Problem;
 pub use error::ClientError;
 pub use events::{Events, ServerEvent};
+use from_message::{REDIRECTS_TO, RETURNED};
 pub(crate) use gaps::GapLog;
 pub(crate) use held::{GuardChange, WaitingEdition, WaitingEditions};
 pub(crate) use own_agency::Suggestion;
@@ -469,10 +471,10 @@ impl Client {
         let status = response.status();
         let location = response.headers().get(header::LOCATION).and_then(|to| to.to_str().ok());
         let found = match (status.is_redirection(), location) {
-            (true, Some(location)) => format!("it redirects to {location}"),
-            _ if media_type == "text/html" => format!("it returned {status} with a web page"),
-            _ if media_type.is_empty() => format!("it returned {status}"),
-            _ => format!("it returned {status} with {media_type}"),
+            (true, Some(location)) => format!("{REDIRECTS_TO} {location}"),
+            _ if media_type == "text/html" => format!("{RETURNED} {status} with a web page"),
+            _ if media_type.is_empty() => format!("{RETURNED} {status}"),
+            _ => format!("{RETURNED} {status} with {media_type}"),
         };
         ClientError::NotANode { node, found }
     }

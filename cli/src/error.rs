@@ -10,6 +10,7 @@ use dela_catalogue::reading::Unreadable;
 use dela_protocol::api::{Finding, Problem};
 use dela_tables::Refusal;
 
+use crate::client::from_message::{self, Cause};
 use crate::client::{ClientError, TokenError};
 use crate::output::{Output, localised};
 
@@ -100,15 +101,34 @@ impl Error {
 
     /// Converts a client error. A missing route means that the node is too old to `action`.
     pub(crate) fn or_too_old(error: ClientError, action: &str) -> Self {
-        match &error {
-            ClientError::Refused { problem, .. }
-                if problem.status == 404 && problem.detail.starts_with("no such path") =>
-            {
-                Self::refused(format!("this node is too old to {action}"))
-                    .hint("upgrade the node; `dela status` shows its version")
-            }
-            _ => error.into(),
+        if !from_message::older_node_lacks_route(&error) {
+            return error.into();
         }
+        Self::refused(format!("this node is too old to {action}"))
+            .hint("upgrade the node; `dela status` shows its version")
+    }
+
+    /// Converts a client error that has a specific cause.
+    fn from_cause(cause: Cause, message: String) -> Self {
+        let hint = match cause {
+            Cause::Tls => {
+                "check the URL and the server's certificate; to trust your organisation's \
+                 certificate authority, use `--ca-file FILE` or DELA_CA_FILE"
+            }
+            Cause::Proxy => {
+                "check the proxy in https_proxy or http_proxy, which has the form \
+                 http://user:password@host:port, or list the node's host in no_proxy"
+            }
+            Cause::RequestTooLarge => {
+                "a reverse proxy in front of the node probably limits the size of requests; \
+                 for nginx, its operator must raise `client_max_body_size`"
+            }
+            Cause::Moved(id) => {
+                return Self::refused("the dataset has been handed over to another agency")
+                    .hint(format!("its id is now {id}"));
+            }
+        };
+        Self::new(ErrorKind::Unreachable, message).hint(hint)
     }
 
     /// Returns what went wrong, without the hints.
@@ -218,34 +238,16 @@ impl Error {
 impl From<ClientError> for Error {
     fn from(error: ClientError) -> Self {
         let message = error.to_string();
+        if let Some(cause) = from_message::cause(&error) {
+            return Self::from_cause(cause, message);
+        }
+
         let unreachable = |hint| Self::new(ErrorKind::Unreachable, &message).hint(hint);
         match error {
             ClientError::Address(_) => Self::usage(message).hint(SELECT_NODE_HINT),
-            ClientError::Unreachable { reason, .. } if reason.starts_with("the TLS ") => {
-                unreachable(
-                    "check the URL and the server's certificate; to trust your organisation's \
-                     certificate authority, use `--ca-file FILE` or DELA_CA_FILE",
-                )
-            }
-            ClientError::Unreachable { reason, .. } if reason.starts_with("the proxy ") => {
-                unreachable(
-                    "check the proxy in https_proxy or http_proxy, which has the form \
-                     http://user:password@host:port, or list the node's host in no_proxy",
-                )
-            }
             ClientError::Unreachable { .. } => {
                 unreachable("start a node with `delad`, or several with `dela-testnet up`")
                     .hint("select another node with `--node URL` or DELA_NODE")
-            }
-            ClientError::NotANode { found, .. } if found.starts_with("it returned 413") => {
-                unreachable(
-                    "a reverse proxy in front of the node probably limits the size of requests; \
-                     for nginx, its operator must raise `client_max_body_size`",
-                )
-            }
-            ClientError::NotANode { found, .. } if successor_id(&found).is_some() => {
-                Self::refused("the dataset has been handed over to another agency")
-                    .hint(format!("its id is now {}", successor_id(&found).unwrap_or_default()))
             }
             ClientError::NotANode { .. } => unreachable(SELECT_NODE_HINT),
             ClientError::BrokenOff { .. } => unreachable(
@@ -341,10 +343,4 @@ impl From<io::Error> for Error {
         Self::refused(format!("the output cannot be written: {error}"))
             .hint("check whether the disk is full")
     }
-}
-
-/// Returns the id of the dataset that a node redirects to.
-fn successor_id(found: &str) -> Option<&str> {
-    let mut parts = found.strip_prefix("it redirects to /")?.split(['/', '.', '?']);
-    parts.find(|part| part.parse::<dela_protocol::id::EntityId>().is_ok())
 }

@@ -106,6 +106,14 @@ fn the_pages_of_an_older_node_are_joined_unless_the_table_changes() {
     assert!(changed.code != 0 && changed.stderr.contains("the table changed"), "{changed:?}");
 }
 
+#[test]
+fn an_invalid_query_fails_a_download_with_the_nodes_message() {
+    let node =
+        FakeNode::answering(|_| CannedResponse::problem(400, "bad-request", "no column b", ""));
+    let ended = node.dela(&["rows", ID, "--csv", "-w", "b=c"]);
+    assert!(ended.code == 1 && ended.stderr.contains("no column b"), "{ended:?}");
+}
+
 /// Starts a node that has no dataset, and a partial combined table.
 fn combining_node() -> FakeNode {
     FakeNode::answering(|request| {

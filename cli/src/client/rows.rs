@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use ureq::http::{HeaderMap, Request, header};
 
-use super::{ApiResult, Client, ClientError, PreparedFirst};
+use super::{ApiResult, Client, ClientError, PreparedFirst, from_message};
 
 /// The parameter for the short form of a combined table's sources.
 const SHORT: &str = "_short";
@@ -19,9 +19,7 @@ pub(crate) fn in_short_form<T>(
     request: impl Fn(&[(&str, &str)]) -> Result<T, ClientError>,
 ) -> Result<T, ClientError> {
     match request(&[query, &[(SHORT, "true")]].concat()) {
-        Err(error) if error.status() == Some(400) && error.to_string().contains(SHORT) => {
-            request(query)
-        }
+        Err(error) if from_message::older_node_lacks_parameter(&error, SHORT) => request(query),
         answer => answer,
     }
 }

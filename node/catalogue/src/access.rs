@@ -13,6 +13,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use dela_protocol::dcat::term;
 use dela_protocol::description::{Description, Object, Subject};
 
+use crate::cause::phrase::MAYBE_NOT_PUBLIC;
 use crate::import::MEMBERSHIP;
 use crate::language::words;
 use crate::rdf::{Notice, NoticeKind};
@@ -72,7 +73,7 @@ impl fmt::Display for Hold {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
             f,
-            "{} is marked \"{}\", so the data may not be public; if they are, change or remove the \
+            "{} is marked \"{}\", {MAYBE_NOT_PUBLIC}; if they are, change or remove the \
              mark in the description or at its source, or upload the file yourself",
             self.level, self.text
         )

@@ -12,6 +12,9 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::cause::phrase::{LARGER_THAN_LIMIT, REFUSED, RETURNED_STATUS, UNREACHABLE};
+use crate::cause::{FetchCause, from_message};
+
 /// An HTTP GET request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Request<'a> {
@@ -62,7 +65,7 @@ pub struct Document {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum FetchError {
     /// The URL is not allowed.
-    #[error("refused to fetch {address}: {reason}")]
+    #[error("{REFUSED} {address}: {reason}")]
     Refused {
         /// The URL.
         address: String,
@@ -70,7 +73,7 @@ pub enum FetchError {
         reason: String,
     },
     /// The server returned an unexpected status.
-    #[error("{address} returned HTTP {status}")]
+    #[error("{address} {RETURNED_STATUS} {status}")]
     Status {
         /// The URL.
         address: String,
@@ -80,7 +83,7 @@ pub enum FetchError {
         retry_after: Option<u64>,
     },
     /// The body exceeds [`Request::bytes_max`].
-    #[error("{address} is larger than the limit of {bytes_max} bytes")]
+    #[error("{address} is {LARGER_THAN_LIMIT} of {bytes_max} bytes")]
     TooLong {
         /// The URL.
         address: String,
@@ -88,7 +91,7 @@ pub enum FetchError {
         bytes_max: usize,
     },
     /// The connection failed, broke or timed out.
-    #[error("{address} cannot be reached: {reason}")]
+    #[error("{address} {UNREACHABLE}: {reason}")]
     Unreachable {
         /// The URL.
         address: String,
@@ -117,10 +120,9 @@ impl FetchError {
 
     /// Returns advice for the operator.
     pub fn hint(&self) -> &'static str {
+        let cause = from_message::fetch_cause(self);
         match self {
-            Self::Refused { reason, .. } | Self::Unreachable { reason, .. }
-                if reason.contains("`outbound.") =>
-            {
+            _ if matches!(cause, Some(FetchCause::ProxyDown | FetchCause::OutboundSetting)) => {
                 "the `outbound` settings are in the node's delad.toml; check them with `delad \
                  config --check`, then reload the node"
             }

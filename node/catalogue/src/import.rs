@@ -19,6 +19,7 @@ use dela_protocol::description::{Description, DescriptionError};
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::record::RecordKind;
 
+use crate::cause::phrase::{NO_DATASETS, ONE_PAGE};
 use crate::rdf::{self, Annotations, FINDINGS_MAX, Graph, Notice, ParseError, Remark, TermId};
 
 mod canonical;
@@ -93,19 +94,19 @@ pub enum ImportError {
     #[error(transparent)]
     Parse(#[from] ParseError),
     /// The file is one page of a paginated catalogue.
-    #[error("this is one page of several: the next is {next}")]
+    #[error("this is {ONE_PAGE} several: the next is {next}")]
     OnePage {
         /// The URL of the next page.
         next: String,
     },
     /// The file is one page of a paginated feed.
-    #[error("this is one page of a feed: the next is {next}")]
+    #[error("this is {ONE_PAGE} a feed: the next is {next}")]
     OnePageOfFeed {
         /// The URL of the next page.
         next: String,
     },
     /// The file has no dataset, data service, series or catalogue.
-    #[error("no datasets found: {found}")]
+    #[error("{NO_DATASETS}: {found}")]
     NoDatasets {
         /// A summary of the types that it has instead.
         found: String,
@@ -151,7 +152,7 @@ impl ImportError {
             || "it refers to other pages".to_owned(),
             |total| format!("it has {items} of the catalogue's {total} entries"),
         );
-        ParseError::new(None, format!("this is one page of several: {sign}"), HINT_ONE_PAGE).into()
+        ParseError::new(None, format!("this is {ONE_PAGE} several: {sign}"), HINT_ONE_PAGE).into()
     }
 
     /// Returns the line in the file, where it is known.

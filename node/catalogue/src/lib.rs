@@ -37,6 +37,8 @@
 #[doc(hidden)]
 pub mod access;
 pub mod calendar;
+#[doc(hidden)]
+pub mod cause;
 pub mod check;
 pub mod compose;
 pub mod export;

@@ -17,11 +17,11 @@ mod web;
 pub(crate) use identity_provider::{ProviderClient, ProviderRequestError};
 pub use local_node::ask_own;
 pub use networks::{Network, Networks, ParseNetworkError, is_public};
+pub(crate) use outbound::read_secret;
 pub use outbound::{CredentialSettings, Outbound, OutboundSettings, ProxyUrl};
-pub(crate) use outbound::{is_proxy_down, read_secret};
-pub(crate) use robots::{Robots, RobotsCache, has_unknown_rules};
+pub(crate) use robots::{Robots, RobotsCache};
+pub(crate) use web::PageLinks;
 pub use web::{Limits, Web};
-pub(crate) use web::{PageLinks, is_not_saved};
 
 /// Rejects a URL that is not HTTP or HTTPS, or that contains credentials. Private addresses are
 /// detected only when a request is made.

@@ -68,6 +68,8 @@ mod statistics;
 pub mod storage;
 mod transaction;
 
+#[doc(hidden)]
+pub use community::notes::NoteError;
 pub use community::notes::NoteOutcome;
 pub use dela_dataset::GuardSettings;
 pub use descriptions::filled_in::follow_other_file;

@@ -13,11 +13,14 @@ use axum::http::header::{CONTENT_TYPE, RETRY_AFTER};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
+use dela_catalogue::cause::from_message;
 use dela_catalogue::language::Language;
 use dela_core::control::command::PublishRefused;
 use dela_core::files::cache::CacheError;
 use dela_core::files::uploads::UploadError;
-use dela_core::publish::{CommitError, HINT_CLOCK, HINT_DISK, PublishError, in_language};
+use dela_core::publish::{
+    CommitError, HINT_CLOCK, HINT_DISK, NoteError, PublishError, in_language,
+};
 use dela_core::query::IndexError;
 use dela_core::sandbox::NOT_STARTED_HINT;
 use dela_protocol::api::{Finding, Problem, Severity};
@@ -462,6 +465,14 @@ impl From<PublishError> for ApiError {
     }
 }
 
+impl From<NoteError> for ApiError {
+    fn from(error: NoteError) -> Self {
+        let NoteError::Form(form) = &error else { return PublishError::from(error).into() };
+        let cause = Cause::from_form_error(form).map(Box::new);
+        Self { cause, ..PublishError::from(error).into() }
+    }
+}
+
 impl From<CommitError> for ApiError {
     fn from(error: CommitError) -> Self {
         let detail = error.to_string();
@@ -586,7 +597,7 @@ impl From<PublishRefused> for ApiError {
     fn from(refused: PublishRefused) -> Self {
         let detail = refused.to_string();
         match &refused {
-            PublishRefused::Recovering { reason } if reason.contains("replaced the key") => {
+            PublishRefused::Recovering { reason } if from_message::is_key_replaced(reason) => {
                 let hint = "waiting does not help: `dela doctor` shows the remedy";
                 Self::new(Kind::Recovering, reason.clone(), hint)
             }

@@ -2,6 +2,13 @@
 
 use ureq::http::{HeaderMap, StatusCode};
 
+/// The start of every message about the proxy, by which `dela` recognises the cause in its released
+/// error type.
+pub const ABOUT_PROXY: &str = "the proxy";
+
+/// Like [`ABOUT_PROXY`], for TLS.
+pub const ABOUT_TLS: &str = "the TLS";
+
 /// The reason why a connection failed under the policy.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
@@ -13,22 +20,22 @@ pub enum ConnectError {
     #[error("the host name could not be resolved, so it may have a private address")]
     Unresolved,
     /// The connection to the proxy itself failed.
-    #[error("the proxy cannot be reached: {0}")]
+    #[error("{ABOUT_PROXY} cannot be reached: {0}")]
     ProxyUnreachable(String),
     /// The proxy requires credentials, or has rejected them.
-    #[error("the proxy requires a valid user name and password (HTTP 407)")]
+    #[error("{ABOUT_PROXY} requires a valid user name and password (HTTP 407)")]
     ProxyAuthentication,
     /// The proxy's rules forbid the request.
-    #[error("the proxy denies access to this host or port (HTTP {0})")]
+    #[error("{ABOUT_PROXY} denies access to this host or port (HTTP {0})")]
     ProxyDenied(u16),
     /// The proxy tried to connect to the host and failed.
-    #[error("the proxy cannot connect to the host (HTTP {0})")]
+    #[error("{ABOUT_PROXY} cannot connect to the host (HTTP {0})")]
     ProxyGateway(u16),
     /// No trusted certificate authority has issued the server's certificate.
-    #[error("the TLS certificate is not from a trusted certificate authority")]
+    #[error("{ABOUT_TLS} certificate is not from a trusted certificate authority")]
     UnknownIssuer,
     /// The TLS handshake failed for another reason, such as an expired certificate.
-    #[error("the TLS handshake failed: {0}")]
+    #[error("{ABOUT_TLS} handshake failed: {0}")]
     Tls(String),
 }
 

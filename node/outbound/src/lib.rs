@@ -26,7 +26,7 @@ mod resolver;
 mod roots;
 
 pub use credential::{Credential, CredentialError};
-pub use error::ConnectError;
+pub use error::{ABOUT_PROXY, ABOUT_TLS, ConnectError};
 pub use iri::{resolve_reference, to_uri};
 pub use no_proxy::{NoProxy, NoProxyError};
 pub use proxy::{Proxy, ProxyError, without_password};

@@ -219,14 +219,16 @@ impl Pages<'_> {
 
     fn first(&mut self, after: u64) -> Result<RowDownload, ClientError> {
         let first = self.request(after);
-        let is_too_long = matches!(&first, Err(ClientError::Refused { problem, .. })
-            if problem.status == 400 && problem.detail.ends_with(" MiB"));
+
+        // A node refuses a download that is too long with 400. Any other cause recurs with pages.
+        let is_refused = first.as_ref().is_err_and(|error| error.status() == Some(400));
+        let needs_pages = is_refused && self.format.can_be_joined();
         if self.format == Format::Jsonl {
             self.page_rows = PAGE_ROWS;
-        } else if is_too_long && self.format.can_be_joined() {
+        } else if needs_pages {
             self.page_rows = CSV_PAGE_ROWS;
         }
-        if is_too_long && self.format.can_be_joined() { self.request(after) } else { first }
+        if needs_pages { self.request(after) } else { first }
     }
 }
 

@@ -7,6 +7,7 @@ use core::cell::Cell;
 
 use dela_protocol::description::{Description, Object};
 
+use crate::cause::phrase::EXCEEDS_LIMIT;
 use crate::rdf::{FILE_TEXT_BYTES_MAX, ParseError};
 
 /// The maximum number of values in edited lists and distributions: ten per row at the row limit.
@@ -58,7 +59,7 @@ impl Budget {
         } else {
             return Ok(());
         };
-        let message = format!("at row {row}, the inventory exceeds the limit of {limit}");
+        let message = format!("at row {row}, the inventory {EXCEEDS_LIMIT} of {limit}");
         Err(ParseError::new(None, message, "split the file, and import each part with --add-only"))
     }
 }

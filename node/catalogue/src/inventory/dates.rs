@@ -6,6 +6,7 @@ use dela_protocol::description::Object;
 use time::Date;
 
 use crate::calendar::MONTHS;
+use crate::cause::CellFault;
 use crate::compose::draft::values::date;
 use crate::language::Words;
 
@@ -15,11 +16,8 @@ const SERIAL_EPOCH: i32 = 2_415_019;
 /// The serial numbers that are read as dates: the years 1954 to 2099.
 const SERIALS: core::ops::Range<i32> = 20_000..73_051;
 
-const INVALID: &str = "is not a date; write it as 2025-03-14, 2025-03 or 2025";
-const AMBIGUOUS: &str = "can be read with the day or the month first; write it as year-month-day";
-
-/// Reads a year, a month, a day or a time. The error completes a sentence about the text.
-pub(super) fn parse(text: &str) -> Result<Object, &'static str> {
+/// Reads a year, a month, a day or a time.
+pub(super) fn parse(text: &str) -> Result<Object, CellFault> {
     if let Ok(object) = date(text) {
         return Ok(object);
     }
@@ -34,7 +32,7 @@ pub(super) fn parse(text: &str) -> Result<Object, &'static str> {
             format!("{day}T{hour}{time}{seconds}")
         }
     };
-    date(&full).map_err(|_| INVALID)
+    date(&full).map_err(|_| CellFault::InvalidDate)
 }
 
 fn month_named(name: &str) -> Option<u32> {
@@ -46,15 +44,20 @@ fn month_named(name: &str) -> Option<u32> {
     (1..).zip(&MONTHS).find(|(_, names)| is_it(names)).map(|(number, _)| number)
 }
 
-fn iso_day(text: &str) -> Result<String, &'static str> {
+fn iso_day(text: &str) -> Result<String, CellFault> {
     let parts: Vec<&str> =
         text.split(|c: char| !c.is_alphanumeric()).filter(|part| !part.is_empty()).collect();
-    let number = |part: &str| part.parse::<u32>().map_err(|_| INVALID);
+    let number = |part: &str| part.parse::<u32>().map_err(|_| CellFault::InvalidDate);
     let month = |part: &str| month_named(part).map_or_else(|| number(part), Ok);
     let (year, month, day) = match *parts.as_slice() {
         [serial] if serial.len() == 5 => {
-            let days = serial.parse().ok().filter(|days| SERIALS.contains(days)).ok_or(INVALID)?;
-            let day = Date::from_julian_day(SERIAL_EPOCH + days).map_err(|_| INVALID)?;
+            let days = serial
+                .parse()
+                .ok()
+                .filter(|days| SERIALS.contains(days))
+                .ok_or(CellFault::InvalidDate)?;
+            let day =
+                Date::from_julian_day(SERIAL_EPOCH + days).map_err(|_| CellFault::InvalidDate)?;
             return Ok(format!("{}-{:02}-{:02}", day.year(), u8::from(day.month()), day.day()));
         }
         [digits] if digits.len() == 8 => {
@@ -78,11 +81,11 @@ fn iso_day(text: &str) -> Result<String, &'static str> {
                 (None, Some(_)) => true,
                 _ if one > 12 || one == other || (text.contains('.') && other <= 12) => true,
                 _ if other > 12 => false,
-                _ => return Err(AMBIGUOUS),
+                _ => return Err(CellFault::AmbiguousDate),
             };
             if is_day_first { (number(year)?, other, one) } else { (number(year)?, one, other) }
         }
-        _ => return Err(INVALID),
+        _ => return Err(CellFault::InvalidDate),
     };
     Ok(format!("{year:04}-{month:02}-{day:02}"))
 }

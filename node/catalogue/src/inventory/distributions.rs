@@ -11,6 +11,7 @@ use super::columns::Field;
 use super::edit::{Editor, TOO_LONG, first, key};
 use super::graph::Graph;
 use super::problems::NO_ADDRESS;
+use crate::cause::CellFault;
 use crate::compose::distribution_name;
 use crate::language::Language;
 use crate::rdf::Notice;
@@ -100,10 +101,7 @@ fn wanted<'a>(
     // Several files may share one access URL, such as the page that lists them.
     let is_shared_page = access == 1 && editor.edited(Field::AccessUrl).is_some();
     if access != download && access > 0 && download > 0 && !is_shared_page {
-        let message = format!(
-            "has {download} URLs, but there are {access} access URLs; give each distribution one \
-             line in both cells, with {NONE} where it has no URL"
-        );
+        let message = CellFault::UnequalUrls.with(&[&download, &access, &NONE]);
         editor.problems.cell(editor.row, Field::DownloadUrl, message);
         return None;
     }
@@ -220,10 +218,7 @@ fn set_values(editor: &mut Editor<'_>, nodes: &mut [Node], field: Field, values:
         return;
     }
     if values.len() > 1 && values.len() != nodes.len() {
-        let (count, urls) = (values.len(), nodes.len());
-        let message = format!(
-            "has {count} values for {urls} URLs; give one value for all, or one for each URL"
-        );
+        let message = CellFault::UnequalValues.with(&[&values.len(), &nodes.len()]);
         return editor.problems.cell(row, field, message);
     }
     let only = values.first().copied().unwrap_or_default();

@@ -16,6 +16,7 @@ use super::identity::Target;
 use super::problems::{self, Problems};
 use super::row::Row;
 use super::{Published, distributions, sheet, values};
+use crate::cause::CellFault;
 use crate::check::HIGH_VALUE_REGULATION;
 use crate::compose::draft::{Issuer, values::ends_before_it_begins};
 use crate::language::Language;
@@ -353,7 +354,7 @@ impl<'a> Editor<'a> {
         let values = values.filter(|all| all.len() <= VALUES_MAX);
         self.context.budget.spend_values(values.as_ref().map_or(VALUES_MAX, Vec::len));
         values.unwrap_or_else(|| {
-            self.problems.cell(self.row, field, format_args!("has more than {VALUES_MAX} values"));
+            self.problems.cell(self.row, field, CellFault::TooManyValues.with(&[&VALUES_MAX]));
             Vec::new()
         })
     }
@@ -368,7 +369,7 @@ impl<'a> Editor<'a> {
         let key = |text: &str| key(field, text);
         let mut wanted: BTreeMap<_, &str> = texts.iter().map(|it| (key(it), *it)).collect();
         if field == Field::Access && wanted.len() > 1 {
-            return self.problems.value(self.row, field, text, "has several values; choose one");
+            return self.problems.value(self.row, field, text, CellFault::SeveralValues);
         }
         let old: Vec<_> = old.iter().map(|(value, words)| (value, key(words))).collect();
         let kept = old.iter().filter(|(_, key)| wanted.contains_key(key));
@@ -428,7 +429,7 @@ impl<'a> Editor<'a> {
         }
         let (start, end) = (words(&self.graph, Field::Start), words(&self.graph, Field::End));
         if ends_before_it_begins(&start, &end) {
-            self.problems.value(row, Field::End, &end, "is before the start of the period");
+            self.problems.value(row, Field::End, &end, CellFault::EndBeforeStart);
         }
         if !self.graph.has_content(&node) {
             self.graph.remove(&dataset, part.predicate, &object_of(&node));
@@ -484,14 +485,13 @@ impl<'a> Editor<'a> {
             && !first(&self.graph, &dataset, Field::Title, Language::English).is_empty();
         let needs_title = is_new || has(self.before, term::DCTERMS_TITLE);
         if is_replaced || (needs_title && !has(&self.graph, term::DCTERMS_TITLE)) {
-            self.problems.cell(row, title, "the title is missing");
+            self.problems.cell(row, title, CellFault::NoTitle);
         } else if is_new
             && row.value(Field::Iri).is_none()
             && row.text(description).is_some()
             && !has(&self.graph, term::DCTERMS_DESCRIPTION)
         {
-            let message = "the description is missing; delete the row if it is a heading or a note";
-            self.problems.cell(row, description, message);
+            self.problems.cell(row, description, CellFault::NoDescription);
         }
     }
 }

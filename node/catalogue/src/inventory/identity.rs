@@ -14,6 +14,7 @@ use super::cells::tidy;
 use super::columns::Field;
 use super::problems::{Problems, excerpt};
 use super::row::{Row, is_row};
+use crate::cause::CellFault;
 use crate::compose::draft::{Draft, iri_for};
 use crate::import::Entry;
 use crate::text::one_line;
@@ -113,13 +114,13 @@ impl<'a> Register<'a> {
     fn find(&self, row: &Row, field: Field, text: &str) -> Result<String, String> {
         if field == Field::Iri {
             let is_valid = oxiri::Iri::parse(text).is_ok() && !is_row(text);
-            let hint = "is not an IRI; leave the cell empty for a new dataset";
-            return if is_valid { Ok(text.to_owned()) } else { Err(hint.to_owned()) };
+            if !is_valid {
+                return Err(CellFault::InvalidIri.to_string());
+            }
+            return Ok(text.to_owned());
         }
         if let Some(other) = self.seen.get(&key(field, text)) {
-            return Err(format!(
-                "is also in row {other}; each dataset needs one row, with all its URLs in one cell"
-            ));
+            return Err(CellFault::RepeatedValue.with(&[other]));
         }
         let mut found = self.matches(&(key(field, text), false));
         if field == Field::Identifier && found.is_none() {
@@ -133,20 +134,18 @@ impl<'a> Register<'a> {
             }
             (None, _) => Ok(self.mint(field, text)),
             (Some(only), 1) => Ok((*only).to_owned()),
-            (Some(_), count) => Err(format!(
-                "matches {count} published datasets; use the IRI column of an export to choose one"
-            )),
+            (Some(_), count) => Err(CellFault::SeveralMatches.with(&[&count])),
         }
     }
 
     fn claim(&mut self, row: &Row, field: Field, text: &str) -> Result<Target<'a>, String> {
         let iri = self.find(row, field, text)?;
         if let Some(other) = self.claimed.get(&iri) {
-            return Err(format!("is also in row {other}; empty the cell if this is a new dataset"));
+            return Err(CellFault::RepeatedDataset.with(&[other]));
         }
         let entry = self.by_iri.get(iri.as_str()).copied();
         if entry.is_some_and(|entry| entry.kind != RecordKind::Dataset) {
-            return Err("is a catalogue, a service or a series, and not a dataset".to_owned());
+            return Err(CellFault::NotADataset.to_string());
         }
         self.claimed.insert(iri.clone(), row.number);
         for lookup in entry.into_iter().flat_map(lookups) {
@@ -245,14 +244,9 @@ fn report_shifts(assignment: &Assignment<'_>, published: &Published, problems: &
         let Some((owner, is_renamed)) = lost.get(&key(field, text)) else { continue };
         if target.published.map_or(*is_renamed, |own| !keeps_title(row, own)) {
             let shown = |identifier: Option<&str>| excerpt(identifier.unwrap_or("none"));
-            let message = format!(
-                "\"{}\" is published with the identifier {}, but this row has {}, so the identifiers \
-                 seem to have shifted; give each dataset its old one, or to really rename \
-                 datasets, edit an export, which has their IRIs",
-                excerpt(text),
-                shown(texts(owner, term::DCTERMS_IDENTIFIER).next()),
-                shown(row.value(Field::Identifier)),
-            );
+            let published = shown(texts(owner, term::DCTERMS_IDENTIFIER).next());
+            let why = CellFault::Shifted.with(&[&published, &shown(row.value(Field::Identifier))]);
+            let message = format!("\"{}\" {why}", excerpt(text));
             problems.error(row.number, row.column(field), message);
         }
     }

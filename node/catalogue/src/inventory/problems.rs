@@ -6,6 +6,7 @@ use dela_protocol::api::Finding;
 
 use super::columns::Field;
 use super::row::Row;
+use crate::cause::CellError;
 use crate::import::count;
 use crate::language::{Language, words};
 use crate::rdf::{FINDINGS_MAX, Notice, NoticeKind, ParseError};
@@ -138,9 +139,8 @@ impl Problems {
     }
 
     pub(super) fn error(&mut self, number: usize, column: Option<&str>, message: impl Display) {
-        let column = column.map(|name| format!(", column {name}")).unwrap_or_default();
         let at = self.errors.partition_point(|(other, _)| *other <= number);
-        self.errors.insert(at, (number, format!("row {number}{column}: {message}")));
+        self.errors.insert(at, (number, CellError::line(number, column, message)));
         self.errors.truncate(LISTED_MAX);
         self.total += 1;
     }
@@ -156,7 +156,7 @@ impl Problems {
     }
 
     /// Adds an error in one value. `why` completes a sentence about it.
-    pub(super) fn value(&mut self, row: &Row, field: Field, text: &str, why: &str) {
+    pub(super) fn value(&mut self, row: &Row, field: Field, text: &str, why: impl Display) {
         self.cell(row, field, format_args!("\"{}\" {why}", excerpt(text)));
     }
 

@@ -14,6 +14,10 @@ use super::marks::MarkColumn;
 use super::problems::{self, Problems, excerpt};
 use super::row::Row;
 use super::{FORMAT, ROWS_MAX};
+use crate::cause::CellFault;
+use crate::cause::phrase::{
+    MORE_THAN_LIMIT, NO_ROW_MARKED, NO_ROWS, NOT_AN_INVENTORY, PARTLY_READ, SEVERAL_SHEETS,
+};
 use crate::import::count;
 use crate::language::Language;
 use crate::rdf::{Annotations, Builder, Graph, Notice, ParseError};
@@ -176,10 +180,7 @@ impl<'a> Sheet<'a> {
                 None => drop(chosen.insert(field, (column, heading))),
                 Some((_, first)) if heading.is_vague && !first.is_vague => {}
                 Some((first, _)) => {
-                    let message = format!(
-                        "means the same as column {}; merge the two, or rename one",
-                        self.name(*first)
-                    );
+                    let message = CellFault::RepeatedColumn.with(&[&self.name(*first)]);
                     problems.error(self.number(self.header), Some(&self.name(column)), message);
                 }
             }
@@ -205,10 +206,8 @@ impl<'a> Sheet<'a> {
         for column in columns.filter(|column| !fields.values().any(|known| known == column)) {
             let mut filled = self.rows().filter(|row| !self.cell(*row, column).is_empty());
             if self.table.source().is_empty() && Some(column) > last {
-                let message = "has a value but no header; put quotation marks around values that \
-                               contain the delimiter";
                 for row in filled {
-                    problems.error(self.number(row), Some(&self.name(column)), message);
+                    problems.error(self.number(row), Some(&self.name(column)), CellFault::NoHeader);
                 }
             } else if !self.cell(self.header, column).is_empty() || filled.next().is_some() {
                 let notice = Notice::new(&problems::UNKNOWN_COLUMN, "").with(self.name(column));
@@ -258,7 +257,7 @@ impl<'a> Sheet<'a> {
             for (field, column, name) in &columns {
                 let text = cells::tidy(cells::unescape(self.cell(index, *column)));
                 if !fits(&text) {
-                    let message = format!("is longer than {CELL_CHARS_MAX} characters");
+                    let message = CellFault::CellTooLong.with(&[&CELL_CHARS_MAX]);
                     problems.error(row.number, Some(name), message);
                 }
                 row.insert(*field, name.clone(), text);
@@ -283,7 +282,7 @@ impl<'a> Sheet<'a> {
                 continue;
             }
             if written == ROWS_MAX {
-                let message = format!("the inventory has more than the limit of {ROWS_MAX} rows");
+                let message = format!("the inventory has {MORE_THAN_LIMIT} of {ROWS_MAX} rows");
                 let hint = "import a catalogue of this size as RDF";
                 return Err(ParseError::new(None, message, hint));
             }
@@ -314,7 +313,7 @@ impl<'a> Sheet<'a> {
         else {
             return Ok(());
         };
-        let message = format!("the inventory cannot be read in full. {}", doubt.message.english);
+        let message = format!("{PARTLY_READ}. {}", doubt.message.english);
         let hint =
             "nothing was changed; check the file in a spreadsheet program, and save it again";
         Err(ParseError::new(None, message.trim_end_matches('.'), hint))
@@ -351,11 +350,10 @@ impl<'a> Sheet<'a> {
 
 /// The error for an inventory with nothing to publish. `held` is the warning about a held row.
 pub(super) fn no_rows(held: Option<Finding>) -> ParseError {
-    let message = "the inventory has no rows to publish";
     let Some(Finding { line, message: why, remedy, .. }) = held else {
-        return ParseError::new(None, message, "add one row per dataset below the header");
+        return ParseError::new(None, NO_ROWS, "add one row per dataset below the header");
     };
-    ParseError { line, message: format!("{message}. {why}"), hint: remedy }
+    ParseError { line, message: format!("{NO_ROW_MARKED}{why}"), hint: remedy }
 }
 
 /// Applies and removes the yes-or-no columns. Returns whether the row is to be published.
@@ -364,7 +362,7 @@ fn take_marks(row: &mut Row, problems: &mut Problems) -> bool {
         let text = row.text(field)?;
         let answer = if cells::is_none(text) { Some(false) } else { cells::yes_or_no(text) };
         if answer.is_none() {
-            problems.value(row, field, text, "is neither yes nor no");
+            problems.value(row, field, text, CellFault::NotYesOrNo);
         }
         answer
     });
@@ -374,7 +372,12 @@ fn take_marks(row: &mut Row, problems: &mut Problems) -> bool {
         match row.value(Field::Access) {
             None => row.insert(Field::Access, column, "NON_PUBLIC".to_owned()),
             Some(access) if super::values::is_public(access) => {
-                problems.value(row, Field::Access, access, &format!("contradicts column {column}"));
+                problems.value(
+                    row,
+                    Field::Access,
+                    access,
+                    CellFault::Contradiction.with(&[&column]),
+                );
             }
             Some(_) => {}
         }
@@ -409,7 +412,7 @@ pub(crate) fn parse(bytes: &[u8]) -> Option<Result<Graph, ParseError>> {
         [] => (is_workbook || tables.iter().any(is_data)).then(|| Err(not_an_inventory())),
         [first, second, ..] if second.rows().next().is_some() => {
             let [first, second] = [first, second].map(|sheet| excerpt(sheet.table.source()));
-            let message = format!("the sheets \"{first}\" and \"{second}\" both list datasets");
+            let message = format!("the sheets \"{first}\" and \"{second}\" {SEVERAL_SHEETS}");
             Some(Err(ParseError::new(None, message, "move all rows to one sheet, or hide one")))
         }
         [sheet, ..] => Some(graph(sheet, &tables)),
@@ -428,7 +431,7 @@ fn is_data(table: &Table) -> bool {
 fn not_an_inventory() -> ParseError {
     ParseError::new(
         None,
-        "the file is a table, but not an inventory of datasets",
+        NOT_AN_INVENTORY,
         "to share it as data, use `dela put`; an inventory has one dataset per row and columns \
          such as Title, Description and Licence, as in `dela export --template -o inventory.xlsx`",
     )

@@ -12,6 +12,7 @@ use super::cells::{fold, tidy, yes_or_no};
 use super::columns::Field;
 use super::dates;
 use super::graph::Graph;
+use crate::cause::CellFault;
 use crate::compose;
 use crate::compose::draft::{LICENCES_OFFERED, LINE_CHARS_MAX, values as form};
 use crate::language::Language;
@@ -167,13 +168,13 @@ fn has_top_level_domain(text: &str) -> bool {
     })
 }
 
-fn licence(text: &str) -> Result<Object, &'static str> {
+fn licence(text: &str) -> Result<Object, CellFault> {
     // A remark with a colon, such as `Licens:CC0`, has the syntax of an IRI.
     let is_link = |iri: &String| iri.contains("://") || iri.starts_with("urn:");
     match (compose::licence_iri(text).ok().filter(is_link), vocabulary::licence_name(text)) {
         (Some(iri), _) => Ok(Object::Iri(iri)),
-        (None, LicenceName::Unversioned(_)) => Err("has no version; add it, as in CC BY 4.0"),
-        (None, _) => Err("is not a known licence; use a name such as CC0 or CC BY 4.0, or its URL"),
+        (None, LicenceName::Unversioned(_)) => Err(CellFault::LicenceWithoutVersion),
+        (None, _) => Err(CellFault::UnknownLicence),
     }
 }
 
@@ -191,9 +192,9 @@ fn address(text: &str) -> Option<Object> {
     if is_ftp { Some(Object::Iri(text.to_owned())) } else { form::address(text).ok() }
 }
 
-/// Reads one value. `tag` is the language of a text, and the error completes a sentence about it.
+/// Reads one value. `tag` is the language of a text.
 /// A place that is not in the vocabulary is returned as its name.
-pub(super) fn parse(field: Field, text: &str, tag: &LiteralKind) -> Result<Object, &'static str> {
+pub(super) fn parse(field: Field, text: &str, tag: &LiteralKind) -> Result<Object, CellFault> {
     let known = || concept(field, text).map(Object::Iri);
     let url = || text.contains("://").then(|| address(text)).flatten();
     let literal = |kind: &LiteralKind| {
@@ -205,36 +206,31 @@ pub(super) fn parse(field: Field, text: &str, tag: &LiteralKind) -> Result<Objec
     };
     let is_text = matches!(field, Field::Description | Field::DescriptionEn);
     if !is_text && text.chars().count() > compose::draft::ADDRESS_CHARS_MAX {
-        return Err("is too long");
+        return Err(CellFault::ValueTooLong);
     }
     match field {
         Field::Title | Field::Description | Field::Keywords => literal(tag),
         Field::TitleEn | Field::DescriptionEn | Field::KeywordsEn => {
             Ok(Object::in_language(text, "en"))
         }
-        Field::Theme => known()
-            .or_else(url)
-            .ok_or("is not a theme; use one from the template, such as Environment, or an IRI"),
-        Field::Access => {
-            known().ok_or("is not an access right; use Public, Restricted or Non-public")
-        }
-        Field::Frequency => known()
-            .ok_or("is not a frequency; use one from the template, such as Monthly or Annual"),
-        Field::Languages => known().or_else(url).ok_or("is not a language, such as Swedish or sv"),
-        Field::HighValue => known().ok_or("is not a high-value category, such as Statistics"),
+        Field::Theme => known().or_else(url).ok_or(CellFault::UnknownTheme),
+        Field::Access => known().ok_or(CellFault::UnknownAccessRight),
+        Field::Frequency => known().ok_or(CellFault::UnknownFrequency),
+        Field::Languages => known().or_else(url).ok_or(CellFault::UnknownLanguage),
+        Field::HighValue => known().ok_or(CellFault::UnknownCategory),
         Field::Place => Ok(known().or_else(url).unwrap_or_else(|| Object::plain(text))),
         Field::Licence => licence(text),
         Field::Format => Ok(form::format(vocabulary::format_key(text).unwrap_or(text))),
         Field::AccessUrl | Field::DownloadUrl | Field::LandingPage | Field::ConformsTo => {
-            address(text).ok_or("is not a URL; the cell must show all of it, from https://")
+            address(text).ok_or(CellFault::InvalidUrl)
         }
         Field::Issued | Field::Modified | Field::Start | Field::End => dates::parse(text),
-        Field::ContactEmail => form::email(text).map_err(|_| "is not one email address"),
+        Field::ContactEmail => form::email(text).map_err(|_| CellFault::InvalidEmail),
         // A spreadsheet that takes the number for a quantity drops its first character.
         Field::ContactPhone if !text.starts_with(['0', '+', '(']) => {
-            Err("is not a phone number that begins with 0 or +; format the cell as text")
+            Err(CellFault::PhoneWithoutPrefix)
         }
-        Field::ContactPhone => form::telephone(text).map_err(|_| "is not a phone number"),
+        Field::ContactPhone => form::telephone(text).map_err(|_| CellFault::InvalidPhone),
         _ => literal(&LiteralKind::Plain),
     }
 }

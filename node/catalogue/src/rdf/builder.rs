@@ -20,6 +20,7 @@ use super::{
     FILE_BYTES_MAX, FILE_TEXT_BYTES_MAX, FILE_TRIPLES_MAX, FINDINGS_MAX, Notice, NoticeKind,
     Noticed, ParseError, Remark, lines, shorten, shortened,
 };
+use crate::cause::phrase::MORE_THAN_LIMIT;
 use crate::language::words;
 
 /// The timeout for parsing a small file.
@@ -214,12 +215,12 @@ impl Builder {
     fn within_bounds(&self, triples: usize) -> Result<(), ParseError> {
         let split = "split the catalogue into several files";
         if triples > FILE_TRIPLES_MAX {
-            let message = format!("the file has more than the limit of {FILE_TRIPLES_MAX} triples");
+            let message = format!("the file has {MORE_THAN_LIMIT} of {FILE_TRIPLES_MAX} triples");
             return Err(ParseError::new(None, message, split));
         }
         if self.text_bytes > self.text_bytes_max() {
             let message = format!(
-                "the IRIs and literals expand to more than the limit of {} bytes",
+                "the IRIs and literals expand to {MORE_THAN_LIMIT} of {} bytes",
                 self.text_bytes_max()
             );
             return Err(ParseError::new(None, message, split));

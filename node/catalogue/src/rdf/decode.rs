@@ -15,6 +15,7 @@ use encoding_rs::{Encoding, UTF_8, WINDOWS_1252};
 
 use super::guard::line_at;
 use super::{DOCUMENT_BYTES_MAX, Notice, NoticeKind, ParseError};
+use crate::cause::phrase::MORE_THAN_LIMIT;
 use crate::language::words;
 
 const GUESSED: NoticeKind = NoticeKind {
@@ -74,7 +75,7 @@ pub(crate) fn decode<'a>(
         return Err(ParseError::new(
             None,
             format!(
-                "the file has {} bytes, more than the limit of {DOCUMENT_BYTES_MAX}",
+                "the file has {} bytes, {MORE_THAN_LIMIT} of {DOCUMENT_BYTES_MAX}",
                 bytes.len()
             ),
             "split the catalogue into several files, or remove content that is not needed",

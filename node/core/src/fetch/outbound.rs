@@ -9,6 +9,7 @@ use core::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use dela_catalogue::cause::phrase::CHECK_PROXY;
 use dela_catalogue::fetch::FetchError;
 use dela_outbound::{
     ConnectError, Credential, CredentialError, NoProxy, Policy, Proxy, Roots, without_password,
@@ -17,9 +18,6 @@ use serde::{Deserialize, Serialize, Serializer};
 use zeroize::Zeroizing;
 
 use crate::identity::key_file;
-
-/// The end of the reason why the proxy itself cannot be reached.
-const CHECK_PROXY: &str = "; check `outbound.proxy`";
 
 /// The settings for requests to other machines.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -224,12 +222,6 @@ pub(super) fn fetch_error(address: String, error: &ConnectError) -> FetchError {
     } else {
         FetchError::Unreachable { address, reason }
     }
-}
-
-/// Returns whether a request failed before it reached the proxy, which reveals nothing about its
-/// URL.
-pub(crate) fn is_proxy_down(error: &FetchError) -> bool {
-    matches!(error, FetchError::Unreachable { reason, .. } if reason.ends_with(CHECK_PROXY))
 }
 
 #[cfg(test)]

@@ -10,6 +10,9 @@ use std::collections::BTreeMap;
 use std::io;
 use std::sync::Arc;
 
+use dela_catalogue::cause::FetchCause;
+use dela_catalogue::cause::from_message::fetch_cause;
+use dela_catalogue::cause::phrase::{ROBOTS, RULES_UNKNOWN};
 use dela_catalogue::fetch::FetchError;
 use dela_catalogue::robots::evaluated_part;
 use dela_protocol::time::Timestamp;
@@ -28,13 +31,6 @@ const FRESH_FOR: Duration = Duration::from_secs(24 * 60 * 60);
 /// no other link is checked.
 const FAILURE_KEPT_FOR: Duration = Duration::from_secs(10 * 60);
 
-/// The reasons for a failure after the server has accepted the connection.
-pub(super) const RESPONSE_TIMED_OUT: &str = "the request timed out while waiting for the response";
-pub(super) const CLOSED_EARLY: &str = "the connection closed before the response was complete";
-
-/// The end of the reason for a refusal if the server failed to give its rules.
-const RULES_UNKNOWN: &str = "so its rules are unknown";
-
 /// The number of cached origins. An agency's links lead to a few dozen. Most files are under 2 KiB,
 /// and this many of the largest take 64 MiB.
 const ORIGINS_MAX: usize = 128;
@@ -44,11 +40,6 @@ const ORIGINS_MAX: usize = 128;
 pub(crate) struct RobotsCache {
     files: Arc<Mutex<BTreeMap<String, CachedFile>>>,
     failures: Arc<Mutex<BTreeMap<String, (Timestamp, FetchError)>>>,
-}
-
-/// Returns whether a link was refused for this reason because its server failed to give its rules.
-pub(crate) fn has_unknown_rules(reason: &str) -> bool {
-    reason.ends_with(RULES_UNKNOWN)
 }
 
 #[derive(Debug, Clone)]
@@ -135,10 +126,9 @@ impl Robots {
         let reason = match (self.evaluate)(&file, url.path_and_query()) {
             Ok(true) => return Ok(()),
             Ok(false) => {
-                "the site's robots.txt disallows it; the site can allow the user agent Dela"
-                    .to_owned()
+                format!("{ROBOTS} disallows it; the site can allow the user agent Dela")
             }
-            Err(error) => format!("the site's robots.txt could not be evaluated: {error}"),
+            Err(error) => format!("{ROBOTS} could not be evaluated: {error}"),
         };
         Err(FetchError::Refused { address: url.shown(), reason })
     }
@@ -158,33 +148,35 @@ impl Robots {
             file.fetched_at = None;
         }
         let refuse = |reason: String| FetchError::Refused { address: url.shown(), reason };
-        let bytes: Arc<[u8]> = match self.cache.download(&robots_url, self.now, fetch) {
+
+        let downloaded = self.cache.download(&robots_url, self.now, fetch);
+        let cause = downloaded.as_ref().err().and_then(fetch_cause);
+        let bytes: Arc<[u8]> = match downloaded {
             Ok(bytes) => evaluated_part(&bytes).into(),
             Err(FetchError::Status { status: status @ 500.., .. }) => {
-                let reason =
-                    format!("the site's robots.txt returned HTTP {status}, {RULES_UNKNOWN}");
+                let reason = format!("{ROBOTS} returned HTTP {status}, {RULES_UNKNOWN}");
                 cached.ok_or_else(|| refuse(reason))?.bytes
             }
             // The host is up, so its links may work. The request is not recorded as a success, so
             // that `note_failure` finds the host down if the link fails too.
-            Err(FetchError::Unreachable { reason, .. })
-                if [RESPONSE_TIMED_OUT, CLOSED_EARLY].contains(&reason.as_str()) =>
-            {
-                let reason = format!("the site's robots.txt gave no response, {RULES_UNKNOWN}");
+            Err(_) if cause == Some(FetchCause::NoResponse) => {
+                let reason = format!("{ROBOTS} gave no response, {RULES_UNKNOWN}");
                 return cached.map(|file| file.bytes).ok_or_else(|| refuse(reason));
             }
             Err(FetchError::TooLong { .. }) => {
-                return Err(refuse("the site's robots.txt is larger than 8 MiB".to_owned()));
+                return Err(refuse(format!("{ROBOTS} is larger than 8 MiB")));
             }
             Err(FetchError::Unreachable { address, reason }) if address != robots_url => {
-                return Err(refuse(format!("its robots.txt redirects to {address}: {reason}")));
+                return Err(refuse(format!("{ROBOTS} redirects to {address}: {reason}")));
             }
             Err(FetchError::Unreachable { reason, .. }) => {
                 return Err(FetchError::Unreachable { address: url.shown(), reason });
             }
             Err(error @ FetchError::Status { status: 429, .. }) => return Err(error),
             // The proxy's refusal reveals nothing about the rules, so it is not cached.
-            Err(FetchError::Refused { reason, .. }) if reason.contains("`outbound.") => {
+            Err(FetchError::Refused { reason, .. })
+                if cause == Some(FetchCause::OutboundSetting) =>
+            {
                 return Err(refuse(reason));
             }
             // A client error, or a redirect that cannot be followed, means that there are no rules.
@@ -197,6 +189,8 @@ impl Robots {
 
 #[cfg(test)]
 mod tests {
+    use dela_catalogue::cause::phrase::{CLOSED_EARLY, RESPONSE_TIMED_OUT};
+
     use super::*;
 
     const LINK: &str = "https://a.example/closed/a.csv";
@@ -257,7 +251,7 @@ mod tests {
             let cache = RobotsCache::default();
             let error = check(&cache, 0, Err(unanswered(reason))).unwrap_err();
             assert!(matches!(error, FetchError::Refused { .. }), "{error}");
-            assert!(has_unknown_rules(&error.to_string()), "{error}");
+            assert_eq!(fetch_cause(&error), Some(FetchCause::RulesUnknown), "{error}");
             check(&cache, 1, Err(status(404))).unwrap();
             assert_eq!(check(&cache, 25, Err(unanswered(reason))), Ok(()));
             assert!(cache.note_failure(LINK));

@@ -19,6 +19,7 @@ use std::io::{self, Read as _, Write};
 use std::sync::OnceLock;
 use std::time::{Instant, SystemTime};
 
+use dela_catalogue::cause::phrase::{CLOSED_EARLY, NOT_SAVED, RESPONSE_TIMED_OUT};
 use dela_catalogue::fetch::{Answer, Document, Fetch, FetchError, Request, Validators};
 use dela_catalogue::import::adjacent_pages;
 use dela_outbound::{ConnectError, Credential, Guard};
@@ -30,9 +31,6 @@ use ureq::{Agent, Body, Timeout};
 use super::robots::Robots;
 use super::url_check::CheckedUrl;
 use super::{Networks, Outbound, explanation, is_public, outbound, rate_limit, robots};
-
-/// The beginning of the reason for a download that this node could not write to its disk.
-const NOT_SAVED: &str = "the response cannot be saved on this node";
 
 /// The most redirects. Browsers follow 20, but catalogues need 2: to HTTPS, and to a new location.
 const REDIRECTS_MAX: usize = 5;
@@ -549,7 +547,7 @@ pub(super) fn failure(address: &CheckedUrl, bytes_max: usize, error: ureq::Error
             FetchError::TooLong { address: address.shown(), bytes_max }
         }
         ureq::Error::Timeout(Timeout::RecvResponse | Timeout::RecvBody | Timeout::PerRead) => {
-            said(robots::RESPONSE_TIMED_OUT)
+            said(RESPONSE_TIMED_OUT)
         }
         ureq::Error::Timeout(_) => said("the request timed out"),
         ureq::Error::HostNotFound => said("the host name could not be resolved"),
@@ -562,7 +560,7 @@ pub(super) fn failure(address: &CheckedUrl, bytes_max: usize, error: ureq::Error
             io::ErrorKind::UnexpectedEof
             | io::ErrorKind::ConnectionReset
             | io::ErrorKind::ConnectionAborted
-            | io::ErrorKind::BrokenPipe => said(robots::CLOSED_EARLY),
+            | io::ErrorKind::BrokenPipe => said(CLOSED_EARLY),
             _ => unreachable(address, error.to_string()),
         },
         other => unreachable(address, other.to_string()),
@@ -583,11 +581,6 @@ fn guard(networks: Networks, named: String) -> Guard {
         };
         Err(format!("the host resolves to {address}, which is not a public address{objection}"))
     })
-}
-
-/// Returns whether a download failed on this node's disk, which reveals nothing about its URL.
-pub(crate) fn is_not_saved(error: &FetchError) -> bool {
-    matches!(error, FetchError::Refused { reason, .. } if reason.starts_with(NOT_SAVED))
 }
 
 #[cfg(test)]

@@ -20,6 +20,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use dela_catalogue::cause::phrase::SOURCE_RESTORED;
 use dela_os::atomic_file::{folder_of, list_folder};
 use dela_os::data_folder::{self, damage, went_back};
 use dela_os::disk;
@@ -120,9 +121,6 @@ pub enum SourceFault {
     #[error("the node is stopping")]
     Stopped,
 }
-
-/// The message for a restored source. The released [`SourceFault`] cannot get a variant for it.
-pub const RESTORED: &str = "the node has gone back in time, and the source may be outdated";
 
 /// A blocking task panicked or the runtime is shutting down. Either way, the node is stopping.
 impl From<JoinError> for SourceFault {
@@ -231,7 +229,7 @@ impl Sources {
     #[doc(hidden)]
     pub fn refuse_if_restored(&self, name: &str) -> Result<(), SourceFault> {
         let is_restored = self.state().find(name)?.is_restored;
-        if is_restored { Err(SourceFault::BadAddress(RESTORED.to_owned())) } else { Ok(()) }
+        if is_restored { Err(SourceFault::BadAddress(SOURCE_RESTORED.to_owned())) } else { Ok(()) }
     }
 
     /// Returns one source by its id or URL.

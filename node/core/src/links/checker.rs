@@ -8,6 +8,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
+use dela_catalogue::cause::FetchCause;
+use dela_catalogue::cause::from_message::fetch_cause;
 use dela_catalogue::fetch::{FetchError, Validators};
 use dela_catalogue::language::words;
 use dela_catalogue::links::LeadsTo;
@@ -25,9 +27,7 @@ use tokio_util::sync::CancellationToken;
 use self::declared::declared_links;
 use self::fetch::{LinkContent, LinkRequest};
 use self::share::{not_shared, share};
-use crate::fetch::{
-    Limits, Networks, Outbound, Robots, RobotsCache, Web, is_not_saved, is_proxy_down,
-};
+use crate::fetch::{Limits, Networks, Outbound, Robots, RobotsCache, Web};
 use crate::links::Links;
 use crate::links::entry::{CheckOutcome, LinkEntry};
 use crate::links::listed::{Allowance, Priority};
@@ -379,7 +379,7 @@ impl LinkChecker {
                 CheckOutcome::Other(LinkState::Page, None, validators)
             }
             Ok(Ok(LinkContent::Failed(reason))) => CheckOutcome::BadResponse(reason),
-            Ok(Ok(LinkContent::NoTable(reason))) => CheckOutcome::NoTable(reason),
+            Ok(Ok(LinkContent::NoTable(cause))) => CheckOutcome::NoTable(cause.message()),
             Ok(Ok(LinkContent::File(file))) if file.received.bytes > room => {
                 CheckOutcome::Other(LinkState::NoRoom, None, Validators::default())
             }
@@ -403,16 +403,14 @@ impl LinkChecker {
                 };
                 CheckOutcome::Other(state, None, Validators::default())
             }
-            Ok(Err(error)) if is_not_saved(&error) => return Err(LocalFailure::new(error)),
-            Ok(Err(error @ FetchError::Refused { .. })) => CheckOutcome::Other(
-                LinkState::Refused,
-                Some(error.to_string()),
-                Validators::default(),
-            ),
+            Ok(Err(error)) if fetch_cause(&error) == Some(FetchCause::NotSaved) => {
+                return Err(LocalFailure::new(error));
+            }
+            Ok(Err(error @ FetchError::Refused { .. })) => CheckOutcome::Refused(error),
             Ok(Err(FetchError::Status { status: 429, retry_after, .. })) => {
                 CheckOutcome::NotNow(retry_after.map_or(UNREACHABLE_PAUSE, Duration::from_secs))
             }
-            Ok(Err(error)) if is_proxy_down(&error) => {
+            Ok(Err(error)) if fetch_cause(&error) == Some(FetchCause::ProxyDown) => {
                 return Err(LocalFailure { pause: UNREACHABLE_PAUSE, error: error.to_string() });
             }
             Ok(Err(error)) => CheckOutcome::Failed(error),

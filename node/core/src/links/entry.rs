@@ -5,6 +5,8 @@
 
 use core::time::Duration;
 
+use dela_catalogue::cause::FetchCause;
+use dela_catalogue::cause::from_message::fetch_cause;
 use dela_catalogue::fetch::{FetchError, Validators};
 use dela_catalogue::links::LeadsTo;
 use dela_protocol::api::{Link, LinkState};
@@ -17,8 +19,8 @@ use super::EVERY;
 use super::closed::SuccessorSearch;
 use super::listed::ListedLink;
 use super::succession::FormerFile;
+use crate::fetch::backoff;
 use crate::fetch::backoff::RunResult;
-use crate::fetch::{backoff, has_unknown_rules};
 
 /// The number of consecutive failures after which a link is reported as broken.
 const GONE_TRIES: u32 = 3;
@@ -122,6 +124,8 @@ pub(crate) enum CheckOutcome {
     Shared(SharedLinkFile),
     /// The file changed again less than a day after the last edition.
     Early,
+    /// The node may not make the request.
+    Refused(FetchError),
     /// The request failed.
     Failed(FetchError),
     /// The server returned an error document or an incomplete table, with a successful status.
@@ -135,11 +139,22 @@ pub(crate) enum CheckOutcome {
 }
 
 impl CheckOutcome {
+    /// Returns the message of a failure, whether it is transient, and the server's `Retry-After`.
+    fn failure(&self, has_shared: bool) -> Option<(String, bool, Option<u64>)> {
+        match self {
+            Self::Failed(error) => Some((error.to_string(), error.may_pass(), error.retry_after())),
+            Self::BadResponse(reason) => Some((reason.clone(), true, None)),
+            // A closed API often returns a notice where its tables were.
+            Self::NoTable(reason) if has_shared => Some(((*reason).to_owned(), false, None)),
+            _ => None,
+        }
+    }
+
     /// Returns whether a closed API can give this outcome, although it is not a failure.
     fn may_mean_closed(&self) -> bool {
         match self {
             Self::NoTable(_) => true,
-            Self::Other(LinkState::Refused, Some(reason), _) => has_unknown_rules(reason),
+            Self::Refused(error) => fetch_cause(error) == Some(FetchCause::RulesUnknown),
             _ => false,
         }
     }
@@ -325,17 +340,7 @@ impl LinkEntry {
             return;
         }
         (self.asked_at, self.is_requested) = (Some(now), false);
-        let failure = match &outcome {
-            CheckOutcome::Failed(error) => {
-                Some((error.to_string(), error.may_pass(), error.retry_after()))
-            }
-            CheckOutcome::BadResponse(reason) => Some((reason.clone(), true, None)),
-            // A closed API often returns a notice where its tables were.
-            CheckOutcome::NoTable(reason) if self.shared_at.is_some() => {
-                Some(((*reason).to_owned(), false, None))
-            }
-            _ => None,
-        };
+        let failure = outcome.failure(self.shared_at.is_some());
         if let Some((error, is_transient, retry_after)) = failure {
             self.failures = self.failures.saturating_add(1);
             self.failing_since.get_or_insert(now);
@@ -357,6 +362,11 @@ impl LinkEntry {
         match outcome {
             CheckOutcome::Other(state, reason, validators) => {
                 (self.state, self.reason, self.known) = (state, reason, Some((validators, now)));
+            }
+            CheckOutcome::Refused(error) => {
+                self.state = LinkState::Refused;
+                self.reason = Some(error.to_string());
+                self.known = Some((Validators::default(), now));
             }
             CheckOutcome::NoTable(reason) => {
                 (self.state, self.reason, self.known) =

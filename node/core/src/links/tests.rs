@@ -166,8 +166,8 @@ fn a_successor_is_kept_while_the_server_fails_to_give_its_rules() {
         let found = super::closed::Successor { address, is_verified: true };
         let id = links.due(NOW).unwrap().id;
         links.update(&id, |entry| entry.record_search(Some(found), false, NOW)).unwrap();
-        let reason = Some(reason.to_owned());
-        see(&links, CheckOutcome::Other(LinkState::Refused, reason, Validators::default()), NOW);
+        let error = FetchError::Refused { address: String::new(), reason: reason.to_owned() };
+        see(&links, CheckOutcome::Refused(error), NOW);
         assert_eq!(links.closed().len(), kept);
     }
 }

@@ -11,13 +11,13 @@ use core::time::Duration;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use dela_catalogue::cause::from_message;
 use dela_catalogue::language::words;
 use dela_protocol::catalogue::Catalogue;
 use dela_protocol::federation::{Admittance, Standing};
 use dela_protocol::head::Head;
 use dela_protocol::id::AgencyId;
 use dela_protocol::record::Position;
-use dela_protocol::replica::Quota;
 use dela_tables::Sentence;
 use tokio::time::{Instant, sleep};
 
@@ -333,7 +333,7 @@ fn reason(live: &DriverStatus, agency: &AgencyId, held: Option<&Catalogue>) -> O
         let soon = dela_os::clock::now().after(IN_FLIGHT_MAX);
         return Some(match throttled.until {
             Some(until) if until <= soon => GapReason::CatchingUp,
-            _ if throttled.reason == Quota::Disk.to_string() => GapReason::LowDisk,
+            _ if from_message::is_low_on_disk(throttled) => GapReason::LowDisk,
             _ => GapReason::OverQuota,
         });
     }

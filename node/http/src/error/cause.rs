@@ -2,6 +2,7 @@
 //!
 //! Invariant: a cause never changes the JSON body of an error.
 
+use dela_catalogue::compose::ComposeError;
 use dela_core::query::IndexError;
 use dela_protocol::time::Timestamp;
 use dela_tables::Refusal;
@@ -16,6 +17,8 @@ pub enum Cause {
     Hidden { at: Timestamp, reason: String },
     /// A query parameter is invalid.
     Parameter { name: String, fault: ParameterFault },
+    /// A field of a form is empty or invalid.
+    Field { name: &'static str, is_missing: bool },
     /// The request body is longer than this many bytes.
     BodyLimit(u64),
     /// A table query was rejected, with a message in both languages.
@@ -69,6 +72,12 @@ impl From<Situation> for Cause {
 }
 
 impl Cause {
+    /// Returns the cause of an invalid form, if one field is at fault.
+    pub(super) fn from_form_error(error: &ComposeError) -> Option<Self> {
+        let is_missing = matches!(error, ComposeError::Missing { .. });
+        Some(Self::Field { name: error.field()?, is_missing })
+    }
+
     /// Returns the cause of a failed query, if the problem type alone does not explain it.
     pub(super) fn from_index_error(error: IndexError) -> Option<Self> {
         Some(match error {

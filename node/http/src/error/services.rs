@@ -1,5 +1,6 @@
 //! The error responses of the trash, sources, jobs, replicas, the council, tokens and withdrawals.
 
+use dela_catalogue::cause::from_message;
 use dela_catalogue::language::Language;
 use dela_catalogue::reading::Unreadable;
 use dela_core::control::command::CommandRefused;
@@ -77,7 +78,7 @@ impl From<SourceFault> for ApiError {
                 let hint = format!("change it with PATCH /api/v1/sources/{id}, or remove it first");
                 return Self::new(Kind::Exists, detail, hint);
             }
-            SourceFault::BadAddress(why) if why == dela_core::harvest::source::RESTORED => {
+            SourceFault::BadAddress(why) if from_message::is_source_restored(&why) => {
                 (Kind::BadContent, "check it, and resume it with `dela sources set ID --resume`")
             }
             SourceFault::BadAddress(_) => {

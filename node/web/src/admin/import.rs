@@ -11,6 +11,7 @@ use axum::extract::Request;
 use axum::http::StatusCode;
 use axum::response::Response;
 use dela_catalogue::access::RULE_UNCLEAR;
+use dela_catalogue::cause::from_message;
 use dela_catalogue::check::CheckOptions;
 use dela_catalogue::compose::address_meant;
 use dela_catalogue::language::Words;
@@ -22,7 +23,7 @@ use dela_http::error::ApiError;
 use dela_http::inventory::{Download, download};
 use dela_http::request::run_to_completion;
 use dela_os::clock::now;
-use dela_protocol::api::{ChangeKind, Finding, ImportReport};
+use dela_protocol::api::{ChangeKind, Finding, ImportReport, Problem};
 use dela_protocol::time::Timestamp;
 use maud::{Markup, html};
 
@@ -62,7 +63,7 @@ pub(super) struct StagedImport {
     reading: Option<Arc<Reading>>,
     report: ImportOutcome,
     findings: ImportFindings,
-    fault: Option<(String, Option<String>)>,
+    fault: Option<Box<Problem>>,
 }
 
 /// The validation findings of a staged import.
@@ -110,17 +111,17 @@ fn form_page(
     ui: &AdminUi<'_>,
     fault: &str,
     typed: &str,
-    failed: Option<(String, (String, Option<String>))>,
+    failed: Option<(String, Box<Problem>)>,
 ) -> Markup {
     let wrong = |name: &str| (fault == name).then_some("true");
     let text = |words| ui.text(words);
     let main = html! {
         h1 { (text(msg::IMPORT)) }
         p { (text(msg::IMPORT_LEAD)) }
-        @if let Some((name, (message, hint))) = failed {
+        @if let Some((name, problem)) = failed {
             div.errors role="alert" {
                 h2 { (text(msg::UNREADABLE)) ": " (name) }
-                (failure(ui.language(), &message, hint.as_deref()))
+                (failure(ui.language(), &problem))
             }
         }
         section {
@@ -153,22 +154,26 @@ fn form_page(
 }
 
 /// Explains why a catalogue could not be read, and folds the parser's own message.
-fn failure(language: Language, message: &str, hint: Option<&str>) -> Markup {
-    let cells: Vec<Markup> =
-        message.lines().skip(1).filter_map(|line| technical::cell_error(language, line)).collect();
-    let line = message.strip_prefix("line ").and_then(|rest| rest.split_once(':'));
+fn failure(language: Language, problem: &Problem) -> Markup {
+    let message = problem.detail.as_str();
+    let cells: Vec<_> = message.lines().skip(1).filter_map(from_message::cell_error).collect();
+    let located = match problem.line {
+        Some(line) => format!("line {line}: {message}"),
+        None => message.to_owned(),
+    };
+
     html! {
         @if cells.is_empty() {
             p {
                 (technical::explanation(message).unwrap_or(failures::NOT_A_CATALOGUE).text(language))
-                @if let Some((line, _)) = line { " " (general::ON_LINE.text(language)) " " (line) "." }
+                @if let Some(line) = problem.line { " " (general::ON_LINE.text(language)) " " (line) "." }
             }
         } @else {
             p { (failures::CORRECT_CELLS.text(language)) }
-            ul { @for cell in &cells { li { (cell) } } }
+            ul { @for cell in &cells { li { (technical::cell_error(language, cell)) } } }
             @if cells.len() + 1 < message.lines().count() { p { (failures::MORE_CELLS.text(language)) } }
         }
-        (technical::english(language, [message].into_iter().chain(hint)))
+        (technical::english(language, [located.as_str()].into_iter().chain(problem.hint.as_deref())))
     }
 }
 
@@ -254,16 +259,13 @@ pub(super) async fn read_address(app: App, Submitted { signed, fields }: Submitt
 
 /// Stores the parse error in the session, and redirects to the form that shows it.
 fn unreadable(app: &App, signed: &SignedIn, name: String, error: &ApiError) -> PageResult {
-    let problem = &error.problem;
-    let line = problem.line.map(|line| format!("line {line}: ")).unwrap_or_default();
-    let message = format!("{line}{}", problem.detail);
     let staged = StagedImport {
         name,
         at: now(),
         reading: None,
         report: ImportOutcome::default(),
         findings: ImportFindings::default(),
-        fault: Some((message, problem.hint.clone())),
+        fault: Some(error.problem.clone()),
     };
     app.with_workspace(&signed.key, |workspace| workspace.import = Some(staged));
     redirect(signed.language(), "/share/import", [("fault", "unreadable")], "")

@@ -7,9 +7,9 @@ use dela_core::publish::NoteOutcome;
 use dela_core::publish::community::messages::PersonalData;
 use dela_core::query::Index;
 use dela_http::App;
-use dela_http::error::ApiError;
+use dela_http::error::{ApiError, Cause};
 use dela_http::request::run_to_completion;
-use dela_protocol::api::{NewNote, NoteList, NoteReport, Problem};
+use dela_protocol::api::{NewNote, NoteList, NoteReport};
 use dela_protocol::dcat::Text;
 use dela_protocol::id::EntityId;
 use dela_protocol::note::{NoteKind, RequestState};
@@ -61,13 +61,13 @@ async fn publish(app: App, signed: SignedIn, fields: Fields) -> PageResult {
     let was_warned = fields.one("warned") == "yes";
     let publisher = app.publisher.clone();
     let done = run_to_completion(async move {
-        let impact = publisher.note_with_warnings(new.clone(), true).await?;
+        let impact = publisher.publish_note(new.clone(), true).await?;
         let is_personal =
             !impact.more.warnings.is_empty() || !PersonalData::in_note(&new).is_empty();
         if (is_known(&impact) && !is_meant) || (is_personal && !was_warned) {
             return Ok::<_, ApiError>((impact, false));
         }
-        Ok((publisher.note_with_warnings(new, false).await?, true))
+        Ok((publisher.publish_note(new, false).await?, true))
     });
     let (known, why) = match done.await {
         Ok((report, true)) => {
@@ -76,11 +76,11 @@ async fn publish(app: App, signed: SignedIn, fields: Fields) -> PageResult {
             return redirect(language, &format!("/note/{shown}"), [], "");
         }
         Ok((report, false)) => (Some(report), None),
-        Err(error) if error.status().is_client_error() => (None, Some(error.problem)),
+        Err(error) if error.status().is_client_error() => (None, Some(error)),
         Err(error) => return Err(error.into()),
     };
     let shown = signed
-        .show(app, move |index, ui| note_form(index, ui, &fields, known.as_ref(), why.as_deref()));
+        .show(app, move |index, ui| note_form(index, ui, &fields, known.as_ref(), why.as_ref()));
     Ok(shown.await)
 }
 
@@ -125,7 +125,7 @@ fn note_form(
     ui: &AdminUi<'_>,
     fields: &Fields,
     known: Option<&NoteOutcome>,
-    why: Option<&Problem>,
+    why: Option<&ApiError>,
 ) -> Result<Markup, ApiError> {
     let text = |words| ui.text(words);
     let answers = fields.one("answers");
@@ -171,12 +171,12 @@ fn note_form(
     Ok(ui.around(text(msg::NAME), PATH, &main))
 }
 
-fn refusal(ui: &AdminUi<'_>, why: Option<&Problem>) -> Markup {
+fn refusal(ui: &AdminUi<'_>, why: Option<&ApiError>) -> Markup {
     html! {
         @if let Some(why) = why {
             div.errors role="alert" {
                 p { strong { (ui.text(msg::CANNOT)) } " " (ui.text(explanation(why))) }
-                (technical::english(ui.language(), [why.detail.as_str()]))
+                (technical::english(ui.language(), [why.problem.detail.as_str()]))
             }
         }
     }
@@ -192,15 +192,16 @@ fn state_field(form: &Form<'_>, chosen: Option<RequestState>) -> Markup {
     form.select(Line::new("state", msg::STATE, chosen.map_or("", RequestState::name)), &states)
 }
 
-/// Explains why a note was refused. The hint of the problem names the field.
-fn explanation(problem: &Problem) -> Words {
-    let field = problem.hint.as_deref().and_then(|hint| hint.strip_prefix("correct the field `"));
-    let field = field.and_then(|rest| rest.split('`').next());
-    match (field, problem.detail.ends_with("is missing")) {
-        (Some("title"), true) => msg::TITLE_MISSING,
-        (Some("text"), true) => msg::TEXT_MISSING,
-        (Some("title" | "text" | "creator" | "cost"), _) => msg::TOO_LONG,
-        (Some("page" | "code_repository"), _) => msg::BAD_ADDRESS,
+/// Explains why a note was refused.
+fn explanation(error: &ApiError) -> Words {
+    let Some(Cause::Field { name, is_missing }) = error.cause.as_deref() else {
+        return msg::UNKNOWN_SUBJECT;
+    };
+    match *name {
+        "title" if *is_missing => msg::TITLE_MISSING,
+        "text" if *is_missing => msg::TEXT_MISSING,
+        "title" | "text" | "creator" | "cost" => msg::TOO_LONG,
+        "page" | "code_repository" => msg::BAD_ADDRESS,
         _ => msg::UNKNOWN_SUBJECT,
     }
 }

@@ -319,10 +319,12 @@ fn redirect_to_list(
         Err(SourceFault::BadAddress(_)) => {
             redirect(language, PATH, [("fault", "address")], "address")
         }
-        Err(SourceFault::OutOfRange { name, .. }) if name.contains("publisher") => {
+        Err(SourceFault::OutOfRange { name: "every_minutes" | "grace_hours", .. }) => {
+            redirect(language, PATH, [("fault", "number")], "")
+        }
+        Err(SourceFault::OutOfRange { .. }) => {
             redirect(language, PATH, [("fault", "publishers")], "")
         }
-        Err(SourceFault::OutOfRange { .. }) => redirect(language, PATH, [("fault", "number")], ""),
         Err(fault) => Err(fault.into()),
     }
 }

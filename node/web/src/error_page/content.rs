@@ -162,7 +162,7 @@ impl Failure {
                         p { (sentence(&in_language(message, self.language))) }
                     }
                 },
-                Cause::Known(_) => {},
+                Cause::Known(_) | Cause::Field { .. } => {},
             }
         }
     }

@@ -1,5 +1,6 @@
 //! Harvest errors and their hints.
 
+use crate::cause::phrase::{CHANGING, EXCEEDS_LIMIT, FEWER_ENTRIES, PAGE_LOOP};
 use crate::fetch::FetchError;
 use crate::import::ImportError;
 
@@ -30,7 +31,7 @@ pub enum HarvestError {
         hint: &'static str,
     },
     /// The source returned fewer entries than it reports.
-    #[error("{address} reports {total} entries but returned {came}")]
+    #[error("{address} reports {total} {FEWER_ENTRIES} {came}")]
     Half {
         /// The URL.
         address: String,
@@ -40,20 +41,20 @@ pub enum HarvestError {
         total: u64,
     },
     /// The page links form a loop.
-    #[error("the page links form a loop: {address} was already read")]
+    #[error("{PAGE_LOOP}: {address} was already read")]
     Circle {
         /// The URL of the repeated page.
         address: String,
     },
     /// The catalogue changed during every attempt.
-    #[error("{address} changed while it was being read, in each of {ATTEMPTS_MAX} attempts")]
+    #[error("{address} {CHANGING}, in each of {ATTEMPTS_MAX} attempts")]
     Changing {
         /// The URL.
         address: String,
     },
     /// The harvest exceeded its limit on requests or bytes.
     #[error(
-        "{address} exceeds the limit of {DOCUMENTS_MAX} documents or {BYTES_MAX} bytes for one \
+        "{address} {EXCEEDS_LIMIT} of {DOCUMENTS_MAX} documents or {BYTES_MAX} bytes for one \
          harvest"
     )]
     TooManyDocuments {

@@ -10,6 +10,7 @@ use oxiri::Iri;
 use percent_encoding::{AsciiSet, utf8_percent_encode};
 
 use super::error::unreadable;
+use crate::cause::phrase::ONE_PAGE;
 use crate::fetch::Document;
 use crate::import::reader::{self, Page};
 use crate::import::url::Url;
@@ -156,7 +157,7 @@ pub(super) fn later_page(
 fn not_first(address: &str) -> HarvestError {
     HarvestError::Answer {
         address: address.to_owned(),
-        what: "is one page of several, and not the first".to_owned(),
+        what: format!("is {ONE_PAGE} several, and not the first"),
         hint: "use the URL of the first page, usually the same one without its page number or offset",
     }
 }
@@ -164,7 +165,7 @@ fn not_first(address: &str) -> HarvestError {
 fn without_next(address: &str) -> HarvestError {
     HarvestError::Answer {
         address: address.to_owned(),
-        what: "is one page of several, but has no link to the next page".to_owned(),
+        what: format!("is {ONE_PAGE} several, but has no link to the next page"),
         hint: "use the URL of the first page or of one file with all datasets, or report the \
                missing link to the portal's operator",
     }

@@ -17,6 +17,7 @@ use dela_protocol::dcat::term;
 use dela_protocol::time::Timestamp;
 
 use super::{Page, Paging};
+use crate::cause::phrase::MORE_THAN_LIMIT;
 use crate::import::form::Form;
 use crate::import::split::Entities;
 use crate::import::{ImportError, count};
@@ -167,7 +168,7 @@ impl Feed {
             self.triples -= before.content.as_ref().map_or(0, Graph::len);
         }
         if self.triples > FILE_TRIPLES_MAX {
-            let message = format!("the feed has more than the limit of {FILE_TRIPLES_MAX} triples");
+            let message = format!("the feed has {MORE_THAN_LIMIT} of {FILE_TRIPLES_MAX} triples");
             return Err(ParseError::new(None, message, "split the catalogue into several feeds"));
         }
         Ok(())

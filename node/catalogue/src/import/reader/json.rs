@@ -8,6 +8,7 @@ use core::fmt;
 
 use json_event_parser::{JsonEvent, LowLevelJsonParser};
 
+use crate::cause::phrase::MORE_THAN_LIMIT;
 use crate::rdf::{self, ParseError, Remark};
 
 /// The maximum number of values in a document. A dataset has about fifty, so this allows 80,000
@@ -319,7 +320,7 @@ impl<'a> Events<'a> {
     fn value_of(&mut self, event: JsonEvent<'a>) -> Result<Value, ParseError> {
         self.values += 1;
         if self.values > VALUES_MAX {
-            let message = format!("the file has more than the limit of {VALUES_MAX} JSON values");
+            let message = format!("the file has {MORE_THAN_LIMIT} of {VALUES_MAX} JSON values");
             return Err(ParseError::new(Some(self.line), message, "split it into several files"));
         }
         let line = self.line;

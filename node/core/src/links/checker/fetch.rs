@@ -69,7 +69,7 @@ pub(crate) enum LinkContent {
     /// An error document with a successful status, or pages that are no whole table.
     Failed(String),
     /// A PxWeb server did not return a table, for this reason.
-    NoTable(&'static str),
+    NoTable(pxweb::NoTableCause),
 }
 
 /// A downloaded file, and the headers that came with it.

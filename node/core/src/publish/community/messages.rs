@@ -15,8 +15,8 @@ use dela_tables::contract::has_contact_details;
 use dela_tables::has_identity_number;
 
 use super::inbox::{Inbox, LetterId, Outcome, Received, Submission};
-use super::notes::plan_note;
-use crate::publish::{PublishError, Publisher, refused};
+use super::notes::{NoteError, plan_note};
+use crate::publish::{Publisher, refused};
 use crate::query::{DatasetName, Index, IndexError};
 
 /// A sign of personal data in a text. Names and addresses are not recognised.
@@ -85,10 +85,7 @@ impl PublicMessage {
     }
 
     /// Returns the id of its note, and the statements of the note and its answer. Reads the disk.
-    fn statements(
-        &self,
-        publisher: &Publisher,
-    ) -> Result<(EntityId, Vec<Statement>), PublishError> {
+    fn statements(&self, publisher: &Publisher) -> Result<(EntityId, Vec<Statement>), NoteError> {
         let index = &publisher.index;
         let addressee =
             (self.is_unaddressed() && !self.asks_all).then(|| profile_iri(&index.own()));
@@ -137,7 +134,7 @@ impl Publisher {
         inbox: Inbox,
         id: LetterId,
         message: PublicMessage,
-    ) -> Result<Option<EntityId>, PublishError> {
+    ) -> Result<Option<EntityId>, NoteError> {
         if !message.is_confirmed && !message.personal_data().is_empty() {
             return Ok(None);
         }
@@ -146,9 +143,11 @@ impl Publisher {
         let is_handled =
             move |this: &Self| Ok(found.map_or(Ok(true), |found| found.is_public(&this.index))?);
         if self.blocking(is_handled).await? {
-            return Err(refused("the message has already been handled", "open the inbox again"));
+            return Err(
+                refused("the message has already been handled", "open the inbox again").into()
+            );
         }
-        let (note, statements) = self.blocking(move |this| message.statements(this)).await?;
+        let (note, statements) = self.blocking(move |this| Ok(message.statements(this))).await??;
         locked.send(statements).await?;
         self.blocking(move |_| Ok(inbox.settle(&id, Outcome::Published(note), now())?)).await?;
         Ok(Some(note))

@@ -5,7 +5,7 @@
 
 use dela_catalogue::calendar::Day;
 use dela_catalogue::check::CheckOptions;
-use dela_catalogue::compose;
+use dela_catalogue::compose::{self, ComposeError};
 use dela_catalogue::language::Language;
 use dela_os::clock::now;
 use dela_protocol::api::{Extended, NewNote, NoteReport, NoteWarnings};
@@ -16,10 +16,38 @@ use dela_protocol::record::{RecordKind, Statement};
 
 use crate::publish::descriptions::{identity_numbers, plan};
 use crate::publish::{PublishError, Publisher, refused, refused_form};
-use crate::query::{DatasetName, Index};
+use crate::query::{DatasetName, Index, IndexError};
 
 /// The report of a note, with its warnings.
 pub type NoteOutcome = Extended<NoteReport, NoteWarnings>;
+
+/// Why a note was not published.
+#[doc(hidden)]
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum NoteError {
+    /// Its fields are invalid.
+    #[error(transparent)]
+    Form(#[from] ComposeError),
+    /// Any other failure.
+    #[error(transparent)]
+    Publish(#[from] PublishError),
+}
+
+impl From<IndexError> for NoteError {
+    fn from(error: IndexError) -> Self {
+        Self::Publish(error.into())
+    }
+}
+
+impl From<NoteError> for PublishError {
+    fn from(error: NoteError) -> Self {
+        match error {
+            NoteError::Form(error) => refused_form(&error),
+            NoteError::Publish(error) => error,
+        }
+    }
+}
 
 impl Publisher {
     /// Publishes a note, or with `dry_run` only reports the result. The report lists similar notes
@@ -29,14 +57,24 @@ impl Publisher {
         new: NewNote,
         dry_run: bool,
     ) -> Result<NoteOutcome, PublishError> {
+        Ok(self.publish_note(new, dry_run).await?)
+    }
+
+    /// Like [`Self::note_with_warnings`], with an error that identifies an invalid field.
+    #[doc(hidden)]
+    pub async fn publish_note(
+        &self,
+        new: NewNote,
+        dry_run: bool,
+    ) -> Result<NoteOutcome, NoteError> {
         let (mut report, description) =
-            self.blocking(move |this| plan_note(new, &this.index)).await?;
+            self.blocking(move |this| Ok(plan_note(new, &this.index))).await??;
         let mut more = NoteWarnings::default();
         more.warnings.extend(identity_numbers::warning(&description, Language::English));
         if !dry_run && report.change.is_some() {
             let options = CheckOptions::default();
             let published = self.publish_entry(RecordKind::Note, description, options, None);
-            report.change = Box::pin(published).await?.change;
+            report.change = Box::pin(published).await.map_err(PublishError::from)?.change;
         }
         Ok(Extended { base: report, more })
     }
@@ -68,27 +106,28 @@ impl Publisher {
 pub(super) fn plan_note(
     mut new: NewNote,
     index: &Index,
-) -> Result<(NoteReport, Description), PublishError> {
+) -> Result<(NoteReport, Description), NoteError> {
     new.about = index.subjects_named(&new.about, new.kind)?;
     new.dataset =
         new.dataset.iter().map(|name| index.subject_named(name)).collect::<Result<_, _>>()?;
     let own = index.own();
-    let mut note = compose::note(&new, &own).map_err(|error| refused_form(&error))?;
+    let mut note = compose::note(&new, &own)?;
     let id = EntityId::of(&own, &note.iri);
-    let held = index.reader().newest(&id)?;
+    let held = index.reader().newest(&id).map_err(IndexError::from)?;
     let held = held.filter(|record| record.kind() != RecordKind::Withdrawal);
     if held.as_ref().is_some_and(|record| record.kind() != RecordKind::Note) {
         return Err(refused(
             format!("{} is not a note", note.iri),
             "omit `iri`, or give the IRI of one of the agency's notes",
-        ));
+        )
+        .into());
     }
     let before = held.and_then(|record| Note::of(&record.description().ok()??));
     note.created = match before {
         Some(before) => before.created,
         None => Some(Day::of(now()).to_string()),
     };
-    let description = note.describe().map_err(|error| refused_form(&error.into()))?;
+    let description = note.describe().map_err(ComposeError::from)?;
     let statement = Statement::describe(RecordKind::Note, &description);
     let change = plan::change(&statement, index)?;
     let (similar, datasets) = index.resembling(&note)?;

@@ -4,6 +4,7 @@
 //! Invariant: such text is folded under "Technical details", never dropped, and a sentence in the
 //! language of the page says what it means.
 
+use dela_catalogue::cause::{CellError, from_message};
 use dela_catalogue::language::{Language, Words};
 use maud::{Markup, html};
 
@@ -37,35 +38,26 @@ pub(in crate::admin) fn english<'a>(
     folded(language, &html! { div lang="en" { @for line in lines { (with_code(line)) } } })
 }
 
-/// Explains why a catalogue or a link could not be read. Sources and links store the reason only as
-/// English text, so it is recognised by its wording.
+/// Explains why a catalogue or a link could not be read, if its reason has a known cause.
 pub(in crate::admin) fn explanation(reason: &str) -> Option<Words> {
-    lookup(msg::READING_FAILURES, reason)
+    from_message::reading_cause(reason).map(msg::of_reading)
 }
 
-fn lookup(table: &[(&[&str], Words)], message: &str) -> Option<Words> {
-    let found = table.iter().find(|(marks, _)| marks.iter().any(|mark| message.contains(mark)));
-    found.map(|(_, words)| *words)
-}
-
-/// Explains one line of a spreadsheet's errors: `row 3, column Licens: "fri" is not a known…`.
-pub(in crate::admin) fn cell_error(language: Language, line: &str) -> Option<Markup> {
-    let (place, message) = line.strip_prefix("row ")?.split_once(": ")?;
-    let (row, column) = place.split_once(", column ").unwrap_or((place, ""));
-    let quoted = message.strip_prefix('"').and_then(|rest| rest.rsplit_once("\" "));
-    let (value, fault) = quoted.unwrap_or(("", message));
-    Some(html! {
+/// Explains an error in a spreadsheet's cell.
+pub(in crate::admin) fn cell_error(language: Language, error: &CellError<'_>) -> Markup {
+    html! {
         strong {
-            (general::ROW_HEADING.text(language)) " " (row)
-            @if !column.is_empty() { ", " (general::COLUMN.text(language)) " " (column) }
+            (general::ROW_HEADING.text(language)) " " (error.row)
+            @if let Some(column) = error.column { ", " (general::COLUMN.text(language)) " " (column) }
         }
-        @if !value.is_empty() { " (" q { (value) } ")" }
-        ": " (lookup(msg::CELL_ERRORS, fault).unwrap_or(msg::CELL_ERROR).text(language))
-    })
+        @if let Some(value) = error.value.filter(|value| !value.is_empty()) { " (" q { (value) } ")" }
+        ": " (error.fault.map_or(msg::CELL_ERROR, msg::of_cell).text(language))
+    }
 }
 
 #[cfg(test)]
 mod tests {
+    use dela_catalogue::cause::CellFault;
     use dela_catalogue::fetch::FetchError;
 
     use super::*;
@@ -77,6 +69,13 @@ mod tests {
             "Två saknas. Det gick inte"
         );
         assert_eq!(before_commands("Kör `dela doctor`."), "");
+    }
+
+    #[test]
+    fn every_fault_of_a_cell_has_an_explanation() {
+        for fault in CellFault::ALL {
+            assert_ne!(msg::of_cell(*fault).swedish, msg::CELL_ERROR.swedish, "{fault:?}");
+        }
     }
 
     #[test]

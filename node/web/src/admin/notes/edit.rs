@@ -5,8 +5,9 @@ use dela_core::publish::PublishError;
 use dela_core::publish::community::messages::PersonalData;
 use dela_core::query::DatasetName;
 use dela_http::App;
+use dela_http::error::ApiError;
 use dela_http::request::run_to_completion;
-use dela_protocol::api::{NewNote, NoteSummary, Problem};
+use dela_protocol::api::{NewNote, NoteSummary};
 use dela_protocol::dcat::Text;
 use dela_protocol::id::EntityId;
 use dela_protocol::note::{Note, NoteKind};
@@ -76,7 +77,7 @@ pub(in crate::admin) async fn save(
     if fields.one("anyway") == "yes" || PersonalData::in_note(&note).is_empty() {
         let publisher = app.publisher.clone();
         let sent = note.clone();
-        let publish = async move { publisher.note_with_warnings(sent, false).await };
+        let publish = async move { publisher.publish_note(sent, false).await };
         match run_to_completion(Box::pin(publish)).await {
             Ok(_) => {
                 // An answer is shown below its question.
@@ -85,12 +86,12 @@ pub(in crate::admin) async fn save(
                 let path = format!("/note/{}", shown.unwrap_or_else(|| found.id.to_string()));
                 return redirect(signed.language(), &path, [], "");
             }
-            Err(error) if error.status().is_client_error() => why = Some(error.problem),
+            Err(error) if error.status().is_client_error() => why = Some(error),
             Err(error) => return Err(error.into()),
         }
     }
     signed.about.changed_nothing();
-    Ok(signed.show(app, move |_, ui| Ok(page(ui, found.id, &note, why.as_deref()))).await)
+    Ok(signed.show(app, move |_, ui| Ok(page(ui, found.id, &note, why.as_ref()))).await)
 }
 
 pub(in crate::admin) async fn withdraw(
@@ -103,7 +104,7 @@ pub(in crate::admin) async fn withdraw(
     redirect(signed.language(), super::PATH, [("done", "withdrawn")], "")
 }
 
-fn page(ui: &AdminUi<'_>, id: EntityId, note: &NewNote, why: Option<&Problem>) -> Markup {
+fn page(ui: &AdminUi<'_>, id: EntityId, note: &NewNote, why: Option<&ApiError>) -> Markup {
     let form = Form { language: ui.language(), faults: &[], kept: &[] };
     let found = PersonalData::in_note(note);
     let main = html! {

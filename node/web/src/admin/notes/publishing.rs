@@ -4,8 +4,8 @@ use dela_catalogue::compose::address_meant;
 use dela_core::publish::community::inbox::{Inbox, Received};
 use dela_core::publish::community::messages::{PersonalData, PublicMessage};
 use dela_http::App;
+use dela_http::error::ApiError;
 use dela_http::request::run_to_completion;
-use dela_protocol::api::Problem;
 use dela_protocol::note::NoteKind;
 use maud::{Markup, html};
 
@@ -60,15 +60,15 @@ pub(super) async fn submit(
                 return redirect(signed.language(), &format!("/note/{note}"), [], "");
             }
             Ok(None) => {}
-            Err(error) if error.status().is_client_error() => why = Some(error.problem),
+            Err(error) if error.status().is_client_error() => why = Some(error),
             Err(error) => return Err(error.into()),
         }
     }
     signed.about.changed_nothing();
-    Ok(signed.show(app, move |_, ui| Ok(page(ui, &received.id, &message, why.as_deref()))).await)
+    Ok(signed.show(app, move |_, ui| Ok(page(ui, &received.id, &message, why.as_ref()))).await)
 }
 
-fn page(ui: &AdminUi<'_>, id: &str, message: &PublicMessage, why: Option<&Problem>) -> Markup {
+fn page(ui: &AdminUi<'_>, id: &str, message: &PublicMessage, why: Option<&ApiError>) -> Markup {
     let form = Form { language: ui.language(), faults: &[], kept: &[] };
     let letter = &message.letter;
     let found = message.personal_data();

@@ -43,12 +43,32 @@ const BLOCKS_MAX: u16 = 50;
 /// The media type of a table.
 const PC_AXIS: &str = "text/x-px";
 
-pub(super) const IS_FOLDER: &str = "the URL is a folder of a PxWeb database, not a table";
-const IS_PAGE: &str = "the URL returns a web page instead of a PxWeb table";
-const IS_OTHER: &str = "the URL does not return a PxWeb table";
-const NO_NUMBERS: &str = "the PxWeb server describes the table, but does not return it as PC-Axis";
-const ONLY_DESCRIPTION: &str = "the URL returns only the description of a PxWeb table, without its \
-                                numbers; link to the table's URL in the server's API";
+/// What a PxWeb server returned in place of a table.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum NoTableCause {
+    Folder,
+    WebPage,
+    Other,
+    NoNumbers,
+    OnlyDescription,
+}
+
+impl NoTableCause {
+    pub(crate) const fn message(self) -> &'static str {
+        match self {
+            Self::Folder => "the URL is a folder of a PxWeb database, not a table",
+            Self::WebPage => "the URL returns a web page instead of a PxWeb table",
+            Self::Other => "the URL does not return a PxWeb table",
+            Self::NoNumbers => {
+                "the PxWeb server describes the table, but does not return it as PC-Axis"
+            }
+            Self::OnlyDescription => {
+                "the URL returns only the description of a PxWeb table, without its numbers; link \
+                 to the table's URL in the server's API"
+            }
+        }
+    }
+}
 
 /// The requests of one link check.
 pub(super) struct PxWebClient<'a> {
@@ -99,12 +119,12 @@ impl<'a> PxWebClient<'a> {
         self.requests += 1;
         let name = Path::new(&self.visit.entry.wanted.file_name);
         if name.extension().is_some_and(|end| end.eq_ignore_ascii_case("json")) {
-            return Ok(Ok(LinkContent::NoTable(ONLY_DESCRIPTION)));
+            return Ok(Ok(LinkContent::NoTable(NoTableCause::OnlyDescription)));
         }
         Ok(match self.table().await? {
             Ok(content @ (LinkContent::Same | LinkContent::File(..))) => Ok(content),
             Err(error) if error.may_pass() => Err(error),
-            _ => Ok(LinkContent::NoTable(ONLY_DESCRIPTION)),
+            _ => Ok(LinkContent::NoTable(NoTableCause::OnlyDescription)),
         })
     }
 
@@ -128,9 +148,9 @@ impl<'a> PxWebClient<'a> {
             let kind = ContentKind::from_file(description.path())?;
             let is_page = matches!(kind, ContentKind::Empty | ContentKind::WebPage);
             return Ok(Ok(LinkContent::NoTable(match beginning(&description)? {
-                text if text.starts_with('[') => IS_FOLDER,
-                _ if is_page => IS_PAGE,
-                _ => IS_OTHER,
+                text if text.starts_with('[') => NoTableCause::Folder,
+                _ if is_page => NoTableCause::WebPage,
+                _ => NoTableCause::Other,
             })));
         };
         let limits = match self.limits(config).await? {
@@ -176,7 +196,7 @@ impl<'a> PxWebClient<'a> {
             }
         }
         let file = self.query(&numbers, &description, selection).await?;
-        Ok(file.map(|file| file.map_or(LinkContent::NoTable(NO_NUMBERS), content)))
+        Ok(file.map(|file| file.map_or(LinkContent::NoTable(NoTableCause::NoNumbers), content)))
     }
 
     /// Requests the numbers, and fewer of them for as long as the server refuses.

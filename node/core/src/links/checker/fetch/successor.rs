@@ -12,13 +12,14 @@ use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
+use dela_catalogue::cause::FetchCause;
+use dela_catalogue::cause::from_message::fetch_cause;
 use dela_catalogue::fetch::FetchError;
 use dela_catalogue::vocabulary::PxWebRoute;
 use dela_tables::pxweb::{Leads, Likeness, ServerLimits};
 
-use super::pxweb::{IS_FOLDER, PxWebClient};
+use super::pxweb::{NoTableCause, PxWebClient};
 use super::{LinkContent, on_detached_thread};
-use crate::fetch::has_unknown_rules;
 use crate::links::closed::Successor;
 use crate::sandbox::{StatisticsTask, TableHints};
 
@@ -32,10 +33,12 @@ pub(super) async fn record_if_closed(
     content: &Result<LinkContent, FetchError>,
 ) -> io::Result<()> {
     let has_failed = match content {
-        Ok(LinkContent::NoTable(reason)) => *reason != IS_FOLDER,
+        Ok(LinkContent::NoTable(cause)) => *cause != NoTableCause::Folder,
         Ok(_) | Err(FetchError::Status { status: 429, .. }) => false,
         // A closed server may fail for `robots.txt` too.
-        Err(FetchError::Refused { reason, .. }) => has_unknown_rules(reason),
+        Err(error @ FetchError::Refused { .. }) => {
+            fetch_cause(error) == Some(FetchCause::RulesUnknown)
+        }
         Err(error) => matches!(error, FetchError::Status { .. } | FetchError::Unreachable { .. }),
     };
     let visit = Arc::clone(&client.visit);
