@@ -299,6 +299,9 @@ pub const DIFFERENCE_BYTES_MAX: usize = 256 * 1024;
 /// a page can filter by, with a margin.
 pub const FILTERS_MAX: usize = 64;
 
+/// The most entries of a list that are joined into one value without quotes. An address has five.
+pub(crate) const LIST_ENTRIES_JOINED_MAX: usize = 16;
+
 /// The most words in one search. Each takes one bit of an integer, and people type fewer.
 pub const SEARCH_WORDS_MAX: usize = 16;
 

@@ -18,6 +18,7 @@ mod doubts;
 mod expression;
 mod filter;
 pub(crate) mod group;
+mod list;
 mod lookup;
 mod relevance;
 mod request;
@@ -63,7 +64,7 @@ pub enum Comparison {
     StrictlyGreater,
     /// Less.
     StrictlyLess,
-    /// One of several, divided by commas, or by [`BETWEEN`] where they have commas.
+    /// One of several, divided by commas or by [`BETWEEN`]. A value may be quoted as in CSV.
     In,
     /// None of them.
     NotIn,

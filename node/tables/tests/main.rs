@@ -18,6 +18,7 @@ mod formats;
 mod fuzz;
 mod groups;
 mod layouts;
+mod lists;
 mod old_workbooks;
 mod paging;
 mod privacy;

@@ -401,3 +401,16 @@ fn a_new_filter_on_a_masked_file_counts_only_its_own_rows() {
     let dropped = outcome(drop_rows("leverantör", "Provby Bygg AB"));
     assert!(dropped.report.details[0].english.contains("could not be tested on 1 of the rows"));
 }
+
+#[test]
+fn a_list_with_commas_never_spares_a_row_unless_it_is_quoted() {
+    let file = "ort;antal\nEkby, torget;1\nEkby;2\nAlvik;3\nBjörkö;4\n";
+    let kept = |parameter, list| {
+        let table = run(&task("f.csv", &[drop_rows(parameter, list)]), file).table();
+        (0..table.rows()).map(|row| table.columns()[1].value(row)).collect::<String>()
+    };
+    assert_eq!(kept("ort__in", "\"ekby, torget\",Alvik"), "24");
+    assert_eq!(kept("ort__in", "Ekby, torget,Alvik"), "4");
+    assert_eq!(kept("ort__notin", "\"Ekby, torget\",Alvik"), "13");
+    assert_eq!(kept("ort__notin", "Ekby, torget,Alvik"), "23");
+}

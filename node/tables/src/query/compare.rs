@@ -54,6 +54,28 @@ pub(super) fn mark_equal<'a>(
     Ok(())
 }
 
+/// Returns the operands that are equal to no value, once each and in their order.
+pub(super) fn without_cell<'a>(cells: Cells<'_>, operands: &[&'a str]) -> Vec<&'a str> {
+    let mut absent: HashSet<&str> = operands.iter().copied().collect();
+    absent.retain(|operand| !equals_ranked_value(cells, operand));
+    if !absent.is_empty() {
+        cells.each(cells.column.ranked..cells.len(), |_, text| {
+            absent.remove(text.trim());
+        });
+    }
+    operands.iter().copied().filter(|operand| absent.remove(operand)).collect()
+}
+
+fn equals_ranked_value(cells: Cells<'_>, operand: &str) -> bool {
+    if let Some(period) = period(cells.column, operand) {
+        let mut within = Bits::none(cells.len() as usize);
+        mark_dates(cells, period.start..period.start + period.length, period, &mut within);
+        return !within.is_empty();
+    }
+    let mut equal = equal_range(cells, operand).unwrap_or_default();
+    equal.any(|code| cells.column.kind.has_ranks() || cells.text(code).trim() == operand)
+}
+
 /// Marks the values that satisfy an order comparison.
 pub(super) fn mark_ordered(
     cells: Cells<'_>,

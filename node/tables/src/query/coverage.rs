@@ -97,8 +97,9 @@ pub(crate) fn months_of(cells: Cells<'_>, codes: &Bits) -> DaySet {
 /// Returns the days that a filter on a column of periods selects.
 pub(super) fn selected_days(filter: &Filter, cells: Cells<'_>) -> Result<DaySet, Unanswerable> {
     let month_first = cells.column.writing.month_first;
+    let operands = filter.operands(Some(cells));
     let named: DaySet =
-        filter.operands().filter_map(|text| DayRange::parse(text, month_first)).collect();
+        operands.iter().filter_map(|text| DayRange::parse(text, month_first)).collect();
     let from = |day| DaySet::from(DayRange::new(day, DayRange::ALL.last));
     Ok(match (filter.comparison, named.extent()) {
         (Comparison::Exact | Comparison::In, _) => named,

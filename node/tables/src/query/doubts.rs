@@ -2,14 +2,17 @@
 //!
 //! Invariant: a value that a cell has never gets a warning.
 
+use std::collections::BTreeMap;
+
 use super::{Comparison, Filter, Query, compare};
 use crate::store::Unanswerable;
+use crate::store::bits::Bits;
 use crate::store::scan::{Cells, Scan};
 use crate::text::sentence::{excerpt, sentence};
 use crate::text::warning::{Warning, WarningCode};
 
-/// The most doubtful values of a filter that are looked up. Each may take a pass over a column.
-const LOOKUPS_MAX: usize = 4;
+/// How many values of a list a warning names.
+const NAMED_MAX: usize = 3;
 
 impl Scan<'_> {
     /// Returns the warnings about the filters of a query that matches this many rows.
@@ -20,43 +23,95 @@ impl Scan<'_> {
     ) -> Result<Vec<Warning>, Unanswerable> {
         let mut warnings = Vec::new();
         for filter in &query.filters {
-            warnings.extend(unmatched(filter, self.named(&filter.column)?)?);
+            let cells = self.named(&filter.column)?;
+            if filter.is_list() {
+                warnings.extend(unmatched_in_list(filter, cells));
+            } else {
+                warnings.extend(unmatched(filter, cells)?);
+            }
         }
-        warnings.extend(conflict(&query.filters).filter(|_| matching == 0));
+        if matching == 0 {
+            warnings.extend(self.conflict(&query.filters)?);
+        }
         Ok(warnings)
     }
+
+    /// Warns if a column must equal two values, or be in two lists that share no cell. In a search for
+    /// datasets, a repeated parameter means either value.
+    fn conflict(&self, filters: &[Filter]) -> Result<Option<Warning>, Unanswerable> {
+        let mut by_column = BTreeMap::<usize, (&str, Bits)>::new();
+        for filter in filters {
+            if !matches!(filter.comparison, Comparison::Exact | Comparison::In) {
+                continue;
+            }
+            let cells = self.named(&filter.column)?;
+            let wanted = filter.wanted(cells, 0)?;
+            let (first, common) =
+                by_column.entry(cells.index).or_insert_with(|| (&filter.value, wanted.clone()));
+            common.intersect(&wanted);
+            if common.is_empty() && *first != filter.value {
+                return Ok(Some(about_conflict(&filter.column)));
+            }
+        }
+        Ok(None)
+    }
+}
+
+/// Warns about the values of a list that no cell has.
+fn unmatched_in_list(filter: &Filter, cells: Cells<'_>) -> Option<Warning> {
+    let operands = filter.operands(Some(cells));
+    let values: Vec<&str> =
+        operands.iter().map(String::as_str).filter(|it| !it.is_empty()).collect();
+    let absent = compare::without_cell(cells, &values);
+    if absent.is_empty() {
+        return None;
+    }
+
+    let named: Vec<String> = absent.iter().copied().take(NAMED_MAX).map(excerpt).collect();
+    let mut swedish = format!("”{}”", named.join("”, ”"));
+    let mut english = format!("“{}”", named.join("”, “"));
+    if let more @ 1.. = absent.len() - named.len() {
+        swedish = format!("{swedish} och {more} till");
+        english = format!("{english} and {more} more");
+    }
+
+    let column = excerpt(cells.column.key());
+    let message = sentence!(
+        "Listan har värden som ingen cell i kolumnen ”{column}” har: {swedish}. Skriv dem som i \
+         tabellen, och sätt raka citattecken runt ett värde som har kommatecken.",
+        "The list has values that no cell in the column “{column}” has: {english}. Write them as \
+         in the table, and put double quotes around a value that has a comma."
+    );
+    Some(Warning::from_code(WarningCode::FilterUnmatched, message).about(cells.column.key()))
 }
 
 /// Warns about a value that no cell has, if it is of another type or looks like query syntax.
 fn unmatched(filter: &Filter, cells: Cells<'_>) -> Result<Option<Warning>, Unanswerable> {
-    use Comparison::{Contains, Differs, EndsWith, Exact, In, NotContains, NotIn, StartsWith};
+    use Comparison::{Contains, Differs, EndsWith, Exact, NotContains, StartsWith};
     let comparison = match filter.comparison {
-        Exact | Differs | In | NotIn => Exact,
+        Exact | Differs => Exact,
         Contains | NotContains | StartsWith | EndsWith => Contains,
         order if order.is_order() => Exact,
         _ => return Ok(None),
     };
 
-    let is_doubtful = |value: &&str| {
-        let is_of_another_type = comparison == Exact && !compare::has_type_of(cells.column, value);
-        !value.is_empty() && (is_of_another_type || looks_like_syntax(value))
-    };
-    for value in filter.operands().filter(is_doubtful).take(LOOKUPS_MAX) {
-        let lookup = Filter { column: filter.column.clone(), comparison, value: value.to_owned() };
-        if lookup.wanted(cells, 0)?.is_empty() {
-            let column = excerpt(cells.column.key());
-            let value = excerpt(value);
-            let message = sentence!(
-                "Ingen cell i kolumnen ”{column}” har texten ”{value}”. Ett villkor tar ett enda \
-                 värde, skrivet som i tabellen och utan citattecken.",
-                "No cell in the column “{column}” has the text “{value}”. A filter takes one \
-                 value, written as in the table, without quotes, wildcards or further conditions."
-            );
-            let warning = Warning::from_code(WarningCode::FilterUnmatched, message);
-            return Ok(Some(warning.about(cells.column.key())));
-        }
+    let value = filter.value.trim();
+    let is_of_another_type = comparison == Exact && !compare::has_type_of(cells.column, value);
+    let is_doubtful = !value.is_empty() && (is_of_another_type || looks_like_syntax(value));
+    let lookup = Filter { column: filter.column.clone(), comparison, value: value.to_owned() };
+    if !is_doubtful || !lookup.wanted(cells, 0)?.is_empty() {
+        return Ok(None);
     }
-    Ok(None)
+
+    let column = excerpt(cells.column.key());
+    let value = excerpt(value);
+    let message = sentence!(
+        "Ingen cell i kolumnen ”{column}” har texten ”{value}”. Ett villkor tar ett enda \
+         värde, skrivet som i tabellen och utan citattecken.",
+        "No cell in the column “{column}” has the text “{value}”. A filter takes one \
+         value, written as in the table, without quotes, wildcards or further conditions."
+    );
+    Ok(Some(Warning::from_code(WarningCode::FilterUnmatched, message).about(cells.column.key())))
 }
 
 fn looks_like_syntax(value: &str) -> bool {
@@ -70,17 +125,12 @@ fn looks_like_syntax(value: &str) -> bool {
         || value.split(',').skip(1).any(|rest| rest.starts_with(char::is_alphabetic))
 }
 
-/// Warns if a column must equal two values, which in a search for datasets means either of them.
-fn conflict(filters: &[Filter]) -> Option<Warning> {
-    let exact = || filters.iter().filter(|filter| filter.comparison == Comparison::Exact);
-    let repeated = exact().find(|first| {
-        exact().any(|second| second.column == first.column && second.value != first.value)
-    })?;
-    let column = excerpt(&repeated.column);
+fn about_conflict(key: &str) -> Warning {
+    let column = excerpt(key);
     let message = sentence!(
         "Alla villkor måste gälla, och kolumnen ”{column}” kan inte ha två värden på samma rad.",
         "All filters must hold, and the column “{column}” cannot have two values in one row. For \
          either value, use {column}__in=a,b (--where '{column} in a,b')."
     );
-    Some(Warning::from_code(WarningCode::FiltersConflict, message).about(&repeated.column))
+    Warning::from_code(WarningCode::FiltersConflict, message).about(key)
 }

@@ -6,7 +6,7 @@
 use memchr::memmem::Finder;
 use unicode_normalization::UnicodeNormalization as _;
 
-use super::{BETWEEN, Comparison, Filter, Query, Request, compare, expression, too_many};
+use super::{Comparison, Filter, Query, Request, compare, expression, too_many};
 use crate::limits::{EXPRESSION_BYTES_MAX, EXPRESSION_WORK_MAX, FILTERS_MAX, SEARCH_WORDS_MAX};
 use crate::model::reserved_columns;
 use crate::store::Unanswerable;
@@ -130,13 +130,6 @@ fn each_lowercase(cells: Cells<'_>, mut visit: impl FnMut(u32, &str)) {
 }
 
 impl Filter {
-    /// Returns its values. Only a list has several.
-    pub(crate) fn operands(&self) -> impl Iterator<Item = &str> {
-        let is_list = matches!(self.comparison, Comparison::In | Comparison::NotIn);
-        let separator = if self.value.contains(BETWEEN) { BETWEEN } else { ',' };
-        self.value.split(move |found| is_list && found == separator).map(str::trim)
-    }
-
     /// Returns the codes that satisfy the filter. See [`expression::mark`] for the limit.
     pub(super) fn wanted(
         &self,
@@ -159,8 +152,8 @@ impl Filter {
                 compare::mark_equal(cells, [&*operand], &mut wanted)?;
             }
             Comparison::In | Comparison::NotIn => {
-                let between = if operand.contains(BETWEEN) { BETWEEN } else { ',' };
-                compare::mark_equal(cells, operand.split(between), &mut wanted)?;
+                let operands = self.operands(Some(cells));
+                compare::mark_equal(cells, operands.iter().map(String::as_str), &mut wanted)?;
             }
             Comparison::Contains | Comparison::NotContains => {
                 let finder = Finder::new(&lowercase);

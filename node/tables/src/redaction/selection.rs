@@ -341,9 +341,7 @@ fn matching_rows(table: &Table, rule: &Rule) -> Result<Bits, Sentence> {
 fn meeting(table: &Table, column: &Column, filter: &Filter) -> Option<Bits> {
     use Comparison::{Differs, Exact, In, NotIn};
     if !column.kind.has_ranks() && matches!(filter.comparison, Exact | Differs | In | NotIn) {
-        let is_list = matches!(filter.comparison, In | NotIn);
-        let between = if is_list && !filter.value.contains(BETWEEN) { ',' } else { BETWEEN };
-        let values: BTreeSet<_> = filter.value.split(between).map(fold_name).collect();
+        let values = folded_operands(table, column, filter);
         let is_wanted = matches!(filter.comparison, Exact | In);
         return Some(rows_where(table, column, |text| {
             values.contains(&fold_name(text)) == is_wanted
@@ -353,6 +351,19 @@ fn meeting(table: &Table, column: &Column, filter: &Filter) -> Option<Bits> {
     let query = Query { filters: vec![filter], ..Query::default() };
     let scan = Scan::in_memory(table);
     scan.matching(&query).ok().filter(|_| scan.count_left_out(&query).is_ok_and(|rows| rows == 0))
+}
+
+/// Returns the values of a condition on text. The cells of an edition may add values to those that a
+/// rule hides, but never to those that it spares.
+fn folded_operands(table: &Table, column: &Column, filter: &Filter) -> BTreeSet<String> {
+    if !filter.is_list() {
+        return filter.value.split(BETWEEN).map(fold_name).collect();
+    }
+    let mut values = filter.operands(None);
+    if filter.comparison == Comparison::In {
+        values.extend(filter.operands(Scan::in_memory(table).named(column.key()).ok()));
+    }
+    values.iter().map(|value| fold_name(value)).collect()
 }
 
 /// Describes a rule that applies to no table.

@@ -64,14 +64,12 @@ pub fn statement(table: &TableFile, name: &str, request: &Request) -> String {
             let source = table
                 .field(&one.column)
                 .filter(|_| matches!(one.function, Function::Min | Function::Max));
-            after.push(condition(&computed(table, one), source, filter));
+            after.push(condition(&computed(table, one), source, filter, &filter.operands(None)));
         } else {
             let field = table.field(&filter.column);
-            before.push(condition(
-                &identifier(field.map_or(&filter.column, Field::key)),
-                field,
-                filter,
-            ));
+            let column = identifier(field.map_or(&filter.column, Field::key));
+            let operands = filter.operands(table.scan().named(&filter.column).ok());
+            before.push(condition(&column, field, filter, &operands));
         }
     }
     let clauses = [
@@ -192,7 +190,7 @@ fn search(table: &TableFile, words: &str) -> Vec<String> {
 }
 
 /// Returns a filter's condition on an expression. Without a field, that is a number.
-fn condition(of: &str, field: Option<&Field>, filter: &Filter) -> String {
+fn condition(of: &str, field: Option<&Field>, filter: &Filter, operands: &[String]) -> String {
     let is_text = field.is_some_and(|it| it.value_type() == ValueType::Text);
     let text = if is_text { of.to_owned() } else { format!("CAST({of} AS VARCHAR)") };
     let call = |function: &str| {
@@ -200,7 +198,7 @@ fn condition(of: &str, field: Option<&Field>, filter: &Filter) -> String {
     };
     let with = |operator: &str| compare(of, field, operator, &filter.value);
     let any = || {
-        let values = filter.operands();
+        let values = operands.iter();
         format!(
             "({})",
             values.map(|value| compare(of, field, "=", value)).collect::<Vec<_>>().join(" OR ")

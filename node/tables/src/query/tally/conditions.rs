@@ -112,7 +112,7 @@ pub(super) fn of_request<'a>(
             scope.limit_days(key, &coverage::selected_days(&filter, cells)?);
         }
         if key == PUBLISHER && matches!(filter.comparison, Exact | In | Differs | NotIn) {
-            let names = filter.operands().map(str::to_owned).collect();
+            let names = filter.operands(Some(cells));
             scope.limit_publishers(names, matches!(filter.comparison, Exact | In));
         }
         let columns = vec![(key.to_owned(), needs(&filter, cells))];
@@ -198,11 +198,11 @@ pub(super) fn on_other_days(
 
 fn needs(filter: &Filter, cells: Cells<'_>) -> Needs {
     use Comparison::{Differs, Exact, In, IsNotNull, IsNull, NotIn};
-    let names_odd_cells =
-        || !filter.operands().any(|text| compare::has_type_of(cells.column, text));
+    let operands = filter.operands(Some(cells));
+    let names_odd_cells = || !operands.iter().any(|text| compare::has_type_of(cells.column, text));
     match filter.comparison {
         IsNull | IsNotNull => Needs::Column,
-        _ if filter.operands().any(|text| text.trim() == MASK) => Needs::Column,
+        _ if operands.iter().any(|text| text == MASK) => Needs::Column,
         Exact | Differs | In | NotIn if names_odd_cells() => Needs::Unmasked,
         _ => Needs::Value,
     }
