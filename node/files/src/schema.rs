@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 /// The version of the table reader. Stored tables of another version are read again, so raise it
 /// whenever the reader gives another result for the same file and instructions.
-const READER_VERSION: u32 = 9;
+const READER_VERSION: u32 = 10;
 
 /// The description of one edition's tables that its publisher signs.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]

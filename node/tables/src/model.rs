@@ -9,6 +9,7 @@ pub(crate) mod column;
 mod conventions;
 pub(crate) mod coordinate_names;
 pub(crate) mod crs;
+pub(crate) mod decimal;
 mod drift;
 pub(crate) mod exact;
 pub(crate) mod grid;

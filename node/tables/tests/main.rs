@@ -25,6 +25,7 @@ mod privacy;
 mod questions;
 mod rectangles;
 mod redaction;
+mod residues;
 mod schemas;
 mod shapes;
 mod specifications;

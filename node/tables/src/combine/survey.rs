@@ -5,8 +5,9 @@
 
 use std::collections::BTreeSet;
 
-use crate::limits::{EXACT_DIGITS_MAX, PARSED_NUMBERS_MAX, TOTALS_SEARCHED_MAX};
+use crate::limits::{PARSED_NUMBERS_MAX, TOTALS_SEARCHED_MAX};
 use crate::model::column::{Column, Values, first_where};
+use crate::model::decimal::ScaleSurvey;
 use crate::model::role::{Contents, Likeness, likeness};
 use crate::model::value::ValueType;
 use crate::store::day_index::DayIndexer;
@@ -25,8 +26,8 @@ pub(super) struct Survey {
     profile: Profile,
     /// `None` before the first ranked value.
     value_type: Option<ValueType>,
-    /// The size of the greatest amount, if the type is an exact number.
-    greatest: u128,
+    /// Only for a column of numbers.
+    scale: ScaleSurvey,
     /// `None` in a column whose values cannot be totals.
     totals: Option<Totals>,
     days: DayIndexer,
@@ -72,7 +73,7 @@ impl Survey {
             values: 0,
             profile,
             value_type: None,
-            greatest: 0,
+            scale: ScaleSurvey::default(),
             totals: has_totals.then(Totals::default),
             days: DayIndexer::default(),
         }
@@ -95,20 +96,18 @@ impl Survey {
 
     /// Widens the type so that it holds the values of a piece too.
     fn add_type(&mut self, piece: &Column) {
-        let (new, amounts) = piece.typed_values();
+        if piece.kind == Kind::Number {
+            for number in piece.decimals() {
+                self.scale.add(number);
+            }
+            self.value_type = Some(self.scale.value_type());
+            return;
+        }
+
+        let (new, _) = piece.typed_values();
         let old = self.value_type.unwrap_or(new);
         let local = ValueType::Moment { is_utc: false };
-        self.value_type = Some(if let Some((before, now)) = old.scale().zip(new.scale()) {
-            let scale = before.max(now);
-            let scaled =
-                |size: u128, own: u8| size.saturating_mul(10_u128.pow((scale - own).into()));
-            let greatest = amounts.iter().map(|amount| amount.unsigned_abs()).max().unwrap_or(0);
-            self.greatest = scaled(self.greatest, before).max(scaled(greatest, now));
-            let fits = self.greatest < 10_u128.pow(EXACT_DIGITS_MAX.into());
-            if fits { ValueType::exact(self.greatest, scale) } else { ValueType::Float }
-        } else if piece.kind == Kind::Number {
-            ValueType::Float
-        } else if old == new {
+        self.value_type = Some(if old == new {
             old
         } else if [old, new].contains(&ValueType::Day) && [old, new].contains(&local) {
             local
@@ -124,7 +123,7 @@ impl Survey {
     /// Returns the bytes of each amount, if the column stores amounts.
     pub(super) fn amount_width(&self) -> Option<u8> {
         let is_stored = self.column.kind == Kind::Number && self.column.ranked > PARSED_NUMBERS_MAX;
-        is_stored.then(|| self.value_type().scale().map_or(8, |_| amount_width(self.greatest)))
+        is_stored.then(|| self.scale.exact().map_or(8, |(_, greatest)| amount_width(greatest)))
     }
 
     pub(super) fn finish(self, odd_cells: usize, part_sum_rows: Vec<u32>) -> (Column, Facts) {

@@ -1,12 +1,13 @@
 //! The typed values of cells, for sums and for formats that have types.
 //!
-//! Invariant: a column gets a type only if the type holds each of its values exactly. The exception
-//! is [`ValueType::Float`], for numbers that differ too much in size.
+//! Invariant: a column gets a type only if the type holds each of its values exactly. The exceptions
+//! are [`ValueType::Float`], for numbers that differ too much in size, and a spreadsheet's
+//! [residues](super::decimal).
 
 use serde::{Deserialize, Serialize};
 
-use crate::limits::EXACT_DIGITS_MAX;
 use crate::model::column::Column;
+use crate::model::decimal::{Decimal, ScaleSurvey};
 use crate::text::date::{self, DAY};
 use crate::text::kind::Kind;
 use crate::text::number;
@@ -128,28 +129,32 @@ impl Column {
     }
 
     fn exact_amounts(&self) -> Option<(ValueType, Vec<Amount>)> {
-        let count = self.ranked as usize;
-        let (mut amounts, mut scales) = (Vec::with_capacity(count), Vec::with_capacity(count));
-        for text in self.ranked_values() {
-            let (digits, scale) = self.decimal(text)?;
-            amounts.push(digits);
-            scales.push(scale);
+        let mut survey = ScaleSurvey::default();
+        let mut amounts = Vec::with_capacity(self.ranked as usize);
+        let mut scales = Vec::with_capacity(self.ranked as usize);
+        for number in self.decimals() {
+            survey.add(number);
+            amounts.push(number?.digits);
+            scales.push(number?.scale);
         }
-        let scale = scales.iter().copied().max().unwrap_or(0);
-        let mut greatest = 0;
+
+        let (scale, greatest) = survey.exact()?;
         for (amount, own) in amounts.iter_mut().zip(scales) {
-            *amount = shifted(*amount, scale - own)?;
-            greatest = greatest.max(amount.unsigned_abs());
+            *amount = Decimal { digits: *amount, scale: own }.rescaled(scale)?;
         }
-        let fits = scale <= EXACT_DIGITS_MAX && greatest < 10_u128.pow(EXACT_DIGITS_MAX.into());
-        fits.then(|| (ValueType::exact(greatest, scale), amounts))
+        Some((ValueType::exact(greatest, scale), amounts))
     }
 
-    /// Returns a number's digits, and how many of them are decimals.
-    fn decimal(&self, text: &str) -> Option<(i128, u8)> {
+    /// Returns each ranked number as it is written, or `None` for one that has too many digits.
+    pub(crate) fn decimals(&self) -> impl Iterator<Item = Option<Decimal>> {
+        self.ranked_values().map(|text| self.decimal(text))
+    }
+
+    fn decimal(&self, text: &str) -> Option<Decimal> {
         let comma = self.writing.decimal_comma;
-        simple_decimal(text, if comma { b',' } else { b'.' })
-            .or_else(|| decimal(&number::plain(&self.bare(text), comma)?))
+        let (digits, scale) = simple_decimal(text, if comma { b',' } else { b'.' })
+            .or_else(|| decimal(&number::plain(&self.bare(text), comma)?))?;
+        Some(Decimal { digits, scale })
     }
 
     /// Returns the amount of a ranked cell in a column of numbers of this type.
@@ -157,8 +162,7 @@ impl Column {
         let Some(scale) = value_type.scale() else {
             return Some(self.parse(text, self.writing)?.to_bits().cast_signed().into());
         };
-        let (digits, own) = self.decimal(text)?;
-        shifted(digits, scale.checked_sub(own)?)
+        self.decimal(text)?.rescaled(scale)
     }
 
     fn date_type(&self) -> Option<ValueType> {
@@ -206,11 +210,6 @@ impl Column {
     }
 }
 
-/// Appends zeros to a number.
-fn shifted(digits: i128, zeros: u8) -> Option<i128> {
-    if zeros == 0 { Some(digits) } else { digits.checked_mul(10_i128.checked_pow(zeros.into())?) }
-}
-
 /// Parses a short number that has only digits, and perhaps a minus and a mark between them.
 fn simple_decimal(text: &str, mark: u8) -> Option<(i128, u8)> {
     let bare = text.strip_prefix('-').unwrap_or(text).as_bytes();
@@ -237,7 +236,10 @@ fn decimal(plain: &str) -> Option<(i128, u8)> {
     let digits = [whole, decimals].concat().parse().ok()?;
     let scale = i32::try_from(decimals.len()).ok()?.checked_sub(exponent.parse().ok()?)?;
     let count = u8::try_from(scale.unsigned_abs()).ok()?;
-    Some(if scale < 0 { (shifted(digits, count)?, 0) } else { (digits, count) })
+    if scale < 0 {
+        return Some((Decimal { digits, scale: 0 }.rescaled(count)?, 0));
+    }
+    Some((digits, count))
 }
 
 /// Returns the nanoseconds of a timestamp, and whether it states a time zone.

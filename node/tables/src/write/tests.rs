@@ -10,7 +10,7 @@ use super::*;
 use crate::{Hint, Query, QueryError, Request, Table, TableFile, read};
 
 const SAMPLES: &str = "Kommunkod;Namn;Belopp;Antal;Halt;Datum;Öppen;Andel;Kvot;Tid\n\
-    0164;=1+1;1 200,50;3;1,5;2026-01-31;ja;12 %;0,30000000000000004;2026-01-31 08:30:00\n\
+    0164;=1+1;1 200,50;3;1,5;2026-01-31;ja;12 %;0,3333333333333333;2026-01-31 08:30:00\n\
     0020;\"a,=b \"\"c\"\"\";-0,05;;<0,5;1969-12-31;nej;-2,5 %;1,5;2026-02-01 00:00:00\n\
     0180;;7;12;2;;ja;1 %;2;\n\
     0181;Å;8;13;3;2026-02-02;ja;2 %;3;2026-02-01 00:00:01\n\
@@ -108,7 +108,7 @@ fn parquet_has_true_types_and_keeps_odd_cells() {
     assert_eq!((cell(1, "Datum"), cell(2, "Datum")), (Cell::Date(-1), Cell::Null));
     assert_eq!(cell(1, "Öppen"), Cell::Bool(false));
     assert_eq!(cell(1, "Andel").to_string(), "-2.5");
-    assert_eq!(cell(0, "Kvot"), Cell::Double(0.1 + 0.2));
+    assert_eq!(cell(0, "Kvot"), Cell::Double(1.0 / 3.0));
     assert_eq!(cell(0, "Tid"), Cell::TimestampMicros(1_769_848_200_000_000));
     assert_eq!(rows[0].len(), 11, "only a column with odd cells has a companion");
 

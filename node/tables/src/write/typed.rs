@@ -1,13 +1,10 @@
 //! The types of columns in the formats that have types: Parquet, workbooks and SQL.
 
 use crate::model::aggregate::Function;
+use crate::model::decimal::EXACT_SCALE_MAX;
 use crate::model::value::{Value, ValueType};
 use crate::store::field::Field;
 use std::collections::BTreeSet;
-
-/// The most decimals of an exact amount. Exchange rates have six and coordinates up to nine. More
-/// are the digits of a binary floating-point number, as in 0.30000000000000004.
-const EXACT_SCALE_MAX: u8 = 9;
 
 /// The most digits before the decimal mark that a floating-point number holds exactly.
 const FLOAT_DIGITS: u8 = 15;

@@ -1,6 +1,7 @@
 //! Writes cells by the types of their columns, in the formats that are text: JSON, GeoJSON and CSV.
 //!
-//! Invariant: a cell has the value that it has in SQL and Parquet, and the text of an odd cell is kept.
+//! Invariant: a cell has the value that it has in SQL and Parquet, except that a residue is not rounded.
+//! The text of an odd cell is kept.
 
 use std::borrow::Cow;
 use std::io::{self, Write};
