@@ -224,3 +224,16 @@ fn numbers_that_follow_much_text_still_decide_the_type() {
     assert_eq!(kind(49), Kind::Number);
     assert_eq!(kind(51), Kind::Text);
 }
+
+#[test]
+fn a_ledger_has_codes_and_payments() {
+    let file = crate::stored::stored(
+        "Supplier,Transaction Number,Total (excludes VAT),Number of items\n\
+         Alm,1907259897,1200.50,3\nBerg,5100234,(75.25),1200\nDal,1907259911,310,14\n",
+    );
+    assert_eq!(file.field("Transaction Number").unwrap().column().kind(), Kind::Code);
+    assert_eq!(file.quantities().unwrap(), ["Total (excludes VAT)", "Number of items"]);
+
+    let payments = file.fields().iter().filter(|field| field.has_payments());
+    assert!(payments.map(dela_tables::Field::key).eq(["Total (excludes VAT)"]));
+}

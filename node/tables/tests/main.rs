@@ -32,6 +32,7 @@ mod specifications;
 mod stored;
 mod summaries;
 mod timestamps;
+mod totals;
 mod traps;
 mod workbooks;
 

@@ -282,6 +282,15 @@ impl CombinedTable {
     fn inherited_warnings(&self, met: &[&IncludedFile], tally: &Tally) -> Vec<Warning> {
         let used = &tally.columns;
         let is_figure = tally.has_totals || tally.has_averages;
+        // A sum has a warning of its own, if it includes a total and its parts.
+        let is_added = tally.summed.is_some() || tally.has_averages;
+        let filled = self.filled();
+        let counts = filled.iter().zip(&tally.files);
+        let with_last_row: BTreeSet<&str> = counts
+            .filter(|(_, counts)| counts.has_last_row_and_more)
+            .map(|(file, _)| file.file.as_str())
+            .collect();
+
         let mut kinds = BTreeMap::<_, Vec<(&str, &Warning)>>::new();
         for file in &self.sources {
             let is_met = met.iter().any(|one| core::ptr::eq(*one, file));
@@ -291,6 +300,11 @@ impl CombinedTable {
                     warning.is_any_of(&[WarningCode::OddCells, WarningCode::TypesDiffer]);
                 // A figure counts the masked rows that it meets.
                 if warning.is(WarningCode::Redacted) && is_figure {
+                    continue;
+                }
+                if warning.is(WarningCode::TotalRow)
+                    && (is_added || !with_last_row.contains(file.file.as_str()))
+                {
                     continue;
                 }
                 if warning

@@ -360,3 +360,51 @@ fn a_table_has_as_many_files_as_the_limit_allows() {
     let (sums, _) = query(&open(bytes).unwrap(), "source_publisher__groupby&amount__sum");
     assert_eq!(sums, ["Kommun 0|10000.00", "Kommun 1|10000.00"]);
 }
+
+#[test]
+fn the_totals_of_different_files_are_not_parts_of_each_other() {
+    let file = |label: &str, last: u32| {
+        let total = 1_051 + last;
+        format!(
+            "supplier;amount\nProv AB;1000\nTotal Tvätt AB;51\nTest AB;{last}\n{label};{total}\n"
+        )
+    };
+    let tables = [file("Grand Total", 370), file("Grand Total", 940), file("Alltihop", 85)];
+    let definition = ledger();
+    let blank = headings::blank_part(&definition).unwrap();
+    // A specification would leave the totals uncounted, so the cells are copied as they are.
+    let as_part = |text: &String| {
+        let table = read(text.as_bytes(), Hint::default()).unwrap().remove(0);
+        let columns = blank.columns.iter().map(|term| {
+            let source = table.column(term.key());
+            column_of(term, (0..table.rows).map(|row| source.map_or("", |it| it.value(row))))
+        });
+        blank.with_columns(columns.collect(), table.rows)
+    };
+    let merged = combined(&definition, &stored(&tables.each_ref().map(as_part))).0;
+
+    let sum = merged.run(&merged.request([("amount__sum", "")]).unwrap()).unwrap();
+    let remedies = sum.result_warnings().iter().flat_map(|warning| &warning.remedies);
+    let remedies: Vec<_> = remedies.map(|it| (&*it.parameter, &*it.value)).collect();
+    assert_eq!(remedies, [("supplier__differs", "Grand Total")]);
+    for filter in ["supplier__in=Grand Total,Alltihop", "supplier__notin=Grand Total,Alltihop"] {
+        assert_eq!(query(&merged, &format!("amount__sum&{filter}")).1, [""; 0], "{filter}");
+    }
+
+    let has_last_row = |filter| {
+        let (_, tally) = merged.tally(&merged.request([filter]).unwrap()).unwrap();
+        tally.files.iter().map(|file| file.has_last_row_and_more).collect::<Vec<_>>()
+    };
+    assert_eq!(has_last_row(("supplier__differs", "Grand Total")), [false, false, true]);
+    assert_eq!(has_last_row(("supplier", "Grand Total")), [false; 3]);
+}
+
+#[test]
+fn a_residue_in_one_file_leaves_the_sums_exact() {
+    let first = "id,supplier,amount\nA1,Prov,168102467.73\nA2,Test,0.30000000000000004\n";
+    let second = "id,supplier,amount\nB1,Prov,-3.46945E-18\n";
+    let parts = conformed(&ledger(), &[("Provby", first), ("Åvik", second)]);
+    let (sums, warnings) = query(&combined(&ledger(), &parts).0, "amount__sum");
+    assert_eq!(sums, ["168102468.03"]);
+    assert_eq!(warnings, [""; 0]);
+}

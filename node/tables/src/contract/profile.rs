@@ -9,6 +9,7 @@ use super::periods::{self, Period};
 use super::share;
 use super::sketch::{Sketch, hash, shorten};
 use crate::limits::{ACCEPTED_FINDINGS_MAX, PROFILED_COLUMNS_MAX, PROFILED_VALUES_MAX};
+use crate::model::number_kind::NumberKind;
 use crate::model::role::{Dictionary as _, Role};
 use crate::model::table::{Table, fold_name};
 use crate::privacy::{self, Finding, mask_identity_numbers};
@@ -289,7 +290,7 @@ impl ColumnProfile {
         if column.kind == Kind::Number && sizes.iter().all(|size| size.fract() == 0.0) {
             let is_stated =
                 matches!(column.meaning().role, Some(ColumnRole::Identifier | ColumnRole::Code));
-            self.is_identifier = is_stated || names_identifier(&self.name);
+            self.is_identifier = is_stated || NumberKind::of(&self.name, None).is_identifier();
         }
         if column.kind == Kind::Number
             && cells.role() == Role::Measure
@@ -301,20 +302,6 @@ impl ColumnProfile {
                 .zip(number(1))
                 .filter(|(high, largest)| *high > 0.0 && largest.is_finite());
         }
-    }
-}
-
-/// Returns whether a name ends as "Transaction number" and "Fakturanr" do. "Number" alone is a count.
-fn names_identifier(name: &str) -> bool {
-    let name = name.to_lowercase();
-    let words: Vec<_> = name
-        .split(|letter: char| !letter.is_alphabetic())
-        .filter(|word| !word.is_empty())
-        .collect();
-    match words.as_slice() {
-        [] | ["total", "number"] => false,
-        [_, .., "number" | "no"] | [.., "id"] => true,
-        [.., last] => last.ends_with("nummer") || last.ends_with("nr"),
     }
 }
 

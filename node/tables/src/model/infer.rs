@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::model::column::Heading;
 use crate::model::grid::Marks;
+use crate::model::number_kind::NumberKind;
 use crate::schema::ColumnRole;
 use crate::text::kind::{Kind, Writing, boolean, is_geometry, is_missing, short_boolean};
 use crate::text::number::Readings;
@@ -321,7 +322,7 @@ impl Tally {
             return typing;
         }
         // Labels and identifiers that only partly look like numbers or dates are text.
-        let has_labels = names_codes(&heading.name)
+        let has_labels = NumberKind::of(&heading.name, None) == NumberKind::Code
             || matches!(
                 heading.meaning.role,
                 Some(ColumnRole::Category | ColumnRole::Code | ColumnRole::Identifier)
@@ -362,7 +363,8 @@ impl Tally {
     }
 
     fn has_codes(&self, heading: &Heading) -> bool {
-        self.codes > 0 || (self.percents == 0 && names_codes(&heading.name))
+        self.codes > 0
+            || (self.percents == 0 && NumberKind::of(&heading.name, None) == NumberKind::Code)
     }
 
     /// Reads the column as numbers, and counts the rows that support that reading.
@@ -490,20 +492,6 @@ fn is_season(text: &str) -> bool {
     let Some((year, next)) = text.split_once('-') else { return false };
     let [first, second] = [year, next].map(|year| year.parse::<u32>().ok());
     first.zip(second).is_some_and(|(year, next)| (year + 1) % 100 == next)
-}
-
-/// Returns whether a column's name shows that its digits are identifiers: `Kommunkod`, `Postnr`,
-/// `station_id`, `Organisationsnummer för köpare`.
-pub(crate) fn names_codes(name: &str) -> bool {
-    const ENDS: [&str; 5] = ["kod", "code", "nr", "nummer", "zip"];
-    const BEGINNINGS: [&str; 3] = ["codic", "codig", "códig"];
-    let name = name.to_lowercase();
-    let mut words = name.split(|character: char| !character.is_alphanumeric());
-    words.any(|word| {
-        word == "id"
-            || ENDS.iter().any(|end| word.ends_with(end))
-            || BEGINNINGS.iter().any(|begin| word.starts_with(begin))
-    })
 }
 
 #[cfg(test)]

@@ -10,6 +10,7 @@ use std::collections::BTreeSet;
 use crate::limits::TOTALS_SEARCHED_MAX;
 use crate::model::column::Column;
 use crate::model::coordinate_names::is_coordinate;
+use crate::model::number_kind::{self, NumberKind};
 use crate::schema::{ColumnRole, Status};
 use crate::text::kind::Kind;
 use crate::text::sentence::{is_listed, trim};
@@ -46,24 +47,6 @@ const DATES: &str = "datum date dag day tid time tidpunkt timestamp tidsstämpel
 /// Names of ordered whole numbers along which other things are measured.
 const SCALES: &str = "ålder age årskurs";
 
-/// Words for amounts, which are usually the subject of a table.
-const AMOUNTS: &str = "tot antal count number summa sum total totalt belopp amount kostnad \
-    kostnader cost kr sek tkr mkr mnkr eur intäkter utgifter utfall budget omsättning befolkning \
-    folkmängd invånare population personer persons resor trips passager påstigande besök visits \
-    elever anställda fall cases döda deaths ton tonnes kg kwh mwh gwh ha värde value";
-
-/// Words for other quantities.
-const QUANTITIES: &str = "radius diameter avstånd distance per andel procent percent share medel \
-    snitt mean average median index kvot ratio rate temp temperature halt nivå level höjd height \
-    djup depth tjocklek thickness längd length bredd width hastighet speed tryck pressure price \
-    poäng score betyg ph grader kw mm cm m km inkomst income lön salary yta area";
-
-/// Swedish words for quantities that the spelling check would reject in the list above.
-const SWEDISH_QUANTITIES: &str = "temperatur pris"; // typos: svenska
-
-/// Names of things that are often written as a number.
-const CODED: &str = "konto account projekt project ansvar verksamhet kommun län region linje";
-
 /// Words in the names of row numbers.
 const ROW_NUMBERS: &str = "id nr no rad row index fid objectid";
 
@@ -80,6 +63,10 @@ const TOTALS: &str = "total totalt totala totals tot samtliga summa sum insgesam
 
 /// Words that mark a total at the beginning of a value.
 const TOTAL_BEGINNINGS: &str = "alla all hela whole båda bägge both";
+
+/// Words that end the name of a company.
+const COMPANY_FORMS: &str =
+    "ab aktiebolag hb kb ltd limited plc llp llc inc gmbh oy oyj asa aps bv";
 
 /// Whole values that usually are totals.
 const TOTAL_VALUES: [&str; 7] = [
@@ -348,7 +335,9 @@ impl Column {
         let Some((least, greatest)) = cells.range().filter(|_| self.is_drawable(cells)) else {
             return ColumnRole::Other;
         };
-        if self.is_named_code() {
+        let number_kind = self.number_kind();
+        let is_row_number = self.is_unique(cells) && self.mentions(ROW_NUMBERS);
+        if number_kind == NumberKind::Code && !is_row_number {
             return ColumnRole::Code;
         }
         if !cells.are_whole() {
@@ -357,7 +346,7 @@ impl Column {
         let is_gapless = greatest - least + 1.0 <= f64::from(self.ranked);
         // So many quantities within so short a range would hardly all be different.
         let is_dense = (greatest - least) * 8.0 <= f64::from(self.ranked).powi(2);
-        let is_amount = self.is_named_amount() || self.mentions("per");
+        let is_amount = number_kind.is_amount() || self.mentions("per");
         let names_year = self
             .words()
             .iter()
@@ -371,12 +360,12 @@ impl Column {
             ColumnRole::Category
         } else if self.is_named_quantity() {
             ColumnRole::Measure
-        } else if self.is_unique(cells) && (is_gapless || is_dense || self.mentions(ROW_NUMBERS)) {
+        } else if is_row_number || (self.is_unique(cells) && (is_gapless || is_dense)) {
             ColumnRole::Identifier
         } else if least >= 1.0 && (2..=12).contains(&self.ranked) && rows_with_each >= 20 {
             // Bus lines 1, 2 and 4: few values, and many rows with each.
             ColumnRole::Category
-        } else if self.is_called(CODED)
+        } else if number_kind == NumberKind::Category
             || self.may_be_code(cells)
             || (cells.common_length() >= Some(3) && rows_with_each >= 10)
         {
@@ -391,7 +380,6 @@ impl Column {
     fn may_be_code(&self, cells: &impl Contents) -> bool {
         self.kind == Kind::Number
             && self.ranked > 3
-            && !self.is_called(CODED)
             && !self.is_named_code()
             && cells.common_length() >= Some(5)
     }
@@ -402,24 +390,18 @@ impl Column {
             |(least, greatest): (f64, f64)| greatest - least < 2.0 * f64::from(self.ranked);
         self.kind == Kind::Number
             && self.ranked > 12
-            && !self.is_called(CODED)
             && !self.is_named_code()
             && cells.range().is_some_and(is_dense)
     }
 
-    /// Returns whether its name ends with the word for a code, as `SNI-kod` and `NACE code` do.
+    /// Returns whether its name shows a code, or a thing that is written as its code.
     fn is_named_code(&self) -> bool {
-        let words = self.words();
-        let is_code = words
-            .last()
-            .is_some_and(|word| ["kod", "kode", "code"].iter().any(|end| word.ends_with(end)));
-        is_code && !self.is_named_amount() && !self.mentions("per")
+        matches!(self.number_kind(), NumberKind::Code | NumberKind::Category)
     }
 
     /// Returns the words of its name and unit, in lower case.
     fn words(&self) -> Vec<String> {
-        let text = format!("{} {}", self.name(), self.unit().unwrap_or_default()).to_lowercase();
-        split_words(&text).map(str::to_owned).collect()
+        number_kind::words(&format!("{} {}", self.name(), self.unit().unwrap_or_default()))
     }
 
     /// Returns whether its whole name is in a list.
@@ -429,29 +411,26 @@ impl Column {
 
     /// Returns whether its name or unit has a listed word, alone or as the end of a compound.
     pub(crate) fn mentions(&self, list: &str) -> bool {
-        let is_match = |word: &str, known: &str| {
-            // An account is not a count.
-            word == known || (known.len() > 3 && word.ends_with(known) && !is_listed(word, CODED))
-        };
-        self.words().iter().any(|word| list.split(' ').any(|known| is_match(word, known)))
+        number_kind::mentions(&self.words(), list)
     }
 
     pub(crate) fn is_named_amount(&self) -> bool {
-        self.mentions(AMOUNTS)
+        self.number_kind().is_amount()
     }
 
     /// Returns whether its name or unit shows amounts of money.
     pub(crate) fn is_money(&self) -> bool {
-        const MONEY: &str = "belopp amount summa kostnad kostnader cost intäkt intäkter utgift utgifter \
-                             utfall budget saldo moms netto brutto kr sek tkr mkr mnkr eur usd gbp";
-        self.mentions(MONEY)
-            || self.unit().is_some_and(|unit| is_listed(&unit.to_lowercase(), MONEY))
+        self.number_kind().is_money()
     }
 
     pub(crate) fn is_named_quantity(&self) -> bool {
-        self.has_unit()
-            || self.named_period().is_some()
-            || [AMOUNTS, QUANTITIES, SWEDISH_QUANTITIES].iter().any(|list| self.mentions(list))
+        match self.number_kind() {
+            NumberKind::Code => false,
+            NumberKind::Category | NumberKind::Label | NumberKind::Unknown => {
+                self.has_unit() || self.named_period().is_some()
+            }
+            _ => true,
+        }
     }
 
     /// Returns whether its name suggests that its values name the quantity measured in each row.
@@ -473,12 +452,12 @@ impl Column {
 
     /// Returns whether its name shows a number of things, and no share or average of one.
     pub(crate) fn is_named_count(&self) -> bool {
-        self.mentions("antal count") && !self.mentions(QUANTITIES)
+        self.mentions("antal count") && self.number_kind() == NumberKind::Amount
     }
 
     /// Returns whether its name shows amounts of money that can be added, unlike a cost per pupil.
     pub(crate) fn is_named_payments(&self) -> bool {
-        self.is_money() && !self.mentions(QUANTITIES)
+        self.number_kind() == NumberKind::Money
     }
 
     /// Returns the start of the period that is its name, in seconds since 1970.
@@ -526,9 +505,35 @@ pub(crate) enum Likeness {
     Label,
 }
 
+/// Returns whether a value has the legal form of a company at its end, as `Total Hygiene Ltd` has.
+pub(crate) fn is_company(text: &str) -> bool {
+    let name = text.split('(').next().unwrap_or_default();
+    let last = split_words(name).skip(1).last();
+    last.is_some_and(|word| is_listed(&word.to_lowercase(), COMPANY_FORMS))
+}
+
+/// Returns whether a value is a short code whose letters may spell a word by chance, as `SE-SUM` does.
+fn is_registration_mark(text: &str) -> bool {
+    let is_group = |group: &str| {
+        (1..=3).contains(&group.len())
+            && group.bytes().all(|byte| byte.is_ascii_uppercase() || byte.is_ascii_digit())
+    };
+    text.contains('-') && text.split('-').all(is_group)
+}
+
+/// Returns the word that makes a value look like a total, in lower case.
+pub(crate) fn total_word(text: &str) -> String {
+    let lower = text.to_lowercase();
+    let word = split_words(&lower).find(|word| is_listed(word, TOTALS));
+    word.or_else(|| split_words(&lower).next()).unwrap_or_default().to_owned()
+}
+
 /// Returns how much a value looks like a total, if at all.
 pub(crate) fn likeness(text: &str) -> Option<Likeness> {
     let text = text.trim();
+    if is_registration_mark(text) {
+        return None;
+    }
     let after_zeros = text.trim_start_matches('0');
     let zeros = text.len() - after_zeros.len();
     let is_open_range = zeros > 0 && after_zeros.starts_with('+');

@@ -69,6 +69,10 @@ pub struct FileTally {
     pub is_copied: bool,
     /// Whether its publisher has no selected row, and only the days rule out some of its own.
     pub has_other_days: bool,
+    /// Whether its last row, which may be a total, is selected together with another of its rows.
+    #[doc(hidden)]
+    #[serde(default)]
+    pub has_last_row_and_more: bool,
 }
 
 /// The counts for one query of one table.
@@ -166,6 +170,7 @@ impl TableFile {
         let other_days = conditions::on_other_days(&scan, &parts, &rows.0, &conditions, &scope)?;
         for (file, part) in files.iter_mut().zip(&parts) {
             file.has_other_days = other_days.count_in(part) > 0;
+            file.has_last_row_and_more = file.selected > 1 && rows.0.contains(part.end - 1);
         }
         let keyed =
             |group: &GroupBy| Some(GroupBy::new(self.field(&group.column)?.key(), group.period));

@@ -10,10 +10,6 @@ use crate::store::scan::{Cells, Scan};
 use crate::text::kind::Kind;
 use crate::text::sentence::is_blank;
 
-/// Words in the names of numbers that are not quantities.
-const LABELS: &str = "anknytning telefon tel phone postnr nummer nr kod code id rang rank \
-    ranking placering zon zone";
-
 /// Returns the measures among the first columns. Those that may be summed come first, then named amounts,
 /// and then those whose values vary most.
 pub(crate) fn measures<'t>(scan: &'t Scan<'t>, columns: usize) -> Vec<Cells<'t>> {
@@ -64,7 +60,10 @@ fn may_be_label(cells: Cells<'_>) -> bool {
     };
     is_blank(column.name())
         || (!column.is_named_quantity()
-            && (column.mentions(LABELS) || may_be_key() || may_be_years() || is_numbering(cells)))
+            && (column.number_kind().is_identifier()
+                || may_be_key()
+                || may_be_years()
+                || is_numbering(cells)))
 }
 
 /// Returns whether a column has every whole number from 0 or 1 up to its greatest, as zones,

@@ -65,6 +65,14 @@ pub(crate) fn is_kept_apart(table: &Table, column: &Column, measure: &Column) ->
         || (!may_be_summed && column.may_qualify(measure))
 }
 
+/// Returns whether some warning is about the totals in a column.
+fn warns_of_totals(warnings: &[Warning], input: Input<'_>) -> bool {
+    warnings.iter().any(|warning| {
+        warning.is(WarningCode::IncludesTotals)
+            && warning.column.as_deref() == Some(input.field.key())
+    })
+}
+
 /// Returns the warning that rows with different values in a column were added.
 pub(crate) fn about_mixed(key: &str) -> Warning {
     Warning::from_code(WarningCode::MixedCategories, mixed_categories(key)).about(key)
@@ -130,11 +138,7 @@ impl<'s> Checks<'s> {
         warnings: &[Warning],
     ) -> bool {
         let is_apart = |level: &Level<'_>| {
-            let has_totals = |warning: &Warning| {
-                warning.is(WarningCode::IncludesTotals)
-                    && warning.column.as_deref() == Some(level.input.field.key())
-            };
-            self.must_not_span(accumulator, level.input) || warnings.iter().any(has_totals)
+            self.must_not_span(accumulator, level.input) || warns_of_totals(warnings, level.input)
         };
         match accumulator.aggregate.function {
             Function::Count => !levels.is_empty(),
@@ -181,7 +185,8 @@ impl<'s> Checks<'s> {
             warnings.extend(detector.warnings(self.scan.columns(), rows, calculation));
         }
         for input in &mixed {
-            if accumulators.iter().any(|one| self.keeps_apart(one, *input)) {
+            let is_apart = accumulators.iter().any(|one| self.keeps_apart(one, *input));
+            if is_apart && !warns_of_totals(&warnings, *input) {
                 warnings.push(about_mixed(input.field.key()));
             }
         }

@@ -3,15 +3,16 @@
 //! Invariant: it only warns. A row is left out only if a person filters it out or marks it.
 
 mod advice;
+mod labelled;
+mod runs;
 mod unlabelled;
 
+use core::ops::Range;
 use std::collections::BTreeSet;
 
 use self::unlabelled::Parts;
 use super::measure::Measure;
 use crate::limits::{CHART_FIXED_MAX, HANDMADE_ROWS_MAX, TOTALS_SEARCHED_MAX};
-use crate::model::role::{Likeness, likeness};
-use crate::schema::Status;
 use crate::store::bits::Bits;
 use crate::store::scan::{Cells, Scan};
 use crate::text::kind::Kind;
@@ -22,9 +23,6 @@ const COMPARED_MAX: u32 = 1_000;
 
 /// Rows with the label of a total are taken for totals if they amount to this share of the others.
 const LABELLED_SHARE: f64 = 0.25;
-
-/// The same for a label that may be a name, such as `Total Costs`.
-const NAMED_SHARE: f64 = 0.9;
 
 /// Two sums that differ by less than this share are equal, apart from rounding.
 const TOLERANCE: f64 = 0.02;
@@ -185,14 +183,17 @@ impl<'s> Detector<'s> {
         }
         let meets_part =
             |code: &u32| parts.get(code).is_none_or(|own| own.iter().any(|it| seen.contains(*it)));
-        for codes in [&mut stated, &mut named, &mut by_numbers] {
-            codes.retain(|code| seen.contains(*code) && meets_part(code));
-        }
         named.retain(|code| {
             !stated.contains(code) && !cells.column.denies_total(&cells.text(*code))
         });
+        let mut labelled = Vec::new();
+        if named.iter().any(|code| seen.contains(*code)) {
+            labelled = self.labelled(cells, &named, rows);
+        }
+        for codes in [&mut stated, &mut labelled, &mut by_numbers] {
+            codes.retain(|code| seen.contains(*code) && meets_part(code));
+        }
 
-        let labelled = self.evident_labels(cells, &named, rows);
         let kinds = [
             (Evidence::Stated, stated),
             (Evidence::Label, labelled),
@@ -204,29 +205,6 @@ impl<'s> Detector<'s> {
         Some(Found { cells, rows: rows_with(cells, &codes, rows), codes, evidence, parts })
     }
 
-    /// Keeps the labels whose rows are large enough. A name alone is not always enough, because a
-    /// supplier may be called Bygg Total.
-    fn evident_labels(&self, cells: Cells<'s>, named: &[u32], rows: &Bits) -> Vec<u32> {
-        if named.is_empty() {
-            return Vec::new();
-        }
-        let (names, mut labels): (Vec<u32>, Vec<u32>) =
-            named.iter().partition(|code| may_be_name(&cells.text(**code)));
-        let mut ordinary = rows.clone();
-        ordinary.subtract(&rows_with(cells, named, rows));
-        let reaches =
-            |share, codes: &[u32]| self.reaches(share, &rows_with(cells, codes, rows), &ordinary);
-
-        if !reaches(LABELLED_SHARE, &labels) {
-            let is_reviewed = self.scan.table.status == Status::Confirmed;
-            labels.retain(|code| !is_reviewed && is_bare_label(&cells.text(*code)));
-        }
-        if reaches(NAMED_SHARE, &names) {
-            labels.extend(names);
-        }
-        labels
-    }
-
     /// Returns whether some rows amount to a share of the other rows among `all`. In a combined
     /// table, it is enough that they do so within one file.
     fn reaches(&self, share: f64, totals: &Bits, all: &Bits) -> bool {
@@ -235,17 +213,25 @@ impl<'s> Detector<'s> {
         }
         let mut others = all.clone();
         others.subtract(totals);
-        let ends = self.scan.part_ends().iter().copied().chain([u32::MAX]);
-        let starts = [0].into_iter().chain(ends.clone());
-        let files: Vec<_> = starts.zip(ends).map(|(start, end)| start..end).collect();
-        let [totals, others] = [totals, &others].map(|rows| {
-            self.measure.sums_in(rows, &files).into_iter().map(f64::abs).collect::<Vec<_>>()
-        });
+        let totals = self.sizes_by_file(totals);
+        let others = self.sizes_by_file(&others);
         totals.iter().sum::<f64>() >= others.iter().sum::<f64>() * share
             || totals
                 .iter()
                 .zip(&others)
                 .any(|(totals, others)| *others > 0.0 && *totals >= others * share)
+    }
+
+    /// Returns the rows of each file. Only a combined table has several.
+    fn files(&self) -> Vec<Range<u32>> {
+        let ends = self.scan.part_ends().iter().copied().chain([u32::MAX]);
+        let starts = [0].into_iter().chain(ends.clone());
+        starts.zip(ends).map(|(start, end)| start..end).collect()
+    }
+
+    /// Returns the magnitude of the sum of some rows in each file.
+    fn sizes_by_file(&self, rows: &Bits) -> Vec<f64> {
+        self.measure.sums_in(rows, &self.files()).into_iter().map(f64::abs).collect()
     }
 
     /// Returns the magnitude of the sum of some rows.
@@ -256,19 +242,6 @@ impl<'s> Detector<'s> {
             .first()
             .map_or(0.0, |all| all.sum.abs())
     }
-}
-
-/// Returns whether a value is nothing but the label of a total, as `Summa` and `00 Riket` are.
-fn is_bare_label(text: &str) -> bool {
-    let words = text.split_whitespace().filter(|word| word.contains(char::is_alphabetic));
-    likeness(text) == Some(Likeness::Label) && words.count() < 2
-}
-
-/// Returns whether a value that looks like a total has the capitals of a name, as `Bygg Total` has.
-fn may_be_name(text: &str) -> bool {
-    let mut words = text.split_whitespace().filter(|word| word.contains(char::is_alphabetic));
-    likeness(text) == Some(Likeness::Name)
-        || (words.next().is_some() && words.any(|word| word.starts_with(char::is_uppercase)))
 }
 
 /// Returns the codes of the values that some rows have.

@@ -5,7 +5,7 @@ use serde_json::{Map, Value};
 
 use crate::exchange::{ALIASES, VALUE_ALIASES, natural_texts};
 use crate::limits::{NOTES_MAX, PATTERN_BYTES_MAX};
-use crate::model::infer::names_codes;
+use crate::model::number_kind::NumberKind;
 use crate::schema::{ColumnRole, Summing};
 use crate::specification::coordinates::words;
 use crate::specification::mapping::name_key;
@@ -221,9 +221,10 @@ fn is_named_code(term: &Term) -> bool {
     let all: Vec<String> = names.chain(start).collect();
     let is_count = all.iter().any(|word| word.starts_with("antal") || word == "count")
         || all.windows(2).any(|pair| pair == ["number", "of"]);
+    let is_code = |words: &[String]| NumberKind::of(&words.join(" "), None) == NumberKind::Code;
     CODES.contains(&term.name.to_lowercase().as_str())
-        || names_codes(&words(&term.name).join(" "))
-        || (!is_count && names_codes(&all.join(" ")))
+        || is_code(&words(&term.name))
+        || (!is_count && is_code(&all))
 }
 
 /// Applies one property. Returns `None` if it is unknown, or does not fit the term.

@@ -3,9 +3,8 @@
 //! Invariant: where a sum has a grand total, leaving it out is advised only if the other rows add up
 //! to it.
 
-use super::{
-    Calculation, Detector, Evidence, Found, TOLERANCE, is_bare_label, rows_with, values_in,
-};
+use super::labelled::is_bare_label;
+use super::{Calculation, Detector, Evidence, Found, TOLERANCE, rows_with, values_in};
 use crate::query::BETWEEN;
 use crate::query::group::numbering::Key;
 use crate::store::bits::Bits;
@@ -50,6 +49,10 @@ impl<'s> Detector<'s> {
             return of_parts();
         };
 
+        if self.covers_only_some_files(&totals.rows, &ordinary) {
+            return of_parts();
+        }
+
         // A county is not the whole of rows that include other counties.
         if let Some(own) = totals.parts.get(&code)
             && !is_bare_label(&totals.cells.text(code))
@@ -77,6 +80,15 @@ impl<'s> Detector<'s> {
         } else {
             of_parts()
         }
+    }
+
+    /// Returns whether some files have their own totals and others have none, so that the totals
+    /// are not the whole.
+    fn covers_only_some_files(&self, totals: &Bits, ordinary: &Bits) -> bool {
+        let mut files = self.files();
+        files.retain(|file| ordinary.count_in(file) > 0);
+        let with_totals = files.iter().filter(|file| totals.count_in(file) > 0).count();
+        (1..files.len()).contains(&with_totals)
     }
 
     /// Relates the totals of a column in the whole table, if some rows have most of its values.
@@ -143,12 +155,18 @@ impl<'s> Detector<'s> {
         Some(warning(cells, &parts, vec![only(cells, code)]))
     }
 
-    /// Warns of a row whose number is the sum of all others, whatever its label is.
+    /// Warns of a row whose number is the sum of all others, whatever its label is, if one of those
+    /// is selected too.
     pub(super) fn about_sum_row(&self, rows: &Bits, calculation: Calculation) -> Option<Warning> {
         let cells = self.measure.cells?;
         let facts = &cells.field()?.facts;
-        let row =
-            facts.sum_row.iter().chain(&facts.part_sum_rows).find(|row| rows.contains(**row))?;
+        let files = self.files();
+        let is_counted_twice = |row: &&u32| {
+            let file = files.get(files.partition_point(|file| file.end <= **row));
+            rows.contains(**row) && file.is_some_and(|file| rows.count_in(file) > 1)
+        };
+        let row = facts.sum_row.iter().chain(&facts.part_sum_rows).find(is_counted_twice)?;
+
         let is_denied = |label: Cells<'_>| {
             !label.column.meaning().not_totals.is_empty()
                 && label

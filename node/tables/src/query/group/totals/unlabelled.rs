@@ -2,7 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::query::group::measure::Measure;
+use crate::model::role::is_company;
+use crate::query::group::measure::{Group, Measure};
 use crate::query::group::numbering::Key;
 use crate::store::bits::Bits;
 use crate::store::scan::Cells;
@@ -13,6 +14,10 @@ const PART_MIN: f64 = 7.0;
 const CERTAIN_MIN: f64 = 1_000.0;
 /// The most parts of a subtotal.
 const PARTS_MAX: usize = 64;
+/// Among fewer parts, the largest value is too often near the sum of the others by chance.
+const NEAR_PARTS_MIN: usize = 5;
+/// From this many parts on, chance explains it less often still.
+const MANY_PARTS: usize = 10;
 
 /// The codes of totals, each with the codes of all the values below it.
 pub(super) type Parts = BTreeMap<u32, BTreeSet<u32>>;
@@ -42,9 +47,49 @@ pub(super) fn by_arithmetic(cells: Cells<'_>, rows: &Bits, measure: &Measure<'_>
         (is_near || is_same(2.0 * sum, all)) && (is_at_end || is_large)
     });
     let others = |total: u32| sums.iter().map(|it| it.0).filter(|code| *code != total).collect();
-    below
+    let mut totals = below
         .or_else(|| subtotals(&sums))
-        .unwrap_or_else(|| whole.map(|(_, it)| (it.0, others(it.0))).collect())
+        .unwrap_or_else(|| whole.map(|(_, it)| (it.0, others(it.0))).collect());
+
+    let is_ordinary = |group: &&Group| group.sum != 0.0 && !totals.contains_key(&group.classes[0]);
+    let ordinary: Vec<&Group> = groups.iter().filter(is_ordinary).collect();
+    let has_whole = totals.values().any(|parts| parts.len() + 1 == sums.len());
+    if !has_whole
+        && let Some(code) = with_remainder(&ordinary)
+        && !is_company(&cells.text(code))
+    {
+        totals.insert(code, others(code));
+    }
+    totals
+}
+
+/// Finds a first or last value that is within a few percent of all others together. A country's row
+/// often includes cases whose municipality is unknown.
+fn with_remainder(groups: &[&Group]) -> Option<u32> {
+    let ends = [groups.split_first()?, groups.split_last()?];
+    let (total, _) = ends.into_iter().find(|(total, parts)| is_near_sum(total, parts))?;
+    Some(total.classes[0])
+}
+
+fn is_near_sum(total: &Group, parts: &[&Group]) -> bool {
+    // In a ranking, the largest value is at one end whether or not it is a total.
+    let is_ranking = parts.is_sorted_by(|one, next| one.sum >= next.sum)
+        || parts.is_sorted_by(|one, next| one.sum <= next.sum);
+    let tolerance = match (parts.len(), is_ranking) {
+        (MANY_PARTS.., false) => 0.05,
+        (NEAR_PARTS_MIN.., false) => 0.03,
+        (MANY_PARTS.., true) => 0.01,
+        _ => return false,
+    };
+    let sum: f64 = parts.iter().map(|part| part.sum).sum();
+    let is_near = (total.sum - sum).abs() <= total.sum.abs() * tolerance;
+
+    // Two large values among small ones are often alike.
+    let is_largest = parts.iter().all(|part| part.sum.abs() <= total.sum.abs() * 0.75);
+    // A ledger's main category is large because it has many rows. A total has as many as its parts.
+    let has_few_rows =
+        parts.iter().filter(|part| part.rows * 2 > total.rows).count() * 2 > parts.len();
+    is_near && is_largest && has_few_rows
 }
 
 /// Finds the sums of the values before them, if there are several and they cover most values.

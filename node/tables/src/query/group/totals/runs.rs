@@ -1,0 +1,122 @@
+//! Finds the labelled rows that are the sum of the rows directly above or below them.
+
+use core::ops::Range;
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::{Detector, TOLERANCE};
+use crate::limits::TOTALS_SEARCHED_MAX;
+use crate::store::bits::Bits;
+use crate::store::scan::Cells;
+
+/// The most blocks that a subtotal is compared with.
+const BLOCKS_MAX: usize = 64;
+
+/// A subtotal's row, and the rows that it is the sum of.
+pub(super) struct Run {
+    row: u32,
+    parts: Range<u32>,
+}
+
+impl Run {
+    /// Returns whether some rows have both the subtotal and one of its parts.
+    pub(super) fn is_counted_twice(&self, rows: &Bits) -> bool {
+        rows.contains(self.row) && rows.count_in(&self.parts) > 0
+    }
+}
+
+/// A labelled row, the ordinary rows between two such, or a subtotal with its parts.
+#[derive(Clone)]
+struct Block {
+    rows: Range<u32>,
+    sum: f64,
+    /// The value of a labelled row that is not known to be a subtotal.
+    code: Option<u32>,
+}
+
+impl Detector<'_> {
+    /// Returns the runs of each value, if most of its rows among the `candidates` have one.
+    pub(super) fn runs(&self, cells: Cells<'_>, candidates: &Bits) -> BTreeMap<u32, Vec<Run>> {
+        let mut runs = BTreeMap::<u32, Vec<Run>>::new();
+        if candidates.count() > TOTALS_SEARCHED_MAX as usize {
+            return runs;
+        }
+
+        let blocks = self.blocks(cells, candidates);
+        let below_parts = subtotals(blocks.iter());
+        let above_parts = subtotals(blocks.iter().rev());
+        for (code, run) in below_parts.into_iter().chain(above_parts) {
+            runs.entry(code).or_default().push(run);
+        }
+
+        let mut counts = BTreeMap::<u32, usize>::new();
+        for code in blocks.iter().filter_map(|block| block.code) {
+            *counts.entry(code).or_default() += 1;
+        }
+        runs.retain(|code, own| {
+            let rows: BTreeSet<u32> = own.iter().map(|run| run.row).collect();
+            counts.get(code).is_some_and(|count| rows.len() * 2 > *count)
+        });
+        runs
+    }
+
+    /// Divides the table at the candidates. Blocks whose sum is zero are left out.
+    fn blocks(&self, cells: Cells<'_>, candidates: &Bits) -> Vec<Block> {
+        let rows: Vec<u32> = candidates.iter_from(0).collect();
+        let mut ranges = Vec::new();
+        let mut codes = Vec::new();
+        let mut start = 0;
+        for (row, code) in rows.iter().copied().zip(cells.codes_at(&rows)) {
+            ranges.extend([start..row, row..row + 1]);
+            codes.extend([None, Some(code)]);
+            start = row + 1;
+        }
+        ranges.push(start..u32::try_from(self.scan.rows).unwrap_or(u32::MAX));
+        codes.push(None);
+
+        let sums = self.measure.sums_in(&Bits::all(self.scan.rows), &ranges);
+        let blocks = ranges.into_iter().zip(sums).zip(codes);
+        let blocks = blocks.map(|((rows, sum), code)| Block { rows, sum, code });
+        blocks.filter(|block| block.sum != 0.0).collect()
+    }
+}
+
+/// Finds the labelled rows that are the sum of the blocks before them, each with its value.
+fn subtotals<'b>(blocks: impl Iterator<Item = &'b Block>) -> Vec<(u32, Run)> {
+    let mut found = Vec::new();
+    let mut open: Vec<Block> = Vec::new();
+    for block in blocks {
+        let Some(code) = block.code else {
+            open.push(block.clone());
+            continue;
+        };
+        let Some(count) = count_parts(block.sum, &open) else {
+            open.push(block.clone());
+            continue;
+        };
+
+        let parts = open.drain(open.len() - count..).map(|part| part.rows).reduce(span);
+        let parts = parts.unwrap_or_default();
+        let rows = span(parts.clone(), block.rows.clone());
+        open.push(Block { rows, sum: block.sum, code: None });
+        found.push((code, Run { row: block.rows.start, parts }));
+    }
+    found
+}
+
+/// Returns how many of the last blocks add up to a sum.
+fn count_parts(sum: f64, open: &[Block]) -> Option<usize> {
+    let mut run = 0.0;
+    let mut ordinary_rows = 0;
+    let others = open.iter().rev().take(BLOCKS_MAX).position(|block| {
+        run += block.sum;
+        ordinary_rows += if block.code.is_none() { block.rows.len() } else { 0 };
+        // Two payments in a row are often alike, above all to one supplier.
+        let tolerance = if ordinary_rows > 1 { TOLERANCE } else { f64::EPSILON };
+        ordinary_rows > 0 && (sum - run).abs() <= sum.abs() * tolerance
+    })?;
+    Some(others + 1)
+}
+
+fn span(one: Range<u32>, other: Range<u32>) -> Range<u32> {
+    one.start.min(other.start)..one.end.max(other.end)
+}
