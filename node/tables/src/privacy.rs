@@ -42,7 +42,7 @@ use tally::{Field, Hit, Judged, Tally};
 pub struct PrivacyReport {
     /// Reasons to hold the file until a person confirms that it may be shared.
     pub findings: Vec<Finding>,
-    /// The parts of the file whose format cannot be checked.
+    /// The parts of the file whose format cannot be checked, and URLs with suspicious digits.
     pub warnings: Vec<Sentence>,
 }
 
@@ -152,7 +152,8 @@ fn add_missed(
     let missed = judged.reported().iter().filter(|number| {
         cells.reported().binary_search(number).is_err() && !log.has_reported(**number)
     });
-    let missed = missed.map(|number| Hit { number: *number, position: 0 }).collect();
+    let missed =
+        missed.map(|number| Hit { number: *number, position: 0, is_in_url: false }).collect();
     log.add_numbers(&Place::default(), missed, None);
 }
 

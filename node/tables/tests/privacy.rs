@@ -415,3 +415,30 @@ fn rows_that_a_schema_skips_are_still_checked() {
         }
     }
 }
+
+#[test]
+fn digits_in_a_url_only_get_a_warning() {
+    for digits in [NUMBER, "1212121212"] {
+        let url = format!("https://example.org/bilder/{digits}.jpg");
+        for (file, name) in [
+            (format!("namn;bild\nParken;{url}\n"), "a.csv"),
+            (format!(r#"[{{"bild":"{}"}}]"#, url.replace('/', "\\/")), "a.json"),
+            (format!(r#"<plats><bild src="{url}"/></plats>"#), "a.xml"),
+        ] {
+            let found = report(file.as_bytes(), name);
+            assert_eq!(found.findings, [], "{file}");
+            assert!(
+                matches!(&found.warnings[..], [only] if only.english.contains("URL")),
+                "{file}"
+            );
+        }
+        assert_finding(format!("namn;bild\n{digits};{url}\n"), "a.csv", "“namn”");
+        assert_finding(format!("namn;bild\nParken;{url} {digits}\n"), "a.csv", "“bild”");
+    }
+
+    let labelled = format!("namn;länk\nParken;https://example.org/?pnr={NUMBER}\n");
+    assert_finding(labelled, "a.csv", "“länk”");
+    assert_finding(format!("https://example.org/a,{NUMBER}"), "a.bin", "identity number");
+    let plain = report(b"namn;bild\nParken;https://example.org/1234567890.jpg\n", "a.csv");
+    assert_eq!(plain, PrivacyReport::default());
+}

@@ -296,3 +296,23 @@ fn a_cell_that_no_query_can_return_has_a_warning() {
     let warning = table.warnings().iter().find(|warning| warning.code == "cell-too-large");
     assert_eq!(warning.unwrap().column.as_deref(), Some("Text"));
 }
+
+#[test]
+fn a_quotation_mark_that_merges_rows_has_a_warning_that_names_both() {
+    let warnings = |rows: &str| {
+        let text = format!("nr;namn;antal\n1;Alm;5\n{rows}9;Ek;8\n");
+        let table = crate::tables(text.as_bytes()).remove(0);
+        let unclosed = table.warnings().iter().filter(|warning| warning.code == "quote-unclosed");
+        unclosed.map(|warning| warning.message.english.clone()).collect::<Vec<_>>()
+    };
+    for (rows, expected) in [
+        ("2;\"Berg;6\n3;\"Dal\";7\n", "from row 3 to row 4"),
+        ("2;\"Berg;6\n3;Dal;7\n\"4\";Al;2\n", "from row 3 to row 5"),
+    ] {
+        let found = warnings(rows);
+        assert!(matches!(&found[..], [only] if only.contains(expected)), "{found:?}");
+    }
+    for rows in ["2;\"Berg\n\"\"Dal\"\" AB\";6\n", "2;\"Berg\n\"Dal\" AB\";6\n"] {
+        assert_eq!(warnings(rows), [""; 0], "{rows}");
+    }
+}

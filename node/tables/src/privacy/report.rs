@@ -136,6 +136,8 @@ pub(super) struct Log {
     /// The first paths of files in an unsupported format, and how many there are.
     unsupported: Vec<String>,
     unsupported_count: usize,
+    /// Whether a URL has digits that could be an identity number.
+    has_number_in_url: bool,
 }
 
 impl Log {
@@ -174,6 +176,9 @@ impl Log {
         mut hits: Vec<Hit>,
         line: impl FnOnce(usize) -> Option<usize>,
     ) {
+        self.has_number_in_url |= hits.iter().any(|hit| hit.is_in_url);
+        hits.retain(|hit| !hit.is_in_url);
+
         let Some(first) = hits.iter().map(|hit| hit.position).min() else { return };
         hits.sort_unstable_by_key(|hit| hit.number);
         hits.dedup_by_key(|hit| hit.number);
@@ -254,7 +259,16 @@ impl Log {
 
     /// Returns the report, which begins with the findings in the tables.
     pub(super) fn into_report(self, mut findings: Vec<Finding>) -> PrivacyReport {
-        let warnings = self.warning().into_iter().collect();
+        let mut warnings = Vec::from_iter(self.warning());
+        if self.has_number_in_url {
+            warnings.push(say(
+                "En webbadress i filen har siffror som kan vara ett personnummer. Kontrollera \
+                 adresserna själv.",
+                "A URL in the file has digits that could be a personal identity number. Check the \
+                 URLs yourself.",
+            ));
+        }
+
         findings.extend(self.findings);
         if let omitted @ 1.. = self.omitted {
             findings.push(finding(

@@ -83,6 +83,8 @@ impl Sieve {
 pub(crate) struct Hit {
     pub(crate) number: u64,
     pub(crate) position: usize,
+    /// Whether it is part of a URL and has no label. Such digits mostly name a picture or a page.
+    pub(crate) is_in_url: bool,
 }
 
 /// The numbers in the cells of a file's tables, which the second pass does not judge again.
@@ -176,8 +178,18 @@ impl<'a> Tally<'a> {
             }
             is_dismissed = !is_reported && judged.seen.contains(&Judged::key(one));
         }
-        let hit = one.is_valid().then_some(Hit { number: one.number, position });
-        let label = hit.and_then(|_| Label::before(before).or_else(|| self.label(field.name)));
+
+        let mut label = None;
+        if one.is_valid() {
+            label = Label::before(before).or_else(|| self.label(field.name));
+        }
+        let is_in_url = label != Some(Label::Person) && ends_inside_url(before);
+        // The second pass warns of these, so they must not be recorded as judged.
+        if is_in_url && self.record.is_some() {
+            return;
+        }
+
+        let hit = one.is_valid().then_some(Hit { number: one.number, position, is_in_url });
         if label == Some(Label::Person) || (is_distinctive && one.recent_year.is_none()) {
             return self.hits.extend(hit);
         }
@@ -190,7 +202,7 @@ impl<'a> Tally<'a> {
         if self.distinct.len() == PRIVACY_SAMPLE_MAX {
             self.judge();
         }
-        let field_key = self.field_hasher.hash_one((field.name, field.index));
+        let field_key = self.field_hasher.hash_one((field.name, field.index, is_in_url));
         let series = match one.spelling {
             Spelling::Distinctive => one.recent_year,
             Spelling::Twelve => one.recent_year.map(|_| 0),
@@ -242,6 +254,19 @@ impl<'a> Tally<'a> {
         self.judge();
         self.hits
     }
+}
+
+/// Returns whether a text ends in the middle of a URL.
+fn ends_inside_url(before: &[u8]) -> bool {
+    /// How far back the beginning of a URL is searched for.
+    const URL_BYTES_MAX: usize = 512;
+    /// Besides ASCII punctuation, these begin the typographic spaces, dashes and quotation marks.
+    const URL_ENDS: &[u8] = b"\"'<>()[]{}|,;\\\xc2\xe2";
+
+    let near = before.get(before.len().saturating_sub(URL_BYTES_MAX)..).unwrap_or_default();
+    let mut words = near.rsplit(|byte| *byte <= b' ' || URL_ENDS.contains(byte));
+    let word = words.next().unwrap_or_default();
+    word.starts_with(b"www.") || word.windows(3).any(|marks| marks == b"://")
 }
 
 /// Returns a hash of the word directly before a number, or zero if there is none.

@@ -278,6 +278,8 @@ pub(crate) struct Rows<'a> {
     closing: Option<(usize, usize)>,
     /// Whether a quotation mark was never closed.
     pub(crate) has_open_quote: bool,
+    /// How many further lines a row took in, because a later cell closed an unclosed quotation mark.
+    pub(crate) merged_lines: usize,
     /// Whether a cell had a quotation mark that was neither doubled nor escaped.
     has_stray_quote: bool,
     /// Whether an unquoted cell began directly after a delimiter.
@@ -301,6 +303,7 @@ impl<'a> Rows<'a> {
             line: 0,
             closing: None,
             has_open_quote: false,
+            merged_lines: 0,
             has_stray_quote: false,
             has_unspaced_cell: false,
             unspaced_quotes: 0,
@@ -473,6 +476,9 @@ impl<'a> Rows<'a> {
         }
         let cell = self.text.get(start..end)?;
         self.at = self.ends_cell(end + 1)?;
+        if line > self.line && self.ends_inside_another_cell(cell) {
+            self.merged_lines += line - self.line;
+        }
         self.line = line;
         if self.syntax.backslash_escapes && cell.contains(['\\', '"']) {
             let (text, has_stray) = unescape(cell, None);
@@ -486,6 +492,15 @@ impl<'a> Rows<'a> {
         let text = undoubled(cell);
         self.has_stray_quote |= text.is_none();
         Some(text.map_or(cell.into(), Cow::Owned))
+    }
+
+    /// Returns whether the last line of a quoted cell opens a cell of its own, which the closing
+    /// quotation mark then belongs to.
+    fn ends_inside_another_cell(&self, cell: &str) -> bool {
+        let last_line = cell.rsplit('\n').next().unwrap_or_default();
+        let mut pieces = last_line.split(self.syntax.delimiter.unwrap_or('\n'));
+        last_line.matches('"').count() % 2 == 1
+            && pieces.any(|piece| piece.trim_start().starts_with('"'))
     }
 
     /// Returns the position and line of the next quotation mark that can close a cell.

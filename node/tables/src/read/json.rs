@@ -251,8 +251,13 @@ impl List<'_> {
         };
         *left = grid.left;
         let mut table = if has_arrays && self.names.is_empty() {
-            let (marks, dialect) = (Marks::Typed, dialects.of(&source));
-            layout::table(grid, SheetContext { marks, dialect, ..SheetContext::default() })?
+            let dialect = dialects.of(&source);
+            let context = SheetContext { marks: Marks::Typed, dialect, ..SheetContext::default() };
+            let table = layout::table(grid, context)?;
+            if self.has_lists_for_names(&table) {
+                return None;
+            }
+            table
         } else if grid.rows == 0 && !grid.is_cut {
             return None;
         } else {
@@ -274,6 +279,15 @@ impl List<'_> {
             self.system.unwrap_or(System::Degrees).record_in(&mut table);
         }
         Some(table)
+    }
+
+    /// Returns whether its first item is a list of rows instead of a row, as in `[[[1, 2], [3, 4]]]`.
+    /// The data would then become the names of the table's columns.
+    fn has_lists_for_names(&self, table: &Table) -> bool {
+        let first = self.items.first().and_then(|first| cells(first)).unwrap_or_default();
+        let nested = first.iter().filter(|cell| cell.get().starts_with(['[', '{'])).count();
+        let values = first.iter().filter(|cell| cell.get() != "null").count();
+        nested > 0 && (nested == values || table.rows() == 0)
     }
 
     /// Adds the items that are arrays, and returns the number of others.
@@ -387,6 +401,10 @@ mod tests {
             "{}",
             "7",
             "[1,2]",
+            r#"[[["a",1],["b",2],["c",3]]]"#,
+            r#"[[["a",1],["b",2]],[["c",3],["d",4]]]"#,
+            r#"[[{"a":1},{"a":2},null]]"#,
+            r#"{"data":[[{"a":1},{"a":2}]]}"#,
             "{\"a\":[1,2]}",
             "{\"a\":",
             "[]",

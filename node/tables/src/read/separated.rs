@@ -85,6 +85,8 @@ struct Reader {
     delimiter_doubt: Option<Warning>,
     /// The number of the first row with a quotation mark that is never closed.
     open_quote: Option<usize>,
+    /// The numbers of the first rows that such a mark has merged into one: the first and the last.
+    merged_rows: Option<(usize, usize)>,
     /// The length of the body, and how much of it has been read.
     length: usize,
     read: usize,
@@ -123,6 +125,7 @@ impl Reader {
             warnings,
             delimiter_doubt,
             open_quote: None,
+            merged_rows: None,
             length,
             read: 0,
             is_reserved: false,
@@ -147,8 +150,11 @@ impl Reader {
             }
             used = rows.position();
             let length = cells.len().try_into().unwrap_or(u16::MAX);
+            let merged_lines = core::mem::take(&mut rows.merged_lines);
             let opens_quote = is_open && self.open_quote.is_none();
-            if !opens_quote && block.take(&mut cells) {
+            let merges_rows = merged_lines > 0 && self.merged_rows.is_none();
+            let needs_number = opens_quote || merges_rows;
+            if !needs_number && block.take(&mut cells) {
                 lengths.push(length);
                 continue;
             }
@@ -159,13 +165,17 @@ impl Reader {
                 grid.reserve(self.length, self.read + used);
                 self.is_reserved = true;
             }
-            if !opens_quote && block.take(&mut cells) {
+            if !needs_number && block.take(&mut cells) {
                 lengths.push(length);
             } else if grid.add(cells.iter().map(|cell| &**cell).enumerate()) {
                 lengths.resize(grid.rows, length);
-                self.open_quote = self
-                    .open_quote
-                    .or(opens_quote.then(|| grid.row_number(grid.rows.saturating_sub(1))));
+                let row = grid.row_number(grid.rows.saturating_sub(1));
+                if opens_quote {
+                    self.open_quote = Some(row);
+                }
+                if merges_rows {
+                    self.merged_rows = Some((row, row + merged_lines));
+                }
             } else {
                 break;
             }
@@ -178,6 +188,15 @@ impl Reader {
 
     fn finish(self) -> Result<Table, Refusal> {
         let Self { syntax, grid, around, mut warnings, .. } = self;
+        if let Some((first, last)) = self.merged_rows {
+            let message = sentence!(
+                "Ett citattecken på rad {first} stängs aldrig, så allt från rad {first} till rad \
+                 {last} lästes som en enda rad.",
+                "A quotation mark in row {first} is never closed, so everything from row {first} \
+                 to row {last} was read as one row."
+            );
+            warnings.push(Warning::from_code(WarningCode::QuoteUnclosed, message));
+        }
         if let Some(row) = self.open_quote {
             let message = sentence!(
                 "Ett citattecken på rad {row} stängs aldrig; det lästes som ett vanligt tecken.",
