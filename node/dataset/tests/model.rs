@@ -13,6 +13,20 @@ use operations::World;
 const SEQUENCES: u64 = 100_000;
 const STEPS: usize = 16;
 
+/// The seeds beyond the usual ones that have once failed.
+const FOUND_SEEDS: [u64; 10] = [
+    39_482_800,
+    39_503_200,
+    39_519_200,
+    183_070_600,
+    36_696_200,
+    1_018_924_600,
+    713_328_600,
+    713_333_400,
+    645_108_600,
+    645_152_000,
+];
+
 #[expect(clippy::disallowed_methods, reason = "a longer run chooses its seeds")]
 fn setting(name: &str, default: u64) -> u64 {
     std::env::var(name).map_or(default, |value| value.parse().unwrap())
@@ -25,7 +39,7 @@ fn no_upload_is_lost_nothing_removed_or_masked_returns_and_no_file_is_public_twi
     println!("seeds from {first}");
 
     let mut counts: BTreeMap<&str, u64> = BTreeMap::new();
-    for seed in first..first + count {
+    for seed in (first..first + count).chain(FOUND_SEEDS) {
         let mut world = World::new(seed);
         // A few sequences are long enough for editions to expire and names to be used again.
         let steps = if seed % 200 == 0 { 20 * STEPS } else { STEPS };

@@ -218,11 +218,18 @@ fn identify(state: &State, signed: &[SignedFile]) -> Vec<Option<FileKey>> {
         let mut editions = all.flat_map(|(_, editions)| editions);
         editions.any(|own| signed.editions.iter().any(|it| it.hash == own.hash))
     };
-    let evidence: [Evidence<'_>; 7] = [
+    // A hold in a backup may have been accepted since.
+    let has_accepted_hold = |file: &File, signed: &SignedFile| {
+        file.hold.as_ref().is_some_and(|hold| {
+            signed.editions.iter().any(|it| it.hash == hold.hash && it.issued_at >= hold.since)
+        })
+    };
+    let evidence: [Evidence<'_>; 8] = [
         &|file, signed| file.name == signed.name && shares_edition(file, signed),
         &shares_edition,
         &|file, signed| file.is_public() && has_bytes(file, signed),
         &has_bytes,
+        &has_accepted_hold,
         &|file, signed| file.is_public() && file.name == signed.name,
         &|file, signed| file.is_public() && signed.former_names.contains(&file.name),
         &|file, signed| signed.former_names.contains(&file.name),

@@ -115,6 +115,10 @@ impl Change<'_> {
             }
         };
 
+        if name.is_none() {
+            self.join_entries(owner, self.state.files[position].key);
+        }
+
         // Under another name, the editions still follow the rules of the file that they came from.
         let file = &mut self.state.files[position];
         if !owner.into_iter().chain([file.key]).all(|key| self.state.rules.allow(key, &rules)) {
@@ -135,6 +139,17 @@ impl Change<'_> {
             _ => file.editions = editions,
         }
         Ok(())
+    }
+
+    /// An entry can join the file that has taken its name. Its file's other entries then belong to that
+    /// one too, or they would return as a second copy.
+    fn join_entries(&mut self, owner: Option<FileKey>, joined: FileKey) {
+        let is_sibling = |entry: &&mut TrashEntry| {
+            owner.is_some() && entry.file == owner && entry.reason != TrashReason::Superseded
+        };
+        for entry in self.state.trash.iter_mut().filter(is_sibling) {
+            entry.file = Some(joined);
+        }
     }
 
     /// Returns the position of the file that an entry becomes. That is its own, if it is not public.

@@ -80,6 +80,13 @@ pub(super) struct World {
     /// The editions that may be deleted: those that have expired, and those of an emptied trash.
     released: BTreeSet<FileId>,
     erased: BTreeSet<FileId>,
+    /// The renamed lineages that a handover has replaced with another agency's editions and names.
+    /// Nothing in their records leads to a backup from before the new name.
+    without_former_names: BTreeSet<u32>,
+    /// Those of them that have met a restore. The backup's trash may have them as another file.
+    untied: BTreeSet<u32>,
+    /// The lineages that have been public under each name since the backup.
+    owners_since_backup: BTreeMap<String, BTreeSet<u32>>,
     /// The editions that a person has taken down, and not restored.
     trashed: BTreeSet<FileId>,
     /// The present and former names of the files that were erased whole since the backup.
@@ -108,6 +115,9 @@ impl World {
             local: Local::default(),
             released: BTreeSet::new(),
             erased: BTreeSet::new(),
+            without_former_names: BTreeSet::new(),
+            untied: BTreeSet::new(),
+            owners_since_backup: BTreeMap::new(),
             trashed: BTreeSet::new(),
             erased_names: BTreeSet::new(),
             trashed_names: BTreeSet::new(),
@@ -425,6 +435,7 @@ impl World {
             return None;
         }
 
+        let untraceable = self.backed_up_under_other_names(&names);
         match disposal {
             Disposal::Trash if only.is_none() => self.trashed_names.extend(names),
             _ if only.is_none() => self.erased_names.extend(names),
@@ -440,11 +451,28 @@ impl World {
         } else {
             // An older backup may have had them in the trash already, where they were private.
             self.released.extend(&removed);
-            self.erased.extend(
-                removed.iter().filter(|hash| !self.was_ever_trashed(**hash)).collect::<Vec<_>>(),
-            );
+            for hash in removed {
+                if untraceable.contains(&hash) {
+                    self.trashed.insert(hash);
+                } else if !self.was_ever_trashed(hash) {
+                    self.erased.insert(hash);
+                }
+            }
         }
         Some(())
+    }
+
+    /// Returns the editions that the backup has under none of some names, or under one that another file
+    /// has taken since. They may be another file's only copy, so a restore puts them into the trash unless they are personal data.
+    fn backed_up_under_other_names(&self, names: &[String]) -> BTreeSet<FileId> {
+        let files = self.backup.iter().flat_map(|(disk, _)| disk.state().files.clone());
+        let others =
+            files.filter(|file| !names.contains(&file.name) || self.has_changed_owner(&file.name));
+        others.flat_map(|file| file.editions).map(|edition| edition.hash).collect()
+    }
+
+    fn has_changed_owner(&self, name: &str) -> bool {
+        self.owners_since_backup.get(name).is_some_and(|lineages| lineages.len() > 1)
     }
 
     fn was_ever_trashed(&self, hash: FileId) -> bool {
@@ -461,7 +489,7 @@ impl World {
             return None;
         }
 
-        let is_masked = self.editions[&entry.editions[0].hash].is_masked;
+        let is_masked = entry.hashes().iter().all(|hash| self.editions[hash].is_masked);
         let rules = if is_masked { mask() } else { Vec::new() };
         let editions = entry.editions.clone();
         let returning = Return { entry: Some(entry.id.clone()), name: None, editions, rules };
@@ -505,6 +533,10 @@ impl World {
         if let Some((facts, lineage)) = self.editions.get_mut(&file.editions[0].hash).zip(lineage) {
             facts.lineage = lineage;
         }
+        let public = self.machine.public();
+        if public.iter().any(|old| old.name == name && !old.former_names.is_empty()) {
+            self.without_former_names.extend(lineage);
+        }
         self.run("hand over", vec![Event::HandOver(vec![file])]);
     }
 
@@ -519,11 +551,13 @@ impl World {
         let Some((disk, local)) = self.backup.clone().filter(|_| !self.chance(3)) else {
             self.log.push(("back up", Vec::new()));
             self.erased_names.clear();
+            self.owners_since_backup.clear();
             self.backup = Some((self.machine.disk.clone(), self.local.clone()));
             return;
         };
         self.log.push(("restore backup", Vec::new()));
         self.local = local;
+        self.untied.extend(&self.without_former_names);
 
         // An erasure retracts the whole past of a name, and the backup cannot tell whose past that is.
         let state = disk.state();
@@ -549,7 +583,10 @@ impl World {
             let lineage = self.new_lineage();
             for hash in own {
                 let facts = self.editions.get_mut(&hash).unwrap();
-                if self.local.masked.contains(&core::mem::replace(&mut facts.lineage, lineage)) {
+                let former = core::mem::replace(&mut facts.lineage, lineage);
+                if self.local.masked.contains(&former)
+                    && !self.without_former_names.contains(&former)
+                {
                     self.local.masked.insert(lineage);
                 }
             }
@@ -576,14 +613,20 @@ impl World {
         if let Some((hash, place)) = disk.iter().find(|(hash, _)| self.erased.contains(hash)) {
             return Err(format!("the erased edition {hash} is in {place:?}"));
         }
-        require(is_public.is_disjoint(&self.trashed), "a removed edition is public")?;
+        let is_untied = |hash| self.untied.contains(&self.editions[hash].lineage);
+        require(
+            is_public.intersection(&self.trashed).all(is_untied),
+            "a removed edition is public",
+        )?;
 
         let was_public = hashes(before);
         let mut lineages = BTreeSet::new();
         for file in &public {
             let own: BTreeSet<u32> =
                 file.editions.iter().map(|it| self.editions[&it.hash].lineage).collect();
-            require(lineages.is_disjoint(&own), &format!("{} is public twice", file.name))?;
+            self.owners_since_backup.entry(file.name.clone()).or_default().extend(&own);
+            let is_once = own.intersection(&lineages).all(|lineage| self.untied.contains(lineage));
+            require(is_once, &format!("{} is public twice", file.name))?;
             lineages.extend(own);
 
             for edition in file.editions.iter().filter(|it| !was_public.contains(&it.hash)) {
