@@ -309,7 +309,8 @@ impl Shared {
         // Another publisher of the same bytes, such as a successor, has the rows in its records too.
         let has_rows_elsewhere = |file: &FileId| {
             let mut others = removals.marked().into_keys().filter(|other| other != agency);
-            others.any(|other| removals.urgency_of(&other, file).is_some())
+            let is_listed = self.state().planner.keys_of(*file).any(|key| key.agency != *agency);
+            is_listed || others.any(|other| removals.urgency_of(&other, file).is_some())
         };
         listings::refresh_for_peer(self);
         // A download moves from there into its folder, so the downloads are read first.
