@@ -12,6 +12,7 @@ use futures::StreamExt as _;
 use serde::de::DeserializeOwned;
 use tower::ServiceExt as _;
 
+mod answers;
 mod charts;
 mod ckan;
 mod ckan_search;

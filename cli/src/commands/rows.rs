@@ -100,14 +100,14 @@ pub(crate) struct RowsArgs {
     combined: CombinedArgs,
 }
 
-/// The flags for a combined table, each of which means that DATASET is a specification.
+/// The choice of a combined table, and the conditions for any table.
 #[derive(Debug, Args)]
 struct CombinedArgs {
     /// Take DATASET as a specification, and query its combined table
     #[arg(long, conflicts_with_all = ["file", "table"])]
     spec: bool,
-    /// Wait for all files of a combined table, and fail if it is still partial
-    #[arg(long, conflicts_with_all = ["file", "table"])]
+    /// Wait for all files of the table, and fail if it is still partial
+    #[arg(long)]
     complete: bool,
     /// Fail if the result has a warning or a note, other than about licences; implies --complete
     #[arg(long)]
@@ -278,7 +278,12 @@ impl RowsArgs {
         }
 
         let CombinedArgs { spec, complete, table_version, .. } = &self.combined;
-        if !(*spec || *complete || (table_version.is_some() && self.edition.is_none())) {
+        // If the name fits both, `--complete` has always meant the specification.
+        let names_file = self.file.is_some() || self.table.is_some();
+        let is_combined = *spec
+            || (table_version.is_some() && self.edition.is_none())
+            || (*complete && !names_file && is_specification(&client, name));
+        if !is_combined {
             let id = match &self.dataset {
                 DatasetName::Title(_) => Ok(name.clone()),
                 other => other.resolve(&client),

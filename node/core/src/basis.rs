@@ -16,6 +16,10 @@ use self::messages::{Doubted, counted, naming};
 pub use self::periods::Periods;
 pub(crate) use self::periods::{Coverage, Dating, other_periods};
 
+/// Rows that equal another row of their file are common in a ledger. They are a warning only if
+/// they are at least one in this many of the rows that a result has from the file.
+const ROWS_PER_REPEAT: u64 = 5;
+
 /// What a result rests on.
 #[derive(Debug, Clone, Default)]
 #[non_exhaustive]
@@ -30,6 +34,8 @@ pub struct Basis {
     pub notes: Vec<Warning>,
     /// The warning about publishers that have only other days. It concerns sums of all publishers.
     pub(crate) absent: Option<Warning>,
+    /// Whether a warning counts the rows that could not be judged because they are masked.
+    pub(crate) counts_masked_rows: bool,
 }
 
 impl Basis {
@@ -37,6 +43,18 @@ impl Basis {
     pub(crate) fn set_notes_apart(mut self) -> Self {
         self.notes.extend(self.warnings.extract_if(.., |warning| warning.is_note()));
         self
+    }
+
+    /// Makes the warning about repeated rows a note, if those are a few within their own files.
+    pub(crate) fn note_few_repeats(&mut self, tally: &Tally) {
+        let has_many = |file: &FileTally| {
+            let repeated = file.repeats.get(&Repeat::InFile).map_or(0, |portion| portion.rows);
+            repeated > 0 && repeated.saturating_mul(ROWS_PER_REPEAT) >= file.selected
+        };
+        if !tally.files.iter().any(has_many) {
+            let is_about_repeats = |warning: &mut Warning| warning.is(WarningCode::RepeatedRows);
+            self.notes.extend(self.warnings.extract_if(.., is_about_repeats));
+        }
     }
 
     /// Describes a query of one file's table, or of a multi-file table. It reads the disk.
@@ -87,10 +105,12 @@ impl Basis {
                 met.entry(publisher).or_default().push(file);
             }
         }
-        let mut basis = Self::default();
+        let counts_masked_rows = !tally.masked_columns.is_empty();
+        let mut basis = Self { counts_masked_rows, ..Self::default() };
         basis.warnings.extend(about_unjudged(table, tally, publishers));
         if publishers.iter().all(|name| name.is_empty()) {
             basis.warnings.extend(about_repeats(table, tally));
+            basis.note_few_repeats(tally);
         }
         if let Some(dating) = dating {
             let selected =

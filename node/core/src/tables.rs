@@ -1,13 +1,17 @@
 //! Read access to tables, for every interface: the API, the web UI, CKAN, RowStore and MCP.
 //!
 //! Start at [`Tables`], which finds a file, a multi-file table or a specification, and opens it.
-//! An [`OpenTable`] runs queries and aggregates, and returns their rows with their warnings.
+//! [`OpenTable::answer`] is the one call that returns rows and figures, with their warnings.
 //!
 //! Methods that read the disk say so. Callers run them on a blocking thread, within the limits of
 //! their client.
 
+mod answer;
 pub mod comparison;
+mod conditions;
+mod empty_periods;
 mod exports;
+mod lookups;
 mod open;
 pub mod population;
 mod provenance;
@@ -22,10 +26,14 @@ use dela_protocol::edition::{DataFile, Editions};
 use dela_protocol::file_grouping::FileGrouping;
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::table_schema::FileSchemas;
+use dela_tables::{Chart, QueryError, Unanswerable};
 use tokio_util::sync::CancellationToken;
 
+pub use self::answer::{Answer, AnswerReader};
+pub use self::conditions::Conditions;
 pub use self::exports::Exports;
-pub use self::open::{Conditions, OpenTable, Origin, Rows};
+pub use self::lookups::is_small;
+pub use self::open::{OpenTable, Origin};
 pub use self::provenance::Provenance;
 pub use self::selection::{Notices, Selection, Target, Wanted};
 use crate::combined::{CombinedSettings, CombinedTable, Combiner};
@@ -42,6 +50,9 @@ pub enum TableError {
     /// The dataset cannot be looked up.
     #[error(transparent)]
     Index(#[from] IndexError),
+    /// The request is refused, or the stored table cannot be read.
+    #[error(transparent)]
+    Query(#[from] QueryError),
     /// This node does not serve the agency's files, for this reason.
     #[error("{0}")]
     NotServed(String),
@@ -59,6 +70,9 @@ pub enum TableError {
         /// Whether the node may get them later.
         is_temporary: bool,
     },
+    /// A file has only a part of its table, and a complete one was requested.
+    #[error("the table is partial: it has only some of the rows of its source")]
+    PartialFile,
     /// The file no longer has the edition.
     #[error("this edition is no longer available")]
     NoEdition,
@@ -89,6 +103,21 @@ pub enum TableError {
         /// Whether the node lacks files or records that it may get later.
         is_temporary: bool,
     },
+}
+
+impl From<Unanswerable> for TableError {
+    fn from(refused: Unanswerable) -> Self {
+        Self::Query(refused.into())
+    }
+}
+
+/// The default chart of a table, as far as it is known without a pass over its rows.
+#[derive(Debug)]
+pub enum DefaultChart {
+    /// It must be computed.
+    Unknown,
+    /// This is the chart, or the table has none.
+    Known(Option<Box<Chart>>),
 }
 
 /// Finds and opens the tables of all agencies. Cloning shares it.
@@ -226,6 +255,25 @@ impl Tables {
     /// Returns the signed schema of an edition. Editions of 0.1.0 have none. It reads the disk.
     pub fn schema(&self, shared: &SharedEdition) -> Result<Option<EditionSchema>, IndexError> {
         edition_schema(&self.index, shared.named, &shared.name, &shared.edition.file)
+    }
+
+    /// Returns the chart that a table's publisher has signed, or that is kept with a multi-file table.
+    /// `is_newest` is whether the table has the newest edition. It reads the disk.
+    pub fn default_chart(
+        &self,
+        table: &OpenTable,
+        is_newest: bool,
+    ) -> Result<DefaultChart, TableError> {
+        let known = match &table.origin {
+            Origin::Edition(shared, 0) => {
+                let signed = self.schema(shared)?.map(|schema| schema.chart);
+                // Only the newest edition has a signed chart.
+                signed.filter(|chart| chart.as_ref().map_or(is_newest, |it| !it.may_lack_marks()))
+            }
+            Origin::MultiFile(merged) => Some(merged.default_chart()?.cloned()),
+            Origin::Edition(..) | Origin::Combined(_) | Origin::Sql(_) => None,
+        };
+        Ok(known.map_or(DefaultChart::Unknown, |chart| DefaultChart::Known(chart.map(Box::new))))
     }
 
     /// Opens a table of an edition, unless the file must be fetched or parsed. It reads the disk.

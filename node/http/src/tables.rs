@@ -18,7 +18,7 @@ use dela_protocol::dcat::Text;
 use dela_protocol::edition::{DataFile, Edition};
 use dela_protocol::time::Timestamp;
 use dela_tables::diff::Difference;
-use dela_tables::{QueryError, Table, Warning, diff};
+use dela_tables::{Table, Warning};
 
 use crate::app::App;
 use crate::error::{ApiError, ApiResult};
@@ -31,7 +31,7 @@ pub mod cached;
 pub mod comparison;
 pub mod response;
 pub mod sql;
-pub(crate) mod urls;
+pub mod urls;
 
 /// The largest file that a visit to its dataset's page fetches, and the largest stored table that
 /// it loads. Either takes some milliseconds.
@@ -146,7 +146,7 @@ impl App {
 
     /// Like [`Self::combined`], but waits for the current table unless the last version meets some
     /// conditions. Fails if neither does.
-    pub(crate) async fn combined_if(
+    pub async fn combined_if(
         &self,
         name: &str,
         conditions: &Conditions,
@@ -183,7 +183,7 @@ impl App {
         }
         let table = tokio::time::timeout(PAGE_WAIT, Box::pin(self.table(&shared, 0)));
         let table = table.await.ok()?.ok()?;
-        blocking(move || table.load().map(Arc::new)).await.ok()
+        blocking(move || table.preview().map(Arc::new)).await.ok()
     }
 
     /// Compares a table with the same one in the edition `_since`, or else in the previous edition.
@@ -204,8 +204,7 @@ impl App {
 
         let before = self.table(&old, question.index()).await?;
         let after = self.table(&new, question.index()).await?;
-        let compare = move || Ok::<_, QueryError>(diff::compare(&before.load()?, &after.load()?));
-        let difference = blocking_large(compare).await?;
+        let difference = blocking_large(move || after.changes_since(&before)).await?;
         Ok(Compared { name: new.name, old: old.edition, new: new.edition, difference, notices })
     }
 

@@ -1,7 +1,8 @@
 //! Charts of tables. A [`Chart`] can be drawn and captioned without its table.
 //!
 //! [`plan`] chooses the measure, the operation and the rows, and [`axis`] places dates on a line.
-//! [`marks`] runs the plan as a grouped request of the query engine, which does all the arithmetic.
+//! [`marks`] runs the plan as a grouped request of the query engine, which does all the arithmetic
+//! and finds the warnings. [`request`] states the same request for the table's service.
 //!
 //! A chart is drawn unasked only if it has the table's one measure and all its rows. [`offers`] has the
 //! others that a person can pick from.
@@ -14,6 +15,7 @@ mod choices;
 mod marks;
 mod offers;
 mod plan;
+mod request;
 mod reshape;
 mod summary;
 
@@ -43,7 +45,7 @@ use crate::store::bits::Bits;
 use crate::store::scan::{Cells, Scan};
 use crate::store::{QueryError, TableFile};
 use crate::text::kind::MASK;
-use crate::text::sentence::{excerpt, sentence};
+use crate::text::sentence::{excerpt, say, sentence};
 use crate::text::warning::{Warning, WarningCode};
 
 /// The largest value of a chart: far above any sum of a table, and safe to scale and subtract.
@@ -108,7 +110,8 @@ pub struct Chart {
     pub rows_without_number: usize,
     /// The number of rows that are left out because they belong to no bar, period or line.
     pub rows_without_label: usize,
-    /// The number of sums that are gaps because some of their parts are missing.
+    /// In a chart that a release up to 0.5.0 signed: the number of sums that are gaps because some
+    /// of their parts are missing.
     pub incomplete_sums: usize,
     /// The number of totals that are left out, because the schema states that they are totals.
     pub totals_left_out: usize,
@@ -140,7 +143,7 @@ pub struct Chart {
     /// Whether its bars are the smallest values, in ascending order.
     #[serde(skip_serializing_if = "crate::store::format::is_default")]
     pub is_ascending: bool,
-    /// The doubts about its values: rows that look like totals, mixed categories and masked labels.
+    /// The warnings of its request, for a page that draws it without its table.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<Warning>,
 }
@@ -158,6 +161,11 @@ pub struct ChartSeries {
     /// The indices of the labels that have rows but no value, in ascending order.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub gaps: Vec<usize>,
+    /// The indices of the sums that lack some of their parts, in ascending order. They are not signed,
+    /// so a signed chart has only the warning `cells-left-out`.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub incomplete: Vec<usize>,
 }
 
 impl Table {
@@ -256,6 +264,7 @@ impl Chart {
             name: plan.by.zip(*name).map(|(by, code)| excerpt(&plan.label(by, code))),
             values: marks.values(line),
             gaps: marks.gaps(line),
+            incomplete: marks.incomplete(line),
         });
         let only = plan.only.iter();
         let (unit, units) = units(marks);
@@ -305,16 +314,13 @@ impl Chart {
             earlier_steps: marks.earlier_steps,
             rows_without_number: marks.rows_without_number(),
             rows_without_label: marks.rows_without_label,
-            incomplete_sums: marks.incomplete_sums(),
+            incomplete_sums: 0,
             totals_left_out: plan.totals.len(),
             latest: plan.latest.iter().map(|it| it.column.key.clone()).collect(),
             final_zeros: 0,
             is_automatic: false,
             is_ascending: marks.is_ascending,
-            warnings: about_masks(marks)
-                .chain(plan.warnings.iter().filter(|_| marks.how != How::Each).cloned())
-                .take(CHART_FIXED_MAX)
-                .collect(),
+            warnings: warnings(marks),
             total_names: plan.totals.iter().copied().take(CHART_FIXED_MAX).map(quote).collect(),
         }
     }
@@ -329,6 +335,12 @@ impl Chart {
             only: self.only.iter().filter(|(key, _)| !self.latest.contains(key)).cloned().collect(),
             keeps_zeros: false,
         }
+    }
+
+    /// Returns whether some of its sums may lack parts without being marked, as in a signed chart.
+    #[doc(hidden)]
+    pub fn may_lack_marks(&self) -> bool {
+        self.incomplete_sums > 0 || self.warnings.iter().any(|it| it.is(WarningCode::CellsLeftOut))
     }
 
     /// Returns whether it leaves out no row that has a number, by its own account.
@@ -400,10 +412,29 @@ impl Chart {
     }
 }
 
+/// Returns the warnings that a chart needs where it is drawn without its table.
+fn warnings(marks: &Marks<'_>) -> Vec<Warning> {
+    if marks.how == How::Each {
+        return Vec::new();
+    }
+    let mut warnings: Vec<_> = about_masks(marks).chain(marks.plan.warnings.clone()).collect();
+
+    let has_incomplete = (0..marks.names.len()).any(|line| !marks.incomplete(line).is_empty());
+    if has_incomplete && !warnings.iter().any(|it| it.is(WarningCode::CellsLeftOut)) {
+        let message = say(
+            "Vissa summor saknar en del som andra perioder har.",
+            "Some sums lack a part that other periods have.",
+        );
+        warnings.push(Warning::from_code(WarningCode::CellsLeftOut, message));
+    }
+    warnings.truncate(CHART_FIXED_MAX);
+    warnings
+}
+
 /// Returns a warning for each column of labels in which some of the rows are masked.
 fn about_masks<'m>(marks: &'m Marks<'_>) -> impl Iterator<Item = Warning> + 'm {
     let plan = &marks.plan;
-    let named = [plan.along].into_iter().chain(plan.by).filter(|_| marks.how != How::Each);
+    let named = [plan.along].into_iter().chain(plan.by);
     named.filter_map(|cells| {
         let count = masked(cells, &plan.rows).count();
         let name = excerpt(cells.column.key());

@@ -123,7 +123,7 @@ pub fn cautions(
     rows: &RowSet,
 ) -> Result<Vec<Warning>, QueryError> {
     let scan = table.scan();
-    let warnings = group::cautions(table, &scan, request, &rows.0);
+    let warnings = group::cautions(&scan, request, &rows.0);
     scan.finish(warnings)
 }
 

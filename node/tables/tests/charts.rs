@@ -297,26 +297,28 @@ fn each_content_has_its_unit() {
 }
 
 #[test]
-fn a_sum_with_a_missing_part_is_a_gap() {
+fn a_sum_with_a_missing_part_is_marked() {
     for missing in ["..", ""] {
         let text = districts(|year, district| (year == 2023 && district == 5).then_some(missing));
         let chart = confirmed(&text, &[summed("Antal", "within_periods")]).default_chart().unwrap();
-        assert_eq!((chart.rows, chart.rows_without_number, chart.incomplete_sums), (16, 1, 1));
-        assert_eq!(chart.series[0].gaps, [1]);
-        assert_eq!(describe(Some(chart)), "Sum of Antal along År; all: 108 – 124");
+        assert_eq!((chart.rows, chart.rows_without_number), (23, 1));
+        assert_eq!(chart.series[0].incomplete, [1]);
+        assert_eq!(chart.warnings[0].code, "cells-left-out");
+        assert_eq!(describe(Some(chart)), "Sum of Antal along År; all: 108 100 124");
     }
 }
 
 #[test]
-fn a_ledger_skips_a_few_blank_amounts_and_counts_them() {
+fn a_ledger_skips_blank_amounts_and_counts_them() {
     let months = |cell: &'static str, count: u32| {
         let text = ledger(|month, invoice| (month == 2 && invoice < count).then_some(cell));
         let chart = confirmed(&text, &[summed("Belopp", "always")]).default_chart().unwrap();
+        assert_eq!(chart.series[0].incomplete, [1]);
         (chart.series[0].values[1], chart.rows_without_number)
     };
     assert_eq!(months("", 1), (Some(1_100.0), 1));
-    assert_eq!(months("", 2), (None, 2));
-    assert_eq!(months("..", 1), (None, 1));
+    assert_eq!(months("", 2), (Some(1_000.0), 2));
+    assert_eq!(months("..", 1), (Some(1_100.0), 1));
 }
 
 #[test]
@@ -559,12 +561,12 @@ fn a_sum_of_indicators_has_a_warning_whether_or_not_the_schema_is_confirmed() {
 }
 
 #[test]
-fn a_sum_with_an_absent_row_is_a_gap() {
+fn a_sum_with_an_absent_row_is_marked() {
     let text = districts(|_, _| None).replace("2023;Del 5;16\n", "");
     let within = confirmed(&text, &[summed("Antal", "within_periods")]).default_chart();
     for sums in [within, chart(&inferred(&text), &[], &sum_along("År"))] {
-        assert_eq!(sums.as_ref().unwrap().incomplete_sums, 1);
-        assert_eq!(describe(sums), "Sum of Antal along År; all: 108 – 124");
+        assert_eq!(sums.as_ref().unwrap().series[0].incomplete, [1]);
+        assert_eq!(describe(sums), "Sum of Antal along År; all: 108 100 124");
     }
     let ledger = confirmed(&text, &[summed("Antal", "always")]);
     assert_eq!(default(&ledger), "Sum of Antal along År; all: 108 100 124");

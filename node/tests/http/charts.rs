@@ -68,8 +68,9 @@ async fn a_caption_names_the_operation_the_filters_and_the_omissions() {
     let link =
         format!("/dataset/{id}/chart.png?lang=en&amp;_file=antal.csv&amp;Omr%C3%A5de__differs=Del");
     assert_has(&page, &["Sum of Antal by År", "Selection: Område ≠ Del 0.", ">728<", &link]);
-    assert_has(&page, &["missing values: 1.", "they are incomplete: 1.", "s1 dots"]);
-    assert!(!page.contains(">621<"), "the incomplete sum is a gap: {page}");
+    assert_has(&page, &["missing values: 1.", "Incomplete sums: 2023.", ">621<"]);
+    let numbers = format!("/dataset/{id}/chart.csv?lang=en&_how=sum&Omr%C3%A5de__differs=Del+0");
+    assert_has(&get(&node, &numbers).await.text(), &["2023,621,Sum of Antal (incomplete sum)"]);
 }
 
 #[tokio::test]

@@ -187,7 +187,7 @@ async fn a_table_that_does_not_fit_in_memory_has_a_page_and_the_compatible_apis(
     upload(&node, &id, "stor.csv", "text/csv", &large_table()).await;
     let table = format!("/dataset/{id}/table?lang=en");
     let all = page(&node, &format!("{table}&_after=3950")).await;
-    assert_has(&all, &[">4,000 rows</h2>", "3,951–4,000", "name=\"_how\""]);
+    assert_has(&all, &[">4,000 rows</h2>", "3,951–4,000", "Sum of Antal</option>"]);
     assert_eq!(all.matches("<figure").count(), 1, "a map, and no chart");
     assert!(all.contains("<figcaption>") && all.len() < 100_000, "{}", all.len());
     assert_has(&page(&node, &format!("{table}&Antal=7")).await, &["<figcaption>7 places"]);

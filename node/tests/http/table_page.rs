@@ -47,7 +47,7 @@ async fn numbers_are_found_as_the_page_shows_them() {
     ] {
         let page = get(&node, &format!("{dataset}/table?lang=sv&{query}")).await.text();
         assert!(page.contains(&format!("aria-live=\"polite\">{count}")), "{query}: {page}");
-        assert!(page.contains(&format!("&amp;{download}&amp;_format=json\"")), "{query}: {page}");
+        assert!(page.contains(&format!("&amp;{download}&amp;_complete=true\"")), "{query}: {page}");
     }
 }
 
@@ -107,7 +107,7 @@ async fn amounts_follow_the_language_and_codes_stay_codes() {
             assert!(page.contains("dtype={&quot;Kommunkod&quot;: str"), "{page}");
             let (_, top) = page.split_once("class=\"toolbar\"").unwrap();
             assert!(
-                top.contains("download=\"belopp.csv\"") || top.contains("_format=xlsx"),
+                top.contains("download=\"belopp.csv\"") || top.contains("/rows.xlsx?"),
                 "{top}"
             );
         }
@@ -132,5 +132,5 @@ async fn amounts_follow_the_language_and_codes_stay_codes() {
     let page = get(&node, &format!("{table}?{query}")).await.text();
     assert!(page.find(">Berga</td>").unwrap() < page.find(">Åby</td>").unwrap(), "{page}");
     assert!(page.contains("Columns shown: 2 of 6.") && !page.contains(">0114</td>"), "{page}");
-    assert!(page.contains("_sort_desc=Belopp&amp;_format=xlsx"), "{page}");
+    assert!(page.contains("_sort_desc=Belopp&amp;_complete=true\">Excel"), "{page}");
 }

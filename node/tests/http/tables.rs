@@ -347,7 +347,7 @@ async fn csv_for_spreadsheets_escapes_formulas_and_csv_for_programs_is_exact() {
     let page = get(&node, &format!("/dataset/{id}/table")).await.text();
     let links = page.split("href=\"").filter_map(|rest| rest.split('"').next());
     let mut downloads = Vec::new();
-    for link in links.filter(|link| link.contains("_format=csv")) {
+    for link in links.filter(|link| link.contains("/rows.csv?")) {
         downloads.push(get(&node, &link.replace("&amp;", "&")).await.text());
     }
     assert_eq!(downloads, [semicolon, comma]);

@@ -16,9 +16,10 @@ use axum::routing::get;
 use dela_http::app::App;
 use dela_http::error::{ApiError, Kind, Situation};
 use dela_http::request::table::ESCAPE_FORMULAS;
-use dela_http::request::{Segment, blocking, blocking_query};
+use dela_http::request::{Segment, blocking};
 use dela_http::response::attachment::attachment_disposition;
 use dela_http::response::conditional::Version;
+use dela_http::tables::urls::Extent;
 use dela_tables::{QueryError, spreadsheet_field};
 
 use self::source::Source;
@@ -103,10 +104,10 @@ async fn serve(
     let (media_type, disposition, body) = match form {
         Form::Csv => {
             let Some(rows) = quoted.figure()?.numbers(request.language) else {
-                return Ok(Redirect::temporary(
-                    &quoted.sheet.api("csv", &[(ESCAPE_FORMULAS, "true")]),
-                )
-                .into_response());
+                // The name of the file says if it is partial, as that of every figure does.
+                let extent = Extent::offered(quoted.sheet.table.is_partial());
+                let rows = quoted.sheet.download("csv", &[(ESCAPE_FORMULAS, "true")], extent);
+                return Ok(Redirect::temporary(&rows).into_response());
             };
             let line = |row: &Vec<String>| {
                 row.iter().map(|it| spreadsheet_field(it, ',')).collect::<Vec<_>>().join(",")
@@ -164,15 +165,9 @@ impl Quoted {
                 Box::pin(contents(app, &sheet, state, Purpose::Quote)).await?;
             let listing = listing.map_err(QueryError::Refused)?;
             let left_out = left_out_text(&frame, listing.left_out);
-            let queried = Arc::clone(&sheet);
-            let (picture, warnings) = blocking_query(move || {
-                let about_table = picture.table_warnings(&queried, &listing)?;
-                let warnings = [about_table, listing.warnings, picture.warnings.clone()].concat();
-                Ok::<_, QueryError>((picture, warnings))
-            })
-            .await?;
-            let warnings = warnings.iter().map(|it| reading::message(&frame, &it.message));
-            (sheet, picture, warnings.chain(left_out).collect())
+            let warnings = picture.warnings.iter().map(|it| reading::message(&frame, &it.message));
+            let cautions = warnings.chain(left_out).collect();
+            (sheet, picture, cautions)
         };
         let app = app.clone();
         blocking(move || {

@@ -3,7 +3,7 @@
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Redirect};
 use dela_core::query::{DatasetName, Index};
-use dela_core::tables::OpenTable;
+use dela_core::tables::{DefaultChart, OpenTable};
 use dela_http::app::App;
 use dela_http::error::ApiError;
 use dela_http::request::lists::search_request;
@@ -12,14 +12,13 @@ use dela_http::request::{Parameters, blocking, blocking_query};
 use dela_http::tables::sql::{link, take_query};
 use dela_http::url;
 use dela_protocol::api::SqlQuery;
-use dela_tables::QueryError;
 
 use crate::components::layout::Frame;
 use crate::components::map::MapState;
 use crate::page::{PageRequest, PageResult, respond, with_status};
 use crate::public::sql::{self, Candidate, Editor, PATH};
 use crate::public::table::Contents;
-use crate::public::table::picture::{Charting, Picture, Purpose};
+use crate::public::table::picture::{Picture, Purpose};
 use crate::public::table::sheet::TableView;
 use crate::table_page::frame_of;
 
@@ -44,8 +43,10 @@ pub(crate) async fn page(app: App, request: PageRequest) -> PageResult {
             Redirect::to(&link(PATH, &query, &[("lang", request.language.tag())])).into_response()
         );
     }
-    let (tables, frame) =
-        (Box::pin(app.sql_tables(&query, false)).await?, frame_of(&app, &request).await?);
+    let (tables, frame) = (
+        Box::pin(app.sql_tables(&query, parameters.conditions()?.needs_all_rows())).await?,
+        frame_of(&app, &request).await?,
+    );
     let (mut result, mut error) = (None, None);
     if !query.sql.trim().is_empty() {
         match Box::pin(app.run_sql(query.clone(), tables.clone())).await? {
@@ -71,12 +72,17 @@ fn view(
     frame: &Frame,
     table: OpenTable,
     parameters: TableRequest,
-) -> Result<(TableView, Contents), QueryError> {
+) -> Result<(TableView, Contents), ApiError> {
     let sheet = TableView::new(PATH.to_owned(), table, parameters, frame.language)?;
     let mut contents = Contents::new(&sheet, Purpose::Page)?;
     if let Ok(listing) = &contents.listing {
-        contents.picture =
-            Picture::new(&sheet, listing, MapState::default(), Charting::Computed, Purpose::Page)?;
+        contents.picture = Picture::new(
+            &sheet,
+            listing,
+            MapState::default(),
+            DefaultChart::Unknown,
+            Purpose::Page,
+        )?;
     }
     Ok((sheet, contents))
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use dela_catalogue::calendar::Day;
 use dela_core::query::DatasetName;
-use dela_core::tables::{Origin, Tables, Target};
+use dela_core::tables::{DefaultChart, TableError, Tables, Target};
 use dela_http::app::App;
 use dela_http::error::ApiError;
 use dela_http::request::table::EDITION;
@@ -14,17 +14,16 @@ use dela_http::response::conditional::Version;
 use dela_http::tables::cached::Subject;
 use dela_os::clock::now;
 use dela_protocol::id::FileId;
-use dela_tables::{QueryError, Wish};
+use dela_tables::{Query, Wish};
 use maud::html;
 
 use super::components::layout::{Frame, Masthead};
 use super::components::map::MapState;
-use super::components::visualisation::View;
 use super::page::{PageResult, PathId};
 use super::public::specification::{Tab, related};
 use super::public::table::grouping::Choice;
 use super::public::table::picker::Picked;
-use super::public::table::picture::{Charting, Picture, Purpose, is_small};
+use super::public::table::picture::{Picture, Purpose};
 use super::public::table::sheet::TableView;
 use super::public::table::{self, Contents};
 use super::{PageRequest, respond};
@@ -125,7 +124,7 @@ impl Opened {
         let (choice, picked) = (Choice::take(&mut question), Picked::take(&mut question));
         let state = MapState::take(&mut question)?;
         let sheet = if let Some(tab) = tab {
-            let source = app.combined(id).await?;
+            let source = app.combined_if(id, &question.conditions()?).await?;
             let path = tab.path(&source.specification);
             blocking_query(move || TableView::of_combined(source, path, question, language)).await?
         } else {
@@ -170,49 +169,28 @@ pub(super) async fn contents(
 ) -> Result<Contents, ApiError> {
     let queried = Arc::clone(sheet);
     let mut contents = blocking_query(move || Contents::new(&queried, purpose)).await?;
-    let (mut charting, mut is_slow) = (Charting::Computed, false);
-    if let Ok(listing) = &contents.listing
+    let is_slow = !sheet.table.is_small()
         && sheet.table.dataset().is_some()
-        && !is_small(&sheet.table)
-        && !listing.request.is_grouped()
-    {
-        // Paging and sorting do not change the chart.
-        let query = &listing.request.query;
-        let is_default = sheet.question.index() == 0
-            && query.filters.is_empty()
-            && query.search.trim().is_empty()
-            && sheet.chart.wish() == Wish::default();
-        if is_default {
-            charting = default_charting(app, sheet).await?;
-        }
-        let may_compute =
-            purpose == Purpose::Quote || sheet.chart.view().is_some_and(|it| it != View::Table);
-        is_slow = may_compute || matches!(charting, Charting::Computed);
-    }
-    let sheet = Arc::clone(sheet);
+        && contents.listing.as_ref().is_ok_and(|listing| !listing.request.is_grouped());
+
+    let (tables, sheet) = (app.tables.clone(), Arc::clone(sheet));
+    let is_newest = sheet.question.edition()?.is_none();
     let draw = move || {
         if let Ok(listing) = &contents.listing {
-            contents.picture = Picture::new(&sheet, listing, state, charting, purpose)?;
+            let mut default = DefaultChart::Unknown;
+            if is_slow && has_default_chart(&sheet, &listing.request.query) {
+                default = tables.default_chart(&sheet.table, is_newest)?;
+            }
+            contents.picture = Picture::new(&sheet, listing, state, default, purpose)?;
         }
-        Ok::<_, QueryError>(contents)
+        Ok::<_, TableError>(contents)
     };
     if is_slow { blocking_chart(draw).await } else { blocking_query(draw).await }
 }
 
-/// Returns the default chart of a large table if it is known, which saves a pass over its rows.
-async fn default_charting(app: &App, sheet: &TableView) -> Result<Charting, ApiError> {
-    let tables = app.tables.clone();
-    let is_newest = sheet.question.edition()?.is_none();
-    let known = match sheet.table.origin().clone() {
-        Origin::Edition(shared, _) => {
-            // Only the newest edition has a signed chart.
-            let schema = blocking(move || tables.schema(&shared)).await?;
-            schema.map(|schema| schema.chart).filter(|chart| is_newest || chart.is_some())
-        }
-        Origin::MultiFile(merged) => {
-            Some(blocking_chart(move || merged.default_chart().map(Option::<&_>::cloned)).await?)
-        }
-        Origin::Combined(_) | Origin::Sql(_) => None,
-    };
-    Ok(known.map_or(Charting::Computed, |chart| Charting::Signed(chart.map(Box::new))))
+/// Returns whether a page has the chart of all rows, which paging and sorting do not change.
+fn has_default_chart(sheet: &TableView, query: &Query) -> bool {
+    query.filters.is_empty()
+        && query.search.trim().is_empty()
+        && sheet.chart.wish() == Wish::default()
 }

@@ -31,6 +31,15 @@ impl Periods {
         self.0.values().flat_map(DaySet::ranges).collect()
     }
 
+    /// Returns whether a publisher covers all of some days. For any other name, every publisher must.
+    pub fn covers(&self, name: Option<&str>, days: DayRange) -> bool {
+        let has_all = |own: &DaySet| DaySet::from(days).without(own).is_empty();
+        match name.and_then(|name| self.0.get(name)) {
+            Some(own) => has_all(own),
+            None => !self.0.is_empty() && self.0.values().all(has_all),
+        }
+    }
+
     /// Returns whether two publishers cover different days. Unknown days differ from known ones.
     pub fn differ(&self) -> bool {
         let first = self.0.values().next();

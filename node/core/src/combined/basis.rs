@@ -38,6 +38,10 @@ impl CombinedTable {
         }
         basis.warnings.extend(warnings::about_absence(self, &tally.scope));
         basis.warnings.extend(self.about_rows(&files, &tally));
+        // Rows that are also in another file may mean that a file is there twice.
+        if !tally.files.iter().any(|file| file.repeats.contains_key(&Repeat::AtPublisher)) {
+            basis.note_few_repeats(&tally);
+        }
         let met = files.iter().zip(&tally.files).filter(|(_, counts)| counts.selected > 0);
         let mut met: Vec<_> = met.map(|(file, _)| &file.participant).collect();
         met.dedup_by_key(|participant| participant.named);

@@ -11,10 +11,11 @@ use dela_tables::schema::Summing;
 use dela_tables::specification::PopulationTable;
 use dela_tables::specification::columns::PUBLISHER;
 use dela_tables::{
-    Aggregate, Field, Function, GroupBy, QueryError, Refusal, Request, TableFile, Warning,
-    WarningCode, plain_cell,
+    Aggregate, Field, Function, GroupBy, QueryError, Refusal, Request, Warning, WarningCode,
+    plain_cell,
 };
 
+use super::OpenTable;
 use super::population::Population;
 use crate::basis::Basis;
 use crate::basis::messages::{naming, sentence};
@@ -64,7 +65,7 @@ pub struct Method {
     /// The choice of the population table, its column and its rows.
     pub chosen: PopulationTable,
     /// That table, if it is needed and available.
-    pub population: Option<TableFile>,
+    pub population: Option<OpenTable>,
 }
 
 impl Method {

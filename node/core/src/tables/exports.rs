@@ -7,6 +7,7 @@ use std::sync::Arc;
 use dela_files::{CheckedFile, Draft, Files};
 use dela_protocol::id::FileId;
 
+use super::{OpenTable, Origin};
 use crate::combined::CombinedTable;
 
 /// An export up to this size is verified whole before a response starts, so that damage costs no
@@ -23,6 +24,15 @@ pub enum Exports {
 }
 
 impl Exports {
+    /// Returns the place for a table that is merged from several files.
+    pub fn of_merged(table: &OpenTable) -> Option<Self> {
+        match &table.origin {
+            Origin::Combined(combined) => Some(Self::Combined(Arc::clone(combined))),
+            Origin::MultiFile(merged) => Some(Self::Combined(Arc::clone(merged))),
+            Origin::Edition(..) | Origin::Sql(_) => None,
+        }
+    }
+
     /// Opens an export, unless it must be written.
     pub fn find(&self, key: &blake3::Hash) -> Option<CheckedFile> {
         let path = match self {

@@ -1,25 +1,25 @@
-//! An open table, of one edition or combined from many, and the results of queries on it.
+//! An open table, of one edition or merged from many, with the facts that do not depend on a request.
+//!
+//! Invariant: its cells are private. They are read through [`OpenTable::answer`].
+
+use std::sync::Arc;
+
+use dela_protocol::api::SqlTable;
+use dela_protocol::id::{EntityId, FileId};
+use dela_tables::basis::Tally;
+use dela_tables::schema::TableSchema;
+use dela_tables::{Field, QueryError, Request, Table, TableFile, Unanswerable, WarningCode};
+use serde_json::json;
 
 use super::selection::Notices;
 use super::sql::SqlOrigin;
-use crate::query::upload_names::name_from_title;
-use core::ops::Deref;
-use std::sync::Arc;
-
-use dela_protocol::id::{EntityId, FileId};
-use dela_tables::basis::Tally;
-use dela_tables::{
-    Aggregate, Cursor, Function, QueryError, Request, TableFile, Warning, WarningCode,
-};
-use serde_json::json;
-
 use super::{Selection, TableError};
 use crate::basis::Basis;
-use crate::combined::{Absence, CombinedTable, MergedFiles};
+use crate::combined::{CombinedTable, MergedFiles};
 use crate::publish::storage::edition_files::SharedEdition;
-use crate::query::gaps::GapReason;
+use crate::query::upload_names::name_from_title;
 
-/// The origin of a table's rows.
+/// The origin of a table's rows. An interface needs it only to describe the sources.
 #[derive(Debug, Clone)]
 pub enum Origin {
     /// An edition of a dataset's file, and the index of the table in it.
@@ -32,45 +32,15 @@ pub enum Origin {
     Sql(Arc<SqlOrigin>),
 }
 
-/// A stored table with its origin. It dereferences to the table, for its columns and schema.
+/// A stored table with its origin.
 #[derive(Debug, Clone)]
 pub struct OpenTable {
-    origin: Origin,
-    file: TableFile,
+    pub(super) origin: Origin,
+    pub(super) file: TableFile,
     /// See [`Selection::name`].
     link_name: Option<String>,
     /// See [`Selection::notices`].
-    notices: Notices,
-}
-
-/// The result of a query.
-#[derive(Debug)]
-#[non_exhaustive]
-pub struct Rows {
-    /// The rows or groups, with the warnings about the table and the aggregates.
-    pub cursor: Cursor,
-    /// The rows that it rests on, with the warnings about them and their sources.
-    pub basis: Basis,
-}
-
-impl Rows {
-    /// Returns all warnings about the result.
-    pub fn warnings(&self) -> Vec<Warning> {
-        [&self.basis.warnings, self.cursor.warnings()].concat()
-    }
-
-    /// Returns the doubts that the result states only in its basis.
-    pub fn notes(&self) -> Vec<Warning> {
-        [&self.basis.notes, self.cursor.notes()].concat()
-    }
-}
-
-impl Deref for OpenTable {
-    type Target = TableFile;
-
-    fn deref(&self) -> &TableFile {
-        &self.file
-    }
+    pub(super) notices: Notices,
 }
 
 impl From<Arc<CombinedTable>> for OpenTable {
@@ -100,6 +70,45 @@ impl OpenTable {
         Self::new(file, Origin::Sql(origin.into()))
     }
 
+    /// Opens a table that has no source, for tests and fuzzers.
+    #[doc(hidden)]
+    pub fn detached(file: TableFile) -> Self {
+        Self::of_sql(SqlOrigin::default(), file)
+    }
+
+    /// Returns its title, columns and warnings, without any cells.
+    pub fn outline(&self) -> &Table {
+        self.file.outline()
+    }
+
+    /// Returns its schema.
+    pub fn schema(&self) -> &TableSchema {
+        self.file.schema()
+    }
+
+    /// Returns its columns.
+    pub fn fields(&self) -> &[Field] {
+        self.file.fields()
+    }
+
+    /// Finds a column by its name.
+    pub fn field(&self, name: &str) -> Option<&Field> {
+        self.file.field(name)
+    }
+
+    /// Returns the number of its rows.
+    pub fn rows(&self) -> usize {
+        self.file.rows()
+    }
+
+    /// Parses the parameters of a URL.
+    pub fn request<'a>(
+        &self,
+        parameters: impl IntoIterator<Item = (&'a str, &'a str)>,
+    ) -> Result<Request, Unanswerable> {
+        self.file.request(parameters)
+    }
+
     /// Adds how it was selected, so that every result has those warnings.
     #[must_use]
     pub fn selected_as(self, selection: Selection) -> Self {
@@ -118,6 +127,59 @@ impl OpenTable {
             Origin::MultiFile(merged) => Some(merged.description().named.dataset),
             Origin::Combined(_) | Origin::Sql(_) => None,
         }
+    }
+
+    /// Returns the table of a specification, if it is one.
+    pub const fn combined(&self) -> Option<&Arc<CombinedTable>> {
+        if let Origin::Combined(combined) = &self.origin { Some(combined) } else { None }
+    }
+
+    /// Returns its edition, if it is one file.
+    pub fn edition(&self) -> Option<&SharedEdition> {
+        if let Origin::Edition(shared, _) = &self.origin { Some(shared) } else { None }
+    }
+
+    /// Returns the query whose result it is, if it is one.
+    pub fn sql(&self) -> Option<&SqlOrigin> {
+        if let Origin::Sql(sql) = &self.origin { Some(sql) } else { None }
+    }
+
+    /// Returns whether it has the rows of several files, whose values it writes in one notation.
+    pub const fn is_merged(&self) -> bool {
+        matches!(self.origin, Origin::MultiFile(_) | Origin::Combined(_))
+    }
+
+    /// Returns the name of its file, multi-file table or specification, unless nobody has given it one.
+    pub fn name(&self) -> Option<&str> {
+        match &self.origin {
+            Origin::Edition(shared, _) => Some(&shared.name),
+            Origin::MultiFile(merged) => {
+                merged.description().is_stated().then_some(&merged.description().name)
+            }
+            Origin::Combined(combined) => Some(&combined.specification.title),
+            Origin::Sql(_) => Some("SQL"),
+        }
+    }
+
+    /// Returns how an SQL query names it, and its later editions. A result of SQL has no name.
+    pub fn as_sql_table(&self) -> Option<SqlTable> {
+        let mut named = SqlTable::default();
+        named.dataset = self.dataset().map(|id| id.to_string());
+        named.file = self.link_name().map(str::to_owned);
+        match &self.origin {
+            Origin::Edition(_, index @ 1..) => named.table = u16::try_from(*index).ok(),
+            Origin::Edition(..) | Origin::MultiFile(_) => {}
+            Origin::Combined(combined) => {
+                named.specification = Some(combined.specification.id.to_string());
+            }
+            Origin::Sql(_) => return None,
+        }
+        Some(named)
+    }
+
+    /// Writes a request as SQL, in which the table has this name.
+    pub fn statement(&self, name: &str, request: &Request) -> String {
+        dela_tables::sql::statement(&self.file, name, request)
     }
 
     /// Returns the name and the edition of its file or multi-file table.
@@ -154,22 +216,21 @@ impl OpenTable {
         format!("{:.32}", blake3::hash(inputs.to_string().as_bytes()).to_hex().as_str())
     }
 
-    /// Fails if a version is requested, and the table has another.
-    pub fn require_version(&self, requested: Option<String>) -> Result<(), TableError> {
-        match requested.filter(|requested| !requested.eq_ignore_ascii_case(&self.version())) {
-            Some(requested) => Err(TableError::OtherVersion { current: self.version(), requested }),
-            None => Ok(()),
-        }
-    }
-
-    /// Fails if it is a multi-file table that lacks rows of its files.
-    pub fn require_all_files(&self) -> Result<(), TableError> {
-        match &self.origin {
-            Origin::MultiFile(merged) if merged.is_partial() => {
-                Err(TableError::of_missing_files(merged))
+    /// Returns a hash of everything that its answers depend on, besides their requests. The result of
+    /// SQL has none, because it may depend on the time.
+    pub fn fingerprint(&self) -> Option<blake3::Hash> {
+        let sources = match &self.origin {
+            Origin::Edition(shared, _) => {
+                json!([shared.name, self.version(), self.outline().warnings()])
             }
-            _ => Ok(()),
-        }
+            Origin::MultiFile(merged) => {
+                json!([merged.description().name, merged.fingerprint().to_string()])
+            }
+            Origin::Combined(combined) => json!(combined.fingerprint().to_string()),
+            Origin::Sql(_) => return None,
+        };
+        // Another file changes the warnings, although the rows stay the same.
+        Some(blake3::hash(json!([sources, self.notices.to_vec()]).to_string().as_bytes()))
     }
 
     /// Returns the URL parameters that keep a later request on the same rows.
@@ -189,39 +250,6 @@ impl OpenTable {
         pins
     }
 
-    /// Filters, sorts, groups and aggregates the rows. It reads the disk.
-    pub fn query(&self, request: &Request) -> Result<Rows, QueryError> {
-        if !self.is_tallied(request) {
-            return Ok(Rows { cursor: self.file.run(request)?, basis: self.basis(request)? });
-        }
-        let (cursor, tally) = self.file.run_tallied(request)?;
-        Ok(Rows { cursor, basis: self.basis_of(tally)? })
-    }
-
-    fn is_tallied(&self, request: &Request) -> bool {
-        match &self.origin {
-            Origin::Combined(_) => true,
-            // The tally shows which of the warnings about its files concern these rows.
-            Origin::MultiFile(merged) if !merged.warnings.is_empty() => true,
-            // A list that is filtered by a masked column may lack rows.
-            _ if self.is_redacted() && selects_rows(request) => true,
-            _ => !request.aggregates.is_empty(),
-        }
-    }
-
-    fn is_redacted(&self) -> bool {
-        self.file.outline().warnings().iter().any(|warning| warning.is(WarningCode::Redacted))
-    }
-
-    /// Returns [`Rows::basis`] without grouping the rows. It reads the disk.
-    pub fn basis(&self, request: &Request) -> Result<Basis, QueryError> {
-        match &self.origin {
-            Origin::Sql(sql) => Ok(sql.basis.clone()),
-            _ if self.is_tallied(request) => self.basis_of(self.file.tally(request)?.1),
-            _ => Ok(Basis { warnings: self.notices.to_vec(), ..Basis::default() }),
-        }
-    }
-
     pub(super) fn basis_of(&self, tally: Tally) -> Result<Basis, QueryError> {
         let mut basis = match &self.origin {
             Origin::Edition(..) => Basis::of_file(&self.file, &tally)?,
@@ -233,23 +261,13 @@ impl OpenTable {
         Ok(basis)
     }
 
-    /// Returns the error for a strict request, if its result or a sum of its rows has a warning. It
-    /// reads the disk.
-    pub fn doubt(&self, request: &Request) -> Result<Option<TableError>, QueryError> {
-        let mut rows = self.query(request)?;
-        if request.aggregates.is_empty() && matches!(self.origin, Origin::Combined(_)) {
-            let mut counted = request.clone();
-            counted.aggregates.push(Aggregate::new("", Function::Count));
-            rows.basis = self.basis(&counted)?;
-        }
-        Ok(TableError::of_doubts(&[rows.warnings(), rows.notes()].concat()))
-    }
-
     /// Returns whether the table is known to lack rows of its sources.
     pub fn is_partial(&self) -> bool {
         match &self.origin {
             Origin::Edition(..) => {
-                self.file.outline().warnings().iter().any(|it| it.is(WarningCode::PartialTable))
+                let outline = self.file.outline();
+                !outline.is_whole()
+                    || outline.warnings().iter().any(|it| it.is(WarningCode::PartialTable))
             }
             Origin::MultiFile(merged) => merged.is_partial(),
             Origin::Combined(combined) => combined.is_partial(),
@@ -258,7 +276,7 @@ impl OpenTable {
     }
 
     /// Returns the total size of the files that the rows come from.
-    pub fn source_bytes(&self) -> u64 {
+    pub(super) fn source_bytes(&self) -> u64 {
         match &self.origin {
             Origin::Edition(shared, _) => shared.edition.bytes,
             Origin::MultiFile(merged) => merged.description().bytes,
@@ -280,78 +298,5 @@ impl OpenTable {
             Origin::Combined(combined) => name_from_title(&combined.specification.title),
         };
         if self.is_partial() { format!("{stem}-partial") } else { stem }
-    }
-}
-
-fn selects_rows(request: &Request) -> bool {
-    !request.query.filters.is_empty()
-        || !request.query.search.is_empty()
-        || !request.groups.is_empty()
-}
-
-impl TableError {
-    fn of_missing_files(merged: &MergedFiles) -> Self {
-        if merged.lacks(Absence::Pending) {
-            return Self::Pending;
-        }
-        let partial = merged.warnings.iter().filter(|warning| warning.is(WarningCode::Partial));
-        Self::MissingFiles {
-            message: partial.map(|warning| &*warning.message.english).collect::<Vec<_>>().join(" "),
-            is_temporary: merged.missing.iter().any(|missing| missing.reason.is_temporary()),
-        }
-    }
-
-    /// Returns the error for a strict request whose result has these warnings, if any is a doubt.
-    pub fn of_doubts(warnings: &[Warning]) -> Option<Self> {
-        const HARMLESS: [WarningCode; 5] = [
-            WarningCode::CountedOnce,
-            WarningCode::FilesUnconfirmed,
-            WarningCode::OtherTables,
-            WarningCode::SeveralLicences,
-            WarningCode::NoLicence,
-        ];
-        let doubts = warnings.iter().filter(|warning| !warning.is_any_of(&HARMLESS));
-        let doubts: Vec<_> = doubts
-            .map(|warning| format!("{} ({})", warning.message.english, warning.code))
-            .collect();
-        (!doubts.is_empty()).then(|| Self::Doubtful(doubts.join(" ")))
-    }
-}
-
-/// The conditions that a client sets for a combined table.
-#[derive(Debug, Default)]
-pub struct Conditions {
-    /// Whether the table must have the rows of all participants.
-    pub is_complete: bool,
-    /// The version that the table must have.
-    pub version: Option<String>,
-}
-
-impl Conditions {
-    /// Fails unless the table meets the conditions.
-    pub fn check(&self, combined: &CombinedTable) -> Result<(), TableError> {
-        let other = self.version.clone().filter(|it| !it.eq_ignore_ascii_case(&combined.version));
-        if other.is_none()
-            && !(self.is_complete && (combined.is_partial() || combined.as_of.is_some()))
-        {
-            return Ok(());
-        }
-        let is_catching_up = combined.gaps.iter().any(|gap| gap.reason == GapReason::CatchingUp);
-        if is_catching_up
-            || (self.is_complete && combined.as_of.is_some())
-            || combined.lacks(Absence::Pending)
-        {
-            return Err(TableError::Pending);
-        }
-        if let Some(requested) = other {
-            return Err(TableError::OtherVersion { current: combined.version.clone(), requested });
-        }
-        let warning = combined.warnings.iter().find(|warning| warning.is(WarningCode::Partial));
-        Err(TableError::Partial {
-            specification: combined.specification.id,
-            message: warning.map(|warning| warning.message.english.clone()).unwrap_or_default(),
-            is_temporary: !combined.gaps.is_empty()
-                || combined.missing.iter().any(|missing| missing.reason.is_temporary()),
-        })
     }
 }

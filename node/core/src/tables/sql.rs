@@ -3,12 +3,12 @@
 //! Invariant: a query reads only tables that were opened as for any other request.
 
 use dela_os::subprocess::{Limits, descriptors};
-use dela_protocol::api::{CombinedEdition, DataOrigin, SqlQuery, SqlSource};
+use dela_protocol::api::{CombinedEdition, DataOrigin, PublisherBasis, SqlQuery, SqlSource};
 use dela_protocol::dcat::Text;
 use dela_protocol::id::FileId;
-use dela_tables::WarningCode;
+use dela_tables::basis::Tally;
 use dela_tables::sql::{Report, SqlError};
-use dela_tables::{QueryError, TableFile};
+use dela_tables::{QueryError, TableFile, Warning, WarningCode};
 use serde::{Deserialize, Serialize};
 
 use super::{OpenTable, Origin, Tables};
@@ -50,7 +50,7 @@ impl Default for SqlSettings {
 }
 
 /// The origin of the result of a query.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 #[non_exhaustive]
 pub struct SqlOrigin {
     /// The query.
@@ -140,59 +140,72 @@ impl SqlSettings {
 
 /// Returns the basis of a query's result, with all its warnings. It reads the disk.
 pub fn basis(tables: &[(String, OpenTable)], report: &Report) -> Result<Basis, QueryError> {
-    let about = |table| {
-        report
-            .warnings
-            .iter()
-            .filter(move |(own, _)| *own == table)
-            .map(|(_, warning)| warning.clone())
-    };
-    let mut all = Basis { warnings: about(None).collect(), ..Basis::default() };
+    let mut all = Basis { warnings: reported(report, None), ..Basis::default() };
     for (index, (name, table)) in tables.iter().enumerate() {
-        let mut warnings: Vec<_> = about(Some(index)).collect();
-        let mut uses = Vec::new();
-        for (_, tally) in report.tallies.iter().filter(|(own, _)| *own == index) {
-            let basis = table.basis_of(tally.clone())?;
-            warnings.extend(basis.warnings.into_iter().chain(basis.notes));
-            if !uses.contains(&basis.publishers) {
-                uses.push(basis.publishers);
-            }
+        let mut own = basis_of_table(table, index, report)?;
+        for publisher in &mut own.publishers {
+            publisher.table = Some(name.clone());
         }
-        for (number, publishers) in (1..).zip(uses) {
-            for mut publisher in publishers {
-                publisher.table =
-                    Some(if number == 1 { name.clone() } else { format!("{name} ({number})") });
-                all.publishers.push(publisher);
-            }
-        }
-        warnings.extend(table.notices().to_vec());
-        let used = report.columns.iter().filter(|(own, _)| *own == index);
-        let is_list = report
-            .tallies
-            .iter()
-            .all(|(own, tally)| *own != index || !(tally.has_totals || tally.has_averages));
-        let mut about_table = table.warnings_about(used.map(|(_, key)| key.as_str()), is_list)?;
-        // A sum has a warning of its own, if it includes that row.
-        let is_added = report
-            .tallies
-            .iter()
-            .any(|(own, tally)| *own == index && (tally.summed.is_some() || tally.has_averages));
-        about_table.retain(|warning| !(is_added && warning.is(WarningCode::TotalRow)));
-        // The query itself reports the odd cells in its rows, as `odd-cells-null`.
-        about_table.retain(|warning| !warning.is(WarningCode::OddCells));
-        warnings.extend(about_table);
-        for mut warning in warnings {
-            if tables.len() > 1 {
-                for text in [&mut warning.message.swedish, &mut warning.message.english] {
-                    *text = format!("{name}: {text}");
-                }
-            }
-            if !all.warnings.contains(&warning) {
-                all.warnings.push(warning);
-            }
-        }
+        all.publishers.append(&mut own.publishers);
+
+        let prefix = if tables.len() > 1 { format!("{name}: ") } else { String::new() };
+        add_new(&mut all.warnings, own.warnings, &prefix);
+        add_new(&mut all.notes, own.notes, &prefix);
     }
     Ok(all.set_notes_apart())
+}
+
+/// Returns the worker's warnings about one of the tables, or else about the whole query.
+fn reported(report: &Report, table: Option<usize>) -> Vec<Warning> {
+    let own = report.warnings.iter().filter(|(own, _)| *own == table);
+    own.map(|(_, warning)| warning.clone()).collect()
+}
+
+fn basis_of_table(table: &OpenTable, index: usize, report: &Report) -> Result<Basis, QueryError> {
+    let tallies = report.tallies.iter().filter(|(own, _)| *own == index);
+    let tallies: Vec<&Tally> = tallies.map(|(_, tally)| tally).collect();
+
+    let mut basis = Basis { warnings: reported(report, Some(index)), ..Basis::default() };
+    for tally in &tallies {
+        let of_use = table.basis_of((*tally).clone())?;
+        basis.warnings.extend(of_use.warnings);
+        basis.notes.extend(of_use.notes);
+        keep_widest(&mut basis.publishers, of_use.publishers);
+    }
+    basis.warnings.extend(table.notices().to_vec());
+
+    let used = report.columns.iter().filter(|(own, _)| *own == index);
+    let is_list = tallies.iter().all(|tally| !tally.has_totals && !tally.has_averages);
+    let is_added = tallies.iter().any(|tally| tally.summed.is_some() || tally.has_averages);
+    let mut about_table = table.file.warnings_about(used.map(|(_, key)| key.as_str()), is_list)?;
+    // A sum has a warning of its own, if it includes that row.
+    about_table.retain(|warning| !(is_added && warning.is(WarningCode::TotalRow)));
+    // The query itself reports the odd cells in its rows, as `odd-cells-null`.
+    about_table.retain(|warning| !warning.is(WarningCode::OddCells));
+    basis.warnings.extend(about_table);
+    Ok(basis)
+}
+
+/// Keeps for each publisher the use that has most rows. The uses of one table overlap, so their sum
+/// would count rows twice.
+fn keep_widest(known: &mut Vec<PublisherBasis>, more: Vec<PublisherBasis>) {
+    for new in more {
+        match known.iter_mut().find(|old| old.publisher == new.publisher) {
+            Some(old) if old.used < new.used => *old = new,
+            Some(_) => {}
+            None => known.push(new),
+        }
+    }
+}
+
+fn add_new(known: &mut Vec<Warning>, more: Vec<Warning>, prefix: &str) {
+    for mut warning in more {
+        warning.message.swedish.insert_str(0, prefix);
+        warning.message.english.insert_str(0, prefix);
+        if !known.contains(&warning) {
+            known.push(warning);
+        }
+    }
 }
 
 impl Tables {
@@ -208,7 +221,7 @@ impl Tables {
             memory_bytes: settings.memory_bytes,
             processor_seconds: u64::from(settings.seconds.max(1)) + rows / ROWS_PER_SECOND,
         };
-        let files = tables.iter().map(|(name, table)| (name.clone(), TableFile::clone(table)));
+        let files = tables.iter().map(|(name, table)| (name.clone(), table.file.clone()));
         self.files.publisher.readers().sql(sql, files.collect(), limits).await
     }
 
@@ -276,7 +289,7 @@ impl Tables {
                 Text::in_languages(&it.title, &["sv", "en"])
                     .unwrap_or(&it.iri)
                     .clone_into(&mut source.title);
-                source.rows.partial = table.is_partial() || !table.outline().is_whole();
+                source.rows.partial = table.is_partial();
                 (source.rows.version, source.rows.editions, source.rows.licences) =
                     (shared.edition.file.to_string(), vec![edition], it.licences);
             }

@@ -13,20 +13,19 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderName, HeaderValue};
 use axum::response::Response;
 use dela_core::combined::CombinedTable;
-use dela_core::tables::Conditions;
 use dela_tables::specification::columns;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::rows;
 use super::rows::page::CombinedRowPage;
-use super::rows::{ConditionParameters, FormatParameters, RowOptions, RowParameters};
+use super::rows::{FormatParameters, RowOptions, RowParameters, SourceParameters};
 use crate::app::App;
 use crate::error::{ApiError, ApiResult};
 use crate::public_url::PublicAddress;
 use crate::request::Segment;
 use crate::request::openapi::SpecificationPath;
-use crate::request::table::{TableRequest, VERSION};
+use crate::request::table::TableRequest;
 use crate::response::openapi::{
     CsvTable, GeoJsonTable, MatchingRows, NotModified, ParquetTable, WorkbookTable,
 };
@@ -34,10 +33,7 @@ use crate::tables::combined_path;
 use crate::tables::comparison::COMPARED_AS;
 use crate::url;
 
-/// The parameter that requests an error instead of a partial result.
-pub(super) const COMPLETE: &str = "_complete";
-
-pub(super) const PARTIAL_HEADER: HeaderName = HeaderName::from_static("x-table-partial");
+const PARTIAL_HEADER: HeaderName = HeaderName::from_static("x-table-partial");
 const VERSION_HEADER: HeaderName = HeaderName::from_static("x-table-version");
 const MISSING_HEADER: HeaderName = HeaderName::from_static("x-table-missing");
 const LICENCES_HEADER: HeaderName = HeaderName::from_static("x-table-licences");
@@ -60,25 +56,23 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
         .routes(routes!(comparison::comparison))
 }
 
-/// Removes the conditions from a query, and rejects the parameters that choose a file.
-fn take_conditions(question: &mut TableRequest, is_strict: bool) -> ApiResult<Conditions> {
+/// Rejects the parameters that choose a file.
+fn refuse_file_parameters(question: &mut TableRequest) -> ApiResult<()> {
     let edition = question.take("_edition").filter(|edition| !edition.is_empty());
     if question.file.is_some() || question.index() > 0 || edition.is_some() {
         let detail = "_file, _table and _edition do not apply to a combined table";
         let hint = format!("filter by {} or {} instead", columns::FILE, columns::EDITION);
         return Err(ApiError::bad_request(detail, hint));
     }
-    question.options(|given| {
-        let is_complete = given.flag(COMPLETE)? || is_strict;
-        Ok(Conditions { is_complete, version: given.one(VERSION)? })
-    })
+    Ok(())
 }
 
 /// Adds the headers that every format has, since CSV and JSON Lines have no place for these facts.
 fn describe(combined: &CombinedTable, here: &PublicAddress, headers: &mut HeaderMap) {
     let coverage = here.of(&combined_path(combined, "coverage"));
+    let is_partial = if combined.is_partial() { "true" } else { "false" };
+    headers.insert(PARTIAL_HEADER, HeaderValue::from_static(is_partial));
     for (name, value) in [
-        (PARTIAL_HEADER, combined.is_partial().to_string()),
         (VERSION_HEADER, combined.version.clone()),
         (MISSING_HEADER, combined.missing.len().to_string()),
         (LICENCES_HEADER, licence_list(&combined.licences())),
@@ -121,7 +115,7 @@ fn licence_list(licences: &[String]) -> String {
     path = "/api/v1/specifications/{id}/rows",
     operation_id = "combined_rows",
     tag = "specifications",
-    params(SpecificationPath, RowParameters, FormatParameters, ConditionParameters),
+    params(SpecificationPath, RowParameters, FormatParameters, SourceParameters),
     responses(CombinedRows)
 )]
 pub(crate) async fn combined_rows(
@@ -135,8 +129,8 @@ pub(crate) async fn combined_rows(
         let hint = "replace /rows with /comparison in the URL, and name the aggregate in _measure";
         return Err(ApiError::bad_request("_as applies only to a comparison", hint));
     }
-    let conditions = take_conditions(&mut question, options.is_strict)?;
-    let combined = app.combined_if(&id, &conditions).await?;
+    refuse_file_parameters(&mut question)?;
+    let combined = app.combined_if(&id, &question.conditions()?).await?;
     let found = Arc::clone(&combined).into();
     let mut response = Box::pin(rows::respond(app, found, question, options, &here, parts)).await?;
     describe(&combined, &here, response.headers_mut());
@@ -153,7 +147,7 @@ pub(crate) async fn combined_rows(
     path = "/api/v1/specifications/{id}/rows.parquet",
     operation_id = "combined_rows_parquet",
     tag = "specifications",
-    params(SpecificationPath, RowParameters, ConditionParameters),
+    params(SpecificationPath, RowParameters, SourceParameters),
     responses(ParquetTable)
 )]
 async fn combined_parquet(
@@ -174,7 +168,7 @@ async fn combined_parquet(
     path = "/api/v1/specifications/{id}/rows.csv",
     operation_id = "combined_rows_csv",
     tag = "specifications",
-    params(SpecificationPath, RowParameters, ConditionParameters),
+    params(SpecificationPath, RowParameters, SourceParameters),
     responses(CsvTable)
 )]
 async fn combined_csv(
@@ -195,7 +189,7 @@ async fn combined_csv(
     path = "/api/v1/specifications/{id}/rows.geojson",
     operation_id = "combined_rows_geojson",
     tag = "specifications",
-    params(SpecificationPath, RowParameters, ConditionParameters),
+    params(SpecificationPath, RowParameters, SourceParameters),
     responses(GeoJsonTable)
 )]
 async fn combined_geojson(
@@ -216,7 +210,7 @@ async fn combined_geojson(
     path = "/api/v1/specifications/{id}/rows.json",
     operation_id = "combined_rows_json",
     tag = "specifications",
-    params(SpecificationPath, RowParameters, ConditionParameters),
+    params(SpecificationPath, RowParameters, SourceParameters),
     responses((status = 200, body = CombinedRowPage, description = "The matching rows"), NotModified)
 )]
 async fn combined_json(
@@ -236,7 +230,7 @@ async fn combined_json(
     path = "/api/v1/specifications/{id}/rows.xlsx",
     operation_id = "combined_rows_xlsx",
     tag = "specifications",
-    params(SpecificationPath, RowParameters, ConditionParameters),
+    params(SpecificationPath, RowParameters, SourceParameters),
     responses(WorkbookTable)
 )]
 async fn combined_xlsx(

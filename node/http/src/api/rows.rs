@@ -16,7 +16,7 @@ use utoipa_axum::routes;
 pub(crate) use self::options::{RowOptions, SHORT};
 use self::page::RowPage;
 pub(crate) use self::parameters::{
-    ConditionParameters, FormatParameters, RowParameters, TableParameters,
+    FormatParameters, RowParameters, SourceParameters, TableParameters,
 };
 pub(crate) use self::response::respond;
 use crate::app::App;

@@ -178,7 +178,7 @@ pub(crate) async fn get(
     question.allow_only(&["_edition"])?;
     let table =
         app.open(app.select(id.parse::<DatasetName>()?, &question, Tables::select).await?).await?;
-    blocking_query(move || exchange::export_stored(&table).map(Json)).await
+    blocking_query(move || table.table_schema().map(Json)).await
 }
 
 /// Confirm or correct the schema of a dataset's table

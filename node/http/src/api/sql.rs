@@ -6,7 +6,6 @@ use axum::response::Response;
 use dela_protocol::api::SqlQuery;
 use utoipa::IntoParams;
 
-use super::combined::{COMPLETE, PARTIAL_HEADER};
 use super::rows::page::SqlResult;
 use super::rows::{self, RowOptions};
 use crate::app::App;
@@ -15,7 +14,6 @@ use crate::public_url::PublicAddress;
 use crate::request::table::{EDITION, TableRequest};
 use crate::request::{Parameters, sent};
 use crate::response::openapi::MatchingRows;
-use crate::response::set_header;
 use crate::tables::sql::take_query;
 
 type SqlRows = MatchingRows<SqlResult<'static>>;
@@ -27,7 +25,7 @@ struct ResultParameters {
     /// json (the default), jsonl, csv, csv-semicolon, parquet, xlsx or geojson
     #[param(rename = "_format")]
     format: Option<String>,
-    /// Fail if a combined table is partial
+    /// Fail if a table lacks rows of its sources
     #[param(rename = "_complete")]
     complete: Option<bool>,
     /// In JSON, list at most 100 `editions` and 100 `missing` of each table, and give their full
@@ -106,11 +104,6 @@ async fn respond(
         let hint = "state them for each table, as NAME.file, NAME.table and NAME.edition";
         return Err(ApiError::bad_request("_file, _table and _edition do not apply to SQL", hint));
     }
-    let is_complete = parameters.options(|given| given.flag(COMPLETE))? || options.is_strict;
-    let result = app.sql_result(query, is_complete).await?;
-    let is_partial = result.is_partial().to_string();
-    let mut response =
-        Box::pin(rows::respond(app, result, parameters, options, &here, parts)).await?;
-    set_header(&mut response, PARTIAL_HEADER, &is_partial);
-    Ok(response)
+    let result = app.sql_result(query, parameters.conditions()?.needs_all_rows()).await?;
+    Box::pin(rows::respond(app, result, parameters, options, &here, parts)).await
 }

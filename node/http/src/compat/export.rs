@@ -9,9 +9,9 @@ use std::sync::Arc;
 use axum::body::Body;
 use axum::http::Version;
 use axum::response::Response;
-use dela_core::tables::OpenTable;
+use dela_core::tables::AnswerReader;
 use dela_core::tasks::spawn_blocking;
-use dela_tables::{Batch, Cursor, check_text_size};
+use dela_tables::{Batch, Cursor};
 
 use crate::app::App;
 use crate::error::{ApiError, ApiResult};
@@ -115,11 +115,11 @@ impl Export {
         Ok(Some(body))
     }
 
-    /// Responds with all rows, which come from `table`.
+    /// Responds with all rows, which are those of an answer.
     pub(super) async fn respond(
         mut self,
         app: &App,
-        table: OpenTable,
+        answer: AnswerReader,
         version: Version,
     ) -> ApiResult<Response> {
         let attempt = self.clone();
@@ -128,9 +128,7 @@ impl Export {
         }
         let (permit, rows) = (wait_for_download().await?, self.reader.clone());
         let name_bytes = self.layout.as_ref().map_or(0, |layout| layout.name_bytes);
-        let file_bytes = table.source_bytes();
-        let check =
-            move || check_text_size(rows, Some(&table), name_bytes, file_bytes).map(|()| permit);
+        let check = move || answer.check_text_size(rows, name_bytes).map(|()| permit);
         let permit = spawn_blocking(check).await??;
         streamed(app.publisher.files(), &app.stop, permit, version, move || self.next_chunk()).await
     }

@@ -18,8 +18,8 @@ use axum::response::{IntoResponse as _, Redirect, Response};
 use dela_core::publish::storage::edition_files::SharedEdition;
 use dela_core::query::rowstore::{ResolveError, resolve};
 use dela_core::query::{DatasetName, IndexError};
-use dela_core::tables::{OpenTable, Origin};
-use dela_tables::{Comparison, Filter, Query, Request, Table, TableFile};
+use dela_core::tables::{Conditions, OpenTable};
+use dela_tables::{Comparison, Filter, Query, Request, Table};
 use serde_json::{Value, json};
 
 use super::ckan::{is_callback, jsonp_response};
@@ -27,10 +27,10 @@ use super::export::{Export, Layout};
 use crate::app::App;
 use crate::error::{ApiError, ApiResult, Kind};
 use crate::public_url::PublicAddress;
-use crate::request::table::{EDITION, TableRequest, VERSION};
+use crate::request::table::{COMPLETE, EDITION, STRICT, TableRequest, VERSION};
 use crate::request::{Segment, Segments, blocking, blocking_query, shown};
 use crate::response::conditional::ConditionalRequest;
-use crate::tables::response::{Answer, pinned_query, rows_max, table_headers, too_long};
+use crate::tables::response::{ResponseBuffer, answer_headers, pinned_query, rows_max, too_long};
 use crate::url;
 
 mod export;
@@ -49,7 +49,7 @@ struct RowStoreQuery {
     offset: usize,
     callback: Option<String>,
     file: Option<String>,
-    /// The edition and the version that a later page must have.
+    /// Dela's parameters for the edition and the conditions.
     pins: Vec<(String, String)>,
     /// A column in lower case, and whether it descends.
     sort: Option<(String, bool)>,
@@ -75,7 +75,9 @@ impl RowStoreQuery {
                     return Err(ApiError::bad_request(detail, hint));
                 }
                 "_file" => parameters.file = Some(value.to_owned()),
-                EDITION | VERSION => parameters.pins.push((name.to_owned(), value.to_owned())),
+                EDITION | VERSION | COMPLETE | STRICT => {
+                    parameters.pins.push((name.to_owned(), value.to_owned()));
+                }
                 "_sort" => {
                     let value = value.to_lowercase();
                     let (column, descending) = match value.rsplit_once(',') {
@@ -89,6 +91,16 @@ impl RowStoreQuery {
             }
         }
         Ok(parameters)
+    }
+
+    /// Fails if it selects or orders rows.
+    fn refuse_for_export(&self) -> ApiResult<()> {
+        if *self == (Self { file: self.file.clone(), pins: self.pins.clone(), ..Self::default() }) {
+            return Ok(());
+        }
+        let detail = "an export has all rows, and takes no parameter other than _file";
+        let hint = "to filter, sort or page, replace /export with /json";
+        Err(ApiError::bad_request(detail, hint))
     }
 
     /// Converts the parameters to a table query.
@@ -246,23 +258,25 @@ async fn answer(
     .await?;
     let mut question = TableRequest { file, table: None, rest: parameters.pins.clone() };
     let table = app.find_file_table(DatasetName::Id(dataset), &question).await?;
-    let Origin::Edition(shared, _) = table.origin().clone() else {
-        unreachable!("a file was selected")
-    };
-    question.require_version(&table)?;
-    parameters.columns.extend(question.take(VERSION).map(|value| (VERSION.to_owned(), value)));
+    let Some(shared) = table.edition().cloned() else { unreachable!("a file was selected") };
+    let conditions = question.take_conditions(Some(&table))?;
+    table.require(&conditions)?;
+    // The rest have the names of columns.
+    parameters.columns.extend(question.rest.into_iter().filter(|(name, _)| name != EDITION));
+
     let path = format!("/rowstore/dataset/{}", url::segment(&id));
     let callback = parameters.callback.clone();
-    let warnings = table_headers(&table);
     let body = match form {
         "export" => {
-            let export = export::export(&app, &id, table, &parameters, &request.headers, version);
-            return Ok((warnings, Box::pin(export).await?).into_response());
+            parameters.refuse_for_export()?;
+            let export = export::export(&app, &id, table, conditions, &request.headers, version);
+            return Box::pin(export).await;
         }
         "aliases" => json!(aliases(&id)),
         "json" => {
-            let make = move || json(&parameters, &table, &here.of(&path), &request.query);
-            return Ok((warnings, blocking_query(make).await?).into_response());
+            let make =
+                move || json(&parameters, &table, &conditions, &here.of(&path), &request.query);
+            return blocking_query(make).await;
         }
         "html" => {
             let page = format!("/dataset/{dataset}/table");
@@ -299,13 +313,16 @@ fn aliases(id: &str) -> Vec<&str> {
 fn json(
     parameters: &RowStoreQuery,
     table: &OpenTable,
+    conditions: &Conditions,
     path: &str,
     query: &str,
 ) -> ApiResult<Response> {
     let names = names(table.outline());
     let request = Request::from(parameters.query(&names, table.outline())?);
     let began = Instant::now();
-    let cursor = table.run(&request)?;
+    let answer = table.answer(&request, conditions)?;
+    let headers = answer_headers(table, &answer);
+    let cursor = answer.cursor;
     let (limit, offset) = (request.query.limit, request.query.after);
     let mut head = json!({
         "limit": limit,
@@ -321,15 +338,16 @@ fn json(
     if let Some(next) = cursor.next_after() {
         head["next"] = at(next);
     }
-    let (mut body, head) = (Answer::default(), head.to_string());
+    let (mut body, head) = (ResponseBuffer::default(), head.to_string());
     let full = |_: io::Error| too_long("_limit");
     write!(body, "{},\"results\":", head.strip_suffix('}').unwrap_or(&head)).map_err(full)?;
     Export::new(cursor, json_objects(&names)).write_to(&mut body)?.map_err(full)?;
     body.write_all(b"}").map_err(full)?;
-    Ok(match &parameters.callback {
+    let response = match &parameters.callback {
         Some(name) => jsonp_response(name, body.0),
         None => ([(CONTENT_TYPE, "application/json")], body.0).into_response(),
-    })
+    };
+    Ok((headers, response).into_response())
 }
 
 /// Returns the layout of a JSON array of objects, whose keys are `names` and values are strings.
@@ -348,7 +366,7 @@ fn json_objects(names: &[String]) -> Layout {
 }
 
 /// Returns a table's metadata.
-fn info(id: &str, shared: &SharedEdition, table: &TableFile, address: &str) -> Value {
+fn info(id: &str, shared: &SharedEdition, table: &OpenTable, address: &str) -> Value {
     /// RowStore's status code for a table that can be queried.
     const AVAILABLE: u8 = 3;
     json!({

@@ -108,6 +108,7 @@ impl From<TableError> for ApiError {
         let detail = error.to_string();
         match error {
             TableError::Index(error) => error.into(),
+            TableError::Query(error) => error.into(),
             TableError::NotServed(_) => {
                 Self::new(Kind::Gone, detail, "ask the agency itself for the file")
             }
@@ -137,6 +138,11 @@ impl From<TableError> for ApiError {
             TableError::MissingFiles { .. } => {
                 Self::new(Kind::Partial, detail, "query or download its files one at a time")
             }
+            TableError::PartialFile => Self::new(
+                Kind::Partial,
+                detail,
+                "omit _complete (--complete) and _strict (--strict) to get the rows that it has",
+            ),
             TableError::Pending => Self::file_pending(detail),
             TableError::OtherVersion { current, requested } => {
                 let error = TableError::OtherVersion { current, requested: shown(&requested) };

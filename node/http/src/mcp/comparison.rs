@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use dela_core::tables::Conditions;
 use dela_core::tables::comparison::ComparedAs;
 use rmcp::model::Tool;
 use serde::Deserialize;
@@ -14,8 +13,7 @@ use super::rows::{self, TableQuery};
 use super::server::{Server, read_only_tool};
 use super::source::merge;
 use super::{specification, table};
-use crate::error::ApiError;
-use crate::request::table::TableRequest;
+use crate::request::table::{TableRequest, VERSION};
 use crate::tables::combined_path;
 use crate::tables::comparison::{COMPARED_AS, MEASURE, SIMILAR_TO};
 use crate::url;
@@ -41,6 +39,8 @@ pub(super) fn tool() -> Tool {
         "filters": query["filters"],
         "search": query["search"],
         "offset": query["offset"],
+        "complete": query["complete"],
+        "strict": query["strict"],
         "version": string_schema("Only for a next page: copy it from next."),
     });
     read_only_tool(NAME, "Compare publishers", DESCRIPTION, specification::schema(properties))
@@ -67,8 +67,6 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
     ];
     rest.extend(own.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))));
     let found = specification::find(server, &arguments.specification).await?;
-    let version = arguments.version.filter(|version| !version.is_empty());
-    Conditions { is_complete: false, version }.check(&found).map_err(ApiError::from)?;
     let link = |path: &str| {
         server.here.of(&url::with_query(path, rest.iter().map(|(name, value)| (&**name, &**value))))
     };
@@ -76,6 +74,7 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
         "page_url": link(&format!("/specification/{}/compare", found.specification.id)),
         "api_url": link(&combined_path(&found, "comparison")),
     });
+    rest.extend(arguments.version.map(|version| (VERSION.to_owned(), version)));
     let question = TableRequest { rest, ..TableRequest::default() };
     let result = server.app.compare_publishers(Arc::clone(&found), question).await?;
     let total = result.figures.len();

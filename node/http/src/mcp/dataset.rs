@@ -9,7 +9,6 @@ use dela_core::tables::{Selection, Target};
 use dela_protocol::api::DatasetView;
 use dela_protocol::dcat::Distribution;
 use dela_protocol::edition::DataFile;
-use dela_tables::Request;
 use rmcp::model::Tool;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -136,13 +135,7 @@ async fn describe_table(
     column_offset: usize,
 ) -> ApiResult<table::Description> {
     match with_timeout(TABLE_WAIT, Box::pin(server.app.open(selection.clone()))).await {
-        Ok(file) => {
-            blocking_query(move || {
-                let basis = file.basis(&Request::default())?;
-                table::describe(&file, &basis.warnings, index, column_offset)
-            })
-            .await
-        }
+        Ok(file) => blocking_query(move || table::describe(&file, index, column_offset)).await,
         Err(error) if table::is_temporary(&error) => {
             let Target::File(shared, _) = &selection.target else { return Err(error) };
             let (app, shared) = (server.app.clone(), shared.clone());

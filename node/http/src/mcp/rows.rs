@@ -3,11 +3,11 @@
 //! Invariant: the arguments are translated to the API's parameters, and those are run. The URLs in
 //! a result therefore give the same rows.
 
-use dela_core::tables::{OpenTable, Rows};
+use dela_core::tables::{Answer, Conditions, OpenTable};
 use dela_core::usage::UsageKind;
 use dela_protocol::api::PublisherBasis;
 use dela_tables::limits::FILTERS_MAX;
-use dela_tables::{BETWEEN, Function, Period, Request, TableFile, WarningCode};
+use dela_tables::{BETWEEN, Function, Period, Request, WarningCode};
 use rmcp::model::Tool;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -20,7 +20,8 @@ use super::table::{self, COLUMNS_MAX, Location};
 use crate::error::{ApiError, ApiResult};
 use crate::middleware::usage::Use;
 use crate::request::blocking_query;
-use crate::request::table::{TableRequest, VERSION};
+use crate::request::table::{COMPLETE, STRICT, TableRequest, VERSION};
+use crate::tables::urls::{Extent, download};
 use crate::url;
 
 pub(super) const NAME: &str = "query_rows";
@@ -152,6 +153,14 @@ pub(super) fn query_properties() -> Value {
             "description": "The maximum number of rows. Fewer are returned if they are long.",
         },
         "offset": index_schema("The number of rows to skip."),
+        "complete": {
+            "type": "boolean",
+            "description": "Fail if the table lacks rows of its sources.",
+        },
+        "strict": {
+            "type": "boolean",
+            "description": "Also fail instead of returning a result that has a warning.",
+        },
     })
 }
 
@@ -179,6 +188,8 @@ pub(super) struct TableQuery {
     columns: Vec<String>,
     limit: Option<usize>,
     pub(super) offset: usize,
+    complete: bool,
+    strict: bool,
 }
 
 #[derive(Debug, Deserialize)]
@@ -275,7 +286,14 @@ impl TableQuery {
         if !self.columns.is_empty() {
             all.push(("_columns".to_owned(), join(&self.columns)));
         }
+        for (name, is_set) in [(COMPLETE, self.complete), (STRICT, self.strict)] {
+            all.extend(is_set.then(|| (name.to_owned(), "true".to_owned())));
+        }
         Ok(all)
+    }
+
+    pub(super) const fn needs_all_rows(&self) -> bool {
+        self.complete || self.strict
     }
 
     /// Returns the API's parameters for paging.
@@ -290,34 +308,37 @@ impl TableQuery {
     pub(super) fn urls(
         &self,
         server: &Server,
-        page: &str,
-        api: &str,
+        table: &OpenTable,
+        (page, api): (&str, &str),
         parameters: &[Parameter],
     ) -> Value {
         let link = |path: &str, more: &[Parameter]| {
             let pairs = parameters.iter().chain(more).map(|(name, value)| (&**name, &**value));
             server.here.of(&url::with_query(path, pairs))
         };
-        json!({
-            "page_url": link(page, &[]),
-            "api_url": link(api, &self.paging()),
-            "csv_url": link(api, &[("_format".to_owned(), "csv".to_owned())]),
-        })
+        let urls = json!({ "page_url": link(page, &[]), "api_url": link(api, &self.paging()) });
+        merge(urls, csv_urls(server, table, api, parameters))
     }
 
-    /// Returns the request for one page. `parameters` are those of [`Self::parameters`].
+    /// Returns the request for one page, with its conditions. `parameters` are those of
+    /// [`Self::parameters`].
     pub(super) fn request(
         &self,
-        table: &TableFile,
+        table: &OpenTable,
         parameters: Vec<Parameter>,
-    ) -> Result<Request, ToolError> {
+        version: Option<String>,
+    ) -> Result<(Request, Conditions), ToolError> {
         self.check_names(table)?;
         let rest = parameters.into_iter().chain(self.paging()).collect();
-        Ok(TableRequest { rest, ..TableRequest::default() }.request(table)?)
+        let mut question = TableRequest { rest, ..TableRequest::default() };
+        let mut conditions = question.take_conditions(Some(table))?;
+        conditions.version = version.filter(|version| !version.is_empty());
+        table.require(&conditions).map_err(ApiError::from)?;
+        Ok((question.request(table)?, conditions))
     }
 
     /// Rejects a group or aggregate that the API would read as a filter on a column of its name.
-    fn check_names(&self, table: &TableFile) -> Result<(), ToolError> {
+    fn check_names(&self, table: &OpenTable) -> Result<(), ToolError> {
         let groups = self.group_by.iter().map(|one| format!("{}__groupby", one.column));
         let aggregates =
             self.aggregates.iter().map(|one| format!("{}__{}", one.column, one.function));
@@ -329,6 +350,21 @@ impl TableQuery {
     }
 }
 
+/// Returns the URL of all rows as CSV, and for a partial table also that of the rows which it has.
+pub(super) fn csv_urls(
+    server: &Server,
+    table: &OpenTable,
+    api: &str,
+    parameters: &[Parameter],
+) -> Value {
+    let pairs: Vec<_> = parameters.iter().map(|(name, value)| (&**name, &**value)).collect();
+    let link = |extent| server.here.of(&download(api, "csv", &pairs, extent));
+    json!({
+        "csv_url": link(Extent::Whole),
+        "partial_csv_url": table.is_partial().then(|| link(Extent::Available)),
+    })
+}
+
 pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, ToolError> {
     let Arguments { location, query, version } = arguments;
     let parameters = query.parameters()?;
@@ -336,7 +372,6 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
     let selection = location.find(&server.app, &view).await?;
     let source = source::of_table(&server.here, &view, &selection.target);
     let file = server.app.open(selection).await?;
-    file.require_version(version.filter(|version| !version.is_empty())).map_err(ApiError::from)?;
     // These keep a new upload or schema from changing the table between two pages.
     let (name, edition) = file.file_and_edition().unzip();
     let pins = json!({ "file": name, "edition": edition, "version": file.version() });
@@ -347,9 +382,9 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
     selector.extend((index > 0).then(|| ("_table".to_owned(), index.to_string())));
     selector.extend_from_slice(&parameters);
     let (page, api) = (format!("/dataset/{id}/table"), format!("/api/v1/datasets/{id}/rows"));
-    let urls = query.urls(server, &page, &api, &selector);
-    let request = query.request(&file, parameters)?;
-    let page = blocking_query(move || read(&file, &request)).await?;
+    let urls = query.urls(server, &file, (&page, &api), &selector);
+    let (request, conditions) = query.request(&file, parameters, version)?;
+    let page = blocking_query(move || read(&file, &request, &conditions)).await?;
     server.usage.put(Use::Of(id, UsageKind::Table));
     let source = merge(source, urls);
     Ok(page
@@ -411,10 +446,14 @@ pub(super) fn basis_of(mut publishers: Vec<PublisherBasis>) -> Value {
 }
 
 /// Runs a request.
-pub(super) fn read(file: &OpenTable, request: &Request) -> ApiResult<ResultPage> {
-    let result = file.query(request)?;
-    let notes = result.notes();
-    let Rows { mut cursor, basis, .. } = result;
+pub(super) fn read(
+    file: &OpenTable,
+    request: &Request,
+    conditions: &Conditions,
+) -> ApiResult<ResultPage> {
+    let answer = file.answer(request, conditions)?;
+    let notes = answer.notes();
+    let Answer { mut cursor, basis, .. } = answer;
     // One batch holds far more than a result. If it ends early, the result has a next page.
     let batch = cursor.next_batch()?;
     let fields = cursor.fields();

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use dela_core::combined::CombinedTable;
 use dela_core::query::IndexError;
 use dela_core::query::specifications::Specification;
-use dela_core::tables::Conditions;
+use dela_core::tables::OpenTable;
 use rmcp::model::Tool;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -18,7 +18,7 @@ use super::rows::{self, TableQuery};
 use super::server::{Server, read_only_tool};
 use super::source::merge;
 use super::table;
-use crate::error::{ApiError, ApiResult};
+use crate::error::ApiResult;
 use crate::request::{blocking, blocking_query};
 use crate::tables::combined_path;
 
@@ -127,8 +127,10 @@ pub(super) async fn search(
 
 pub(super) async fn get(server: &Server, arguments: GetArguments) -> Result<Reply, ToolError> {
     let found = find(server, &arguments.specification).await?;
-    let (file, offset) = (found.table.clone(), arguments.column_offset);
-    let described = blocking_query(move || table::describe(&file, &[], 0, offset)).await?;
+    let combined = OpenTable::from(Arc::clone(&found));
+    let rows = combined.rows();
+    let offset = arguments.column_offset;
+    let described = blocking_query(move || table::describe(&combined, 0, offset)).await?;
     let population = &server.app.population_of(&found).dataset;
     let absent = found
         .absent_municipalities()
@@ -141,8 +143,7 @@ pub(super) async fn get(server: &Server, arguments: GetArguments) -> Result<Repl
         "absent_municipalities": absent,
         "population_dataset": Some(population).filter(|name| !name.is_empty()),
     });
-    let reply = Reply::new(found.table.rows(), data)
-        .note_if(!found.warnings.is_empty(), rows::NOTE_WARNINGS);
+    let reply = Reply::new(rows, data).note_if(!found.warnings.is_empty(), rows::NOTE_WARNINGS);
     Ok(annotate(reply, &found).with_next(described.next_page()))
 }
 
@@ -150,12 +151,11 @@ pub(super) async fn query(server: &Server, arguments: QueryArguments) -> Result<
     let QueryArguments { specification, version, query } = arguments;
     let parameters = query.parameters()?;
     let found = find(server, &specification).await?;
-    let version = version.filter(|version| !version.is_empty());
-    Conditions { is_complete: false, version }.check(&found).map_err(ApiError::from)?;
+    let table = OpenTable::from(Arc::clone(&found));
     let page = format!("/specification/{}", found.specification.id);
-    let urls = query.urls(server, &page, &combined_path(&found, "rows"), &parameters);
-    let (request, table) = (query.request(&found.table, parameters)?, Arc::clone(&found).into());
-    let page = blocking_query(move || rows::read(&table, &request)).await?;
+    let urls = query.urls(server, &table, (&page, &combined_path(&found, "rows")), &parameters);
+    let (request, conditions) = query.request(&table, parameters, version)?;
+    let page = blocking_query(move || rows::read(&table, &request, &conditions)).await?;
     // The version is included, so that a change cannot make pages lose or repeat rows.
     let pin = json!({ "version": found.version });
     Ok(annotate(page.into_reply(&query, &merge(source(server, &found), urls), pin), &found))

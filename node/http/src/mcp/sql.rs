@@ -1,6 +1,5 @@
 //! The tool that runs SQL.
 
-use dela_core::tables::Origin;
 use dela_core::tables::sql::TABLES_MAX;
 use dela_protocol::api::{SqlQuery, SqlSource};
 use rmcp::model::{JsonObject, Tool};
@@ -48,6 +47,8 @@ pub(super) fn tool() -> Tool {
         },
         "limit": paging["limit"],
         "offset": paging["offset"],
+        "complete": paging["complete"],
+        "strict": paging["strict"],
     });
     read_only_tool(NAME, "Run SQL", DESCRIPTION, object_schema(&["sql", "tables"], properties))
 }
@@ -80,20 +81,19 @@ pub(super) async fn run(
             return Err(ToolError::invalid("two tables have the same name", "rename one"));
         }
     }
-    let result = server.app.sql_result(query.clone(), false).await?;
-    let sources = if let Origin::Sql(it) = result.origin() { &it.sources[..] } else { &[] };
+    let result = server.app.sql_result(query.clone(), page.needs_all_rows()).await?;
+    let sources = result.sql().map_or(&[][..], |sql| &sql.sources);
     let source = json!({
         "tables": sources.iter().map(describe).collect::<Vec<_>>(),
         "page_url": server.here.of(&link("/sql", &query, &[])),
         "api_url": server.here.of(&link(paths::SQL, &query, &[])),
-        "csv_url": server.here.of(&link(paths::SQL, &query, &[("_format", "csv")])),
     });
-    let (request, is_partial) = (page.request(&result, Vec::new())?, result.is_partial());
-    let reply = blocking_query(move || rows::read(&result, &request)).await?.into_reply(
-        &page,
-        &source,
-        json!({}),
-    );
+    let source = merge(source, rows::csv_urls(server, &result, paths::SQL, &query.parameters()));
+    let (request, conditions) = page.request(&result, page.parameters()?, None)?;
+    let is_partial = result.is_partial();
+    let reply = blocking_query(move || rows::read(&result, &request, &conditions))
+        .await?
+        .into_reply(&page, &source, json!({}));
     Ok(reply.note_if(is_partial, "A table is partial, so counts and sums may be too low. Say so."))
 }
 

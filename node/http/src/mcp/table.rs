@@ -3,11 +3,11 @@
 use axum::http::StatusCode;
 use dela_core::publish::storage::edition_files::SharedEdition;
 use dela_core::query::{DatasetName, IndexError};
-use dela_core::tables::{Selection, Wanted};
+use dela_core::tables::{Conditions, OpenTable, Selection, Wanted};
 use dela_protocol::api::DatasetView;
 use dela_protocol::id::{EntityId, FileId};
 use dela_tables::schema::{ColumnSchema, Status, Summing};
-use dela_tables::{Batch, Field, Kind, Query, Request, Role, TableFile, Warning, plain_cell};
+use dela_tables::{Batch, Field, Kind, Query, Request, Role, Warning, plain_cell};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -150,12 +150,7 @@ pub(super) fn is_temporary(error: &ApiError) -> bool {
 }
 
 /// Describes a stored table, from the column at `offset`. It reads the disk.
-pub(super) fn describe(
-    table: &TableFile,
-    notices: &[Warning],
-    index: usize,
-    offset: usize,
-) -> ApiResult<Description> {
+pub(super) fn describe(table: &OpenTable, index: usize, offset: usize) -> ApiResult<Description> {
     let (outline, fields) = (table.outline(), table.fields());
     let (mut columns, mut ranges) = (Vec::new(), 0);
     let page = fields.iter().zip(&table.schema().columns).skip(offset).take(COLUMNS_MAX);
@@ -183,6 +178,7 @@ pub(super) fn describe(
     };
     let end = offset.saturating_add(columns.len());
     let remarks: Vec<&str> = outline.remarks().map(|remark| remark.english.as_str()).collect();
+    let all_rows = table.answer(&Request::default(), &Conditions::default())?;
     let facts = json!({
         "table": index,
         "title": outline.title(),
@@ -192,7 +188,7 @@ pub(super) fn describe(
         "first_rows": fit(first_rows, SECTION_BYTES_MAX),
         "primary_key": excerpt(outline.primary_key().iter().map(String::as_str), VALUES_BYTES_MAX),
         "schema_status": outline.status(),
-        "warnings": warnings(&[notices, outline.warnings()].concat()),
+        "warnings": warnings(&[all_rows.warnings(), all_rows.notes()].concat()),
         "remarks": excerpt(remarks, SECTION_BYTES_MAX),
     });
     let next_column = (end < fields.len()).then_some(end);
@@ -265,7 +261,7 @@ fn column(field: &Field, schema: &ColumnSchema, status: Status) -> Value {
 }
 
 /// Returns the first and last value of a time column.
-fn range(table: &TableFile, field: &Field) -> ApiResult<Value> {
+fn range(table: &OpenTable, field: &Field) -> ApiResult<Value> {
     let names = ["min", "max"].map(|function| format!("{}__{function}", field.key()));
     let request = table.request(names.iter().map(|name| (name.as_str(), "")));
     let request = request.map_err(|error| refused(&error.0))?;
@@ -274,8 +270,8 @@ fn range(table: &TableFile, field: &Field) -> ApiResult<Value> {
     Ok(range.filter(|_| request.aggregates.len() == names.len()).unwrap_or_default())
 }
 
-fn first_batch(table: &TableFile, request: &Request) -> ApiResult<Vec<Value>> {
-    let mut cursor = table.run(request)?;
+fn first_batch(table: &OpenTable, request: &Request) -> ApiResult<Vec<Value>> {
+    let mut cursor = table.answer(request, &Conditions::default())?.cursor;
     let batch = cursor.next_batch()?;
     Ok(batch
         .map(|batch| cells(&batch, cursor.fields()).take(FIRST_ROWS).collect())

@@ -1,8 +1,8 @@
 //! The URL parameters of a query on a table.
 
-use dela_core::tables::{OpenTable, Wanted};
+use dela_core::tables::{Conditions, OpenTable, Wanted};
 use dela_protocol::id::FileId;
-use dela_tables::{Query, Request, TableFile, is_grouping_parameter};
+use dela_tables::{Query, Request, is_grouping_parameter};
 
 use crate::error::{ApiError, ApiResult, refused};
 use crate::request::{Parameters, shown};
@@ -15,6 +15,12 @@ const PARAMETERS_MAX: usize = 8_192;
 
 /// The parameter that requests an error unless the table has this version.
 pub const VERSION: &str = "_version";
+
+/// The parameter that requests an error unless the table has all rows of its sources.
+pub const COMPLETE: &str = "_complete";
+
+/// The parameter that also requests an error instead of a result with a warning.
+pub const STRICT: &str = "_strict";
 
 /// The parameter that requests CSV that is safe to open in a spreadsheet.
 pub const ESCAPE_FORMULAS: &str = "_escape_formulas";
@@ -68,12 +74,26 @@ impl TableRequest {
         parsed
     }
 
-    /// Removes `_version`, and fails if the table has another version.
-    pub fn require_version(&mut self, table: &OpenTable) -> ApiResult<()> {
-        if table.field(VERSION).is_some() {
-            return Ok(());
-        }
-        Ok(table.require_version(self.options(|given| given.one(VERSION))?)?)
+    /// Removes `_complete`, `_strict` and `_version`. If `table` has a column named `_complete` or
+    /// `_version`, that parameter stays as a filter.
+    pub fn take_conditions(&mut self, table: Option<&OpenTable>) -> ApiResult<Conditions> {
+        let is_column = |name| table.is_some_and(|table| table.field(name).is_some());
+        self.options(|given| {
+            let mut conditions = Conditions::default();
+            conditions.is_strict = given.flag(STRICT)?;
+            if !is_column(COMPLETE) {
+                conditions.is_complete = given.flag(COMPLETE)?;
+            }
+            if !is_column(VERSION) {
+                conditions.version = given.one(VERSION)?;
+            }
+            Ok(conditions)
+        })
+    }
+
+    /// Returns the conditions, for a table that is not open yet.
+    pub fn conditions(&self) -> ApiResult<Conditions> {
+        self.clone().take_conditions(None)
     }
 
     /// Removes a parameter and returns its value.
@@ -89,7 +109,7 @@ impl TableRequest {
     }
 
     /// Parses the remaining parameters as a query on `table`, which may group its rows.
-    pub fn request(&self, table: &TableFile) -> ApiResult<Request> {
+    pub fn request(&self, table: &OpenTable) -> ApiResult<Request> {
         let pairs = self.rest.iter().map(|(name, value)| (name.as_str(), value.as_str()));
         let asked = pairs.filter(|(name, _)| *name != EDITION);
         table.request(asked).map_err(|error| refused(&error.0))

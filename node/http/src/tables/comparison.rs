@@ -4,10 +4,11 @@ use std::sync::Arc;
 
 use dela_core::basis::intervals;
 use dela_core::combined::CombinedTable;
+use dela_core::tables::OpenTable;
 use dela_core::tables::comparison::{ComparedAs, Figures, Method, default_measure};
 use dela_protocol::api::{PublisherBasis, SqlSource};
+use dela_tables::Warning;
 use dela_tables::specification::PopulationTable;
-use dela_tables::{TableFile, Warning};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -106,7 +107,7 @@ impl App {
             && let Ok(dataset) = method.chosen.dataset.parse()
             && let Ok(table) = Box::pin(self.find_table(dataset, &file)).await
         {
-            method.population = Some(TableFile::clone(&table));
+            method.population = Some(table.clone());
             let tables = self.tables.clone();
             return Ok((method, Some(blocking(move || tables.source("", &table)).await?)));
         }
@@ -123,7 +124,10 @@ impl App {
             Ok([given.one(COMPARED_AS)?, given.one(SIMILAR_TO)?, given.one(MEASURE)?])
         })?;
         let hint = "name one aggregate, as in _measure=belopp__sum or _measure=__count";
-        let mut request = question.request(&source.table)?;
+        let table = OpenTable::from(Arc::clone(&source));
+        let conditions = question.take_conditions(Some(&table))?;
+        table.require(&conditions)?;
+        let mut request = question.request(&table)?;
         if request.is_grouped() {
             return Err(ApiError::bad_request("a comparison takes no groups or aggregates", hint));
         }
@@ -131,11 +135,8 @@ impl App {
         let measure = match measure {
             None => default_measure(&source),
             Some(key) => {
-                let parsed = source
-                    .table
-                    .request([(&*key, "")])
-                    .ok()
-                    .and_then(|mut own| own.aggregates.pop());
+                let parsed =
+                    table.request([(&*key, "")]).ok().and_then(|mut own| own.aggregates.pop());
                 parsed
                     .ok_or_else(|| ApiError::bad_request("the measure is not an aggregate", hint))?
             }
@@ -149,6 +150,8 @@ impl App {
             basis.warnings.extend(
                 method.population.iter().flat_map(|table| table.outline().warnings()).cloned(),
             );
+            conditions.refuse_doubts(&basis)?;
+
             let organisations = source.organisations();
             let figures = all.into_iter().map(|figure| PublisherFigure {
                 code: organisations.get(&*figure.publisher).and_then(|own| own.area.clone()?.code),

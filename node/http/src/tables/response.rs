@@ -5,7 +5,7 @@ use std::io;
 use std::io::Write;
 
 use axum::http::{HeaderMap, HeaderName, HeaderValue};
-use dela_core::tables::{OpenTable, Origin};
+use dela_core::tables::{Answer, OpenTable};
 use dela_protocol::api::PublisherBasis;
 use dela_tables::Warning;
 
@@ -34,7 +34,7 @@ const FILE: HeaderName = HeaderName::from_static("x-table-file");
 /// recognise those by it.
 const EDITION: HeaderName = HeaderName::from_static("x-table-edition");
 
-/// Whether a multi-file table lacks rows of its files.
+/// Whether the table lacks rows of its sources.
 const PARTIAL: HeaderName = HeaderName::from_static("x-table-partial");
 
 /// The longest list in such a header. Reverse proxies allow 4 KiB for all headers.
@@ -46,9 +46,9 @@ pub(crate) const ANSWER_BYTES_MAX: usize = 64 * 1024 * 1024;
 
 /// A response buffer that returns an error when it would exceed the size limit.
 #[derive(Debug, Default)]
-pub struct Answer(pub Vec<u8>);
+pub struct ResponseBuffer(pub Vec<u8>);
 
-impl Write for Answer {
+impl Write for ResponseBuffer {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         if self.0.len() + bytes.len() > ANSWER_BYTES_MAX {
             return Err(io::ErrorKind::FileTooLarge.into());
@@ -77,27 +77,22 @@ pub(crate) fn too_long(limit: &str) -> ApiError {
 
 /// Returns the headers that name the files and the editions of a result, except in combined tables.
 pub(crate) fn edition_headers(table: &OpenTable) -> HeaderMap {
-    let read = match table.origin() {
-        Origin::Sql(sql) => sql.files_and_editions().collect(),
-        _ => Vec::from_iter(table.file_and_edition()),
+    let read = match table.sql() {
+        Some(sql) => sql.files_and_editions().collect(),
+        None => Vec::from_iter(table.file_and_edition()),
     };
     let (files, editions): (Vec<_>, Vec<_>) =
         read.into_iter().map(|(file, edition)| (url::segment(file), edition.to_string())).unzip();
     let mut facts = vec![(FILE, files.join(", ")), (EDITION, editions.join(", "))];
-    if let Origin::MultiFile(merged) = table.origin() {
-        facts.push((PARTIAL, merged.is_partial().to_string()));
-    }
+    facts.push((PARTIAL, table.is_partial().to_string()));
     facts.retain(|(_, list)| (1..=LIST_BYTES_MAX).contains(&list.len()));
     facts.into_iter().filter_map(|(name, value)| Some((name, value.parse().ok()?))).collect()
 }
 
-/// Returns the headers with a table's edition and warnings, for APIs that have no place for them.
-pub(crate) fn table_headers(table: &OpenTable) -> HeaderMap {
+/// Returns the headers with an answer's edition and warnings, for APIs that have no place for them.
+pub(crate) fn answer_headers(table: &OpenTable, answer: &Answer) -> HeaderMap {
     let mut headers = edition_headers(table);
-    headers.extend(
-        warning_codes(&[&table.notices().to_vec(), table.outline().warnings()].concat())
-            .map(|codes| (WARNINGS, codes)),
-    );
+    headers.extend(warning_codes(&answer.warnings()).map(|codes| (WARNINGS, codes)));
     headers
 }
 

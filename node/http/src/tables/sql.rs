@@ -30,7 +30,7 @@ pub fn link(path: &str, query: &SqlQuery, more: &[(&str, &str)]) -> String {
 
 #[doc(hidden)]
 impl App {
-    /// Opens the tables of a query. With `is_complete`, a combined table must not be partial.
+    /// Opens the tables of a query. With `is_complete`, none may be partial.
     pub async fn sql_tables(
         &self,
         query: &SqlQuery,
@@ -51,16 +51,16 @@ impl App {
     }
 
     async fn named_table(&self, named: SqlTable, is_complete: bool) -> ApiResult<OpenTable> {
+        let mut conditions = Conditions::default();
+        conditions.is_complete = is_complete;
         if let Some(specification) = &named.specification {
-            let conditions = Conditions { is_complete, version: named.version };
+            conditions.version = named.version;
             return Ok(self.combined_if(specification, &conditions).await?.into());
         }
         let rest = Vec::from_iter(named.edition.map(|hash| (EDITION.to_owned(), hash)));
         let request = TableRequest { file: named.file, table: named.table.map(usize::from), rest };
         let table = self.find_table(named.dataset.unwrap_or_default().parse()?, &request).await?;
-        if is_complete {
-            table.require_all_files()?;
-        }
+        table.require(&conditions)?;
         Ok(table)
     }
 

@@ -1,4 +1,6 @@
 //! The URLs of the page, the download and the rows of a dataset, a file or a multi-file table.
+//!
+//! Invariant: every URL of a table's download comes from [`download`].
 
 use dela_core::query::file_groups::FileGroups;
 use dela_protocol::api::DataUrls;
@@ -6,7 +8,48 @@ use dela_protocol::edition::DataFile;
 use dela_protocol::id::EntityId;
 
 use crate::public_url::PublicAddress;
+use crate::request::table::COMPLETE;
 use crate::url;
+
+/// What the URL of a download asks for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Extent {
+    /// All rows of the table's sources, or an error. Programs such as pandas cannot show a warning.
+    Whole,
+    /// The rows that the table has now. Its link must be labelled as partial.
+    Available,
+}
+
+impl Extent {
+    /// Returns the extent of a download that works now.
+    pub const fn offered(is_partial: bool) -> Self {
+        if is_partial { Self::Available } else { Self::Whole }
+    }
+}
+
+/// Returns the URL of a download from the endpoint `rows`, or from that of SQL.
+///
+/// DuckDB and GDAL choose a reader by the extension or by the end of a URL. The path therefore has the
+/// extension of the format, and the query never ends with the name of a file.
+pub fn download(rows: &str, format: &str, parameters: &[(&str, &str)], extent: Extent) -> String {
+    let extension = match format {
+        _ if !rows.ends_with("/rows") => None,
+        "csv" | "csv-semicolon" => Some("csv"),
+        "geojson" | "json" | "parquet" | "xlsx" => Some(format),
+        _ => None,
+    };
+    let path = extension.map_or_else(|| rows.to_owned(), |extension| format!("{rows}.{extension}"));
+
+    let mut pairs = parameters.to_vec();
+    if extension != Some(format) || extent == Extent::Available {
+        pairs.push(("_format", format));
+    }
+    if extent == Extent::Whole {
+        pairs.retain(|(name, _)| *name != COMPLETE);
+        pairs.push((COMPLETE, "true"));
+    }
+    url::with_query(&path, pairs)
+}
 
 /// Builds the URLs of one dataset.
 #[derive(Debug, Clone, Copy)]
@@ -39,8 +82,10 @@ impl Urls<'_> {
         let named = |path: String| here.of(&url::with_query(&path, [("_file", name)]));
         let mut urls = DataUrls::default();
         urls.page_url = named(format!("/dataset/{dataset}/table"));
-        urls.download_url = Some(named(format!("/api/v1/datasets/{dataset}/rows.csv")));
-        urls.rows_url = Some(named(format!("/api/v1/datasets/{dataset}/rows")));
+        let rows = format!("/api/v1/datasets/{dataset}/rows");
+        urls.download_url =
+            Some(here.of(&download(&rows, "csv", &[("_file", name)], Extent::Whole)));
+        urls.rows_url = Some(named(rows));
         urls
     }
 

@@ -1,7 +1,7 @@
 //! Runs the grouped request of a planned chart, and turns each group into a bar or a point.
 //!
-//! Invariants: a missing value is a gap, never a zero. A sum with a missing part is a gap too,
-//! except for a few blank cells in a ledger. Rows that are left out are counted.
+//! Invariants: a mark has the figure of its group. A missing value is a gap, never a zero. A sum with a
+//! missing part is marked. Rows that are left out are counted.
 
 use crate::text::period::leading_year;
 use core::cmp::Ordering;
@@ -17,9 +17,6 @@ use crate::query::group::numbering::{Classes, Key};
 use crate::store::bits::Bits;
 use crate::store::scan::{Cells, Scan};
 
-/// A ledger's sum may skip one blank cell in this many rows.
-const ROWS_PER_BLANK_MIN: usize = 10;
-
 /// The line of a value that is not drawn.
 const HIDDEN: u32 = u32::MAX;
 
@@ -32,23 +29,22 @@ struct Mark {
     /// The number of rows that lack one.
     missing: u32,
     value: Option<f64>,
+    /// Whether it is a sum that lacks some of its parts.
+    is_incomplete: bool,
 }
 
 impl Mark {
     /// `lacks_part` tells whether the table has no row for a part of the group.
-    fn new(group: &Group, how: How, skips_blanks: bool, lacks_part: bool) -> Self {
+    fn new(group: &Group, how: How, lacks_part: bool) -> Self {
         let missing = group.rows - group.numbers;
-        let lacks_few = skips_blanks
-            && !group.is_withheld
-            && missing as usize * ROWS_PER_BLANK_MIN <= group.rows as usize;
         let value = match how {
             _ if group.numbers == 0 => None,
-            How::Sum if lacks_part || (missing > 0 && !lacks_few) => None,
             How::Each | How::Count | How::Sum => Some(group.sum),
             How::Mean => Some(group.sum / f64::from(group.numbers)),
             How::Median => group.median,
         };
-        Self { point: group.classes, rows: group.numbers, missing, value }
+        let is_incomplete = how == How::Sum && value.is_some() && (lacks_part || missing > 0);
+        Self { point: group.classes, rows: group.numbers, missing, value, is_incomplete }
     }
 }
 
@@ -116,16 +112,15 @@ impl<'t> Marks<'t> {
         let keys = [position, lines.place_rows(&plan, &mut rows)];
         let groups = planner.measure.group(&rows, &keys, planner.how == How::Median)?;
         let has_single_rows = groups.len() == rows.count();
+        let joins_dates = plan.axis.as_ref().is_some_and(|axis| axis.steps.is_coarser);
         let how = match planner.how {
             How::Each if !has_single_rows => return None,
             How::Count if has_single_rows && planner.chooses_axis() => return None,
-            How::Sum | How::Mean | How::Median if has_single_rows => How::Each,
+            How::Sum | How::Mean | How::Median if has_single_rows && !joins_dates => How::Each,
             how => how,
         };
         let incomplete = planner.incomplete_points(&plan, &rows, keys, &groups)?;
-        let mark = |group: Group| {
-            Mark::new(&group, how, planner.skips_blanks(), incomplete.contains(&group.classes))
-        };
+        let mark = |group: Group| Mark::new(&group, how, incomplete.contains(&group.classes));
         let mut marks = Self {
             plan,
             measure: planner.measure.cells,
@@ -272,9 +267,11 @@ impl<'t> Marks<'t> {
         self.all.iter().map(|mark| mark.missing as usize).sum()
     }
 
-    /// Returns the number of sums that have no value because some of their parts are missing.
-    pub(crate) fn incomplete_sums(&self) -> usize {
-        self.all.iter().filter(|mark| mark.rows > 0 && mark.value.is_none()).count()
+    /// Returns the indices of the labels at which a line's sum lacks some of its parts.
+    pub(crate) fn incomplete(&self, line: usize) -> Vec<usize> {
+        let is_incomplete = |place| self.mark(place, line).is_some_and(|mark| mark.is_incomplete);
+        let places = self.places.iter().enumerate();
+        places.filter(|(_, place)| is_incomplete(**place)).map(|(index, _)| index).collect()
     }
 }
 

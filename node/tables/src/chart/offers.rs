@@ -3,7 +3,7 @@
 //! Invariant: no offer adds a total to its parts, and its [`Chart::spec`] or a reader's parameters draw it again.
 
 use super::marks::Marks;
-use super::plan::{Planner, may_be_misread, measures};
+use super::plan::{Planner, is_doubt, may_be_misread, measures};
 use super::{Chart, How, Wish, in_shape};
 use crate::limits::CHART_COLUMNS_EXAMINED;
 use crate::model::role::Contents as _;
@@ -13,6 +13,7 @@ use crate::store::bits::Bits;
 use crate::store::scan::{Cells, Scan};
 use crate::store::{QueryError, TableFile};
 use crate::text::kind::Kind;
+use crate::text::sentence::is_blank;
 use crate::text::warning::WarningCode;
 
 /// The most charts that are offered.
@@ -26,12 +27,27 @@ impl TableFile {
     #[doc(hidden)]
     pub fn chart_offers(&self, rows: &RowSet) -> Result<Vec<Chart>, QueryError> {
         let scan = self.scan();
-        let offers = if may_be_misread(scan.table) {
-            Vec::new()
-        } else {
-            in_shape(&scan, &rows.0, &[], offers)
-        };
+        let mut offers = Vec::new();
+        if !may_be_misread(scan.table) && !has_short_header(&scan) {
+            offers = in_shape(&scan, &rows.0, &[], |scan, rows, left_out| {
+                candidates(scan, rows, left_out, |chart| !is_arbitrary_count(scan, chart))
+            });
+        }
         scan.finish(Ok(offers))
+    }
+
+    /// Returns a true chart of some rows, even if it is not worth offering. An embed that names no
+    /// chart must keep drawing one.
+    #[doc(hidden)]
+    pub fn any_chart(&self, rows: &RowSet) -> Result<Option<Chart>, QueryError> {
+        let scan = self.scan();
+        let mut charts = Vec::new();
+        if !may_be_misread(scan.table) {
+            charts = in_shape(&scan, &rows.0, &[], |scan, rows, left_out| {
+                candidates(scan, rows, left_out, |_| true)
+            });
+        }
+        scan.finish(Ok(charts.into_iter().next()))
     }
 
     /// Returns the offers for all rows.
@@ -41,7 +57,24 @@ impl TableFile {
     }
 }
 
-fn offers<'s>(scan: &'s Scan<'s>, rows: &Bits, left_out: &[String]) -> Vec<Chart> {
+/// Returns whether most rows have more values than the header has names, so that any name may be misplaced.
+fn has_short_header(scan: &Scan<'_>) -> bool {
+    let is_uneven = scan.table.warnings.iter().any(|warning| warning.is(WarningCode::RowsUneven));
+    let Some(last) = scan.columns().last().filter(|last| is_uneven && is_blank(last.column.name()))
+    else {
+        return false;
+    };
+    let mut filled = Bits::all(scan.rows);
+    last.remove_rows(&mut filled, &last.blanks());
+    filled.count() * 2 > scan.rows
+}
+
+fn candidates<'s>(
+    scan: &'s Scan<'s>,
+    rows: &Bits,
+    left_out: &[String],
+    is_wanted: impl Fn(&Chart) -> bool,
+) -> Vec<Chart> {
     let draw = |measure: Option<Cells<'s>>, how: How, count: usize| {
         let wish =
             Wish { measure: measure.map(|it| it.column.key()), how: Some(how), ..Wish::default() };
@@ -49,7 +82,10 @@ fn offers<'s>(scan: &'s Scan<'s>, rows: &Bits, left_out: &[String]) -> Vec<Chart
         let plans = planner.plans().filter(|plan| !planner.may_draw_codes(plan, CODES_MIN));
         let marks = plans.filter_map(|plan| Marks::from_plan(&planner, plan));
         let charts = marks.map(|marks| Chart::from_marks(&marks, scan.table, left_out));
-        charts.filter(|chart| is_worth_offering(scan, chart)).take(count).collect::<Vec<_>>()
+        charts
+            .filter(|chart| is_informative(scan, chart) && is_wanted(chart))
+            .take(count)
+            .collect::<Vec<_>>()
     };
 
     // The first measure gets the places that no other one takes.
@@ -70,7 +106,7 @@ fn offers<'s>(scan: &'s Scan<'s>, rows: &Bits, left_out: &[String]) -> Vec<Chart
             }
         }
     }
-    if found.is_empty() { draw(None, How::Count, OFFERS_MAX) } else { found }
+    if found.is_empty() { draw(None, How::Count, 1) } else { found }
 }
 
 /// Returns the operations to try for a measure, in order.
@@ -88,22 +124,26 @@ fn operations(scan: &Scan<'_>, measure: Cells<'_>) -> Vec<How> {
     }
 }
 
-fn is_worth_offering(scan: &Scan<'_>, chart: &Chart) -> bool {
-    let mut values = chart.series.iter().flat_map(|series| series.values.iter().flatten());
-    let first = values.next();
-    let varies = values.any(|value| Some(value) != first);
+fn is_dated(scan: &Scan<'_>, key: &str) -> bool {
+    scan.named(key).is_ok_and(|cells| cells.column.kind() == Kind::Date)
+}
+
+/// Dated rows are events, whose number over time is a figure. Any other column is an arbitrary choice.
+fn is_arbitrary_count(scan: &Scan<'_>, chart: &Chart) -> bool {
+    chart.measure.is_none() && (chart.step.is_none() || !is_dated(scan, &chart.along))
+}
+
+fn is_informative(scan: &Scan<'_>, chart: &Chart) -> bool {
+    let values = || chart.series.iter().flat_map(|series| series.values.iter().flatten());
+    let first = values().next();
+    let varies = values().any(|value| Some(value) != first);
     // Sums over years may add the same stock several times, but sums over days are of events.
-    let is_dated = |key: &str| scan.named(key).is_ok_and(|cells| cells.column.kind() == Kind::Date);
-    let adds_years = chart.mixed_periods.as_ref().is_some_and(|(key, ..)| !is_dated(key));
-    let is_doubtful = chart.warnings.iter().any(|warning| !warning.is(WarningCode::RowsUnjudged));
+    let adds_years = chart.measure.is_some()
+        && chart.mixed_periods.as_ref().is_some_and(|(key, ..)| !is_dated(scan, key));
     // A count of rows says nothing about a column whose values mostly occur once.
-    let counts = chart.series.iter().flat_map(|series| series.values.iter().flatten());
     let is_list = chart.measure.is_none()
         && chart.step.is_none()
-        && counts.filter(|count| **count <= 1.0).count() * 2 > chart.labels.len();
-    chart.is_sound()
-        && varies
-        && !is_list
-        && !(adds_years && chart.measure.is_some())
-        && !is_doubtful
+        && values().filter(|count| **count <= 1.0).count() * 2 > chart.labels.len();
+
+    chart.is_sound() && varies && !is_list && !adds_years && !chart.warnings.iter().any(is_doubt)
 }

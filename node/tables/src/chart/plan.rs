@@ -49,6 +49,16 @@ const MISREAD: [WarningCode; 4] = [
     WarningCode::NumbersSplit,
 ];
 
+/// Returns whether a warning says that figures may have no meaning, and not only that they lack rows.
+pub(crate) fn is_doubt(warning: &Warning) -> bool {
+    warning.is_any_of(&[
+        WarningCode::IncludesTotals,
+        WarningCode::MixedCategories,
+        WarningCode::SumNotAllowed,
+        WarningCode::SumOverPeriods,
+    ])
+}
+
 /// Returns whether a table may be misread, so that only a person can choose its chart.
 pub(crate) fn may_be_misread(table: &Table) -> bool {
     table.warnings.iter().any(|warning| warning.is_any_of(&MISREAD))
@@ -76,7 +86,7 @@ pub(crate) struct Plan<'t> {
     pub(crate) latest: Vec<Cells<'t>>,
     /// Whether `only` has removed rows.
     is_narrowed: bool,
-    /// The doubts about its arithmetic.
+    /// The warnings of its request.
     pub(crate) warnings: Vec<Warning>,
     /// Other columns in which all its rows have the same value.
     pub(crate) constants: Vec<(Cells<'t>, u32)>,
@@ -109,7 +119,7 @@ pub(crate) struct Planner<'t, 'a> {
     only: Vec<(Cells<'t>, u32)>,
     /// The sums that a confirmed or declared schema allows, if it says anything about them.
     summing: Option<Summing>,
-    table: &'t Table,
+    scan: &'t Scan<'t>,
     detector: Option<Detector<'t>>,
     /// Whether the measure is the only one that the table could be about.
     has_one_measure: bool,
@@ -232,7 +242,7 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
             dimensions: dimensions.collect(),
             only: Vec::new(),
             summing,
-            table,
+            scan,
             detector,
             has_one_measure,
             measure_index: measure.cells.map_or(0, |cells| cells.index),
@@ -274,7 +284,7 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
             |cells| self.detector.as_ref().is_some_and(|it| it.finds_any(cells, &plan.rows));
         self.has_one_measure
             && !plan.is_narrowed
-            && plan.warnings.is_empty()
+            && !plan.warnings.iter().any(is_doubt)
             && !self.may_draw_codes(plan, UNASKED_CODES_MIN)
             && !plan.by.into_iter().chain([plan.along]).any(has_totals)
     }
@@ -292,7 +302,7 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
     }
 
     fn is_declared(&self) -> bool {
-        self.table.status == Status::Declared
+        self.scan.table.status == Status::Declared
     }
 
     /// Returns whether the axis is chosen automatically, so that a poor chart is worse than none.
@@ -300,10 +310,9 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
         self.wish.along.is_none()
     }
 
-    /// Returns whether a sum may skip a few blank cells, as in a ledger. In statistics, a missing
-    /// part makes the sum unknown.
-    pub(crate) fn skips_blanks(&self) -> bool {
-        !self.is_declared() && self.summing != Some(Summing::WithinPeriods)
+    /// Returns whether the schema shows that the table repeats its parts for each period.
+    fn is_statistics(&self) -> bool {
+        self.is_declared() || self.summing == Some(Summing::WithinPeriods)
     }
 
     /// Places the values of a column on a line, unless there are too many. See [`Axis::new`].

@@ -143,6 +143,15 @@ impl<'t> Locator<'t> {
         Self::find(&Source::Loaded(table)).ok().flatten()
     }
 
+    /// Returns the keys of the columns that it reads.
+    #[doc(hidden)]
+    pub fn column_keys(&self) -> Vec<String> {
+        let scan = self.source.scan();
+        let columns =
+            self.columns.indices().into_iter().filter_map(|it| scan.table.columns().get(it));
+        columns.map(|column| column.key().to_owned()).collect()
+    }
+
     fn find(source: &Source<'t>) -> Result<Option<Self>, QueryError> {
         let candidates = columns::candidates(source.scan().table);
         let mut doubtful: Option<Self> = None;

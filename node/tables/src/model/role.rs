@@ -69,7 +69,10 @@ const COMPANY_FORMS: &str =
     "ab aktiebolag hb kb ltd limited plc llp llc inc gmbh oy oyj asa aps bv";
 
 /// Whole values that usually are totals.
-const TOTAL_VALUES: [&str; 7] = [
+const TOTAL_VALUES: [&str; 10] = [
+    "world",
+    "världen",
+    "hela världen",
     "sverige",
     "sweden",
     "hela sverige",

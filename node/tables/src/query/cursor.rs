@@ -11,7 +11,8 @@ use super::sort::{Order, SortColumn, WINDOW};
 use crate::limits::{BATCH_BYTES, BATCH_CELLS, CELL_BYTES_MAX};
 use crate::model::table::Table;
 use crate::query::group::{self, Grouped};
-use crate::query::{Query, Request};
+use crate::query::tally::masked;
+use crate::query::{Query, Request, RowSet};
 use crate::store::bits::Bits;
 use crate::store::field::Field;
 use crate::store::format::Damaged;
@@ -103,13 +104,12 @@ impl Cursor {
         let (source, mut selection, fields);
         if request.is_grouped() {
             let (Grouped { table, fields: all, cautions, totals: of_all }, total) =
-                match group::run(file, scan, request, &rows) {
+                match group::run(scan, request, &rows) {
                     Ok(grouped) => (grouped, 0),
                     Err(refusal) => {
                         let select =
                             |groups: &Table| Selection::through_page(groups, request, &after);
-                        group::partitions::group(file, scan, request, &rows, select)?
-                            .ok_or(refusal)?
+                        group::partitions::group(scan, request, &rows, select)?.ok_or(refusal)?
                     }
                 };
             if cautions.iter().any(|warning| warning.is(WarningCode::IncludesTotals)) {
@@ -212,6 +212,32 @@ impl Cursor {
     /// Returns the doubts that seldom make a figure wrong. A result states them in its basis.
     pub fn notes(&self) -> &[Warning] {
         &self.notes
+    }
+
+    /// Keeps the warnings that meet a condition.
+    #[doc(hidden)]
+    pub fn retain_warnings(&mut self, is_kept: impl Fn(&Warning) -> bool) {
+        self.table_warnings = self.table_warnings().iter().filter(|it| is_kept(it)).count();
+        self.warnings.retain(is_kept);
+    }
+
+    /// Returns the matching rows on all pages, unless the result is groups.
+    #[doc(hidden)]
+    pub fn listed_rows(&self) -> Option<RowSet> {
+        self.table().map(|_| RowSet(self.selection.rows.clone()))
+    }
+
+    /// Returns whether it lists rows, and one of them has a masked cell in a returned column, or in one
+    /// that its `request` sorts by.
+    #[doc(hidden)]
+    pub fn has_masked_cells(&self, request: &Request) -> Result<bool, QueryError> {
+        let Some(file) = self.table() else { return Ok(false) };
+        let scan = file.scan();
+        let Selection { rows, columns, .. } = &self.selection;
+        let returned = columns.iter().filter_map(|index| scan.column(*index));
+        let sorted = request.sort_columns().filter_map(|(name, _)| scan.named(name).ok());
+        let has_any = returned.chain(sorted).any(|cells| !masked(cells, rows).is_empty());
+        scan.finish(Ok(has_any))
     }
 
     /// Returns the sums, ratios and counts of a grouped result for all matching rows together, each

@@ -27,10 +27,10 @@ use crate::model::column::Column;
 use crate::model::table::Table;
 use crate::query::{Request, too_many};
 use crate::schema::ChartChoice;
+use crate::store::Unanswerable;
 use crate::store::bits::Bits;
 use crate::store::field::Field;
 use crate::store::scan::{Cells, Scan};
-use crate::store::{TableFile, Unanswerable};
 use crate::text::sentence::{Refusal, excerpt, say, sentence};
 use crate::text::warning::Warning;
 
@@ -52,9 +52,10 @@ struct Input<'s> {
 }
 
 impl<'s> Input<'s> {
-    fn named(file: &'s TableFile, scan: &'s Scan<'s>, name: &str) -> Result<Self, Unanswerable> {
-        let field = file.field(name).ok_or_else(|| scan.table.no_column(name))?;
-        Ok(Self { field, cells: scan.named(name)? })
+    fn named(scan: &'s Scan<'s>, name: &str) -> Result<Self, Unanswerable> {
+        let cells = scan.named(name)?;
+        let field = cells.field().ok_or_else(|| scan.table.no_column(name))?;
+        Ok(Self { field, cells })
     }
 }
 
@@ -65,7 +66,6 @@ struct Merging {
 }
 
 pub(crate) fn run<'s>(
-    file: &'s TableFile,
     scan: &'s Scan<'s>,
     request: &Request,
     rows: &Bits,
@@ -75,12 +75,16 @@ pub(crate) fn run<'s>(
         return Err(too_many(FILTERS_MAX, "grupper och beräkningar", "groups and aggregates"));
     }
     let groups_max = groups_max(request);
-    let levels = levels(file, scan, request)?;
-    let mut accumulators = accumulators(file, scan, request)?;
-    let mut checks = Checks::new(file, scan, &accumulators, &levels);
+    let levels = levels(scan, request)?;
+    let mut accumulators = accumulators(scan, request)?;
+    let mut checks = Checks::new(scan, &accumulators, &levels);
     let keys: Vec<_> = levels.iter().map(Level::key).collect();
+
+    // The rows of each group are counted only if some cell may be missing from it.
+    let may_lack_cells = !levels.is_empty() && accumulators.iter().any(Accumulator::may_lack_cells);
+    let mut sizes = may_lack_cells.then(|| Accumulator::new(None, Function::Count)).transpose()?;
     let numbering = Numbering::new(rows, &keys, groups_max, |block, positions, ids, count| {
-        for accumulator in &mut accumulators {
+        for accumulator in accumulators.iter_mut().chain(&mut sizes) {
             accumulator.add(block.clone(), positions, ids, count);
         }
         checks.add(&block, positions, ids, count);
@@ -97,26 +101,27 @@ pub(crate) fn run<'s>(
                 accumulator.clone().into_column(&as_one, rows.count(), &mut room)?;
             totals.push((field, column.value(0).to_owned()));
         }
-        results.push(accumulator.into_column(&merging, rows.count(), &mut room)?);
+        let incomplete = sizes.as_ref().map(|all| accumulator.incomplete_sums(all, &merging));
+        let (column, mut field) = accumulator.into_column(&merging, rows.count(), &mut room)?;
+        field.incomplete_sums = incomplete.unwrap_or_default();
+        results.push((column, field));
     }
     let (columns, fields): (Vec<Column>, Vec<Field>) = results.into_iter().unzip();
-    let mut table = file.outline().with_columns(columns, merging.groups);
+    let mut table = scan.table.with_columns(columns, merging.groups);
     (table.primary_key, table.chart) = (Vec::new(), ChartChoice::Automatic);
     Ok(Grouped { table, fields, cautions, totals })
 }
 
 /// Returns only the warnings of a request. Most need no groups, and many no pass over the rows.
 pub(crate) fn cautions(
-    file: &TableFile,
     scan: &Scan<'_>,
     request: &Request,
     rows: &Bits,
 ) -> Result<Vec<Warning>, Unanswerable> {
-    let (levels, mut accumulators) =
-        (levels(file, scan, request)?, accumulators(file, scan, request)?);
-    let mut checks = Checks::new(file, scan, &accumulators, &levels);
+    let (levels, mut accumulators) = (levels(scan, request)?, accumulators(scan, request)?);
+    let mut checks = Checks::new(scan, &accumulators, &levels);
     if checks.needs_groups()
-        && let Ok(grouped) = run(file, scan, request, rows)
+        && let Ok(grouped) = run(scan, request, rows)
     {
         return Ok(grouped.cautions);
     }
@@ -136,14 +141,10 @@ fn groups_max(request: &Request) -> usize {
     GROUPS_MAX.min(GROUP_CELLS_MAX / (request.groups.len() + request.aggregates.len()).max(1))
 }
 
-fn levels<'s>(
-    file: &'s TableFile,
-    scan: &'s Scan<'s>,
-    request: &Request,
-) -> Result<Vec<Level<'s>>, Unanswerable> {
+fn levels<'s>(scan: &'s Scan<'s>, request: &Request) -> Result<Vec<Level<'s>>, Unanswerable> {
     let mut levels: Vec<Level<'_>> = Vec::new();
     for group in &request.groups {
-        let input = Input::named(file, scan, &group.column)?;
+        let input = Input::named(scan, &group.column)?;
         match levels.iter().find(|level| level.input.field.key() == input.field.key()) {
             Some(same) if same.period == group.period => {}
             Some(_) => return Err(grouped_twice(input.field.key())),
@@ -154,17 +155,16 @@ fn levels<'s>(
 }
 
 fn accumulators<'s>(
-    file: &'s TableFile,
     scan: &'s Scan<'s>,
     request: &Request,
 ) -> Result<Vec<Accumulator<'s>>, Unanswerable> {
     let mut accumulators: Vec<Accumulator<'_>> = Vec::new();
     for Aggregate { column, function, divisor } in &request.aggregates {
         let counts_rows = column.is_empty() && *function == Function::Count;
-        let input = (!counts_rows).then(|| Input::named(file, scan, column)).transpose()?;
+        let input = (!counts_rows).then(|| Input::named(scan, column)).transpose()?;
         let accumulator = match (input, divisor) {
             (Some(input), Some(divisor)) => {
-                Accumulator::ratio(input, Input::named(file, scan, divisor)?)?
+                Accumulator::ratio(input, Input::named(scan, divisor)?)?
             }
             _ if *function == Function::Per => return Err(needs_divisor(column)),
             _ => Accumulator::new(input, *function)?,

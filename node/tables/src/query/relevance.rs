@@ -48,7 +48,8 @@ impl<'r> Use<'r> {
     pub(super) fn of_request(scan: &Scan<'_>, request: &Request, rows: &'r Bits) -> Self {
         let query = &request.query;
         let is_list = !request.is_grouped();
-        let filtered = query.filters.iter().map(|filter| &*filter.column);
+        let tested = request.within.iter().flat_map(|(columns, _)| columns).map(String::as_str);
+        let filtered = query.filters.iter().map(|filter| &*filter.column).chain(tested);
         let grouped = request.groups.iter().map(|group| &*group.column);
         let aggregated = request.aggregates.iter().flat_map(Aggregate::columns);
         let sorted = request.sort_columns().map(|(name, _)| name.as_str());

@@ -30,9 +30,9 @@ pub struct Request {
     /// The warnings about parameters that have no effect, for the result to repeat.
     #[doc(hidden)]
     pub warnings: Vec<Warning>,
-    /// Limits it to some rows, which were chosen by their cells in the named column.
+    /// Limits it to some rows, which were chosen by their cells in the named columns.
     #[doc(hidden)]
-    pub within: Option<(String, RowSet)>,
+    pub within: Option<(Vec<String>, RowSet)>,
 }
 
 /// A column that rows are grouped by.

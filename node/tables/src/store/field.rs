@@ -34,6 +34,8 @@ pub struct Field {
     pub(crate) facts: Facts,
     pub(crate) aggregate: Option<Aggregate>,
     pub(crate) cells_left_out: usize,
+    /// For a sum, the rows of the result in which it lacks some cells, in ascending order.
+    pub(crate) incomplete_sums: Vec<u32>,
 }
 
 /// The facts that are derived from all cells of a column.
@@ -129,6 +131,12 @@ impl Field {
         self.cells_left_out
     }
 
+    /// Returns whether it is a sum that lacks some cells in the group at one of a batch's places.
+    #[doc(hidden)]
+    pub fn is_incomplete_at(&self, place: u32) -> bool {
+        self.incomplete_sums.binary_search(&place).is_ok()
+    }
+
     /// Returns whether its name shows amounts of money that can be added, unlike a cost per pupil.
     #[doc(hidden)]
     pub fn has_payments(&self) -> bool {
@@ -157,7 +165,7 @@ impl Field {
     }
 
     pub(crate) const fn new(column: Column, facts: Facts) -> Self {
-        Self { column, facts, aggregate: None, cells_left_out: 0 }
+        Self { column, facts, aggregate: None, cells_left_out: 0, incomplete_sums: Vec::new() }
     }
 
     /// Describes a column in memory, without searching it for totals.

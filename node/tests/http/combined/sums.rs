@@ -63,6 +63,8 @@ impl Ledgers {
 
 const FAULTS: u64 = 15;
 
+const REPEATED_IN_FILE: &str = "repeated rows in one file";
+
 /// Shares a publisher's year in three files, with a fault. Returns the warning that it must cause.
 async fn split(
     ledgers: &Ledgers,
@@ -93,7 +95,7 @@ async fn split(
         7 => ("b.csv", csv("Ver;Bokförd;Företag;Summa", part, 1), Some("partial")),
         8 => return Some("missing-months"),
         9 => ("b.csv", csv(HEADER, &all[from - some..to], 1), Some("repeated-rows")),
-        10 => ("b.csv", csv(HEADER, &[part, &part[..some]].concat(), 1), Some("repeated-rows")),
+        10 => ("b.csv", csv(HEADER, &[part, &part[..some]].concat(), 1), Some(REPEATED_IN_FILE)),
         _ => ("b.csv", csv(HEADER, part, 1), None),
     };
     put(file, text).await;
@@ -128,10 +130,15 @@ async fn a_ledger_that_is_split_at_random_has_the_right_sum_or_a_warning_with_th
         }
         let (codes, strict) =
             (ledgers.codes("").await, ledgers.get("rows?belopp__sum&_strict=true").await);
-        assert!(
-            causes.iter().all(|it| codes.iter().any(|code| code == it)),
-            "seed {seed}: {causes:?} {codes:?}"
-        );
+        // A few rows that are repeated within their own file are stated in the basis.
+        let notes = ok(&ledgers.get("rows?belopp__sum").await)["notes"].to_string();
+        let is_stated = |cause: &&str| match *cause {
+            REPEATED_IN_FILE => {
+                codes.join(" ").contains("repeated-rows") || notes.contains("repeated-rows")
+            }
+            warning => codes.iter().any(|code| code == warning),
+        };
+        assert!(causes.iter().all(is_stated), "seed {seed}: {causes:?} {codes:?}");
         if causes.is_empty() {
             assert_eq!(codes, [""; 0], "seed {seed}");
             assert_eq!(ok(&strict)["rows"][0]["belopp__sum"], right, "seed {seed}");
@@ -210,12 +217,13 @@ async fn only_rows_that_are_identical_in_their_file_count_as_repeated() {
     let lines = (1..=9).map(|line| format!("F{};2025-01-02;Firma;100;{line}\n", line % 3));
     let file = format!("{HEADER};rad\n{}", lines.collect::<String>());
     ledgers.join("Aby", "").await;
-    for (more, repeated, codes) in
-        [("", 0, ""), ("F1;2025-01-02;Firma;100;1\n", 1, "repeated-rows")]
-    {
+    for (repeated, codes) in [(0, ""), (1, ""), (3, "repeated-rows")] {
+        let more = "F1;2025-01-02;Firma;100;1\n".repeat(repeated);
         ledgers.put("Aby", "a.csv", format!("{file}{more}")).await;
         assert_eq!(ledgers.codes("").await.join(" "), codes);
-        assert_eq!(ok(&ledgers.get("rows?belopp__sum").await)["basis"][0]["repeated"], repeated);
+        let result = ok(&ledgers.get("rows?belopp__sum").await);
+        assert_eq!(result["basis"][0]["repeated"], repeated);
+        assert_eq!(result["notes"].to_string().contains("repeated-rows"), repeated == 1);
     }
 }
 

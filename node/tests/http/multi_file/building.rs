@@ -109,7 +109,10 @@ async fn a_part_that_cannot_be_fetched_makes_the_result_partial() {
     );
     assert_eq!(result["missing"], json!([{ "file": "02.csv", "reason": "unreachable" }]));
     assert_warns(&result, "partial", &["02.csv"]);
-    assert_eq!(far.status("_file=*&_strict=true").await, StatusCode::CONFLICT);
+    for condition in ["_complete", "_strict"] {
+        let status = far.status(&format!("_file=*&{condition}=true")).await;
+        assert_eq!(status, StatusCode::SERVICE_UNAVAILABLE);
+    }
     let download = far.get("/rows.csv?_file=*").await;
     assert_eq!(download.header("x-table-partial"), "true");
     assert_has(download.header("content-disposition"), &["-partial.csv"]);

@@ -18,7 +18,10 @@ async fn the_pages_lead_to_the_whole_table_and_say_when_they_show_a_part() {
     ledger.add("02.csv", month(2)).await;
 
     let unbuilt = page(ledger, "?").await;
-    assert_has(&unbuilt, &["rows of 2 files", "The first rows of 01.csv", "rows?_file=year"]);
+    assert_has(
+        &unbuilt,
+        &["rows of 2 files", "The first rows of 01.csv", "rows.csv?_file=year&amp;_complete=true"],
+    );
     assert_has(&page(ledger, "/table?").await, &["6 rows", "2025-02-28", "_file=01.csv"]);
     assert_has(&page(ledger, "?").await, &["6 rows"]);
 

@@ -1,9 +1,8 @@
 //! The names and numbers of the columns in a grouped result, for its table and its chart.
 
 use dela_catalogue::language::Words;
-use dela_tables::{
-    Aggregate, Field, Filter, Function, GroupBy, Period, Request, TableFile, Value, ValueType,
-};
+use dela_core::tables::OpenTable;
+use dela_tables::{Aggregate, Field, Filter, Function, GroupBy, Period, Request, Value, ValueType};
 
 use crate::i18n::language::Language;
 use crate::i18n::{general, groups as msg};
@@ -31,7 +30,7 @@ pub(crate) const fn period_name(period: Period) -> Words {
 }
 
 /// Returns the name of an aggregate for people, such as "Sum of Amount".
-pub(crate) fn name(language: Language, table: &TableFile, aggregate: &Aggregate) -> String {
+pub(crate) fn name(language: Language, table: &OpenTable, aggregate: &Aggregate) -> String {
     if aggregate.column.is_empty() {
         return general::NUMBER_OF_ROWS.text(language).to_owned();
     }
@@ -51,7 +50,7 @@ pub(crate) fn name(language: Language, table: &TableFile, aggregate: &Aggregate)
 /// Gives a filter on an aggregate that aggregate's name, for display.
 pub(crate) fn with_name(
     language: Language,
-    table: &TableFile,
+    table: &OpenTable,
     request: &Request,
     filter: Filter,
 ) -> Filter {
@@ -63,7 +62,7 @@ pub(crate) fn with_name(
 
 /// Returns the group whose values a column of the result has.
 pub(crate) fn group_of<'r>(
-    table: &TableFile,
+    table: &OpenTable,
     request: &'r Request,
     field: &Field,
 ) -> Option<&'r GroupBy> {

@@ -77,7 +77,8 @@ pub(super) enum Spacing<'a> {
     /// This many places, evenly. A line breaks at each place without a value.
     Even(usize),
     /// Places at ascending `positions`. Each line breaks only at its `gaps`.
-    Irregular { positions: &'a [u32], gaps: Vec<&'a [usize]> },
+    /// A line of sums also breaks wherever a position is skipped, since nothing is known there.
+    Irregular { positions: &'a [u32], gaps: Vec<&'a [usize]>, has_sums: bool },
 }
 
 impl Spacing<'_> {
@@ -94,11 +95,18 @@ impl Spacing<'_> {
 
     fn breaks(&self, series: usize, place: usize) -> bool {
         match self {
-            Self::Even(_) => true,
+            Self::Even(_) | Self::Irregular { has_sums: true, .. } => true,
             Self::Irregular { gaps, .. } => {
                 gaps.get(series).is_some_and(|gaps| gaps.binary_search(&place).is_ok())
             }
         }
+    }
+
+    /// Returns whether a line breaks between a place and the one before it.
+    pub(super) fn breaks_before(&self, place: usize) -> bool {
+        let Self::Irregular { positions, has_sums: true, .. } = self else { return false };
+        let before = place.checked_sub(1).and_then(|before| positions.get(before));
+        before.zip(positions.get(place)).is_some_and(|(before, own)| own - before > 1)
     }
 }
 
@@ -155,10 +163,16 @@ impl Chart<'_> {
         point: impl Fn(f64, f64) -> (f64, f64),
     ) -> Vec<Paths> {
         let paths = self.series.iter().enumerate().map(|(index, series)| {
-            let points = series.values.iter().enumerate();
-            let points = points.filter(|(at, value)| value.is_some() || spacing.breaks(index, *at));
-            let points: Vec<_> =
-                points.map(|(at, value)| value.map(|value| point(spacing.at(at), value))).collect();
+            let mut points = Vec::new();
+            for (place, value) in series.values.iter().enumerate() {
+                if spacing.breaks_before(place) {
+                    points.push(None);
+                }
+                if value.is_some() || spacing.breaks(index, place) {
+                    points.push(value.map(|value| point(spacing.at(place), value)));
+                }
+            }
+
             let has_dots = matches!(spacing, Spacing::Irregular { .. }) && points.len() <= DOTS_MAX;
             let mut paths = Paths { line: String::new(), dots: String::new() };
             for run in points.split(Option::is_none) {
@@ -611,10 +625,20 @@ mod tests {
     #[test]
     fn an_irregular_line_breaks_only_at_its_gaps() {
         let values = vec![Some(1.0), None, Some(2.0), None, Some(3.0)];
-        let spacing = Spacing::Irregular { positions: &[0, 2, 5, 7, 10], gaps: vec![&[3]] };
+        let spacing =
+            Spacing::Irregular { positions: &[0, 2, 5, 7, 10], gaps: vec![&[3]], has_sums: false };
         let chart = chart(5, vec![Series { label: "alla", values }]);
         let paths = chart.paths(&spacing, |at, value| (at * 10.0, value)).remove(0);
         assert_eq!((&*paths.line, &*paths.dots), ("M0 1L5 2", "M0 1h0M5 2h0M10 3h0"));
+    }
+
+    #[test]
+    fn a_line_of_sums_does_not_cross_a_period_without_rows() {
+        let spacing =
+            Spacing::Irregular { positions: &[0, 1, 5, 10], gaps: Vec::new(), has_sums: true };
+        let chart = chart(4, vec![series(&[1.0, 2.0, 3.0, 4.0])]);
+        let paths = chart.paths(&spacing, |at, value| (at * 10.0, value)).remove(0);
+        assert_eq!((&*paths.line, &*paths.dots), ("M0 1L1 2", "M0 1h0M1 2h0M5 3h0M10 4h0"));
     }
 
     #[test]

@@ -18,10 +18,11 @@ mod regions;
 mod view;
 
 use dela_catalogue::geometry::Bounds;
+use dela_core::tables::OpenTable;
 use dela_http::error::{ApiError, Kind};
 use dela_http::request::table::TableRequest;
 use dela_http::url;
-use dela_tables::{Locator, Query, QueryError, Request, Table, TableFile};
+use dela_tables::{Locator, Query, QueryError, Request, Table};
 use maud::{Markup, html};
 
 pub(crate) use self::content::MapData;
@@ -76,14 +77,14 @@ impl MapData {
     /// Reads the places of the rows that match a request. Returns `None` if the table has no
     /// coordinates, or if the result is groups. It reads the disk.
     pub(crate) fn read(
-        table: &TableFile,
+        table: &OpenTable,
         request: &Request,
         state: &MapState,
     ) -> Result<Option<Self>, QueryError> {
         if request.is_grouped() {
             return Ok(None);
         }
-        let locator = Locator::of_file(table)?;
+        let locator = table.locator()?;
         locator.map(|locator| Self::new(&locator, &request.query, state)).transpose()
     }
 }

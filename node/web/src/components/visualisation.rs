@@ -12,7 +12,7 @@ pub(crate) mod thumbnail;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
 use caption::Caption;
-use dela_tables::Chart;
+use dela_tables::{Chart, Step};
 use maud::{Markup, html};
 pub(crate) use options::{ChartOptions, VIEW, View};
 
@@ -71,28 +71,10 @@ impl Figure {
 
     /// Returns its numbers below their headings. A map of rows has none but the rows.
     pub(crate) fn numbers(&self, language: Language) -> Option<Vec<Vec<String>>> {
-        let plain = |value: Option<f64>| value.map(|it| it.to_string()).unwrap_or_default();
         let ranking = match self {
             Self::Bars(ranking) => ranking,
             Self::Map(data) => data.ranking()?,
-            Self::Lines(caption) => {
-                let Chart { along, labels, series, .. } = &caption.chart;
-                let headings = [along.clone()]
-                    .into_iter()
-                    .chain(series.iter().map(|it| caption.series_name(it)));
-                let row = |(at, label): (usize, &String)| {
-                    [label.clone()]
-                        .into_iter()
-                        .chain(series.iter().map(|it| plain(it.values.get(at).copied().flatten())))
-                        .collect()
-                };
-                return Some(
-                    [headings.collect()]
-                        .into_iter()
-                        .chain(labels.iter().enumerate().map(row))
-                        .collect(),
-                );
-            }
+            Self::Lines(caption) => return Some(numbers_of_lines(caption, language)),
         };
         let width = 2 + usize::from(ranking.bars.iter().any(|it| !it.note.is_empty()));
         let [labels, values] = ranking.headings.clone();
@@ -106,6 +88,34 @@ impl Figure {
                 .collect(),
         )
     }
+}
+
+fn plain(value: Option<f64>) -> String {
+    value.map(|value| value.to_string()).unwrap_or_default()
+}
+
+/// Returns a column for each line. If any sum is incomplete, a last column says which.
+fn numbers_of_lines(caption: &Caption, language: Language) -> Vec<Vec<String>> {
+    let Chart { along, labels, series, .. } = &caption.chart;
+    let has_notes = series.iter().any(|line| !line.incomplete.is_empty());
+
+    let mut headings = vec![along.clone()];
+    headings.extend(series.iter().map(|line| caption.series_name(line)));
+    headings.extend(has_notes.then(|| NOTE.text(language).to_owned()));
+
+    let mut rows = vec![headings];
+    for (place, label) in labels.iter().enumerate() {
+        let mut row = vec![label.clone()];
+        row.extend(series.iter().map(|line| plain(line.values.get(place).copied().flatten())));
+        if has_notes {
+            let incomplete = series.iter().filter(|line| line.incomplete.contains(&place));
+            let note =
+                |line| format!("{} {}", caption.series_name(line), msg::INCOMPLETE.text(language));
+            row.push(incomplete.map(note).collect::<Vec<_>>().join("; "));
+        }
+        rows.push(row);
+    }
+    rows
 }
 
 /// Draws a chart with its caption and its numbers, unless it is not sound.
@@ -155,12 +165,14 @@ fn line_chart<'a>(
     }
 }
 
-fn spacing(chart: &Chart) -> Spacing<'_> {
+fn spacing(caption: &Caption) -> Spacing<'_> {
+    let chart = &caption.chart;
     if chart.positions.is_empty() {
         return Spacing::Even(chart.labels.len());
     }
     let gaps = chart.series.iter().map(|series| series.gaps.as_slice()).collect();
-    Spacing::Irregular { positions: &chart.positions, gaps }
+    let has_sums = caption.has_sums && chart.step != Some(Step::Number);
+    Spacing::Irregular { positions: &chart.positions, gaps, has_sums }
 }
 
 /// States the last value of a single line, which readers most often look for.
@@ -186,7 +198,7 @@ fn lines(frame: &Frame, caption: &Caption) -> Markup {
     let names: Vec<String> = chart.series.iter().map(|line| caption.series_name(line)).collect();
     let drawing = line_chart(caption, id, title, &names);
     html! {
-        (drawing.near_lines(&spacing(chart), details))
+        (drawing.near_lines(&spacing(caption), details))
         @if drawing.is_flat() { p.quiet.rests { (frame.text(msg::NOT_FROM_ZERO)) } }
     }
 }
@@ -196,7 +208,7 @@ fn listed_values(frame: &Frame, caption: &Caption) -> Markup {
     let (chart, title) = (&caption.chart, caption.title());
     let names: Vec<String> = chart.series.iter().map(|line| caption.series_name(line)).collect();
     let listed = NUMBERS_MAX / names.len().max(1);
-    let spacing = spacing(chart);
+    let spacing = spacing(caption);
     // The script shows the listed values at these positions.
     let places =
         (0..chart.labels.len()).rev().take(listed).map(|it| format!("{:.0}", spacing.at(it) * 1e3));

@@ -30,6 +30,14 @@ pub(crate) const NO_ROWS: Words =
 pub(crate) const NEXT: Words = words("Nästa", "Next");
 pub(crate) const PREVIOUS: Words = words("Föregående", "Previous");
 pub(crate) const TAKE: Words = words("Ta med raderna", "Download these rows");
+pub(crate) const PARTIAL_DOWNLOAD: Words =
+    words("(tabellen är ofullständig)", "(the table is partial)");
+pub(crate) const ONLY_WHOLE: Words = words(
+    "Adresserna nedan ger ett fel så länge tabellen saknar rader. Utan `_complete=true` ger de de \
+     rader som finns.",
+    "The URLs below give an error while the table lacks rows. Without `_complete=true`, they give \
+     the rows that it has.",
+);
 pub(crate) const CSV: Words = words("CSV", "CSV");
 pub(crate) const FOR_EXCEL: Words = words("CSV för Excel", "CSV for Excel");
 pub(crate) const JSON_PAGES: Words = words("JSON (sidvis)", "JSON (paged)");

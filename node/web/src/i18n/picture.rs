@@ -37,6 +37,8 @@ pub(crate) const EARLIER_STEPS: Words =
     words("Tidigare tidpunkter som inte visas:", "Earlier periods not shown:");
 pub(crate) const WITHOUT_NUMBER: Words =
     words("Utelämnade rader som saknar tal:", "Rows left out for missing values:");
+pub(crate) const INCOMPLETE: Words = words("(ofullständig summa)", "(incomplete sum)");
+pub(crate) const INCOMPLETE_POINTS: Words = words("Ofullständiga summor:", "Incomplete sums:");
 pub(crate) const INCOMPLETE_SUMS: Words = words(
     "Summor som inte visas eftersom de är ofullständiga:",
     "Sums not shown because they are incomplete:",
@@ -89,15 +91,9 @@ pub(crate) const NO_CHART: Words = words(
     "This choice gives no chart. Choose a sum, a mean or a median, or another column.",
 );
 pub(crate) const CREATE: Words = words("Gör ett diagram", "Make a chart");
-pub(crate) const EACH: Words = words("värden som i filen", "values as in the file");
 pub(crate) const CHANGE: Words = words("Ändra diagrammet", "Change the chart");
 pub(crate) const ALONG: Words = words("Efter", "Group by");
 pub(crate) const MEASURE: Words = words("Visa", "Show");
-pub(crate) const HOW: Words = words("Räkna", "Calculate");
-pub(crate) const WHAT_FITS: Words = words("det som passar", "automatic");
-pub(crate) const SUM: Words = words("summa", "sum");
-pub(crate) const MEAN: Words = words("medelvärde", "mean");
-pub(crate) const MEDIAN: Words = words("median", "median");
 pub(crate) const DRAW: Words = words("Rita", "Update chart");
 pub(crate) const EXACT: Words = words("Exakta värden", "Exact values");
 pub(crate) const MILLIONS: Words = words("miljoner", "million");

@@ -4,13 +4,13 @@
 
 use dela_catalogue::calendar::Day;
 use dela_core::sandbox::SqlFailure;
+use dela_core::tables::OpenTable;
 use dela_core::tables::sql::TABLES_MAX;
-use dela_core::tables::{OpenTable, Origin};
 use dela_http::request::table::EDITION;
 use dela_http::tables::sql::link;
 use dela_http::url;
 use dela_protocol::api::{SqlQuery, SqlSource};
-use dela_tables::sql::{SqlError, identifier, statement, typed_columns};
+use dela_tables::sql::{SqlError, identifier, typed_columns};
 use dela_tables::{Request, ValueType};
 use maud::{Markup, html};
 
@@ -85,36 +85,14 @@ pub(crate) fn edit_link(frame: &Frame, sheet: &TableView, request: &Request) -> 
         }
         Some(Err(_)) | None => return html! {},
     }
-    let (title, fields) = match sheet.table.origin() {
-        Origin::Edition(it, index) => (
-            &it.name,
-            vec![
-                ("dataset", it.dataset().to_string()),
-                ("file", sheet.table.link_name().unwrap_or_default().to_owned()),
-                ("table", if *index > 0 { index.to_string() } else { String::new() }),
-                ("edition", sheet.given(EDITION).to_owned()),
-            ],
-        ),
-        Origin::MultiFile(merged) => {
-            let table = merged.description();
-            let fields = vec![
-                ("dataset", table.named.dataset.to_string()),
-                ("file", table.name.clone()),
-                ("edition", sheet.given(EDITION).to_owned()),
-            ];
-            (&table.name, fields)
-        }
-        Origin::Combined(it) => {
-            (&it.specification.title, vec![("specification", it.specification.id.to_string())])
-        }
-        Origin::Sql(_) => return html! {},
-    };
+    let Some(mut named) = sheet.table.as_sql_table() else { return html! {} };
+    named.edition = Some(sheet.given(EDITION).to_owned()).filter(|hash| !hash.is_empty());
+
+    let title = sheet.table.file_and_edition().map(|(file, _)| file).or(sheet.table.name());
     let mut query = SqlQuery::default();
-    let name = table_name(&query, title);
-    query.sql = statement(&sheet.table, &name, request);
-    for (field, value) in fields.iter().filter(|(_, value)| !value.is_empty()) {
-        query.set(&format!("{name}.{field}"), value);
-    }
+    let name = table_name(&query, title.unwrap_or_default());
+    query.sql = sheet.table.statement(&name, request);
+    query.tables.insert(name, named);
     let link = link(PATH, &query, &[("lang", frame.language.tag())]);
     html! { p.rests { a href=(link) rel="nofollow" { (frame.text(msg::EDIT)) } } }
 }

@@ -20,7 +20,7 @@ pub(crate) mod totals;
 
 use core::ops::Range;
 
-use dela_core::tables::{OpenTable, Origin};
+use dela_core::tables::{OpenTable, TableError};
 use dela_protocol::api::DatasetView;
 use dela_tables::{Field, Kind, QueryError, Refusal, Role};
 use maud::{Markup, html};
@@ -55,7 +55,7 @@ pub(crate) struct Contents {
 
 impl Contents {
     /// Runs the page's query, which reads the disk. The picture is left to the caller.
-    pub(crate) fn new(sheet: &TableView, purpose: Purpose) -> Result<Self, QueryError> {
+    pub(crate) fn new(sheet: &TableView, purpose: Purpose) -> Result<Self, TableError> {
         let listing = keep_refusal(Listing::new(sheet))?;
         let totals = match &listing {
             Ok(listing) if purpose == Purpose::Page => Totals::new(sheet, listing)?,
@@ -80,11 +80,11 @@ impl Contents {
 
 /// Separates a refused query, which a page explains beside its form, from a failure.
 pub(crate) fn keep_refusal<T>(
-    result: Result<T, QueryError>,
-) -> Result<Result<T, Refusal>, QueryError> {
-    match result {
+    result: Result<T, impl Into<TableError>>,
+) -> Result<Result<T, Refusal>, TableError> {
+    match result.map_err(Into::into) {
         Ok(value) => Ok(Ok(value)),
-        Err(QueryError::Refused(refusal)) => Ok(Err(refusal)),
+        Err(TableError::Query(QueryError::Refused(refusal))) => Ok(Err(refusal)),
         Err(other) => Err(other),
     }
 }
@@ -202,7 +202,7 @@ pub(crate) fn result(
         && listing.matching_rows > 0
         && (sheet.chart.view().is_none() || picture.figures.is_empty());
     html! {
-        (reading::warnings(frame, &[&*listing.table_warnings, &*listing.warnings].concat()))
+        (reading::warnings(frame, &listing.all_warnings()))
         (filters::remedies(frame, sheet, &listing.warnings))
         (left_out(frame, listing.left_out))
         (picture.switch(frame, sheet))
@@ -241,9 +241,9 @@ pub(crate) const PAGED_FROM: &str = "_paged_from";
 
 /// Returns the version of a table. That of a file begins with the hash of its edition and a hyphen.
 fn paging_pin(table: &OpenTable) -> String {
-    match table.origin() {
-        Origin::Edition(shared, _) => format!("{}-{:.8}", shared.edition.file, table.version()),
-        Origin::MultiFile(_) | Origin::Combined(_) | Origin::Sql(_) => table.version(),
+    match table.edition() {
+        Some(shared) => format!("{}-{:.8}", shared.edition.file, table.version()),
+        None => table.version(),
     }
 }
 

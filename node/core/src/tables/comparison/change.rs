@@ -50,7 +50,8 @@ impl Figures {
                 .query
                 .filters
                 .retain(|filter| source.table.field(&filter.column).map(Field::key) != Some(time));
-            request.within = Some((time.to_owned(), source.table.rows_in_days(time, &of_files)?));
+            request.within =
+                Some((vec![time.to_owned()], source.table.rows_in_days(time, &of_files)?));
             Self::totals(source, &request)
         };
         let earlier = within(&earlier_days)?;

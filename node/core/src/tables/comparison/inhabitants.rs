@@ -71,7 +71,7 @@ impl Figures {
         let year = self.basis.periods.all().extent().map(DayRange::last_year);
         let codes = row_codes(source)?;
         let read = |areas: &BTreeMap<&str, Area>| {
-            Population::read(table, &method.chosen, areas, year.unwrap_or(i64::MAX))
+            Population::read(&table.file, &method.chosen, areas, year.unwrap_or(i64::MAX))
         };
         let organisations = source.organisations();
         let public = organisations
@@ -134,7 +134,7 @@ impl Figures {
             };
             rows.subtract(&source.table.matching_rows(&Query { filters, ..Query::default() })?);
         }
-        request.within = Some((PUBLISHER.to_owned(), rows));
+        request.within = Some((vec![PUBLISHER.to_owned()], rows));
         let mut own = Self::totals(source, &request)?;
         let mut affected = BTreeSet::new();
         for figure in &mut self.all {

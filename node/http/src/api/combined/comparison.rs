@@ -5,9 +5,8 @@ use std::sync::Arc;
 use axum::Json;
 use axum::http::{HeaderMap, Uri};
 use axum::response::{IntoResponse as _, Response};
-use dela_core::tables::TableError;
 
-use super::{ConditionParameters, describe, take_conditions};
+use super::{SourceParameters, describe, refuse_file_parameters};
 use crate::app::App;
 use crate::error::ApiResult;
 use crate::public_url::PublicAddress;
@@ -31,7 +30,10 @@ struct ComparisonParameters {
     /// Keep only this publisher and the ten closest in population
     #[param(rename = "_similar_to", required = false)]
     similar_to: String,
-    /// Return an error instead of a result that has a warning, other than about licences
+    /// Return an error if the table lacks rows of its sources
+    #[param(rename = "_complete", required = false)]
+    complete: bool,
+    /// Also return an error instead of a result that has a warning, other than about licences
     #[param(rename = "_strict", required = false)]
     strict: bool,
     /// Filters, each as a parameter of its own, such as `datum=2025`
@@ -48,7 +50,7 @@ struct ComparisonParameters {
     path = "/api/v1/specifications/{id}/comparison",
     operation_id = "compare_publishers",
     tag = "specifications",
-    params(SpecificationPath, ComparisonParameters, ConditionParameters),
+    params(SpecificationPath, ComparisonParameters, SourceParameters),
     responses((status = 200, description = "The figures, with their basis", body = PublisherComparison))
 )]
 pub(super) async fn comparison(
@@ -71,15 +73,9 @@ async fn compare(
     uri: Uri,
 ) -> ApiResult<(HeaderMap, Json<PublisherComparison>)> {
     let mut question = TableRequest::read(uri.query().unwrap_or_default())?;
-    let is_strict = question.options(|given| given.flag("_strict"))?;
-    let conditions = take_conditions(&mut question, is_strict)?;
-    let combined = app.combined_if(&id, &conditions).await?;
+    refuse_file_parameters(&mut question)?;
+    let combined = app.combined_if(&id, &question.conditions()?).await?;
     let result = Box::pin(app.compare_publishers(Arc::clone(&combined), question)).await?;
-    if let Some(doubt) = TableError::of_doubts(&[&*result.warnings, &*result.notes].concat())
-        && is_strict
-    {
-        return Err(doubt.into());
-    }
     let mut headers = HeaderMap::new();
     describe(&combined, &here, &mut headers);
     Ok((headers, Json(result)))

@@ -17,9 +17,9 @@ use axum::http::request::Parts;
 use axum::http::{HeaderValue, Method, Version};
 use axum::response::Response;
 use dela_catalogue::language::Language;
-use dela_core::tables::{OpenTable, Provenance};
+use dela_core::tables::{AnswerReader, OpenTable, Provenance};
 use dela_core::tasks::spawn_blocking;
-use dela_tables::{Cursor, Export, ExportFormat, Request, check_export_size};
+use dela_tables::{Cursor, Export, ExportFormat};
 
 use super::response::Summary;
 use crate::app::App;
@@ -71,7 +71,8 @@ impl Format {
 pub(super) struct Download {
     pub(super) app: App,
     pub(super) table: OpenTable,
-    pub(super) request: Request,
+    pub(super) reader: AnswerReader,
+    pub(super) summary: Summary,
     pub(super) format: Format,
     pub(super) source: Provenance,
     pub(super) language: Language,
@@ -79,14 +80,9 @@ pub(super) struct Download {
 
 impl Download {
     /// Responds with the result. The caller adds the headers of the summary.
-    pub(super) async fn respond(self: Arc<Self>, parts: &Parts) -> ApiResult<(Response, Summary)> {
+    pub(super) async fn respond(self: Arc<Self>, parts: &Parts) -> ApiResult<Response> {
         let this = Arc::clone(&self);
-        let (small, summary) = blocking_query(move || {
-            let cursor = this.table.run(&this.request)?;
-            let summary = Summary::of(&cursor, &this.source.basis);
-            Ok::<_, ApiError>((this.write_if_small(cursor)?, summary))
-        })
-        .await?;
+        let small = blocking_query(move || this.write_if_small()).await?;
         let mut response = match small {
             Some(bytes) => Response::new(Body::from(bytes)),
             None if parts.method == Method::HEAD => Response::new(omitted_body()),
@@ -95,7 +91,7 @@ impl Download {
         };
         response.headers_mut().insert(ACCEPT_RANGES, HeaderValue::from_static("none"));
         self.describe(&mut response);
-        Ok((response, summary))
+        Ok(response)
     }
 
     /// Sets the media type and the file name.
@@ -115,13 +111,19 @@ impl Download {
     }
 
     /// Returns the whole result if it is small.
-    pub(super) fn write_if_small(&self, cursor: Cursor) -> ApiResult<Option<Vec<u8>>> {
+    pub(super) fn write_if_small(&self) -> ApiResult<Option<Vec<u8>>> {
+        let is_large = self.summary.cells > SMALL_CELLS_MAX;
+        if is_large && self.format != Format::Xlsx {
+            return Ok(None);
+        }
+        let cursor = self.reader.rows()?;
         if self.format == Format::Xlsx {
             workbook::check_fit(&cursor)?;
         }
-        if cursor.remaining().saturating_mul(cursor.fields().len()) > SMALL_CELLS_MAX {
+        if is_large {
             return Ok(None);
         }
+
         if let Format::Rows(format) = self.format {
             return Ok(Export::at_once(cursor, format, &self.source.metadata(), SMALL_BYTES_MAX)?);
         }
@@ -156,8 +158,8 @@ impl Download {
             Format::Rows(format) => Some(format),
             Format::Xlsx => None,
         };
-        check_export_size(&self.table, &self.request, format, self.table.source_bytes())?;
-        Ok(self.table.run(&self.request)?)
+        self.reader.check_export_size(format)?;
+        Ok(self.reader.rows()?)
     }
 
     /// Writes the whole result to a file that `watchdog` watches.

@@ -9,12 +9,11 @@ use std::sync::Arc;
 
 use axum::http::request::Parts;
 use axum::response::Response;
-use dela_core::tables::{Exports, Origin};
+use dela_core::tables::Exports;
 use dela_core::tasks::spawn_blocking;
 use dela_files::{CheckedFile, ChecksumWriter};
 
 use super::download::Download;
-use super::response::Summary;
 use crate::error::{ApiError, ApiResult};
 use crate::limits::wait_for_download;
 use crate::request::{blocking, blocking_query};
@@ -29,47 +28,37 @@ pub(super) async fn text(
     download: Arc<Download>,
     tag: &str,
     parts: &Parts,
-) -> ApiResult<Option<(Response, Summary)>> {
-    let queried = Arc::clone(&download);
-    let cursor = blocking_query(move || queried.table.run(&queried.request)).await?;
-    let cells = cursor.remaining().saturating_mul(cursor.fields().len());
-    let summary = Summary::of(&cursor, &download.source.basis);
-    drop(cursor);
-    let Some(exports) = exports_of(&download).await?.filter(|_| cells <= TEXT_CELLS_MAX) else {
+) -> ApiResult<Option<Response>> {
+    if download.summary.cells > TEXT_CELLS_MAX {
         return Ok(None);
-    };
+    }
+    let Some(exports) = exports_of(&download).await? else { return Ok(None) };
+
     let file = find_or_write(&download, exports, blake3::hash(tag.as_bytes())).await?;
     let mut response = ranged(file, tag, parts.headers.clone())?;
     download.describe(&mut response);
-    Ok(Some((response, summary)))
+    Ok(Some(response))
 }
 
 async fn exports_of(download: &Download) -> ApiResult<Option<Exports>> {
-    Ok(match download.table.origin() {
-        Origin::Edition(shared, _) => {
+    Ok(match download.table.edition() {
+        Some(shared) => {
             Some(Exports::Edition(download.app.shelf(shared).await?, shared.edition.file))
         }
-        Origin::Combined(combined) => Some(Exports::Combined(Arc::clone(combined))),
-        Origin::MultiFile(merged) => Some(Exports::Combined(Arc::clone(merged))),
-        Origin::Sql(_) => None,
+        None => Exports::of_merged(&download.table),
     })
 }
 
 /// Responds with the whole table as Parquet, or a range of it.
-pub(super) async fn parquet(
-    download: Arc<Download>,
-    parts: Parts,
-) -> ApiResult<(Response, Summary)> {
-    let (table, metadata) = (&download.table, download.source.metadata());
-    let warnings = table.outline().warnings();
-    let index = if let Origin::Edition(_, index) = table.origin() { *index } else { 0 };
-    let inputs = (dela_os::VERSION, index, table.schema(), warnings, metadata);
+pub(super) async fn parquet(download: Arc<Download>, parts: Parts) -> ApiResult<Response> {
+    let fingerprint = download.table.fingerprint().map(|hash| hash.to_string());
+    let inputs = (dela_os::VERSION, fingerprint, download.source.metadata());
     let key = blake3::hash(&serde_json::to_vec(&inputs).map_err(|it| ApiError::internal(&it))?);
     let Some(exports) = exports_of(&download).await? else { return download.respond(&parts).await };
     let file = find_or_write(&download, exports, key).await?;
     let mut response = ranged(file, &format!("\"{key}\""), parts.headers)?;
     download.describe(&mut response);
-    Ok((response, Summary::new(table.rows(), None, warnings, &download.source.basis)))
+    Ok(response)
 }
 
 async fn find_or_write(
@@ -87,7 +76,7 @@ async fn find_or_write(
     }
     // A small table does not wait for other clients' large downloads.
     let (this, download) = (Arc::clone(download), Arc::clone(download));
-    let small = blocking_query(move || this.write_if_small(this.table.run(&this.request)?)).await?;
+    let small = blocking_query(move || this.write_if_small()).await?;
     let permit = if small.is_some() { None } else { wait_for_download().await? };
     // The work continues if the client disconnects, so that its next attempt finds the file.
     let written = spawn_blocking(move || {

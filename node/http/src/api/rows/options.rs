@@ -1,5 +1,4 @@
-//! The options of a table query that concern its response: the format, `_typed`, `_short` and
-//! `_strict`.
+//! The options of a table query that concern its response: the format, `_typed` and `_short`.
 
 use axum::http::Uri;
 use dela_tables::{Csv, ExportFormat};
@@ -29,8 +28,6 @@ const FORMATS: [(&str, Option<Format>); 7] = [
 pub(crate) struct RowOptions {
     /// The format of a download, or `None` for a page of JSON.
     pub(super) format: Option<Format>,
-    /// Whether a result with a warning gives an error instead.
-    pub(crate) is_strict: bool,
     /// Whether values have the types of their columns, instead of the form that they have in the file.
     pub(super) is_typed: bool,
     /// Whether the lists of sources are cut, and counted.
@@ -60,7 +57,7 @@ impl RowOptions {
                 *rows = rows.typed();
             }
             let is_short = given.flag(SHORT)?;
-            Ok(Self { format, is_typed, is_short, is_strict: given.flag("_strict")? })
+            Ok(Self { format, is_typed, is_short })
         });
         Ok((options?, question))
     }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::io::Write as _;
 
 use dela_core::combined::MergedFiles;
-use dela_core::tables::{OpenTable, Origin, Rows};
+use dela_core::tables::{Answer, OpenTable, Origin};
 use dela_protocol::api::{CombinedSources, PublisherBasis, SqlSource};
 use dela_protocol::id::FileId;
 use dela_tables::schema::Status;
@@ -19,7 +19,7 @@ use utoipa::ToSchema;
 
 use super::RowOptions;
 use crate::error::{ApiError, ApiResult};
-use crate::tables::response::{ANSWER_BYTES_MAX, Answer, too_long};
+use crate::tables::response::{ANSWER_BYTES_MAX, ResponseBuffer, too_long};
 
 /// The fields that every result of a table query has.
 #[derive(Debug, Serialize, ToSchema)]
@@ -242,7 +242,7 @@ fn to_json(value: &impl Serialize) -> ApiResult<String> {
 }
 
 /// Returns the JSON object that describes where a table's rows come from.
-pub(super) fn origin_json(table: &OpenTable, is_short: bool) -> ApiResult<Cow<'_, str>> {
+fn origin_json(table: &OpenTable, is_short: bool) -> ApiResult<Cow<'_, str>> {
     Ok(match table.origin() {
         Origin::Combined(combined) if is_short => combined.short_sources_json().into(),
         Origin::Combined(combined) => combined.sources_json().into(),
@@ -272,13 +272,13 @@ fn fields_of(object: &str) -> &str {
 pub(super) fn body(
     table: &OpenTable,
     request: &Request,
-    rows: Rows,
+    answer: Answer,
     next: Option<&str>,
     RowOptions { is_typed, is_short, .. }: RowOptions,
 ) -> ApiResult<Vec<u8>> {
-    let warnings = rows.warnings().into_iter().map(ResultWarning::from);
-    let notes: Vec<_> = rows.notes().into_iter().map(ResultWarning::from).collect();
-    let cursor = rows.cursor;
+    let warnings = answer.warnings().into_iter().map(ResultWarning::from);
+    let notes: Vec<_> = answer.notes().into_iter().map(ResultWarning::from).collect();
+    let cursor = answer.cursor;
     let columns = cursor.fields().iter().map(|field| ResultColumn {
         name: field.key(),
         kind: field.column().kind(),
@@ -295,16 +295,16 @@ pub(super) fn body(
         totals: totals_json(cursor.totals()).map_err(|error| ApiError::internal(&error))?,
         left_out: cursor.left_out(),
         matching_rows: request.is_grouped().then(|| cursor.matching_rows()),
-        basis: Some(rows.basis.publishers).filter(|basis| !basis.is_empty()),
+        basis: Some(answer.basis.publishers).filter(|basis| !basis.is_empty()),
     })?;
     let fields = cursor.fields().to_vec();
     let batch = cursor.into_batch(ANSWER_BYTES_MAX)?.ok_or_else(|| too_long("_limit"))?;
-    let mut body = Answer::default();
+    let mut body = ResponseBuffer::default();
     write!(body, "{{{},{},\"rows\":", fields_of(&head), fields_of(&origin_json(table, is_short)?))
-        .and_then(|()| match table.origin() {
-            Origin::Sql(_) => write_lists(&batch, &fields, &mut body),
-            _ if is_typed => write_typed_json(&batch, &fields, &mut body),
-            _ => write_json(&batch.page(), &mut body),
+        .and_then(|()| match table.sql() {
+            Some(_) => write_lists(&batch, &fields, &mut body),
+            None if is_typed => write_typed_json(&batch, &fields, &mut body),
+            None => write_json(&batch.page(), &mut body),
         })
         .and_then(|()| body.write_all(b"}"))
         .map_err(|_| too_long("_limit"))?;
@@ -323,7 +323,7 @@ fn totals_json(totals: &[(Field, String)]) -> std::io::Result<Option<Box<RawValu
 }
 
 /// Writes rows as a JSON list of lists.
-fn write_lists(batch: &Batch, fields: &[Field], out: &mut Answer) -> std::io::Result<()> {
+fn write_lists(batch: &Batch, fields: &[Field], out: &mut ResponseBuffer) -> std::io::Result<()> {
     out.write_all(b"[")?;
     for row in 0..batch.table().rows() {
         out.write_all(if row > 0 { b",\n[" } else { b"[" })?;

@@ -20,7 +20,11 @@ pub(crate) struct TableParameters {
 /// The parameters that filter, sort and page the rows of any table.
 #[derive(utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
-#[expect(dead_code, reason = "the fields exist only for the OpenAPI document")]
+#[expect(
+    dead_code,
+    clippy::struct_excessive_bools,
+    reason = "the fields exist only for the OpenAPI document"
+)]
 pub(crate) struct RowParameters {
     /// Words that a row must contain, in any column
     #[param(rename = "_search", required = false)]
@@ -55,7 +59,10 @@ pub(crate) struct RowParameters {
     /// csv-semicolon always does
     #[param(rename = "_escape_formulas", required = false)]
     escape_formulas: bool,
-    /// Return an error instead of a result that has a warning or a note, other than about licences
+    /// Return an error if the table lacks rows of its sources
+    #[param(rename = "_complete", required = false)]
+    complete: bool,
+    /// Also return an error instead of a result that has a warning or a note, other than about licences
     #[param(rename = "_strict", required = false)]
     strict: bool,
     /// Return an error unless the table has this version
@@ -78,14 +85,11 @@ pub(crate) struct FormatParameters {
     format: String,
 }
 
-/// The conditions that a request can set for a combined table.
+/// The parameter that shortens the sources of a combined table.
 #[derive(utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 #[expect(dead_code, reason = "the fields exist only for the OpenAPI document")]
-pub(crate) struct ConditionParameters {
-    /// Return an error instead of a partial result
-    #[param(rename = "_complete", required = false)]
-    complete: bool,
+pub(crate) struct SourceParameters {
     /// In JSON, list at most 100 `editions` and 100 `missing`, and give their full numbers in `counts`
     #[param(rename = "_short", required = false)]
     short: bool,

@@ -4,14 +4,13 @@
 
 use std::sync::Arc;
 
-use axum::http::header::{ACCEPT, CONTENT_TYPE, ETAG, LINK, RANGE};
+use axum::http::header::{ACCEPT, CONTENT_TYPE, ETAG, IF_NONE_MATCH, LINK, RANGE};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use dela_catalogue::language::Language;
-use dela_core::basis::Basis;
-use dela_core::tables::{OpenTable, Origin};
-use dela_tables::{Cursor, Request, TableFile, Warning};
+use dela_core::tables::{Answer, Conditions, OpenTable};
+use dela_tables::Request;
 
 use super::download::{Download, Format};
 use super::options::{PARQUET, RowOptions};
@@ -49,21 +48,19 @@ async fn answer(
     mut question: TableRequest,
     options: RowOptions,
     here: &PublicAddress,
-    parts: Parts,
+    mut parts: Parts,
 ) -> ApiResult<Response> {
-    question.require_version(&table)?;
-    let mut request = question.request(&table)?;
-    if options.is_strict {
-        let table = table.clone();
-        let request = request.clone();
-        if let Some(doubt) = blocking_query(move || table.doubt(&request)).await? {
-            return Err(doubt.into());
-        }
+    let conditions = question.take_conditions(Some(&table))?;
+    if conditions.is_strict && parts.headers.get(IF_NONE_MATCH).is_some_and(|tags| tags == "*") {
+        // Only the tag of an earlier result shows that the request has no doubt.
+        parts.headers.remove(IF_NONE_MATCH);
     }
-    // A form sends its unused fields empty, so these are no error with `_strict`.
+    // A client that has the result gets status 304 without an answer.
+    table.require(&conditions)?;
+    let mut request = question.request(&table)?;
     request.warnings = question.ignored();
     let has_limit = question.non_empty_pairs().any(|(name, _)| matches!(name, "_limit" | "_size"));
-    if options.format.is_none() && !matches!(table.origin(), Origin::Sql(_)) {
+    if options.format.is_none() && table.sql().is_none() {
         request.query.limit = request.query.limit.min(rows_max(width(&table, &request)));
     } else if !has_limit {
         request.query.limit = usize::MAX;
@@ -73,15 +70,28 @@ async fn answer(
     let is_compressible = options.format.is_none_or(Format::is_text) && !is_for_ranges(&parts);
     let paging = Paging::new(&table, here, &parts);
     let mut response = match options.format {
-        None => respond_with_page(&app, table, request, options, paging, parts).await?,
+        None => {
+            respond_with_page(&app, table, (request, conditions), options, paging, parts).await?
+        }
         Some(format) => {
             let is_whole = request.warnings.is_empty()
                 && question.non_empty_pairs().all(|(name, _)| name == EDITION);
             let language = accepted_language(&parts.headers).unwrap_or(Language::English);
             let download = blocking_query(move || {
                 let parameters = question.non_empty_pairs().filter(|(name, _)| *name != EDITION);
-                let source = app.tables.provenance(&table, table.basis(&request)?, parameters)?;
-                Ok::<_, ApiError>(Download { app, table, request, format, source, language })
+                let answer = table.answer(&request, &conditions)?;
+                let summary = Summary::of(&answer);
+                let Answer { basis, reader, .. } = answer;
+                let source = app.tables.provenance(&table, basis, parameters)?;
+                Ok::<_, ApiError>(Download {
+                    app,
+                    table,
+                    reader,
+                    summary,
+                    format,
+                    source,
+                    language,
+                })
             });
             respond_with_download(Arc::new(download.await?), is_whole, paging, parts).await?
         }
@@ -99,28 +109,21 @@ async fn answer(
 async fn respond_with_page(
     app: &App,
     table: OpenTable,
-    request: Request,
+    (request, conditions): (Request, Conditions),
     options: RowOptions,
     paging: Paging,
     parts: Parts,
 ) -> ApiResult<Response> {
-    let tag = entity_tag(&table, &parts, "")?;
-    let key = tag.as_ref().filter(|_| request.is_grouped()).map(|tag| {
-        let key = Version::of("groups").with(tag).with(paging.url(0));
-        match table.origin() {
-            Origin::MultiFile(merged) => key.with(merged.fingerprint().as_bytes()).entity_tag(),
-            Origin::Combined(_) | Origin::Edition(..) | Origin::Sql(_) => key.entity_tag(),
-        }
-    });
+    let tag = entity_tag(&table, &parts, "");
+    let key = tag.as_ref().filter(|_| request.is_grouped());
+    let key = key.map(|tag| Version::of("groups").with(tag).with(paging.url(0)).entity_tag());
     let page = blocking_query(move || {
-        let rows = table.query(&request)?;
-        let summary = Summary::of(&rows.cursor, &rows.basis);
-        let next = summary.next_after.map(|after| match table.origin() {
-            Origin::Edition(..) | Origin::MultiFile(_) => paging.url(after),
-            // Such a body is the same on every node, so it has no absolute URL.
-            Origin::Combined(_) | Origin::Sql(_) => paging.path(after),
-        });
-        let body = page::body(&table, &request, rows, next.as_deref(), options)?;
+        let answer = table.answer(&request, &conditions)?;
+        let summary = Summary::of(&answer);
+        // A body with the rows of several datasets is the same on every node, so it has no absolute URL.
+        let link = if table.dataset().is_some() { Paging::url } else { Paging::path };
+        let next = summary.next_after.map(|after| link(&paging, after));
+        let body = page::body(&table, &request, answer, next.as_deref(), options)?;
         let response = ([(CONTENT_TYPE, "application/json")], body).into_response();
         Ok::<_, ApiError>(summary.add_to(response, &paging))
     });
@@ -138,25 +141,21 @@ async fn respond_with_download(
     paging: Paging,
     parts: Parts,
 ) -> ApiResult<Response> {
+    let summary = download.summary.clone();
     if is_whole && download.format == PARQUET {
-        let (response, summary) = export_file::parquet(download, parts).await?;
-        return Ok(summary.add_to(response, &paging));
+        return Ok(summary.add_to(export_file::parquet(download, parts).await?, &paging));
     }
     let metadata = serde_json::json!([download.source.metadata(), download.language.tag()]);
-    let tag = entity_tag(&download.table, &parts, &metadata.to_string())?;
+    let tag = entity_tag(&download.table, &parts, &metadata.to_string());
     let is_text_file = parts.uri.path().contains("/rows.") && download.format.is_text();
     if is_text_file
         && is_for_ranges(&parts)
         && let Some(tag) = &tag
-        && let Some((response, summary)) =
-            export_file::text(Arc::clone(&download), tag, &parts).await?
+        && let Some(response) = export_file::text(Arc::clone(&download), tag, &parts).await?
     {
         return Ok(summary.add_to(response, &paging));
     }
-    let response = async {
-        let (response, summary) = download.respond(&parts).await?;
-        Ok(summary.add_to(response, &paging))
-    };
+    let response = async { Ok(summary.add_to(download.respond(&parts).await?, &paging)) };
     unless_current(tag, &parts, Box::pin(response)).await
 }
 
@@ -166,19 +165,9 @@ fn is_for_ranges(parts: &Parts) -> bool {
 }
 
 /// Returns the entity tag of a result. SQL has none, because its result may depend on the time.
-fn entity_tag(table: &OpenTable, parts: &Parts, metadata: &str) -> ApiResult<Option<String>> {
-    if matches!(table.origin(), Origin::Sql(_)) {
-        return Ok(None);
-    }
+fn entity_tag(table: &OpenTable, parts: &Parts, metadata: &str) -> Option<String> {
     let version = Version::of("rows").with(parts.uri.to_string()).with(metadata);
-    // Another file changes the warnings, although the rows stay the same.
-    let version = version.with(serde_json::json!(table.notices().to_vec()).to_string());
-    let version = match table.origin() {
-        // Its list of sources may have megabytes, which are hashed only once.
-        Origin::Combined(combined) => version.with(combined.fingerprint().as_bytes()),
-        _ => version.with(&*page::origin_json(table, false)?),
-    };
-    Ok(Some(version.entity_tag()))
+    Some(version.with(table.fingerprint()?.as_bytes()).entity_tag())
 }
 
 /// Responds with status 304 if the client has the result with this tag, without running the query.
@@ -203,7 +192,7 @@ async fn unless_current(
 }
 
 /// Returns the number of columns in the result of a request.
-fn width(table: &TableFile, request: &Request) -> usize {
+fn width(table: &OpenTable, request: &Request) -> usize {
     match request.query.columns.len() {
         0 if request.is_grouped() => request.groups.len() + request.aggregates.len(),
         0 => table.fields().len(),
@@ -222,11 +211,11 @@ struct Paging {
 impl Paging {
     fn new(table: &OpenTable, here: &PublicAddress, parts: &Parts) -> Self {
         let requested = parts.uri.path();
-        let path = match table.origin() {
-            Origin::Combined(combined) => {
+        let path = match table.combined() {
+            Some(combined) => {
                 combined_path(combined, requested.rsplit('/').next().unwrap_or("rows"))
             }
-            Origin::Edition(..) | Origin::MultiFile(_) | Origin::Sql(_) => requested.to_owned(),
+            None => requested.to_owned(),
         };
         let query = pinned_query(table, parts.uri.query().unwrap_or_default(), &["_after"]);
         let start = format!("{path}?{query}");
@@ -243,30 +232,27 @@ impl Paging {
 }
 
 /// The facts about a result that every format has in its headers.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Summary {
     total: usize,
+    /// The number of cells in the response.
+    pub(super) cells: usize,
     next_after: Option<usize>,
     warning_codes: Option<HeaderValue>,
     basis: Option<HeaderValue>,
 }
 
 impl Summary {
-    pub(super) fn new(
-        total: usize,
-        next_after: Option<usize>,
-        warnings: &[Warning],
-        basis: &Basis,
-    ) -> Self {
-        let warning_codes = warning_codes(&[warnings, &basis.warnings].concat());
-        Self { total, next_after, warning_codes, basis: basis_counts(&basis.publishers) }
-    }
-
-    /// Summarises a result, with its basis.
-    pub(super) fn of(cursor: &Cursor, basis: &Basis) -> Self {
-        // A page without rows would link to itself.
-        let next_after = cursor.next_after().filter(|_| cursor.remaining() > 0);
-        Self::new(cursor.total(), next_after, cursor.warnings(), basis)
+    fn of(answer: &Answer) -> Self {
+        let cursor = &answer.cursor;
+        Self {
+            total: cursor.total(),
+            cells: cursor.remaining().saturating_mul(cursor.fields().len()),
+            // A page without rows would link to itself.
+            next_after: cursor.next_after().filter(|_| cursor.remaining() > 0),
+            warning_codes: warning_codes(&answer.warnings()),
+            basis: basis_counts(&answer.basis.publishers),
+        }
     }
 
     fn add_to(self, mut response: Response, paging: &Paging) -> Response {

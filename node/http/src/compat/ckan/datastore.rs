@@ -7,8 +7,8 @@
 //! Invariant: an unsupported query is rejected, and is never run in part.
 
 use dela_core::query::DatasetName;
-use dela_core::tables::OpenTable;
-use dela_tables::{TableFile, WarningCode, csv_field};
+use dela_core::tables::{Conditions, OpenTable};
+use dela_tables::csv_field;
 use serde_json::{Value, json};
 
 use super::actions::{ActionResult, Context, to_json};
@@ -18,10 +18,9 @@ use crate::ckan_query::failure::Failure;
 use crate::compat::export::Export;
 use crate::error::ApiError;
 use crate::public_url::PublicAddress;
-use crate::request::table::{EDITION, TableRequest, VERSION};
+use crate::request::table::{COMPLETE, EDITION, STRICT, TableRequest, VERSION};
 use crate::request::{blocking, shown};
-use crate::tables::response;
-use crate::tables::response::too_long;
+use crate::tables::response::{ResponseBuffer, too_long};
 
 pub(super) mod dump;
 mod field;
@@ -69,8 +68,17 @@ pub(super) async fn table(
     let edition = filters::pin(arguments, EDITION)?.map(|hash| (EDITION.to_owned(), hash));
     let question = TableRequest { file: Some(file), table: None, rest: Vec::from_iter(edition) };
     let table = app.find_file_table(DatasetName::Id(dataset), &question).await?;
-    table.require_version(filters::pin(arguments, VERSION)?).map_err(ApiError::from)?;
+    table.require(&conditions(arguments)?).map_err(ApiError::from)?;
     Ok(table)
+}
+
+/// Reads Dela's own arguments, which mean the same as in its API.
+fn conditions(arguments: &Arguments) -> Result<Conditions, Failure> {
+    let mut conditions = Conditions::default();
+    conditions.is_complete = arguments.flag(COMPLETE, false)?;
+    conditions.is_strict = arguments.flag(STRICT, false)?;
+    conditions.version = filters::pin(arguments, VERSION)?;
+    Ok(conditions)
 }
 
 impl Context<'_> {
@@ -94,7 +102,7 @@ impl Context<'_> {
 }
 
 /// Queries a table. `pins` are the parameters that name its file, edition and version.
-fn search(table: &TableFile, pins: &[(String, String)], arguments: &Arguments) -> ActionResult {
+fn search(table: &OpenTable, pins: &[(String, String)], arguments: &Arguments) -> ActionResult {
     let format = records_format(arguments)?;
     let limit = arguments.natural("limit")?.unwrap_or(ROWS).min(ROWS_MAX);
     let offset = arguments.natural("offset")?.unwrap_or(0);
@@ -105,7 +113,7 @@ fn search(table: &TableFile, pins: &[(String, String)], arguments: &Arguments) -
         RecordsFormat::Text(delimiter) => records::lines(&selection.fields, delimiter, csv_field),
     };
     let (mut export, mut body) =
-        (Export::new(selection.page(offset, limit)?, layout), response::Answer::default());
+        (Export::new(selection.page(offset, limit)?, layout), ResponseBuffer::default());
     let too_long = || Failure::Server(409, too_long("limit").problem.detail);
     export.write_to(&mut body)?.map_err(|_| too_long())?;
     if matches!(format, RecordsFormat::Text(_)) {
@@ -118,11 +126,6 @@ fn search(table: &TableFile, pins: &[(String, String)], arguments: &Arguments) -
         && let Some(filter) = next_page(&selection, pins, export.last_row)?
     {
         head["next_page"] = filter;
-    }
-    if let Some(warning) =
-        table.outline().warnings().iter().find(|it| it.is(WarningCode::PartialTable))
-    {
-        head["warnings"] = json!([warning]);
     }
     let head = head.to_string();
     let mut answer = body.0;
@@ -172,6 +175,12 @@ fn head(
     if selection.left_out > 0 {
         head["left_out"] = json!(selection.left_out);
     }
+    let answer = &selection.answer;
+    for (name, doubts) in [("warnings", answer.warnings()), ("notes", answer.notes())] {
+        if !doubts.is_empty() {
+            head[name] = json!(doubts);
+        }
+    }
     Ok(head)
 }
 
@@ -212,7 +221,8 @@ fn records_format(arguments: &Arguments) -> Result<RecordsFormat, Failure> {
 pub(super) fn fuzz(arguments: &Arguments) {
     let file = b"a;b;c\nx;1,5;2026-01-01\ny;;2026-02-01\nx;2;\n";
     for table in dela_tables::read(file, dela_tables::Hint::default()).iter().flatten() {
-        if let Ok(result) = search(&TableFile::of(table), &[], arguments) {
+        let table = OpenTable::detached(dela_tables::TableFile::of(table));
+        if let Ok(result) = search(&table, &[], arguments) {
             assert!(serde_json::from_slice::<Value>(&result).is_ok());
         }
     }

@@ -42,7 +42,7 @@ const fn of(action: Action) -> &'static str {
         Action::DatastoreSearch => {
             "resource_id id filters q full_text plain language distinct fields sort limit offset \
              records_format include_total include_next_page total_estimation_threshold _edition \
-             _version"
+             _version _complete _strict"
         }
         Action::FormatAutocomplete
         | Action::GroupAutocomplete

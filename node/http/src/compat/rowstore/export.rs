@@ -5,10 +5,10 @@
 use axum::http::header::{ACCEPT, CONTENT_DISPOSITION, CONTENT_TYPE, VARY};
 use axum::http::{HeaderMap, Version};
 use axum::response::{IntoResponse as _, Response};
-use dela_core::tables::OpenTable;
-use dela_tables::{Field, TableFile, csv_field};
+use dela_core::tables::{Answer, Conditions, OpenTable};
+use dela_tables::{Query, Request, csv_field};
 
-use super::{RowStoreQuery, json_objects, names};
+use super::{json_objects, names};
 use crate::app::App;
 use crate::compat::delimited::write_line;
 use crate::compat::export::{Export, Layout};
@@ -16,6 +16,7 @@ use crate::error::{ApiError, ApiResult};
 use crate::request::blocking_query;
 use crate::response::attachment::attachment_disposition;
 use crate::response::csv;
+use crate::tables::response::answer_headers;
 
 const HINT_DOWNLOAD: &str = "download the file from the dataset's page instead";
 
@@ -24,25 +25,24 @@ pub(super) async fn export(
     app: &App,
     id: &str,
     table: OpenTable,
-    parameters: &RowStoreQuery,
+    conditions: Conditions,
     headers: &HeaderMap,
     version: Version,
 ) -> ApiResult<Response> {
-    if *parameters != (RowStoreQuery { file: parameters.file.clone(), ..RowStoreQuery::default() })
-    {
-        let detail = "an export has all rows, and takes no parameter other than _file";
-        let hint = "to filter, sort or page, replace /export with /json";
-        return Err(ApiError::bad_request(detail, hint));
-    }
     if !table.outline().is_whole() {
         let detail = "the file is too large or too irregular to be read in full";
         return Err(ApiError::bad_request(detail, HINT_DOWNLOAD));
     }
     let accept = headers.get(ACCEPT).and_then(|accept| accept.to_str().ok()).unwrap_or_default();
     let is_csv = preference(accept, "text", "csv") > preference(accept, "application", "json");
+    let layout = layout(&table, is_csv)?;
+    let all_rows = Request::from(Query { limit: usize::MAX, ..Query::default() });
     let source = table.clone();
-    let export = blocking_query(move || open(&source, is_csv)).await?;
-    let body = export.respond(app, table, version).await?;
+    let answer = blocking_query(move || source.answer(&all_rows, &conditions)).await?;
+    let warnings = answer_headers(&table, &answer);
+    let Answer { cursor, reader, .. } = answer;
+    let body = Export::new(cursor, layout).respond(app, reader, version).await?;
+
     let (media_type, extension) =
         if is_csv { (csv::MEDIA_TYPE, "csv") } else { ("application/json", "json") };
     let headers = [
@@ -50,7 +50,7 @@ pub(super) async fn export(
         (CONTENT_DISPOSITION, attachment_disposition(&format!("{id}.{extension}"))),
         (VARY, "accept".to_owned()),
     ];
-    Ok((headers, body).into_response())
+    Ok((headers, warnings, body).into_response())
 }
 
 /// Returns the quality that an `Accept` header gives a media type, and how specific the range is
@@ -68,20 +68,16 @@ fn preference(accept: &str, kind: &str, subtype: &str) -> (f32, usize) {
     best.filter(|(quality, _)| *quality > 0.0).unwrap_or_default()
 }
 
-fn open(table: &TableFile, is_csv: bool) -> ApiResult<Export> {
+fn layout(table: &OpenTable, is_csv: bool) -> ApiResult<Layout> {
     let names = names(table.outline());
-    let layout = if is_csv {
-        let mut opening = Vec::new();
-        let header = write_line(names.iter(), ',', csv_field, &mut opening);
-        header.map_err(|error| ApiError::internal(&error))?;
-        let lines = Layout::lines(|batch, row, out| {
-            write_line(batch.table().row(row), ',', csv_field, out)
-        });
-        Layout { opening, ..lines }
-    } else {
-        json_objects(&names)
-    };
-    let columns: Vec<&str> = table.fields().iter().map(Field::key).collect();
-    let rows = table.numbered_rows(Some(0..u32::MAX));
-    Ok(Export::new(table.read_rows(rows, &columns, (&[], false), 0..usize::MAX)?, layout))
+    if !is_csv {
+        return Ok(json_objects(&names));
+    }
+
+    let mut opening = Vec::new();
+    let header = write_line(names.iter(), ',', csv_field, &mut opening);
+    header.map_err(|error| ApiError::internal(&error))?;
+    let lines =
+        Layout::lines(|batch, row, out| write_line(batch.table().row(row), ',', csv_field, out));
+    Ok(Layout { opening, ..lines })
 }

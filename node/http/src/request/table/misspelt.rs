@@ -1,7 +1,7 @@
 //! Suggests the right parameter of a table query, in place of one that other APIs have.
 
 use axum::http::StatusCode;
-use dela_tables::TableFile;
+use dela_core::tables::OpenTable;
 use dela_tables::collect::PageParameter;
 
 use super::TableRequest;
@@ -9,7 +9,7 @@ use crate::error::ApiError;
 use crate::request::shown;
 
 /// The options, each with its names elsewhere. Those for pages are in [`PageParameter`].
-const OPTIONS: [(&str, &[&str]); 9] = [
+const OPTIONS: [(&str, &[&str]); 10] = [
     ("_sort", &["sort", "order", "orderby", "ordering"]),
     ("_columns", &["columns", "fields", "select"]),
     ("_search", &["search", "q"]),
@@ -19,27 +19,42 @@ const OPTIONS: [(&str, &[&str]); 9] = [
     ("_table", &["table", "sheet"]),
     ("_edition", &["edition"]),
     ("_strict", &["strict"]),
+    ("_complete", &["complete"]),
 ];
+
+/// The most characters of a parameter that an error repeats.
+const NAME_CHARS_MAX: usize = 60;
 
 impl TableRequest {
     /// Explains a query that failed because an option was taken for a column.
-    pub(crate) fn misspelt_option(&self, table: &TableFile, error: &ApiError) -> Option<ApiError> {
-        let reason = error.problem.detail.as_str();
-        let is_unknown =
-            |name: &str| table.field(name).is_none() && reason.contains(&format!("“{name}”"));
-        let pairs = self.non_empty_pairs();
-        pairs.filter(|_| error.status() == StatusCode::BAD_REQUEST).find_map(|(name, value)| {
-            if name == "_sort" && is_unknown(value) {
-                let hint = format!(
-                    "for descending order, use _sort_desc={}",
-                    shown(value.strip_prefix('-')?)
-                );
-                return Some(ApiError::bad_request(reason, hint));
-            }
-            let hint = if is_unknown(name) { hint_for(name, value)? } else { return None };
-            Some(ApiError::bad_request(format!("{reason}, and no such parameter"), hint))
-        })
+    pub(crate) fn misspelt_option(&self, table: &OpenTable, error: &ApiError) -> Option<ApiError> {
+        if error.status() != StatusCode::BAD_REQUEST {
+            return None;
+        }
+        let is_unknown = |column: &str| table.field(column).is_none();
+        let is_unknown_filter = |name, value| {
+            let request = table.request([(name, value)]);
+            let filters = request.map(|it| it.query.filters).unwrap_or_default();
+            is_unknown(name) && filters.iter().any(|filter| filter.column == name)
+        };
+
+        // The table refuses the first unknown column, and filters before it sorts.
+        let mut pairs = self.non_empty_pairs();
+        if let Some((name, value)) = pairs.find(|(name, value)| is_unknown_filter(name, value)) {
+            let detail = format!("{}, and no such parameter", no_column(name));
+            return Some(ApiError::bad_request(detail, hint_for(name, value)?));
+        }
+
+        let mut pairs = self.non_empty_pairs();
+        let (_, column) = pairs.find(|(name, value)| *name == "_sort" && is_unknown(value))?;
+        let hint =
+            format!("for descending order, use _sort_desc={}", shown(column.strip_prefix('-')?));
+        Some(ApiError::bad_request(no_column(column), hint))
     }
+}
+
+fn no_column(name: &str) -> String {
+    format!("there is no column “{}”", name.chars().take(NAME_CHARS_MAX).collect::<String>())
 }
 
 fn hint_for(name: &str, value: &str) -> Option<String> {

@@ -29,7 +29,7 @@ impl Planner<'_, '_> {
             return Some(BTreeSet::new());
         }
         let (groups_max, unchecked) =
-            (self.measure.groups_max, self.skips_blanks().then(BTreeSet::new));
+            (self.measure.groups_max, (!self.is_statistics()).then(BTreeSet::new));
         // A part is named by the first columns that tell the rows of a point apart.
         let (mut keys, mut distinct, row_count) =
             (vec![position, line], points.len(), rows.count());
@@ -54,7 +54,7 @@ impl Planner<'_, '_> {
         };
         // Unless a schema says that the table is statistics, most parts must be in most periods.
         let periods = points.iter().map(|point| point.classes[0]).collect::<BTreeSet<_>>().len();
-        if self.skips_blanks() && firsts.len().saturating_mul(periods) / 3 > row_count / 2 {
+        if !self.is_statistics() && firsts.len().saturating_mul(periods) / 3 > row_count / 2 {
             return Some(BTreeSet::new());
         }
         let lacks_part = |point: &&Group| {

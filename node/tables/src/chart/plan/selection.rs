@@ -2,10 +2,10 @@
 //!
 //! Invariant: every restriction is recorded, so that the caption can name it.
 
-use crate::query::group::cautions::{about_forbidden_sum, about_mixed, is_kept_apart};
-use crate::query::group::totals::Calculation;
+use crate::model::aggregate::{Aggregate, Function};
+use crate::query::{GroupBy, Request, group};
 use crate::text::period::leading_year;
-use crate::text::warning::Warning;
+use crate::text::warning::{Warning, WarningCode};
 use core::cmp::Reverse;
 
 use super::dimension::{Counts, Dimension};
@@ -17,6 +17,7 @@ use crate::limits::{CHART_FIXED_MAX, CHART_LINES_MAX};
 use crate::model::role::{Role, are_years};
 use crate::schema::{ColumnRole, Summing};
 use crate::store::bits::Bits;
+use crate::store::field::Field;
 use crate::store::scan::Cells;
 use crate::text::kind::Kind;
 
@@ -123,7 +124,7 @@ impl<'t, 'p> Selection<'t, 'p> {
                 && planner.only.iter().all(|(it, _)| it.index != cells.index)
         };
         Some(Plan {
-            warnings: self.warnings(),
+            warnings: self.warnings(axis.as_ref())?,
             is_narrowed: self.is_narrowed,
             constants: self.constants(),
             namesakes: None,
@@ -156,38 +157,37 @@ impl<'t, 'p> Selection<'t, 'p> {
             .collect()
     }
 
-    /// Returns the warnings that the same sums get in a query, about the columns that the chart does not
-    /// show.
-    fn warnings(&self) -> Vec<Warning> {
+    /// Returns the warnings of the grouped request for its marks, or `None` if that is refused.
+    fn warnings(&self, axis: Option<&Axis<'t>>) -> Option<Vec<Warning>> {
         let planner = self.planner;
-        let calculation = match planner.how {
-            How::Each | How::Count => return Vec::new(),
-            How::Sum => Calculation::Sum,
-            How::Mean | How::Median => Calculation::Average,
+        let function = match planner.how {
+            How::Each | How::Count => return Some(Vec::new()),
+            How::Sum => Function::Sum,
+            How::Mean => Function::Avg,
+            How::Median => Function::Median,
         };
-        let Some((detector, measure)) = planner.detector.as_ref().zip(planner.measure.cells) else {
-            return Vec::new();
-        };
-        // A total that has a mark of its own, or none, is added to nothing.
+        let joined = axis.map(|axis| axis.steps).filter(|steps| steps.is_coarser);
+        let period = joined.and_then(|steps| steps.step.period());
+
+        let mut request = Request::default();
+        request.groups.push(GroupBy::new(self.along.column.key(), period));
+        request.groups.extend(self.by.map(|by| GroupBy::new(by.column.key(), None)));
+        request.aggregates.push(Aggregate::new(planner.measure.cells?.column.key(), function));
+
+        // A row without a mark, such as a total without a date, is added to nothing.
         let mut rows = self.rows.clone();
         self.along.cells.remove_rows(&mut rows, &self.along.cells.blanks());
-        if self.is_line {
+        if self.is_line && matches!(self.along.column.kind(), Kind::Date | Kind::Number) {
             self.along.cells.keep_where(&mut rows, |code| code < self.along.column.ranked);
         }
-        let others = self.others();
-        let mut warnings = detector.warnings(others.iter().map(|it| it.cells), &rows, calculation);
-        for other in
-            others.iter().filter(|it| is_kept_apart(planner.table, it.column, measure.column))
-        {
-            if self.bars_or_lines().differ_in(other.cells) {
-                warnings.push(about_mixed(other.column.key()));
-            }
+
+        let mut warnings = group::cautions(planner.scan, &request, &rows).ok()?;
+        warnings.retain(|warning| !warning.is_note());
+        if planner.chooser != Chooser::Reader {
+            // A publisher who chooses a sum has allowed it.
+            warnings.retain(|warning| !warning.is(WarningCode::SumNotAllowed));
         }
-        let is_forbidden = planner.how == How::Sum && planner.summing == Some(Summing::Never);
-        if is_forbidden && planner.chooser == Chooser::Reader {
-            warnings.push(about_forbidden_sum(measure.column.key()));
-        }
-        warnings
+        Some(warnings)
     }
 
     /// Returns the axis with a position for each value that is in use.
@@ -394,7 +394,10 @@ impl<'t, 'p> Selection<'t, 'p> {
         let is_forbidden = planner.how == How::Each
             || (planner.how == How::Sum && self.along.column.meaning().never_added)
             || keeps_periods_apart(planner, counts);
-        let has_events = matches!(planner.how, How::Sum | How::Count) && !counts.is_even();
+        let measure = planner.measure.cells.and_then(|cells| cells.field());
+        let has_payments = measure.is_some_and(Field::has_payments);
+        let has_events =
+            matches!(planner.how, How::Sum | How::Count) && (has_payments || !counts.is_even());
         (!is_forbidden).then_some(if has_events { EVENT_STEPS_MAX } else { STEPS_MAX })
     }
 

@@ -197,6 +197,25 @@ impl<'s> Accumulator<'s> {
         if let State::Ratio(ratio) = &self.state { ratio.counts() } else { &self.counts }
     }
 
+    /// Returns whether it is a sum of a column in which some cell has no number.
+    pub(super) fn may_lack_cells(&self) -> bool {
+        self.aggregate.function == Function::Sum
+            && self.input.is_some_and(|input| input.field.column.ranked < input.cells.len())
+    }
+
+    /// Returns the rows of the result whose sums lack some cells. `sizes` has counted all rows.
+    pub(super) fn incomplete_sums(&self, sizes: &Self, merging: &Merging) -> Vec<u32> {
+        if !self.may_lack_cells() {
+            return Vec::new();
+        }
+        let groups = self.counts().iter().zip(sizes.counts()).zip(&merging.targets);
+        let lacking = groups.filter(|((included, all), _)| included < all);
+        let mut rows: Vec<u32> = lacking.map(|(_, target)| *target).collect();
+        rows.sort_unstable();
+        rows.dedup();
+        rows
+    }
+
     /// Returns the sum of each group, rounded once to a floating-point number.
     pub(super) fn sums(&self) -> Vec<f64> {
         match (&self.state, self.input) {

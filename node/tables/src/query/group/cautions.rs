@@ -17,9 +17,8 @@ use crate::model::role::Role;
 use crate::model::table::Table;
 use crate::query::{Filter, Query};
 use crate::schema::Summing;
-use crate::store::TableFile;
 use crate::store::bits::Bits;
-use crate::store::scan::Scan;
+use crate::store::scan::{Cells, Scan};
 use crate::text::kind::Kind;
 use crate::text::sentence::{Sentence, excerpt, say, sentence};
 use crate::text::warning::{Warning, WarningCode};
@@ -57,7 +56,7 @@ fn most_sensitive<'s>(accumulators: &[Accumulator<'s>]) -> Option<(Input<'s>, Ca
 }
 
 /// Returns whether rows with different values in a column may overlap, or measure different things.
-pub(crate) fn is_kept_apart(table: &Table, column: &Column, measure: &Column) -> bool {
+fn is_kept_apart(table: &Table, column: &Column, measure: &Column) -> bool {
     let may_be_summed =
         measure.meaning().stated_summing(table.status).is_some_and(|it| it != Summing::Never);
     column.may_overlap(table.status)
@@ -74,18 +73,12 @@ fn warns_of_totals(warnings: &[Warning], input: Input<'_>) -> bool {
 }
 
 /// Returns the warning that rows with different values in a column were added.
-pub(crate) fn about_mixed(key: &str) -> Warning {
+fn about_mixed(key: &str) -> Warning {
     Warning::from_code(WarningCode::MixedCategories, mixed_categories(key)).about(key)
-}
-
-/// Returns the warning that a column was summed, although its schema forbids that.
-pub(crate) fn about_forbidden_sum(key: &str) -> Warning {
-    Warning::from_code(WarningCode::SumNotAllowed, not_allowed(&excerpt(key))).about(key)
 }
 
 impl<'s> Checks<'s> {
     pub(super) fn new(
-        file: &'s TableFile,
         scan: &'s Scan<'s>,
         accumulators: &[Accumulator<'_>],
         levels: &[Level<'_>],
@@ -94,8 +87,14 @@ impl<'s> Checks<'s> {
         let is_key = |input: &Input<'_>| {
             levels.iter().any(|it| it.period.is_none() && it.input.field.key() == input.field.key())
         };
-        let inputs =
-            file.fields().iter().zip(scan.columns()).map(|(field, cells)| Input { field, cells });
+        // In memory, the facts about a column take a pass over its values.
+        let may_matter = |cells: &Cells<'_>| {
+            let matters =
+                |one| checks.stays_in_period(one) || checks.keeps_apart(one, cells.column);
+            accumulators.iter().any(matters)
+        };
+        let inputs = scan.columns().filter(may_matter);
+        let inputs = inputs.filter_map(|cells| Some(Input { field: cells.field()?, cells }));
         let watched = inputs.filter(|input| {
             input.field.distinct() > 1
                 && accumulators.iter().any(|one| checks.must_not_span(one, *input))
@@ -116,17 +115,17 @@ impl<'s> Checks<'s> {
             && self.summing(accumulator) == Some(Summing::WithinPeriods)
     }
 
-    fn keeps_apart(&self, accumulator: &Accumulator<'_>, input: Input<'_>) -> bool {
+    fn keeps_apart(&self, accumulator: &Accumulator<'_>, column: &Column) -> bool {
         uses_all(accumulator)
             && accumulator.input.is_some_and(|measure| {
-                is_kept_apart(self.scan.table, &input.field.column, &measure.field.column)
+                is_kept_apart(self.scan.table, column, &measure.field.column)
             })
     }
 
     /// Returns whether an aggregate misleads if it has rows with different values in a column.
     fn must_not_span(&self, accumulator: &Accumulator<'_>, input: Input<'_>) -> bool {
         (input.field.facts.is_time && self.stays_in_period(accumulator))
-            || self.keeps_apart(accumulator, input)
+            || self.keeps_apart(accumulator, &input.field.column)
     }
 
     /// Returns whether an aggregate has a meaningful total over all groups. `warnings` are those of the
@@ -185,7 +184,8 @@ impl<'s> Checks<'s> {
             warnings.extend(detector.warnings(self.scan.columns(), rows, calculation));
         }
         for input in &mixed {
-            let is_apart = accumulators.iter().any(|one| self.keeps_apart(one, *input));
+            let is_apart =
+                accumulators.iter().any(|one| self.keeps_apart(one, &input.field.column));
             if is_apart && !warns_of_totals(&warnings, *input) {
                 warnings.push(about_mixed(input.field.key()));
             }

@@ -30,8 +30,6 @@ pub(crate) struct Group {
     pub(crate) rows: u32,
     /// How many of the rows have a number.
     pub(crate) numbers: u32,
-    /// Whether a row has a text such as `..` or `<5` in place of its number.
-    pub(crate) is_withheld: bool,
     pub(crate) sum: f64,
     /// `None` unless it was requested.
     pub(crate) median: Option<f64>,
@@ -59,10 +57,8 @@ impl<'s> Measure<'s> {
         keys: &[Key<'_>],
         wants_medians: bool,
     ) -> Option<Vec<Group>> {
-        let (ranked, blanks) =
-            self.cells.map(|it| (it.column.ranked, it.blanks())).unwrap_or_default();
-        let has_texts = |cells: &Cells<'_>| cells.len() as usize > ranked as usize + blanks.len();
-        let examined = self.cells.filter(|cells| wants_medians || has_texts(cells));
+        let ranked = self.cells.map_or(0, |cells| cells.column.ranked);
+        let examined = if wants_medians { self.cells } else { None };
         let (mut sums, mut groups) = (self.start_sum()?, Vec::new());
         let (mut codes, mut codes_by_group) = (Vec::new(), Vec::new());
         let numbering =
@@ -78,8 +74,6 @@ impl<'s> Measure<'s> {
                 for (id, code) in ids.iter().map(|id| *id as usize).zip(&codes) {
                     if *code < ranked {
                         codes_by_group.get_mut(id).into_iter().for_each(|codes| codes.push(*code));
-                    } else if let Some(group) = groups.get_mut(id) {
-                        group.is_withheld |= blanks.binary_search(code).is_err();
                     }
                 }
             })?;

@@ -13,9 +13,9 @@ use foldhash::fast::RandomState;
 use super::{Grouped, groups_max, key, levels, run};
 use crate::model::table::Table;
 use crate::query::Request;
+use crate::store::Unanswerable;
 use crate::store::bits::Bits;
 use crate::store::scan::{BLOCK, Cells, Scan};
-use crate::store::{TableFile, Unanswerable};
 
 /// The most partitions, each of which is a pass over the table.
 const PARTITIONS_MAX: usize = 100;
@@ -26,28 +26,27 @@ const ROWS_MAX: usize = 16_000_000;
 /// Returns the groups among which the page is, and the size of the whole result, or `None` if even
 /// those are too many. `select` returns the nominees among some groups, and how many pass the filters.
 pub(crate) fn group<'s>(
-    file: &'s TableFile,
     scan: &'s Scan<'s>,
     request: &Request,
     rows: &Bits,
     select: impl Fn(&Table) -> Result<(Vec<u32>, usize), Unanswerable>,
 ) -> Result<Option<(Grouped, usize)>, Unanswerable> {
-    let (levels, state) = (levels(file, scan, request)?, RandomState::default());
+    let (levels, state) = (levels(scan, request)?, RandomState::default());
     let bound =
         levels.iter().map(|it| it.key().width).fold(1, usize::saturating_mul).min(rows.count());
     let partitions = bound.div_ceil((groups_max(request) / 2).max(1));
-    if !(2..=PARTITIONS_MAX).contains(&partitions) || file.rows() > ROWS_MAX {
+    if !(2..=PARTITIONS_MAX).contains(&partitions) || scan.rows > ROWS_MAX {
         return Ok(None);
     }
     // The warnings must be about all rows.
-    let whole = run(file, scan, &Request { groups: Vec::new(), ..request.clone() }, rows)?;
+    let whole = run(scan, &Request { groups: Vec::new(), ..request.clone() }, rows)?;
     let keys = || levels.iter().enumerate().filter(|(_, level)| level.period.is_none());
-    let of_rows = hashes(&state, file.rows(), keys().map(|(_, level)| level.input.cells));
+    let of_rows = hashes(&state, scan.rows, keys().map(|(_, level)| level.input.cells));
     let group_where = |test: &dyn Fn(u32) -> bool| {
-        let mut some = Bits::none(file.rows());
+        let mut some = Bits::none(scan.rows);
         (0..).zip(&of_rows).filter(|(_, hash)| test(**hash)).for_each(|(row, _)| some.insert(row));
         some.intersect(rows);
-        run(file, scan, request, &some)
+        run(scan, request, &some)
     };
     let (mut nominees, mut total) = (HashSet::with_hasher(RandomState::default()), 0);
     for partition in 0..partitions as u64 {

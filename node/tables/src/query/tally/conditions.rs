@@ -125,12 +125,13 @@ pub(super) fn of_request<'a>(
         searched_columns(scan, &search)?,
         test(Query { search, ..Query::default() }),
     ));
-    if let Some((column, within)) = &request.within {
+    if let Some((columns, within)) = &request.within {
         let keep = move |mut rows: RowSet| {
             rows.intersect(within);
             Ok(rows)
         };
-        conditions.push(Condition::new(vec![(column.clone(), Needs::Value)], Box::new(keep)));
+        let columns = columns.iter().map(|column| (column.clone(), Needs::Value));
+        conditions.push(Condition::new(columns.collect(), Box::new(keep)));
     }
     Ok((conditions, scope))
 }

@@ -64,10 +64,18 @@ async fn a_single_table_counts_its_repeated_rows() {
     let invoices = year(&mut Rand32::new(1));
     ledgers.join("Aby", "").await;
     ledgers.put("Aby", "a.csv", csv(HEADER, &[&invoices, &invoices[40..50]].concat(), 1)).await;
-    for (filter, repeated) in [("", 10), ("datum=2025-03-01", 2), ("datum=2025-04", 0)] {
+    for (filter, repeated, place) in
+        [("", 10, "notes"), ("datum=2025-03-01", 2, "warnings"), ("datum=2025-04", 0, "")]
+    {
         let path = format!("/api/v1/datasets/{}/rows?belopp__sum&{filter}", ledgers.dataset("Aby"));
         let result = ok(&get(&ledgers.node, &path).await);
         assert_eq!(result["basis"][0]["repeated"], repeated);
-        assert_eq!(result["warnings"].to_string().contains("repeated-rows"), repeated > 0);
+        for list in ["warnings", "notes"] {
+            assert_eq!(
+                result[list].to_string().contains("repeated-rows"),
+                list == place,
+                "{filter}"
+            );
+        }
     }
 }

@@ -207,7 +207,10 @@ async fn a_random_selection_is_right_or_warned_and_sound_rows_have_no_warning() 
             let holds = if selection.is_sound(fault) {
                 is_right && codes.is_empty()
             } else {
-                is_right || codes.iter().any(|code| Some(&**code) == cause)
+                // A few repeated rows are stated in the basis.
+                let is_noted = fault == Fault::RepeatedRows
+                    && response["notes"].to_string().contains("repeated-rows");
+                is_right || is_noted || codes.iter().any(|code| Some(&**code) == cause)
             };
             failures.extend((!holds).then(|| {
                 format!(

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use dela_catalogue::language::Words;
+use dela_core::tables::is_small;
 use dela_tables::limits::CHART_TEXT_BYTES_MAX;
 use dela_tables::schema::{ChartChoice, ChartSpec, ColumnRole, Operation, Status, TableSchema};
 use dela_tables::{Chart, Kind, Role, TableFile};
@@ -19,7 +20,6 @@ use crate::components::text::one_line;
 use crate::components::visualisation::{self, thumbnail};
 use crate::i18n::{general, review as msg};
 use crate::public::table::cut;
-use crate::public::table::picture::is_small;
 
 /// How many columns or values each list offers: more than there are municipalities.
 const OFFERED_MAX: usize = 400;

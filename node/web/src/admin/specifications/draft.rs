@@ -209,7 +209,7 @@ impl Upload {
             let aliases: Vec<&[u8]> = aliases.iter().map(Vec::as_slice).collect();
             let (definition, warnings) = match (schema, table, kept) {
                 (Some(schema), ..) => return Definition::import(&schema, &aliases).map(Some),
-                (None, Some(table), _) => (Definition::of_table(&table)?, Vec::new()),
+                (None, Some(table), _) => (table.definition()?, Vec::new()),
                 (None, None, Some(kept)) => (Definition::clone(&kept), warnings),
                 (None, None, None) => return Ok(None),
             };

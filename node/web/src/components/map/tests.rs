@@ -2,7 +2,7 @@
 
 use core::fmt::Write as _;
 
-use dela_tables::{Hint, read};
+use dela_tables::{Hint, TableFile, read};
 
 use super::basemap::{Accuracy, accuracy};
 use super::clusters::SPACING_MIN;
@@ -10,11 +10,11 @@ use super::content::{Marker, Target};
 use super::view::{SIZE, ZOOM_MAX};
 use super::*;
 
-fn table(text: &str) -> TableFile {
-    TableFile::of(&read(text.as_bytes(), Hint::default()).unwrap()[0])
+fn table(text: &str) -> OpenTable {
+    OpenTable::detached(TableFile::of(&read(text.as_bytes(), Hint::default()).unwrap()[0]))
 }
 
-fn map(table: &TableFile, query: &str) -> (MapData, Links) {
+fn map(table: &OpenTable, query: &str) -> (MapData, Links) {
     let mut question = TableRequest::read(query).unwrap();
     question.take("lang");
     let state = MapState::take(&mut question).unwrap();
@@ -22,12 +22,12 @@ fn map(table: &TableFile, query: &str) -> (MapData, Links) {
     (data, Links::new("sv", "/t", &question))
 }
 
-fn follow(table: &TableFile, link: &str) -> (MapData, Links) {
+fn follow(table: &OpenTable, link: &str) -> (MapData, Links) {
     map(table, link.split(['?', '#']).nth(1).unwrap())
 }
 
 /// Returns places all over southern Sweden, and three far away.
-fn country() -> TableFile {
+fn country() -> OpenTable {
     let mut text = "Namn;Typ;Lat;Lon\n".to_owned();
     for index in 0..3_000 {
         let (north, east) = (index * 7_919 % 40_000, index * 104_729 % 30_000);

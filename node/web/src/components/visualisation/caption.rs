@@ -20,6 +20,9 @@ use crate::i18n::{general, groups, picture as msg};
 /// The most characters of a name or value in a caption.
 const NAME_CHARS_MAX: usize = 160;
 
+/// The most incomplete sums that a caption names.
+const POINTS_NAMED_MAX: usize = 8;
+
 /// The maximum number of decimals. A float has noise beyond them.
 const DECIMALS_MAX: usize = 9;
 
@@ -37,6 +40,8 @@ pub(crate) struct Caption {
     pub(super) chart: Chart,
     query: Option<Query>,
     decimals: usize,
+    /// Whether its marks are sums or counts, between which a line must not interpolate.
+    pub(super) has_sums: bool,
     /// The number of rows that were grouped, if each mark is a group.
     grouped_rows: Option<usize>,
     /// Whether Dela has joined dates into periods. Otherwise the axis has the file's own heading and values.
@@ -54,6 +59,7 @@ impl Caption {
         Self {
             language,
             decimals: decimals(&chart, chart.operation),
+            has_sums: matches!(chart.operation, Operation::Sum | Operation::Count),
             names_periods: chart.joined_dates.is_some(),
             chart,
             query: query.cloned(),
@@ -64,17 +70,23 @@ impl Caption {
     /// Returns its bars with their texts.
     pub(crate) fn ranking(&self) -> Ranking {
         let values = self.chart.series.iter().flat_map(|one| one.values.iter().copied());
-        let bar = |(label, value): (&String, _)| Bar {
+        let is_incomplete =
+            |index| self.chart.series.iter().any(|one| one.incomplete.contains(&index));
+        let bar = |(index, (label, value)): (usize, (&String, _))| Bar {
             label: self.label(label),
             value,
             text: self.value(value),
-            note: String::new(),
+            note: if is_incomplete(index) {
+                self.text(msg::INCOMPLETE).to_owned()
+            } else {
+                String::new()
+            },
         };
         Ranking {
             title: self.title(),
             details: self.details(),
             headings: [self.chart.along.clone(), self.measured()],
-            bars: self.chart.labels.iter().zip(values).map(bar).collect(),
+            bars: self.chart.labels.iter().zip(values).enumerate().map(bar).collect(),
         }
     }
 
@@ -82,6 +94,7 @@ impl Caption {
     pub(super) fn of_groups(self, rows: usize, operation: Operation, names_periods: bool) -> Self {
         Self {
             decimals: decimals(&self.chart, operation),
+            has_sums: operation == Operation::Sum,
             grouped_rows: Some(rows),
             names_periods,
             ..self
@@ -181,7 +194,29 @@ impl Caption {
         let rows = self.text(if count == 1 { general::ROW } else { general::ROWS });
         sentences.push(format!("{} {} {rows}.", self.text(msg::RESTS_ON), self.count(count)));
         sentences.extend(self.omissions());
+        sentences.extend(self.incomplete_points());
         sentences.join(" ")
+    }
+
+    /// Returns the sentence that names the points of lines whose sums lack a part. Bars have notes.
+    fn incomplete_points(&self) -> Option<String> {
+        let chart = &self.chart;
+        chart.step?;
+        let mut points = Vec::new();
+        for line in &chart.series {
+            for label in line.incomplete.iter().filter_map(|place| chart.labels.get(*place)) {
+                points.push(match &line.name {
+                    Some(own) => format!("{} ({})", self.label(label), name(own)),
+                    None => self.label(label),
+                });
+            }
+        }
+
+        if points.len() > POINTS_NAMED_MAX {
+            let more = format!("+{}", self.count(points.len() - POINTS_NAMED_MAX));
+            points.splice(POINTS_NAMED_MAX.., [more]);
+        }
+        self.list(msg::INCOMPLETE_POINTS, &points)
     }
 
     /// Returns a sentence that lists some texts, if there are any.

@@ -2,10 +2,12 @@
 //!
 //! Invariant: each mark is one cell of the result, and the chart is chosen from all of its groups.
 
+use dela_core::basis::Basis;
+use dela_core::tables::OpenTable;
 use dela_tables::schema::Operation;
 use dela_tables::{
-    Chart, ChartSeries, Field, Function, How, Kind, Query, Request, Role, Table, TableFile, Wish,
-    bars_shown,
+    Aggregate, Batch, Chart, ChartSeries, Field, Function, How, Kind, Query, QueryError, Request,
+    Role, Wish, bars_shown,
 };
 
 use super::caption::Caption;
@@ -16,12 +18,29 @@ use crate::i18n::reading::EMPTY;
 use crate::public::table::cut;
 use crate::public::table::sheet::TableView;
 
+/// All groups of an answer.
+pub(crate) struct Groups<'a> {
+    pub(crate) request: &'a Request,
+    pub(crate) batch: &'a Batch,
+    pub(crate) fields: &'a [Field],
+    /// The number of rows that were grouped.
+    pub(crate) matching_rows: usize,
+    pub(crate) basis: &'a Basis,
+}
+
+impl Groups<'_> {
+    /// Returns whether the sum in a row of the batch lacks some of its cells.
+    fn is_incomplete(&self, measure: &Field, row: usize) -> bool {
+        self.batch.places().get(row).is_some_and(|place| measure.is_incomplete_at(*place))
+    }
+}
+
 /// A chart of groups, with the facts that its caption states.
 pub(crate) struct GroupChart {
     chart: Chart,
     /// The filters and the search, with names for people.
     query: Query,
-    /// The operation that decides how values are rounded.
+    /// The operation that decides how values are rounded, and whether a line may cross a gap.
     operation: Operation,
     /// The number of rows that were grouped.
     rows: usize,
@@ -30,14 +49,20 @@ pub(crate) struct GroupChart {
 }
 
 impl GroupChart {
-    /// Charts the aggregate that a result is sorted by, or else its first. `groups` has all rows of
-    /// the result and `fields` its columns. `rows` is the number of rows that were grouped.
-    pub(crate) fn new(
-        sheet: &TableView,
-        request: &Request,
-        (groups, fields): (&Table, &[Field]),
-        rows: usize,
-    ) -> Option<Self> {
+    /// Charts the aggregate that a result is sorted by, or else its first. It reads the disk.
+    pub(crate) fn new(sheet: &TableView, groups: &Groups<'_>) -> Result<Option<Self>, QueryError> {
+        let Some((mut drawn, aggregate)) = Self::of_cells(sheet, groups) else { return Ok(None) };
+        sheet.table.show_every_period(
+            &mut drawn.chart,
+            (groups.request, aggregate),
+            groups.basis,
+        )?;
+        Ok(Some(drawn))
+    }
+
+    /// Returns the chart with a mark for each group, and the aggregate that it draws.
+    fn of_cells<'a>(sheet: &TableView, groups: &Groups<'a>) -> Option<(Self, &'a Aggregate)> {
+        let Groups { request, fields, matching_rows: rows, .. } = *groups;
         let (language, table) = (sheet.language, &sheet.table);
         let is_amount =
             |field: &&Field| field.aggregate().is_some() && field.column().kind() == Kind::Number;
@@ -56,6 +81,7 @@ impl GroupChart {
             .is_some_and(|(key, descends)| key == measure.key() && !descends);
         let mut chart = lines(table, groups, &keys, measure)
             .or_else(|| bars(sheet, groups, &keys, measure, is_ascending))?;
+        let drawn = measure.aggregate()?;
         let is_by_period = request.groups.iter().any(|group| group.period.is_some());
         if chart.step.is_some() {
             chart.along = sheet.label(&chart.along);
@@ -64,14 +90,14 @@ impl GroupChart {
                 *key = sheet.label(key);
             }
         }
-        let drawn = measure.aggregate()?;
         chart.measure = Some(aggregate::name(language, table, drawn));
         let query = sheet.labelled_query(request);
         let operation = match drawn.function {
             Function::Avg | Function::Per => Operation::Mean,
-            _ => Operation::Sum,
+            Function::Sum | Function::Count | Function::Distinct => Operation::Sum,
+            _ => Operation::Each,
         };
-        Some(Self { chart, query, operation, rows, is_by_period })
+        Some((Self { chart, query, operation, rows, is_by_period }, drawn))
     }
 
     /// Returns its caption, or `None` if there is nothing to compare.
@@ -82,7 +108,12 @@ impl GroupChart {
 }
 
 /// Draws the groups along their time column, with one line for each value of another column.
-fn lines(table: &TableFile, groups: &Table, keys: &[&Field], measure: &Field) -> Option<Chart> {
+fn lines(
+    table: &OpenTable,
+    groups: &Groups<'_>,
+    keys: &[&Field],
+    measure: &Field,
+) -> Option<Chart> {
     let is_axis = |field: &Field| {
         table.field(field.key()).is_some_and(|it| matches!(it.role(), Role::Time | Role::Scale))
     };
@@ -99,22 +130,37 @@ fn lines(table: &TableFile, groups: &Table, keys: &[&Field], measure: &Field) ->
         how: Some(How::Each),
         by: Some(by),
     };
-    let rows: Vec<u32> = (0..u32::try_from(groups.rows()).ok()?).collect();
+    let cells = groups.batch.table();
+    let rows: Vec<u32> = (0..u32::try_from(cells.rows()).ok()?).collect();
     // A column that is not taken for a measure would be replaced by a count of the groups.
     let is_right = |chart: &Chart| chart.step.is_some() && chart.operation == Operation::Each;
-    groups.chart(&rows, &wish).filter(is_right)
+    let mut chart = cells.chart(&rows, &wish).filter(is_right)?;
+
+    let cell = |key: &str, row| cells.column(key).map(|column| column.value(row).trim());
+    for row in (0..cells.rows()).filter(|row| groups.is_incomplete(measure, *row)) {
+        let place = chart.labels.iter().position(|label| Some(&**label) == cell(along.key(), row));
+        let line = chart.series.iter_mut().find(|line| line.name.as_deref() == cell(by, row));
+        if let Some((line, place)) = line.zip(place) {
+            line.incomplete.push(place);
+        }
+    }
+    for line in &mut chart.series {
+        line.incomplete.sort_unstable();
+    }
+    Some(chart)
 }
 
 /// Draws one bar for each group in the order of the result, or for the largest if there are many.
 /// A result that is sorted in ascending order has the smallest instead.
 fn bars(
     sheet: &TableView,
-    groups: &Table,
+    answer: &Groups<'_>,
     keys: &[&Field],
     measure: &Field,
     is_ascending: bool,
 ) -> Option<Chart> {
     let language = sheet.language;
+    let groups = answer.batch.table();
     let numbers = groups.column(measure.key())?;
     let number = |row| plain_number(measure, numbers.value(row))?.parse::<f64>().ok();
     let mut bars: Vec<(usize, f64)> =
@@ -136,6 +182,9 @@ fn bars(
     let names = keys.iter().map(|field| sheet.title(field));
     let mut series = ChartSeries::default();
     series.values = bars.iter().map(|(_, value)| Some(*value)).collect();
+    let incomplete =
+        bars.iter().enumerate().filter(|(_, (row, _))| answer.is_incomplete(measure, *row));
+    series.incomplete = incomplete.map(|(bar, _)| bar).collect();
     let mut chart = Chart::default();
     chart.along =
         cut(&names.collect::<Vec<_>>().join(&format!(" {} ", general::AND.text(language))));

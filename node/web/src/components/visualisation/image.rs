@@ -115,7 +115,7 @@ impl Canvas {
         if caption.chart.by.is_some() {
             self.legend(&names);
         }
-        let (chart, spacing) = (line_chart(caption, "", "", &names), spacing(&caption.chart));
+        let (chart, spacing) = (line_chart(caption, "", "", &names), spacing(caption));
         let ticks = chart.near_ticks();
         let rules: Vec<(f64, String)> =
             ticks.places().map(|value| (value, ticks.label(caption.language, value))).collect();

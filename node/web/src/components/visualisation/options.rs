@@ -1,5 +1,7 @@
 //! A reader's choice of chart and view: its URL parameters, and the form that sets them.
 
+use dela_catalogue::language::Words;
+use dela_core::tables::OpenTable;
 use dela_http::request::table::TableRequest;
 use dela_tables::schema::Operation;
 use dela_tables::{Chart, How, Role, Wish};
@@ -15,6 +17,14 @@ const PARAMETERS: [&str; 5] = ["_along", "_measure", "_how", "_by", VIEW];
 
 /// The parameter value for no column.
 const NONE: &str = "-";
+
+/// The calculations in the list of what to show: the suffix of `_measure`, the value of `_how` that it
+/// stands for, and its words.
+const CALCULATIONS: [(&str, &str, Words); 3] = [
+    ("__sum", "sum", msg::SUM_OF),
+    ("__avg", "mean", msg::MEAN_OF),
+    ("__median", "median", msg::MEDIAN_OF),
+];
 
 /// The most columns that each field of the form offers.
 const OFFERED_MAX: usize = 60;
@@ -59,6 +69,21 @@ impl ChartOptions {
         Self { choices }
     }
 
+    /// Splits a measure such as `Belopp__sum`, which the form sends, into its column and `_how`.
+    pub(crate) fn split_measure(&mut self, table: &OpenTable) {
+        let Some(measure) = self.wish().measure.filter(|name| table.field(name).is_none()) else {
+            return;
+        };
+        let split = CALCULATIONS.iter().find_map(|(suffix, how, _)| {
+            Some((measure.strip_suffix(suffix)?.to_owned(), (*how).to_owned()))
+        });
+
+        if let Some((column, how)) = split {
+            self.choices.retain(|(name, _)| !matches!(*name, "_measure" | "_how"));
+            self.choices.extend([("_measure", column), ("_how", how)]);
+        }
+    }
+
     /// Takes one more parameter, and returns its value.
     pub(crate) fn take_also(
         &mut self,
@@ -99,17 +124,45 @@ impl ChartOptions {
 
 /// Returns the parameters that draw a chart's axis, measure and lines.
 pub(crate) fn parameters(chart: &Chart) -> Vec<(String, String)> {
-    let how = match chart.operation {
+    let how = how_word(chart.operation);
+    let measure = chart.measure.as_deref().unwrap_or(NONE);
+    let by = chart.by.as_deref().unwrap_or(NONE);
+    let all = [("_along", &*chart.along), ("_measure", measure), ("_how", how), ("_by", by)];
+    all.map(|(name, value)| (name.to_owned(), value.to_owned())).into()
+}
+
+const fn how_word(operation: Operation) -> &'static str {
+    match operation {
         Operation::Count => "count",
         Operation::Sum => "sum",
         Operation::Mean => "mean",
         Operation::Median => "median",
         _ => "each",
+    }
+}
+
+/// Returns the value and the text of each thing that a chart can show. A column alone is drawn in the
+/// way that suits it.
+fn measures(frame: &Frame, columns: &[(String, Role)]) -> Vec<(String, String)> {
+    let mut all = vec![(NONE.to_owned(), frame.text(general::NUMBER_OF_ROWS).to_owned())];
+    for (column, _) in offered(columns, |role| role == Role::Measure) {
+        all.push((column.to_owned(), column.to_owned()));
+        for (suffix, _, words) in CALCULATIONS {
+            all.push((format!("{column}{suffix}"), format!("{} {column}", frame.text(words))));
+        }
+    }
+    all
+}
+
+/// Returns the entry of [`measures`] for the chart that is shown, or else for the reader's choice.
+fn chosen_measure(chart: Option<&Chart>, options: &ChartOptions) -> Option<String> {
+    let asked = options.pairs().find(|(name, _)| *name == "_how").map(|(_, how)| how);
+    let (measure, how) = match chart {
+        Some(chart) => (chart.measure.as_deref()?, Some(how_word(chart.operation))),
+        None => (options.wish().measure?, asked),
     };
-    let measure = chart.measure.as_deref().unwrap_or(NONE);
-    let by = chart.by.as_deref().unwrap_or(NONE);
-    let all = [("_along", &*chart.along), ("_measure", measure), ("_how", how), ("_by", by)];
-    all.map(|(name, value)| (name.to_owned(), value.to_owned())).into()
+    let calculation = CALCULATIONS.iter().find(|(_, word, _)| Some(*word) == how);
+    Some(format!("{measure}{}", calculation.map_or("", |(suffix, ..)| suffix)))
 }
 
 const fn is_axis(role: Role) -> bool {
@@ -151,29 +204,21 @@ pub(crate) fn form(
         }
     };
     let wish = options.wish();
-    let (along, measure, by) = chart.map_or((wish.along, wish.measure, wish.by), |chart| {
-        (Some(chart.along.as_str()), chart.measure.as_deref(), chart.by.as_deref())
-    });
-    let measures = [(NONE, frame.text(general::NUMBER_OF_ROWS))].into_iter();
-    let measures = measures.chain(offered(columns, |role| role == Role::Measure)).collect();
+    let (along, by) = match chart {
+        Some(chart) => (Some(chart.along.as_str()), chart.by.as_deref()),
+        None => (wish.along, wish.by),
+    };
+    let measure = chosen_measure(chart, options);
+    let measures = measures(frame, columns);
+    let measures = measures.iter().map(|(value, text)| (value.as_str(), text.as_str())).collect();
     let lines = [(NONE, frame.text(general::NO_BREAKDOWN))].into_iter();
     let lines = lines.chain(offered(columns, |role| role == Role::Category)).collect();
-    let how = options.pairs().find(|(name, _)| *name == "_how").map(|(_, how)| how);
-    let ways = [
-        ("", msg::WHAT_FITS),
-        ("each", msg::EACH),
-        ("sum", msg::SUM),
-        ("mean", msg::MEAN),
-        ("median", msg::MEDIAN),
-    ];
-    let ways = ways.map(|(value, name)| (value, frame.text(name))).into();
     html! {
         details.change open[chart.is_none() && wish != Wish::default()] {
             summary { (frame.text(if chart.is_some() { msg::CHANGE } else { msg::CREATE })) }
             form method="get" action=(action) {
                 (kept)
-                (field("_measure", msg::MEASURE, measure, measures))
-                (field("_how", msg::HOW, how, ways))
+                (field("_measure", msg::MEASURE, measure.as_deref(), measures))
                 (field("_along", msg::ALONG, along, offered(columns, is_axis).collect()))
                 @if chart.is_none_or(|chart| chart.step.is_some()) { (field("_by", general::LINES, by, lines)) }
                 button.button type="submit" { (frame.text(msg::DRAW)) }

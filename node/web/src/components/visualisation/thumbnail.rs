@@ -25,7 +25,7 @@ pub(crate) fn show(language: Language, chart: &Chart) -> Markup {
     let share = |value: f64| (value - least) / span;
     html! {
         svg viewBox=(format!("0 0 {WIDTH} {HEIGHT}")) aria-hidden="true" {
-            @if chart.step.is_some() { path.lines d=(lines(chart, share)) {} }
+            @if chart.step.is_some() { path.lines d=(lines(&caption, share)) {} }
             @else { path.bars d=(bars(chart, share)) {} }
         }
         strong { (caption.title()) }
@@ -36,19 +36,30 @@ pub(crate) fn show(language: Language, chart: &Chart) -> Markup {
 }
 
 /// Returns the path of all lines. `share` places a value between 0 and 1.
-fn lines(chart: &Chart, share: impl Fn(f64) -> f64) -> String {
-    let spacing = spacing(chart);
+fn lines(caption: &Caption, share: impl Fn(f64) -> f64) -> String {
+    let spacing = spacing(caption);
     let mut path = Vec::new();
-    for series in &chart.series {
+    for series in &caption.chart.series {
         let points =
             series.values.iter().enumerate().filter_map(|(place, value)| Some((place, (*value)?)));
         let points: Vec<_> = points.collect();
-        let kept = points.iter().step_by(points.len().div_ceil(POINTS_MAX).max(1));
-        for (number, (place, value)) in kept.enumerate() {
-            let command = if number == 0 { 'M' } else { 'L' };
+        let has_gap = |place: usize| {
+            let lacks_value = series.values.get(place).is_some_and(Option::is_none);
+            caption.has_sums && (lacks_value || spacing.breaks_before(place))
+        };
+
+        let mut previous = None;
+        for (place, value) in points.iter().step_by(points.len().div_ceil(POINTS_MAX).max(1)) {
             let x = spacing.at(*place) * WIDTH;
             let y = (1.0 - share(*value)) * HEIGHT;
-            path.push(format!("{command}{x:.0} {y:.0}"));
+            let is_joined = previous.is_some_and(|before| !(before + 1..=*place).any(has_gap));
+            // A short stroke shows a point that stays alone.
+            path.push(if is_joined {
+                format!("L{x:.0} {y:.0}")
+            } else {
+                format!("M{x:.0} {y:.0}h1")
+            });
+            previous = Some(*place);
         }
     }
     path.concat()

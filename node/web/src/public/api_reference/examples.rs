@@ -1,6 +1,7 @@
 //! The common operations, as commands that work on this node.
 
 use dela_core::query::{Index, SearchRequest};
+use dela_http::tables::urls::{Extent, download};
 use dela_http::url;
 use dela_protocol::api::DatasetSummary;
 use dela_search::{Filters, Term};
@@ -71,10 +72,8 @@ fn reads(index: &Index, has_sql: bool) -> Vec<(&'static str, &'static str, Strin
     let column = dataset.and_then(|dataset| first_column(index, &dataset));
     let filter = format!("{}__isnotnull", column.as_deref().unwrap_or("COLUMN"));
     let path = format!("/api/v1/datasets/{id}");
-    let csv = url::with_query(
-        &format!("{path}/rows.csv"),
-        [("_typed", "true"), (filter.as_str(), "true")],
-    );
+    let parameters = [("_typed", "true"), (filter.as_str(), "true")];
+    let csv = download(&format!("{path}/rows"), "csv", &parameters, Extent::Whole);
 
     let mut reads = vec![
         ("Search for datasets", "search", "/api/v1/datasets?q=vatten&limit=5".to_owned()),

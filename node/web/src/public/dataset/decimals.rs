@@ -8,10 +8,11 @@ mod notation;
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
+use dela_core::tables::OpenTable;
 use dela_protocol::edition::TableOutline;
 use dela_tables::limits::SEARCH_WORDS_MAX;
 use dela_tables::schema::{ColumnRole, ColumnSchema, TableSchema};
-use dela_tables::{Comparison, Field, Filter, Kind, Query, QueryError, Request, Table, TableFile};
+use dela_tables::{Comparison, Field, Filter, Kind, QueryError, Table};
 
 pub(crate) use self::notation::localised;
 use self::notation::{Number, evident_mark, is_digits};
@@ -49,7 +50,7 @@ fn stated_mark(column: &ColumnSchema) -> Option<char> {
 
 impl Decimals {
     /// Finds these columns in a stored table. It reads the disk.
-    pub(crate) fn of_table(language: Language, table: &TableFile) -> Result<Self, QueryError> {
+    pub(crate) fn of_table(language: Language, table: &OpenTable) -> Result<Self, QueryError> {
         let quantities: BTreeSet<&str> = table.quantities()?.into_iter().collect();
         let is_number = |it: &&ColumnSchema| it.kind == Some(Kind::Number) && !is_label(it);
         let styles = table.schema().columns.iter().filter(is_number).map(|column| {
@@ -104,7 +105,7 @@ impl Decimals {
     /// Returns `None` if the parameter needs no change. It reads the disk.
     pub(crate) fn translate(
         &self,
-        table: &TableFile,
+        table: &OpenTable,
         (name, value): (&str, &str),
     ) -> Result<Option<String>, QueryError> {
         let translated = if name == "_search" {
@@ -128,7 +129,7 @@ impl Decimals {
     }
 
     /// Replaces each number in a search by the way that the table writes it.
-    fn search_words(&self, table: &TableFile, search: &str) -> Result<String, QueryError> {
+    fn search_words(&self, table: &OpenTable, search: &str) -> Result<String, QueryError> {
         let words: Vec<&str> = search.split_whitespace().collect();
         // A search with more words is rejected, so the table is not scanned for them.
         if words.len() > SEARCH_WORDS_MAX {
@@ -152,7 +153,7 @@ impl Decimals {
 
     /// Returns the table's notation of a number that was typed in the page's notation. Returns
     /// `None` if the table lacks it, or if a column that is shown as written has the typed text.
-    fn look_up(&self, table: &TableFile, typed: &str) -> Result<Option<String>, QueryError> {
+    fn look_up(&self, table: &OpenTable, typed: &str) -> Result<Option<String>, QueryError> {
         let number = Number::typed(typed, self.language);
         let Some(number) = number.filter(|_| !is_digits(typed)) else { return Ok(None) };
         let Some(written) = self.written(table, &number)?.filter(|it| it != typed) else {
@@ -170,7 +171,7 @@ impl Decimals {
     /// Returns the first cell with a number's digits, or else the part of a cell that has them.
     fn written(
         &self,
-        table: &TableFile,
+        table: &OpenTable,
         number: &Number<'_>,
     ) -> Result<Option<String>, QueryError> {
         let mut part = None;
@@ -205,22 +206,12 @@ fn grouped_words(words: &[&str]) -> usize {
 
 /// Returns the first cell of a column that passes a filter.
 fn first_match(
-    table: &TableFile,
+    table: &OpenTable,
     field: &Field,
     comparison: Comparison,
     value: &str,
 ) -> Result<Option<String>, QueryError> {
-    let (column, value) = (field.key().to_owned(), value.to_owned());
-    let columns = vec![column.clone()];
-    let filters = vec![Filter { column, comparison, value }];
-    let query = Query { filters, columns, limit: 1, ..Query::default() };
-    let batch = match table.run(&Request::from(query)) {
-        Ok(mut cursor) => cursor.next_batch()?,
-        Err(QueryError::Refused(_)) => None,
-        Err(other) => return Err(other),
-    };
-    let batch = batch.filter(|batch| batch.table().rows() > 0);
-    Ok(batch.and_then(|batch| batch.table().row(0).next().map(str::to_owned)))
+    table.first_cell(Filter { column: field.key().to_owned(), comparison, value: value.to_owned() })
 }
 
 #[cfg(test)]

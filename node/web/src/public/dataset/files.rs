@@ -15,6 +15,7 @@ use dela_files::EditionSchema;
 use dela_http::app::App;
 use dela_http::error::ApiError;
 use dela_http::tables::citation;
+use dela_http::tables::urls::{Extent, download};
 use dela_protocol::api::DatasetView;
 use dela_protocol::edition::{ColumnOutline, DataFile, Edition, TableOutline};
 use dela_protocol::limits::FILES_PER_DATASET_MAX;
@@ -504,10 +505,7 @@ fn meanings(frame: &Frame, columns: &[ColumnOutline]) -> Markup {
 /// Shows code samples that load the file or its rows.
 fn for_programs(frame: &Frame, view: &DatasetView, file: &DataFile, edition: &Edition) -> Markup {
     let rows = format!("/api/v1/datasets/{}/rows", view.summary.id);
-    let rows = url::with_query(
-        &rows,
-        [("_file", file.name.as_str()), ("_format", "csv"), ("_typed", "true")],
-    );
+    let rows = download(&rows, "csv", &[("_file", &file.name), ("_typed", "true")], Extent::Whole);
     let Some(table) = edition.tables.first() else {
         let format = dela_catalogue::shared_files::format(&file.name, &edition.media_type).key;
         let address = frame.absolute(&address(view, file));

@@ -5,20 +5,20 @@
 
 use dela_core::combined::MergedFiles;
 use dela_core::query::file_groups::MultiFileTable;
-use dela_core::tables::Wanted;
+use dela_core::tables::{OpenTable, Wanted};
 use dela_http::app::App;
 use dela_http::error::ApiError;
+use dela_http::tables::urls::{Extent, download};
 use dela_protocol::api::DatasetView;
 use dela_tables::Warning;
 use maud::{Markup, html};
 
 use super::code_samples::row_examples;
 use super::files::{Glance, Shown, rows};
-use super::{reading, url};
+use super::reading;
 use crate::components::layout::Frame;
-use crate::i18n::files::SHOW_ALL;
+use crate::i18n::files::{PARTIAL_DOWNLOAD, SHOW_ALL};
 use crate::i18n::multi_file as msg;
-use crate::public::table::picture::is_small;
 use crate::public::table::{actions, files};
 
 /// The largest table that a visit to its page starts to build. A crawler visits every page, so a
@@ -48,9 +48,8 @@ pub(super) fn show(
     let id = view.summary.id;
     let named = ("_file", table.name.as_str());
     let link = |form: &str| frame.url(&format!("/dataset/{id}/{form}"), [named]);
-    let api = |format| {
-        url::with_query(&format!("/api/v1/datasets/{id}/rows"), [named, ("_format", format)])
-    };
+    let api =
+        |format, extent| download(&format!("/api/v1/datasets/{id}/rows"), format, &[named], extent);
 
     let wanted = Wanted { name: Some(table.name.clone()), ..Wanted::default() };
     let notices = app.tables.select(view, &wanted)?.notices.to_vec();
@@ -82,10 +81,17 @@ pub(super) fn show(
         div.toolbar {
             a.main href=(link("table")) { (frame.text(SHOW_ALL)) span.hidden { ": " (table.name) } }
             @if has_figures { (actions::quote_link(frame, &link("quote"))) }
-            a href=(api("csv-semicolon")) rel="nofollow" { (frame.text(msg::DOWNLOAD_ALL)) span.hidden { ": " (table.name) } }
+            @let is_partial = merged.as_ref().is_some_and(|merged| merged.is_partial());
+            a href=(api("csv-semicolon", Extent::offered(is_partial))) rel="nofollow" {
+                (frame.text(msg::DOWNLOAD_ALL))
+                @if is_partial { " " (frame.text(PARTIAL_DOWNLOAD)) }
+                span.hidden { ": " (table.name) }
+            }
         }
     };
-    let samples = frame.absolute(&api("csv")).map(|address| row_examples(frame, &address, &texts));
+    let samples = frame
+        .absolute(&api("csv", Extent::Whole))
+        .map(|address| row_examples(frame, &address, &texts));
     let image = has_figures.then(|| link("chart.png"));
     Ok(Shown { actions, lead, image, technical: samples.unwrap_or_default(), ..Shown::default() })
 }
@@ -96,13 +102,16 @@ fn figures(
     merged: &MergedFiles,
     page: &str,
 ) -> Result<(Markup, Vec<Warning>), ApiError> {
-    let stored = &merged.table;
-    let chart = if stored.rows() <= CHARTED_ROWS_MAX { merged.default_chart()? } else { None };
-    let loaded = is_small(stored).then(|| stored.load()).transpose()?;
+    // A table without any of its files has nothing to draw.
+    let Ok(table) = OpenTable::of_files(merged.clone()) else {
+        return Ok((Markup::default(), merged.warnings.clone()));
+    };
+    let chart = if table.rows() <= CHARTED_ROWS_MAX { merged.default_chart()? } else { None };
+    let loaded = table.is_small().then(|| table.preview()).transpose()?;
     let glance = Glance {
         name: "",
         outline: None,
-        schema: Some(stored.schema()),
+        schema: Some(table.schema()),
         chart,
         table: loaded.as_ref(),
     };

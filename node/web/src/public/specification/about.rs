@@ -3,6 +3,7 @@
 //! It needs no combined table, so the template is there while files are still being fetched.
 
 use dela_core::query::specifications::Specification;
+use dela_http::tables::urls::{Extent, download};
 use dela_tables::specification::{Term, columns};
 use maud::{Markup, html};
 
@@ -100,6 +101,7 @@ fn joining(frame: &Frame, specification: &Specification, api: &str) -> Markup {
 
 fn for_programs(frame: &Frame, specification: &Specification, api: &str) -> Markup {
     let api = frame.absolute(api).unwrap_or_else(|| api.to_owned());
+    let whole = |format, options| download(&format!("{api}/rows"), format, options, Extent::Whole);
     // The IRI is untrusted, and must be quoted for the shell.
     let iri = specification.iri().replace('\'', "'\\''");
     let commands = [
@@ -108,7 +110,7 @@ fn for_programs(frame: &Frame, specification: &Specification, api: &str) -> Mark
             msg::API_COUNT,
             format!("curl '{api}/rows?_typed=true&{}__groupby&__count'", columns::PUBLISHER),
         ),
-        (msg::API_PARQUET, format!("curl -fO '{api}/rows.parquet'")),
+        (msg::API_PARQUET, format!("curl -f -o rows.parquet '{}'", whole("parquet", &[]))),
         (msg::API_COVERAGE, format!("curl '{api}/coverage'")),
         (msg::API_JOIN, format!("dela put data.csv --dataset ID --conforms-to '{iri}'")),
     ];
@@ -125,7 +127,7 @@ fn for_programs(frame: &Frame, specification: &Specification, api: &str) -> Mark
                     pre.line { code { (command) } }
                 }
             }
-            (row_examples(frame, &format!("{api}/rows?_format=csv&_typed=true"), &texts))
+            (row_examples(frame, &whole("csv", &[("_typed", "true")]), &texts))
         }
     }
 }

@@ -11,7 +11,7 @@ use crate::components::visualisation;
 use crate::page::page_not_found;
 use crate::public::table::actions::folded;
 use crate::public::table::picture::Picture;
-use dela_core::tables::Origin;
+use dela_core::tables::TableError;
 use dela_http::app::App;
 use dela_http::error::ApiError;
 use dela_http::request::blocking_query;
@@ -24,9 +24,7 @@ use dela_tables::basis::DayRange;
 
 use dela_tables::schema::ColumnRole;
 use dela_tables::specification::columns::{DUPLICATE, PUBLISHER};
-use dela_tables::{
-    Aggregate, Field, Function, GroupBy, Kind, QueryError, Refusal, Role, WarningCode,
-};
+use dela_tables::{Aggregate, Field, Function, GroupBy, Kind, Refusal, Role, WarningCode};
 use maud::{Markup, html};
 
 use self::relation::Relation;
@@ -115,9 +113,7 @@ impl Comparison {
         mut sheet: TableView,
         state: MapState,
     ) -> Result<(TableView, Self), ApiError> {
-        let Origin::Combined(source) = sheet.table.origin().clone() else {
-            return Err(page_not_found());
-        };
+        let source = sheet.table.combined().cloned().ok_or_else(page_not_found)?;
         let (relation, frame) =
             (Box::pin(Relation::take(app, &source, &mut sheet)).await?, frame.clone());
         blocking_query(move || {
@@ -125,7 +121,7 @@ impl Comparison {
             if let Some(view) = compared.view(&frame, &source, &sheet) {
                 (compared.picture, compared.cautions) = (view.picture(state)?, view.cautions());
             }
-            Ok::<_, QueryError>((sheet, compared))
+            Ok::<_, TableError>((sheet, compared))
         })
         .await
     }
@@ -146,7 +142,7 @@ impl Comparison {
         sheet: &mut TableView,
         source: &CombinedTable,
         relation: Relation,
-    ) -> Result<Self, QueryError> {
+    ) -> Result<Self, TableError> {
         let mut parameters = core::mem::take(&mut sheet.question.rest);
         parameters.retain(|(name, value)| {
             sheet.selects_rows(name) || name == "_after" || (name == "_sort" && value == PUBLISHER)
@@ -172,8 +168,9 @@ fn figures(
     source: &CombinedTable,
     measure: &Aggregate,
     relation: &Relation,
-) -> Result<Figures, QueryError> {
+) -> Result<Figures, TableError> {
     let mut figures = Figures::new(source, &sheet.request()?, measure, &relation.method)?;
+    sheet.conditions.refuse_doubts(&figures.basis)?;
     if !is_by_name(sheet) {
         figures.sort_by_size();
     }

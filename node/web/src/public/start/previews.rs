@@ -11,12 +11,12 @@ use crate::i18n::language::Localised as _;
 use crate::public::dataset::reading;
 use crate::public::specification::{Tab, gaps, names};
 use crate::public::table::listing::Listing;
-use crate::public::table::picture::{Charting, Picture, Purpose};
+use crate::public::table::picture::{Picture, Purpose};
 use crate::public::table::sheet::TableView;
 use core::cmp::Reverse;
 use dela_core::query::DatasetName;
 use dela_core::query::specifications::{DatasetKey, Specification};
-use dela_core::tables::Tables;
+use dela_core::tables::{DefaultChart, Tables};
 use dela_http::request::table::TableRequest;
 use dela_tables::{Query, Request};
 use std::collections::BTreeSet;
@@ -207,12 +207,12 @@ fn combined_card(frame: &Frame, tables: &Tables, specification: &Specification) 
     .ok()?;
     let listing = Listing::new(&sheet).ok()?;
     let picture =
-        Picture::new(&sheet, &listing, MapState::default(), Charting::Computed, Purpose::Quote)
+        Picture::new(&sheet, &listing, MapState::default(), DefaultChart::Unknown, Purpose::Quote)
             .ok()?;
     let (page, title) = (frame.path(sheet.path()), cut(&specification.title));
-    let warnings =
-        sheet.table.outline().warnings().iter().chain(&listing.warnings).chain(&picture.warnings);
+    let warnings = [listing.all_warnings(), picture.warnings.clone()].concat();
     let notes: BTreeSet<_> = warnings
+        .iter()
         .map(|it| reading::message(frame, &it.message))
         .chain(gaps(frame, sheet.combined()?))
         .collect();
@@ -264,9 +264,10 @@ impl Candidate<'_> {
         let chart = signed.as_ref().and_then(|signed| chart(frame, signed));
         let map = || {
             let shared = tables.edition(&DatasetName::Id(dataset.id), Some(name), None).ok()?;
-            let table = tables.open_local(&shared, 0).ok()?.filter(|it| {
-                it.rows() as u64 <= TABLE_ROWS_MAX && crate::public::table::picture::is_small(it)
-            })?;
+            let table = tables
+                .open_local(&shared, 0)
+                .ok()?
+                .filter(|it| it.rows() as u64 <= TABLE_ROWS_MAX && it.is_small())?;
             let data =
                 MapData::read(&table, &Request::from(Query::default()), &MapState::default())
                     .ok()??;

@@ -4,7 +4,6 @@
 //! and the quotients of SQL are rounded, and the page states that.
 
 use dela_catalogue::language::Words;
-use dela_core::tables::Origin;
 use dela_tables::{Field, Function, Role, ValueType, export_type};
 use maud::{Markup, html};
 
@@ -120,7 +119,7 @@ fn column_name(sheet: &TableView, field: &Field) -> String {
 }
 
 fn is_quotient(sheet: &TableView, field: &Field) -> bool {
-    matches!(sheet.table.origin(), Origin::Sql(_)) && export_type(field) == ValueType::Float
+    sheet.table.sql().is_some() && export_type(field) == ValueType::Float
 }
 
 /// Formats the number in an aggregate's cell. Returns `None` for any other cell.

@@ -8,9 +8,10 @@ use std::collections::BTreeSet;
 use dela_catalogue::language::Words;
 
 use dela_core::combined::{CombinedTable, IncludedFile};
+use dela_core::tables::OpenTable;
 use dela_http::url;
 use dela_tables::specification::{Deviation, columns};
-use dela_tables::{Batch, Comparison, Field, Filter, QueryError, TableFile, Warning, WarningCode};
+use dela_tables::{Batch, Comparison, Field, Filter, QueryError, Warning, WarningCode};
 use maud::{Markup, html};
 
 use super::sheet::TableView;
@@ -25,7 +26,7 @@ const LEGEND_MAX: usize = 40;
 
 /// Returns the columns that a page leaves out: the technical ones, which become a link and marks,
 /// and those in which no row has a value.
-pub(super) fn hidden_columns(table: &TableFile) -> Result<BTreeSet<String>, QueryError> {
+pub(super) fn hidden_columns(table: &OpenTable) -> Result<BTreeSet<String>, QueryError> {
     let mut hidden = BTreeSet::new();
     for field in table.fields().iter().filter(|field| field.key() != columns::PUBLISHER) {
         let is_blank = |values: Vec<String>| {
@@ -102,7 +103,7 @@ pub(crate) fn page_warnings(mut warnings: Vec<Warning>, is_figure: bool) -> Vec<
 }
 
 /// Adds the columns that [`Origin::read`] needs to those of a query, and returns their number.
-pub(super) fn add_origin(table: &TableFile, selected: &mut Vec<String>) -> usize {
+pub(super) fn add_origin(table: &OpenTable, selected: &mut Vec<String>) -> usize {
     let before = selected.len();
     for name in [columns::ROW, columns::DEVIATIONS, columns::DUPLICATE] {
         if table.field(name).is_some() && selected.iter().all(|one| one != name) {

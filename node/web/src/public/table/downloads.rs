@@ -1,11 +1,13 @@
 //! The links that download the result of a table page.
 
 use dela_http::request::table::ESCAPE_FORMULAS;
+use dela_http::tables::urls::Extent;
 use dela_tables::Field;
 use maud::{Markup, html};
 
 use super::sheet::TableView;
 use crate::components::layout::Frame;
+use crate::components::text::with_code;
 use crate::i18n::specification::FOR_PROGRAMS;
 use crate::i18n::{files as msg, general, groups};
 use crate::public::dataset::code_samples::{is_text, row_examples};
@@ -28,7 +30,8 @@ impl Downloads<'_> {
     fn link(&self, format: &str, name: &str) -> Markup {
         let mut options = self.options.to_vec();
         options.extend((format == "csv").then_some((ESCAPE_FORMULAS, "true")));
-        html! { a.button.second href=(self.sheet.api(format, &options)) { (name) } }
+        let extent = Extent::offered(self.sheet.table.is_partial());
+        html! { a.button.second href=(self.sheet.download(format, &options, extent)) { (name) } }
     }
 
     /// Links to the formats that people open.
@@ -72,7 +75,7 @@ impl Downloads<'_> {
     /// Shows the URLs from which other programs fetch the current rows.
     fn live_connections(&self, frame: &Frame) -> Markup {
         let url = |format| {
-            let path = self.sheet.live_url(format, self.options);
+            let path = self.sheet.download(format, self.options, Extent::Whole);
             frame.absolute(&path).unwrap_or(path)
         };
         let is_fixed = self.sheet.question.edition().is_ok_and(|edition| edition.is_some());
@@ -91,16 +94,21 @@ impl Downloads<'_> {
 
     /// Shows all formats, and code that reads the result.
     pub(crate) fn section(&self, frame: &Frame) -> Markup {
-        let csv = self.sheet.api("csv", self.options);
+        let csv = self.sheet.download("csv", self.options, Extent::Whole);
+        let is_partial = self.sheet.table.is_partial();
         html! {
             section.downloads {
-                h2 { (frame.text(if self.is_grouped { groups::TAKE } else { msg::TAKE })) }
+                h2 {
+                    (frame.text(if self.is_grouped { groups::TAKE } else { msg::TAKE }))
+                    @if is_partial { " " (frame.text(msg::PARTIAL_DOWNLOAD)) }
+                }
                 p.buttons {
                     (self.files(frame))
                     (self.link("jsonl", "JSON Lines"))
                     (self.link("json", frame.text(msg::JSON_PAGES)))
                 }
                 @if self.rows > SHEET_ROWS_MAX { p.quiet.rests { (frame.text(msg::TOO_LONG_FOR_EXCEL)) } }
+                @if is_partial { p.quiet.rests { (with_code(frame.text(msg::ONLY_WHOLE))) } }
                 (self.live_connections(frame))
                 h3.hidden { (frame.text(FOR_PROGRAMS)) }
                 (row_examples(frame, &frame.absolute(&csv).unwrap_or_else(|| csv.clone()), &self.text_columns()))

@@ -2,14 +2,14 @@
 //!
 //! Invariant: its size does not depend on the table. Long cells are shortened as they are read.
 
-use dela_core::tables::Rows;
+use dela_core::tables::{Answer, TableError};
 use dela_protocol::api::PublisherBasis;
 use dela_tables::{Field, QueryError, Request, Table, Warning};
 
 use super::COLUMNS_SHOWN;
 use super::combined::{self, Origin};
 use super::sheet::TableView;
-use crate::components::visualisation::groups::GroupChart;
+use crate::components::visualisation::groups::{GroupChart, Groups};
 
 /// Returns the number of rows on a page. Wide rows are fewer, so that the page stays below 100 kB,
 /// and short enough to read as cards.
@@ -20,6 +20,20 @@ const fn rows_per_page(columns: usize) -> usize {
         17..=24 => 15,
         _ => 10,
     }
+}
+
+/// Limits a request to the columns and rows of one page, and returns the number of those rows.
+fn fit_to_page(sheet: &TableView, request: &mut Request) -> usize {
+    if request.query.columns.is_empty() && !request.is_grouped() {
+        let shown = sheet.fields().take(COLUMNS_SHOWN);
+        request.query.columns = shown.map(|field| field.key().to_owned()).collect();
+    }
+    request.query.columns.truncate(COLUMNS_SHOWN);
+    request.query.limit = rows_per_page(match request.query.columns.len() {
+        0 => request.groups.len() + request.aggregates.len(),
+        chosen => chosen,
+    });
+    request.query.limit
 }
 
 /// The most characters of a cell that are kept. A link to a group's rows needs its whole value,
@@ -69,23 +83,14 @@ pub(crate) struct Listing {
 
 impl Listing {
     /// Runs a sheet's query.
-    pub(crate) fn new(sheet: &TableView) -> Result<Self, QueryError> {
+    pub(crate) fn new(sheet: &TableView) -> Result<Self, TableError> {
         Self::of(sheet, sheet.request()?)
     }
 
     /// Runs another request on a sheet's table.
-    pub(super) fn of(sheet: &TableView, mut request: Request) -> Result<Self, QueryError> {
+    pub(super) fn of(sheet: &TableView, mut request: Request) -> Result<Self, TableError> {
         let table = &sheet.table;
-        if request.query.columns.is_empty() && !request.is_grouped() {
-            let shown = sheet.fields().take(COLUMNS_SHOWN);
-            request.query.columns = shown.map(|field| field.key().to_owned()).collect();
-        }
-        request.query.columns.truncate(COLUMNS_SHOWN);
-        let step = rows_per_page(match request.query.columns.len() {
-            0 => request.groups.len() + request.aggregates.len(),
-            chosen => chosen,
-        });
-        request.query.limit = step;
+        let step = fit_to_page(sheet, &mut request);
         // The chart needs all groups, and the page is then a part of them.
         let mut needs_all = !request.groups.is_empty();
         let mut first = request.clone();
@@ -94,12 +99,13 @@ impl Listing {
         }
         let combined = sheet.combined().filter(|_| !request.is_grouped());
         let added = combined.map_or(0, |_| combined::add_origin(table, &mut first.query.columns));
-        let Rows { mut cursor, basis, .. } = match table.query(&first) {
+        let answer = |request| table.answer(request, &sheet.conditions);
+        let Answer { mut cursor, basis, .. } = match answer(&first) {
             // One page of groups may be within the limits, without a chart.
-            Err(QueryError::Refused(_)) if core::mem::take(&mut needs_all) => {
-                table.query(&request)?
+            Err(TableError::Query(QueryError::Refused(_))) if core::mem::take(&mut needs_all) => {
+                answer(&request)?
             }
-            rows => rows?,
+            result => result?,
         };
         let shown = cursor.fields().len().saturating_sub(added).min(COLUMNS_SHOWN);
         let mut listing = Self {
@@ -115,24 +121,30 @@ impl Listing {
             table_warnings: cursor.table_warnings().to_vec(),
             notes: [&basis.notes, cursor.notes()].concat(),
             totals: cursor.totals().to_vec(),
-            basis: basis.publishers,
+            basis: basis.publishers.clone(),
             chart: None,
             request,
         };
 
         listing.warnings.extend(if sheet.combined().is_some() {
-            combined::page_warnings(basis.warnings, listing.request.is_grouped())
+            combined::page_warnings(basis.warnings.clone(), listing.request.is_grouped())
         } else {
-            basis.warnings
+            basis.warnings.clone()
         });
         if needs_all {
             if let Some(batch) = cursor.into_batch(GROUPS_BYTES_MAX)? {
-                let (groups, rows) = ((batch.table(), &*listing.fields), listing.matching_rows);
-                listing.chart = GroupChart::new(sheet, &listing.request, groups, rows);
+                let groups = Groups {
+                    request: &listing.request,
+                    batch: &batch,
+                    fields: &listing.fields,
+                    matching_rows: listing.matching_rows,
+                    basis: &basis,
+                };
+                listing.chart = GroupChart::new(sheet, &groups)?;
                 listing.add_rows(batch.table(), listing.after);
                 return Ok(listing);
             }
-            cursor = table.run(&listing.request)?;
+            cursor = table.answer(&listing.request, &sheet.conditions)?.cursor;
         }
         while let Some(batch) = cursor.next_batch()? {
             listing.add_rows(batch.table(), 0);
@@ -142,6 +154,17 @@ impl Listing {
             }
         }
         Ok(listing)
+    }
+
+    /// Returns all its warnings, in the order of the page.
+    pub(crate) fn all_warnings(&self) -> Vec<Warning> {
+        [&*self.table_warnings, &*self.warnings].concat()
+    }
+
+    /// Returns whether it has a warning with the same cause.
+    pub(super) fn warns_like(&self, warning: &Warning) -> bool {
+        let mut own = self.table_warnings.iter().chain(&self.warnings);
+        own.any(|own| own.code == warning.code && own.column == warning.column)
     }
 
     fn add_rows(&mut self, batch: &Table, skipped: usize) {

@@ -1,12 +1,15 @@
 //! Chooses the figures of a result. Its page, its embed and its image all get them from here.
 //!
-//! Invariant: a figure is drawn from all matching rows of the stored table, or not at all.
+//! Invariants:
+//! - A figure is drawn from all matching rows of the table, or not at all.
+//! - Its warnings are those of the answer to its request.
 
+use dela_core::tables::{DefaultChart, TableError};
 use dela_tables::schema::{ChartChoice, Summing};
 use dela_tables::specification::columns::PUBLISHER;
 use dela_tables::{
     Aggregate, Chart, Field, Function, GroupBy, How, Kind, Period, Query, QueryError, Request,
-    Role, RowSet, TableFile, Warning, WarningCode, Wish,
+    Role, RowSet, Warning, WarningCode, Wish,
 };
 
 use super::keep_refusal;
@@ -19,18 +22,6 @@ use crate::components::visualisation::{Figure, View};
 
 /// The most rows of a combined table that are summed for a page that has not asked for a chart.
 const UNASKED_ROWS_MAX: usize = 500_000;
-
-/// Returns whether a table is charted like any query, in some milliseconds.
-pub(crate) fn is_small(table: &TableFile) -> bool {
-    table.fits_in_memory() && table.loaded_bytes() <= 2 * 1024 * 1024
-}
-
-/// The origin of the chart of a table's rows.
-pub(crate) enum Charting {
-    Computed,
-    /// The default chart that its publisher signed, which saves a pass over a large table.
-    Signed(Option<Box<Chart>>),
-}
 
 /// The use of a result's figures.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -48,7 +39,7 @@ pub(crate) struct Picture {
     pub(crate) figures: Vec<Figure>,
     /// The views that the result has.
     pub(crate) views: Vec<View>,
-    /// The warnings about sums that only a figure has.
+    /// The warnings of its first figure. On a page, those that the rows already have are left out.
     pub(crate) warnings: Vec<Warning>,
     /// The charts that a reader can pick.
     pub(super) offers: Vec<Chart>,
@@ -71,15 +62,16 @@ impl Picture {
         sheet: &TableView,
         listing: &Listing,
         state: MapState,
-        charting: Charting,
+        default: DefaultChart,
         purpose: Purpose,
-    ) -> Result<Self, QueryError> {
+    ) -> Result<Self, TableError> {
         let mut picture = Self::empty(state);
         if listing.total == 0 || listing.matching_rows == 0 {
             return Ok(picture);
         }
         if listing.request.is_grouped() {
             picture.add_groups(sheet, listing);
+            picture.warnings = listing.all_warnings();
             let keys = listing.request.groups.iter().rev().map(|it| &*it.column);
             picture.picker = Picker::new(sheet, keys, None)?;
         } else {
@@ -91,41 +83,69 @@ impl Picture {
                 picture.add_publishers(sheet, request, listing.matching_rows)?;
             } else {
                 let rows = sheet.table.matching_rows(&request.query)?;
-                picture.choose_chart(sheet, listing, &rows, charting, purpose)?;
-                picture.add_chart(sheet, &request.query, &rows)?;
+                picture.choose_chart(sheet, listing, &rows, default, purpose)?;
+                picture.add_chart(sheet, listing, &request.query, &rows)?;
             }
         }
         picture.views.push(View::Table);
         picture.figures.retain(|it| sheet.chart.view().is_none_or(|view| view == it.view()));
+        match purpose {
+            Purpose::Page => picture.warnings.retain(|warning| !listing.warns_like(warning)),
+            Purpose::Quote if picture.is_map_of_rows() => {
+                picture.warn_about_places(sheet, listing)?;
+            }
+            Purpose::Quote => {}
+        }
         Ok(picture)
     }
 
-    /// Returns the table's own warnings that concern its first figure. It reads the disk.
-    pub(crate) fn table_warnings(
-        &self,
+    fn is_map_of_rows(&self) -> bool {
+        self.has_places && matches!(self.figures.first(), Some(Figure::Map(_)))
+    }
+
+    /// Takes the warnings of the listed rows' coordinates.
+    fn warn_about_places(
+        &mut self,
         sheet: &TableView,
         listing: &Listing,
-    ) -> Result<Vec<Warning>, QueryError> {
-        if listing.request.is_grouped() {
-            return Ok(listing.table_warnings.clone());
-        }
-        let is_map_of_rows =
-            self.has_places && matches!(self.figures.first(), Some(Figure::Map(_)));
-        let drawn = self.chart.iter().filter(|_| !is_map_of_rows).flat_map(|chart| {
-            let fixed = chart.only.iter().map(|(key, _)| key);
-            [&chart.along].into_iter().chain(&chart.measure).chain(&chart.by).chain(fixed)
+    ) -> Result<(), TableError> {
+        let Query { filters, search, .. } = listing.request.query.clone();
+        let columns = sheet.table.locator()?.map(|it| it.column_keys()).unwrap_or_default();
+        let request = Request::from(Query { filters, search, columns, ..Query::default() });
+        self.warnings = Listing::of(sheet, request)?.all_warnings();
+        Ok(())
+    }
+
+    /// Runs the request of a chart. The answer gives its warnings, and shows which periods are zero.
+    fn answer(
+        &mut self,
+        sheet: &TableView,
+        listing: &Listing,
+        chart: &mut Chart,
+    ) -> Result<(), TableError> {
+        let request = sheet.table.request_of(chart, &listing.request.query);
+        let Ok(answer) = keep_refusal(sheet.table.answer(&request, &sheet.conditions))? else {
+            // The request has more groups or filters than a reader may ask for.
+            self.warnings = [listing.all_warnings(), chart.warnings.clone()].concat();
+            return Ok(());
+        };
+
+        self.warnings = answer.warnings();
+        // Only the plan knows whether a total has a mark, and whether the publisher chose the sum.
+        self.warnings.retain(|warning| {
+            let depends_on_plan = warning.is(WarningCode::SumNotAllowed)
+                || (warning.is(WarningCode::IncludesTotals) && chart.rows_without_label > 0);
+            !depends_on_plan || chart.warnings.iter().any(|own| own.code == warning.code)
         });
-        // A chart of a table with one column for each period reads all of those.
-        let measure = self.chart.as_ref().and_then(|chart| chart.measure.as_ref());
-        let is_reshaped = measure.is_some_and(|key| sheet.table.field(key).is_none());
-        let periods =
-            sheet.fields().filter(|field| is_reshaped && field.column().kind() == Kind::Number);
-        let filtered = listing.request.query.filters.iter().map(|filter| &filter.column);
-        let used = drawn.chain(filtered).map(String::as_str).chain(periods.map(Field::key));
-        let mut warnings = sheet.table.warnings_about(used, is_map_of_rows)?;
-        // A chart has a warning of its own, if it adds a total to other rows.
-        warnings.retain(|warning| !warning.is_note() && !warning.is(WarningCode::TotalRow));
-        Ok(warnings)
+
+        if let Some(aggregate) = request.aggregates.first() {
+            sheet.table.show_every_period(chart, (&request, aggregate), &answer.basis)?;
+        } else {
+            // Each mark is a cell, so no total is added. A reshaped table has its own sums.
+            self.warnings.retain(|warning| !warning.is(WarningCode::TotalRow));
+            self.warnings.extend(chart.warnings.iter().cloned());
+        }
+        Ok(())
     }
 
     fn add(&mut self, figure: Option<Figure>) {
@@ -156,7 +176,7 @@ impl Picture {
         sheet: &TableView,
         mut request: Request,
         rows: usize,
-    ) -> Result<(), QueryError> {
+    ) -> Result<(), TableError> {
         self.picker = Picker::new(sheet, [PUBLISHER].into_iter(), None)?;
         let is_summed = |key: &str| {
             sheet
@@ -176,7 +196,7 @@ impl Picture {
         if let Ok(sums) = keep_refusal(Listing::of(sheet, request))? {
             self.add_groups(sheet, &sums);
             if sums.chart.is_some() {
-                self.warnings = sums.warnings;
+                self.warnings = sums.all_warnings();
             }
         }
         Ok(())
@@ -188,7 +208,7 @@ impl Picture {
         sheet: &TableView,
         listing: &Listing,
         rows: &RowSet,
-        charting: Charting,
+        default: DefaultChart,
         purpose: Purpose,
     ) -> Result<(), QueryError> {
         let (table, wish) = (&sheet.table, sheet.chart.wish());
@@ -199,10 +219,10 @@ impl Picture {
             Some(View::Map) => !self.has_places,
             None => purpose == Purpose::Quote && !self.has_places,
         };
-        let is_affordable = is_wanted || is_small(table);
-        self.chart = match charting {
-            Charting::Computed => table.chart(rows, &wish)?,
-            Charting::Signed(chart) => chart.map(|it| *it),
+        let is_affordable = is_wanted || table.is_small();
+        self.chart = match default {
+            DefaultChart::Unknown => table.chart(rows, &wish)?,
+            DefaultChart::Known(chart) => chart.map(|it| *it),
         };
         // A count of rows is no answer to a request for the sum or the average of a column.
         if wish.measure.is_some() && wish.how.is_some_and(|how| how != How::Count) {
@@ -220,8 +240,15 @@ impl Picture {
         if needs_offer || (purpose == Purpose::Page && is_affordable && listing.after == 0) {
             self.offers = table.chart_offers(rows)?;
         }
-        if needs_offer && !self.offers.is_empty() {
-            self.chart.insert(self.offers.remove(0)).is_automatic = true;
+        if needs_offer {
+            self.chart = if self.offers.is_empty() {
+                table.any_chart(rows)?
+            } else {
+                Some(self.offers.remove(0))
+            };
+            if let Some(chart) = &mut self.chart {
+                chart.is_automatic = true;
+            }
         }
         self.offers
             .retain(|offer| self.chart.as_ref().is_none_or(|shown| shown.series != offer.series));
@@ -265,12 +292,16 @@ impl Picture {
     fn add_chart(
         &mut self,
         sheet: &TableView,
+        listing: &Listing,
         query: &Query,
         rows: &RowSet,
-    ) -> Result<(), QueryError> {
+    ) -> Result<(), TableError> {
         let (table, wish) = (&sheet.table, sheet.chart.wish());
-        if sheet.chart.view() != Some(View::Table) {
-            self.warnings = self.chart.iter().flat_map(|chart| chart.warnings.clone()).collect();
+        if sheet.chart.view() != Some(View::Table)
+            && let Some(mut chart) = self.chart.take()
+        {
+            self.answer(sheet, listing, &mut chart)?;
+            self.chart = Some(chart);
         }
         if table.outline().is_whole() && (rows.count() > 1 || self.chart.is_some()) {
             self.columns = table.chart_columns();
@@ -311,14 +342,12 @@ impl Picture {
             // A column that only repeats the municipalities, as their codes do, is not fixed either.
             let count = |name: &str| table.field(name).map(Field::distinct);
             spec.only.retain(|name, _| count(name) != count(key));
-            let ranking = table
-                .ranking(rows, &spec)?
-                .map(|it| Caption::of_own(sheet.language, it, Some(query)).ranking());
-            self.figures.extend(
-                ranking
-                    .and_then(|it| MapData::of_regions(it, &self.state))
-                    .map(|it| Figure::Map(it.into())),
-            );
+            if let Some(mut bars) = table.ranking(rows, &spec)? {
+                self.answer(sheet, listing, &mut bars)?;
+                let ranking = Caption::of_own(sheet.language, bars, Some(query)).ranking();
+                let map = MapData::of_regions(ranking, &self.state);
+                self.figures.extend(map.map(|it| Figure::Map(it.into())));
+            }
         }
         Ok(())
     }

@@ -6,13 +6,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use dela_core::combined::CombinedTable;
-use dela_core::tables::{OpenTable, Origin};
-use dela_http::request::table::TableRequest;
+use dela_core::tables::{Conditions, OpenTable};
+use dela_http::error::ApiResult;
+use dela_http::request::table::{COMPLETE, STRICT, TableRequest};
+use dela_http::tables::urls::{Extent, download};
 use dela_http::url;
 use dela_tables::specification::columns;
-use dela_tables::{
-    Field, Filter, Kind, Query, QueryError, Request, Unanswerable, is_grouping_parameter,
-};
+use dela_tables::{Field, Filter, Kind, Query, Request, Unanswerable, is_grouping_parameter};
 use maud::{Markup, html};
 
 use super::{combined, cut};
@@ -42,8 +42,9 @@ pub(crate) struct TableView {
     hidden: BTreeSet<String>,
     pub(crate) language: Language,
     pub(crate) table: OpenTable,
-    /// The parameters, without those of the chart.
+    /// The parameters, without the conditions and those of the chart.
     pub(crate) question: TableRequest,
+    pub(crate) conditions: Conditions,
     pub(crate) chart: ChartOptions,
     pub(super) decimals: Decimals,
     /// The values for queries, by the names and values of parameters with numbers that were typed
@@ -68,7 +69,7 @@ impl TableView {
         table: OpenTable,
         mut question: TableRequest,
         language: Language,
-    ) -> Result<Self, QueryError> {
+    ) -> ApiResult<Self> {
         for (order, sort) in [(ORDER, "_sort"), (THEN_ORDER, THEN_SORT)] {
             if question.take(order).is_some_and(|order| order == "desc") {
                 for (name, _) in question.rest.iter_mut().filter(|(name, _)| name == sort) {
@@ -80,11 +81,17 @@ impl TableView {
             // The rows of the previous page are gone, so the visitor starts from the first page.
             question.take("_after");
         }
-        let chart = ChartOptions::take(&mut question);
-        let hidden = match table.origin() {
-            Origin::Edition(..) | Origin::MultiFile(_) | Origin::Sql(_) => BTreeSet::new(),
-            Origin::Combined(_) => combined::hidden_columns(&table)?,
-        };
+        let conditions = question.take_conditions(Some(&table))?;
+        table.require(&conditions)?;
+        let mut chart = ChartOptions::take(&mut question);
+        let mut hidden = BTreeSet::new();
+        if table.combined().is_some() {
+            hidden = combined::hidden_columns(&table)?;
+        } else {
+            // The measure of a comparison is an aggregate, which stays whole.
+            chart.split_measure(&table);
+        }
+
         let decimals = Decimals::of_table(language, &table)?;
         // Only the last search counts, and each one costs queries.
         let search = question.non_empty_pairs().filter(|(name, _)| *name == "_search").last();
@@ -95,7 +102,17 @@ impl TableView {
             let key = || (name.to_owned(), value.to_owned());
             translated.extend(decimals.translate(&table, (name, value))?.map(|it| (key(), it)));
         }
-        Ok(Self { path, hidden, language, table, question, chart, decimals, translated })
+        Ok(Self {
+            path,
+            hidden,
+            language,
+            table,
+            question,
+            conditions,
+            chart,
+            decimals,
+            translated,
+        })
     }
 
     /// Makes the sheet of a dataset's table. It reads the disk.
@@ -103,7 +120,7 @@ impl TableView {
         table: OpenTable,
         question: TableRequest,
         language: Language,
-    ) -> Result<Self, QueryError> {
+    ) -> ApiResult<Self> {
         let path = table.dataset().map(|id| format!("/dataset/{id}/table"));
         Self::new(path.unwrap_or_default(), table, question, language)
     }
@@ -114,7 +131,7 @@ impl TableView {
         path: String,
         mut question: TableRequest,
         language: Language,
-    ) -> Result<Self, QueryError> {
+    ) -> ApiResult<Self> {
         // It has no files or editions of its own.
         question.file = None;
         question.table = None;
@@ -124,23 +141,12 @@ impl TableView {
 
     /// Returns the combined table, if it is one.
     pub(crate) fn combined(&self) -> Option<&CombinedTable> {
-        match self.table.origin() {
-            Origin::Edition(..) | Origin::MultiFile(_) | Origin::Sql(_) => None,
-            Origin::Combined(source) => Some(source),
-        }
+        self.table.combined().map(Arc::as_ref)
     }
 
     /// Returns the name of the file or the title of the specification.
     pub(super) fn name(&self) -> &str {
-        match self.table.origin() {
-            Origin::Edition(shared, _) => &shared.name,
-            Origin::MultiFile(merged) if merged.description().is_stated() => {
-                &merged.description().name
-            }
-            Origin::MultiFile(_) => multi_file::LIKE_FILES.text(self.language),
-            Origin::Sql(_) => "SQL",
-            Origin::Combined(source) => &source.specification.title,
-        }
+        self.table.name().unwrap_or(multi_file::LIKE_FILES.text(self.language))
     }
 
     /// Returns the columns that the page shows and offers.
@@ -157,10 +163,10 @@ impl TableView {
 
     /// Returns a column's title, or else its key.
     pub(crate) fn title(&self, field: &Field) -> String {
-        let added = match self.table.origin() {
-            Origin::Combined(source) => combined::column_title(source, field.key()),
-            Origin::MultiFile(_) if field.key() == columns::FILE => Some(general::FILE),
-            _ => None,
+        let added = match self.combined() {
+            Some(source) => combined::column_title(source, field.key()),
+            None if self.table.is_merged() && field.key() == columns::FILE => Some(general::FILE),
+            None => None,
         };
         match added {
             Some(title) => title.text(self.language).to_owned(),
@@ -177,8 +183,7 @@ impl TableView {
 
     /// Returns a value as people read it. A combined table stores yes and no as `true` and `false`.
     pub(crate) fn wording<'a>(&self, field: &Field, value: &'a str) -> &'a str {
-        let is_merged = matches!(self.table.origin(), Origin::Combined(_) | Origin::MultiFile(_));
-        match (is_merged, field.column().kind(), value) {
+        match (self.table.is_merged(), field.column().kind(), value) {
             (true, Kind::Boolean, "true") => msg::YES.text(self.language),
             (true, Kind::Boolean, "false") => msg::NO.text(self.language),
             _ => value,
@@ -204,8 +209,7 @@ impl TableView {
     /// Returns the path below which its figure is embedded and downloaded. The result of an SQL query
     /// has none, because a visitor could put any figures in the publisher's name.
     pub(crate) fn quote_path(&self) -> Option<&str> {
-        (!matches!(self.table.origin(), Origin::Sql(_)))
-            .then(|| self.path.strip_suffix("/table").unwrap_or(&self.path))
+        self.table.sql().is_none().then(|| self.path.strip_suffix("/table").unwrap_or(&self.path))
     }
 
     /// Returns the parameters, without the empty fields that forms submit.
@@ -272,14 +276,19 @@ impl TableView {
         &self.path
     }
 
-    /// Returns the parameters that choose the table among those of its dataset, or its SQL query.
+    /// Returns the parameters that every link keeps: those that choose the table among its dataset's, or
+    /// its SQL query, and the conditions.
     fn identity(&self) -> Vec<(String, String)> {
-        if let Origin::Sql(sql) = self.table.origin() {
-            return sql.query.parameters();
+        let mut pairs = self.table.sql().map(|sql| sql.query.parameters()).unwrap_or_default();
+        if let Some(name) = self.table.link_name() {
+            pairs.push(("_file".to_owned(), name.to_owned()));
+            pairs.extend(self.question.table.map(|index| ("_table".to_owned(), index.to_string())));
         }
-        let Some(name) = self.table.link_name() else { return Vec::new() };
-        let mut pairs = vec![("_file".to_owned(), name.to_owned())];
-        pairs.extend(self.question.table.map(|index| ("_table".to_owned(), index.to_string())));
+
+        let Conditions { is_complete, is_strict, .. } = self.conditions;
+        for (name, is_set) in [(COMPLETE, is_complete), (STRICT, is_strict)] {
+            pairs.extend(is_set.then(|| (name.to_owned(), "true".to_owned())));
+        }
         pairs
     }
 
@@ -328,38 +337,24 @@ impl TableView {
         }
     }
 
-    /// Returns the URL at which the API returns the whole result in a format, with further
-    /// `options`.
-    pub(crate) fn api(&self, format: &str, options: &[(&str, &str)]) -> String {
-        self.api_url("rows", &[options, &[("_format", format)]].concat())
-    }
-
-    /// Like [`Self::api`], with the format as an extension, by which programs recognise it.
-    pub(crate) fn live_url(&self, format: &str, options: &[(&str, &str)]) -> String {
-        match self.table.origin() {
-            Origin::Sql(_) => self.api(format, options),
-            _ => self.api_url(&format!("rows.{format}"), options),
-        }
-    }
-
-    fn api_url(&self, endpoint: &str, options: &[(&str, &str)]) -> String {
+    /// Returns the URL at which the API returns the result in a format, with further `options`.
+    pub(crate) fn download(
+        &self,
+        format: &str,
+        options: &[(&str, &str)],
+        extent: Extent,
+    ) -> String {
         let identity = self.identity();
         let mut pairs: Vec<(&str, &str)> =
             identity.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
         pairs.extend(self.queried().filter(|(name, _)| !PAGING.contains(name)));
         pairs.extend(options.iter().copied());
-        let path = match self.table.origin() {
-            Origin::Sql(_) => dela_http::paths::SQL.to_owned(),
-            Origin::Edition(shared, _) => {
-                format!("/api/v1/datasets/{}/{endpoint}", shared.dataset())
-            }
-            Origin::MultiFile(merged) => {
-                format!("/api/v1/datasets/{}/{endpoint}", merged.description().named.dataset)
-            }
-            Origin::Combined(source) => {
-                format!("/api/v1/specifications/{}/{endpoint}", source.specification.id)
-            }
+
+        let rows = match (self.table.dataset(), self.combined()) {
+            (Some(dataset), _) => format!("/api/v1/datasets/{dataset}/rows"),
+            (_, Some(source)) => format!("/api/v1/specifications/{}/rows", source.specification.id),
+            (None, None) => dela_http::paths::SQL.to_owned(),
         };
-        url::with_query(&path, pairs)
+        download(&rows, format, &pairs, extent)
     }
 }

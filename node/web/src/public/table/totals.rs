@@ -2,9 +2,9 @@
 //!
 //! Invariant: a total covers all matching rows, and not only those on the page.
 
-use dela_core::tables::Origin;
+use dela_core::tables::TableError;
 use dela_tables::schema::Summing;
-use dela_tables::{Aggregate, Field, Function, Query, QueryError, Request, Warning, WarningCode};
+use dela_tables::{Aggregate, Field, Function, Query, Request, Warning, WarningCode};
 use maud::{Markup, html};
 
 use super::listing::Listing;
@@ -32,13 +32,13 @@ pub(crate) struct Totals {
 
 impl Totals {
     /// Takes those of a grouped result, or sums the amounts in filtered rows. It reads the disk.
-    pub(super) fn new(sheet: &TableView, listing: &Listing) -> Result<Self, QueryError> {
+    pub(super) fn new(sheet: &TableView, listing: &Listing) -> Result<Self, TableError> {
         if listing.request.is_grouped() {
             return Ok(Self { cells: listing.totals.clone(), warnings: Vec::new() });
         }
         let Query { filters, search, .. } = listing.request.query.clone();
         let is_filtered = !filters.is_empty() || !search.trim().is_empty();
-        if !is_filtered || listing.total < 2 || matches!(sheet.table.origin(), Origin::Sql(_)) {
+        if !is_filtered || listing.total < 2 || sheet.table.sql().is_some() {
             return Ok(Self::default());
         }
         let status = sheet.table.outline().status();
@@ -61,13 +61,7 @@ impl Totals {
         if sums.warnings.iter().any(|warning| warning.is_any_of(&MEANINGLESS)) {
             return Ok(Self::default());
         }
-        let is_shown = |warning: &Warning| {
-            listing
-                .warnings
-                .iter()
-                .any(|it| (&it.code, &it.column) == (&warning.code, &warning.column))
-        };
-        sums.warnings.retain(|warning| !is_shown(warning));
+        sums.warnings.retain(|warning| !listing.warns_like(warning));
         let cells = sums.rows.into_iter().flatten().map(|cell| cell.text);
         Ok(Self { cells: sums.fields.into_iter().zip(cells).collect(), warnings: sums.warnings })
     }

@@ -8,9 +8,9 @@ use core::convert::Infallible;
 use std::io;
 
 use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
-use axum::http::{Uri, Version};
+use axum::http::{HeaderMap, Uri, Version};
 use axum::response::{IntoResponse as _, Response};
-use dela_tables::TableFile;
+use dela_core::tables::{AnswerReader, OpenTable};
 use serde_json::Value;
 
 use super::field::Field;
@@ -25,10 +25,9 @@ use crate::error::ApiError;
 use crate::public_url::PublicAddress;
 use crate::request::{Segment, blocking_large, blocking_query, shown};
 use crate::response::attachment::attachment_disposition;
-use crate::tables::response::{TOTAL, table_headers};
+use crate::tables::response::{TOTAL, answer_headers};
 
-const PARAMETERS: &str =
-    "format bom limit offset filters q full_text plain language distinct fields sort";
+const PARAMETERS: &str = "format bom limit offset filters q full_text plain language distinct fields sort _complete _strict";
 
 #[derive(Debug, Clone, Copy)]
 enum Format {
@@ -84,26 +83,23 @@ async fn find_and_write(
         Failure::Validation("format", format!("{} is not one of csv, tsv, json, xml", shown(&name)))
     })?;
     let is_distinct = arguments.flag("distinct", false)?;
-    let source = table.clone();
-    let open = move || Ok::<_, Infallible>(select(&source, &arguments, format));
+    let open = move || Ok::<_, Infallible>(select(&table, &arguments, format));
     let opened = if is_distinct { blocking_large(open).await } else { blocking_query(open).await };
-    let (export, total) = opened??;
+    let (export, reader, facts) = opened??;
     let headers = [
         (CONTENT_TYPE, media_type.to_owned()),
         (CONTENT_DISPOSITION, attachment_disposition(&format!("{id}.{extension}"))),
-        (TOTAL, total.to_string()),
     ];
-    let warnings = table_headers(&table);
-    let body = export.respond(app, table, version).await?;
-    Ok((headers, warnings, body).into_response())
+    let body = export.respond(app, reader, version).await?;
+    Ok((headers, facts, body).into_response())
 }
 
-/// Runs the query. Returns the rows to write, and the number of all matching rows.
+/// Runs the query. Returns the rows to write, and the headers with their number and warnings.
 fn select(
-    table: &TableFile,
+    table: &OpenTable,
     arguments: &Arguments,
     format: Format,
-) -> Result<(Export, usize), Failure> {
+) -> Result<(Export, AnswerReader, HeaderMap), Failure> {
     let (offset, limit) = (arguments.natural("offset")?, arguments.natural("limit")?);
     if limit.is_none() && !table.outline().is_whole() {
         let why = "the file is too large or too irregular to be read in full; download the \
@@ -112,10 +108,13 @@ fn select(
     }
     let has_bom = arguments.flag("bom", false)?;
     let selection = RowSelection::new(table, arguments)?;
-    let reader = selection.page(offset.unwrap_or(0), limit.unwrap_or(usize::MAX))?;
+    let page = selection.page(offset.unwrap_or(0), limit.unwrap_or(usize::MAX))?;
     let layout = layout(&selection.fields, format, has_bom);
     let layout = layout.map_err(|error| ApiError::internal(&error))?;
-    Ok((Export::new(reader, layout), selection.rows.count()))
+
+    let mut headers = answer_headers(table, &selection.answer);
+    headers.insert(TOTAL, selection.rows.count().into());
+    Ok((Export::new(page, layout), selection.answer.reader, headers))
 }
 
 fn layout(fields: &[Field<'_>], format: Format, has_bom: bool) -> io::Result<Layout> {

@@ -8,9 +8,9 @@
 use core::ops::{Range, RangeInclusive};
 use std::borrow::Cow;
 
-use dela_tables::{
-    BETWEEN, Column, Comparison, Filter, Query, QueryError, RowSet, Table, TableFile,
-};
+use dela_core::tables::OpenTable;
+use dela_tables::limits::FILTERS_MAX;
+use dela_tables::{BETWEEN, Column, Comparison, Filter, Query, QueryError, Request, RowSet, Table};
 use serde_json::Value;
 
 use super::field::{self, Field};
@@ -48,8 +48,52 @@ impl<'t> Condition<'t> {
         matches!(self, Self::All(all) if all.is_empty())
     }
 
+    /// Adds it to a request. Each comparison that must hold becomes a filter, with the warnings of one.
+    /// The API has no alternatives and no `_id`, so those limit the request to their rows.
+    pub(super) fn add_to(
+        &self,
+        request: &mut Request,
+        table: &OpenTable,
+    ) -> Result<(), QueryError> {
+        match self {
+            Self::All(members) => members.iter().try_for_each(|one| one.add_to(request, table)),
+            Self::Any(members) if members.len() == 1 => {
+                members.iter().try_for_each(|only| only.add_to(request, table))
+            }
+            Self::Column(column, comparison, value)
+                if request.query.filters.len() < FILTERS_MAX =>
+            {
+                let column = column.key().to_owned();
+                let filter = Filter { column, comparison: *comparison, value: value.clone() };
+                request.query.filters.push(filter);
+                Ok(())
+            }
+            _ => {
+                let all_rows = || (Vec::new(), table.numbered_rows(Some(0..u32::MAX)));
+                let (columns, rows) = request.within.get_or_insert_with(all_rows);
+                self.list_columns(columns);
+                rows.intersect(&self.rows(table, false)?);
+                Ok(())
+            }
+        }
+    }
+
+    fn list_columns(&self, columns: &mut Vec<String>) {
+        match self {
+            Self::All(members) | Self::Any(members) => {
+                for member in members {
+                    member.list_columns(columns);
+                }
+            }
+            Self::Column(column, ..) if !columns.iter().any(|name| name == column.key()) => {
+                columns.push(column.key().to_owned());
+            }
+            Self::Column(..) | Self::Ids(_) => {}
+        }
+    }
+
     /// Returns whether it has a range on a column with [odd](Column::is_odd) cells.
-    pub(super) fn skips_odd_cells(&self, table: &TableFile) -> bool {
+    pub(super) fn skips_odd_cells(&self, table: &OpenTable) -> bool {
         match self {
             Self::All(members) | Self::Any(members) => {
                 members.iter().any(|member| member.skips_odd_cells(table))
@@ -63,7 +107,7 @@ impl<'t> Condition<'t> {
     }
 
     /// Returns the rows that match. With `passes_odd`, odd cells are in every range.
-    pub(super) fn rows(&self, table: &TableFile, passes_odd: bool) -> Result<RowSet, QueryError> {
+    pub(super) fn rows(&self, table: &OpenTable, passes_odd: bool) -> Result<RowSet, QueryError> {
         Ok(match self {
             Self::All(members) => {
                 let mut rows = table.numbered_rows(Some(0..u32::MAX));

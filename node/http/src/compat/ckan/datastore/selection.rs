@@ -5,12 +5,16 @@
 
 use std::collections::HashSet;
 
-use dela_tables::{Comparison, Cursor, Filter, Query, RowSet, SortColumn, Table, TableFile};
+use dela_core::tables::{Answer, OpenTable, TableError};
+use dela_tables::{
+    Comparison, Cursor, Filter, Query, QueryError, Request, RowSet, SortColumn, Table,
+};
 
 use super::field::{self, Field, ID};
 use super::filters::Condition;
 use crate::ckan_query::failure::Failure;
 use crate::compat::ckan::arguments::{Arguments, as_text};
+use crate::error::ApiError;
 use crate::request::shown;
 
 /// The most sort keys. Each costs a pass over its column.
@@ -22,7 +26,7 @@ const DISTINCT_CELLS_MAX: usize = 20_000_000;
 /// The result of a query, before paging.
 #[derive(Debug)]
 pub(super) struct RowSelection<'t> {
-    table: &'t TableFile,
+    pub(super) answer: Answer,
     pub(super) fields: Vec<Field<'t>>,
     keys: Vec<SortKey<'t>>,
     pub(super) rows: RowSet,
@@ -34,7 +38,7 @@ pub(super) struct RowSelection<'t> {
 
 impl<'t> RowSelection<'t> {
     /// Runs the query in the arguments.
-    pub(super) fn new(table: &'t TableFile, arguments: &Arguments) -> Result<Self, Failure> {
+    pub(super) fn new(table: &'t OpenTable, arguments: &Arguments) -> Result<Self, Failure> {
         let outline = table.outline();
         let fields = fields(outline, arguments)?;
         let keys = sort_keys(outline, arguments)?;
@@ -42,26 +46,20 @@ impl<'t> RowSelection<'t> {
         // Rows with `_id` are all different.
         let is_distinct = arguments.flag("distinct", false)?
             && !fields.iter().any(|field| matches!(field, Field::Id));
-        let found = table.matching_rows(&word_query(arguments)?);
-        let found = found.map_err(|error| field::rejected("q", error))?;
-        let filtered = |passes_odd| -> Result<RowSet, Failure> {
-            let rows = condition.rows(table, passes_odd);
-            let mut rows = rows.map_err(|error| field::rejected("filters", error))?;
-            rows.intersect(&found);
-            Ok(rows)
-        };
-        let mut rows = filtered(false)?;
-        let with_odd = if condition.skips_odd_cells(table) { filtered(true)?.count() } else { 0 };
-        let left_out = with_odd.saturating_sub(rows.count());
+        let words = word_query(arguments)?;
+        let answer = answer(table, arguments, &words, &condition, &fields)?;
+        let mut rows = answer.cursor.listed_rows().unwrap_or_else(|| table.numbered_rows(None));
+        let left_out = left_out(table, &words, &condition, &rows);
+        let left_out = left_out.map_err(|error| field::rejected("filters", error))?;
         if is_distinct {
-            rows = distinct(table, &rows, &fields, &keys)?;
+            rows = distinct(&answer, &rows, &fields, &keys)?;
         }
         let id_descends = match keys.first() {
             _ if is_distinct || outline.column(ID).is_some() => None,
             None => Some(false),
             Some(key) => matches!(key.field, Field::Id).then_some(key.descending),
         };
-        Ok(Self { table, fields, keys, rows, left_out, id_descends })
+        Ok(Self { answer, fields, keys, rows, left_out, id_descends })
     }
 
     /// Prepares to read at most `limit` rows, starting at `offset`. The batches have the fields
@@ -77,9 +75,47 @@ impl<'t> RowSelection<'t> {
             .collect();
         let ties_descend = self.keys.iter().find(is_id).is_some_and(|key| key.descending);
         let page = offset..offset.saturating_add(limit);
-        let reader = self.table.read_rows(self.rows.clone(), &columns, (&sort, ties_descend), page);
+        let reader =
+            self.answer.reader.read_rows(self.rows.clone(), &columns, (&sort, ties_descend), page);
         reader.map_err(|error| field::rejected("sort", error))
     }
+}
+
+/// Asks the table, as the API does for the same filters.
+fn answer(
+    table: &OpenTable,
+    arguments: &Arguments,
+    words: &Query,
+    condition: &Condition<'_>,
+    fields: &[Field<'_>],
+) -> Result<Answer, Failure> {
+    let mut request = Request::from(words.clone());
+    let columns = fields.iter().filter(|field| matches!(field, Field::Column(_)));
+    request.query.columns = columns.map(|field| field.name().to_owned()).collect();
+    condition.add_to(&mut request, table).map_err(|error| field::rejected("filters", error))?;
+
+    table.answer(&request, &super::conditions(arguments)?).map_err(|error| match error {
+        TableError::Query(error) if table.matching_rows(words).is_err() => {
+            field::rejected("q", error)
+        }
+        TableError::Query(error) => field::rejected("filters", error),
+        other => ApiError::from(other).into(),
+    })
+}
+
+/// Counts the rows that fail only because a range meets an odd cell, also inside an alternative.
+fn left_out(
+    table: &OpenTable,
+    words: &Query,
+    condition: &Condition<'_>,
+    matching: &RowSet,
+) -> Result<usize, QueryError> {
+    if !condition.skips_odd_cells(table) {
+        return Ok(0);
+    }
+    let mut with_odd = condition.rows(table, true)?;
+    with_odd.intersect(&table.matching_rows(words)?);
+    Ok(with_odd.count().saturating_sub(matching.count()))
 }
 
 /// Resolves `fields`, in the given order. The default is `_id` and all columns.
@@ -131,7 +167,7 @@ fn word_query(arguments: &Arguments) -> Result<Query, Failure> {
 
 /// Keeps the first of the rows that are equal in all fields.
 fn distinct(
-    table: &TableFile,
+    answer: &Answer,
     rows: &RowSet,
     fields: &[Field<'_>],
     keys: &[SortKey<'_>],
@@ -148,7 +184,7 @@ fn distinct(
         let why = format!("More than {DISTINCT_CELLS_MAX} cells; use fewer fields, or a filter");
         return Err(Failure::Validation("distinct", why));
     }
-    table.distinct_rows(rows, &columns).map_err(|error| field::rejected("distinct", error))
+    answer.reader.distinct_rows(rows, &columns).map_err(|error| field::rejected("distinct", error))
 }
 
 /// One clause of `sort`.

@@ -1,0 +1,88 @@
+//! Decides what a line shows for a period in which its answer has no row.
+//!
+//! Invariant: such a period is zero only if the table would have had its rows. Otherwise it is a gap.
+
+use dela_tables::basis::DayRange;
+use dela_tables::schema::Summing;
+use dela_tables::{Aggregate, Chart, Function, GroupBy, Period, QueryError, Request, WarningCode};
+
+use super::OpenTable;
+use crate::basis::Basis;
+
+/// Events have several dates in each period. A table with fewer is a statistic, such as one figure for
+/// each 31 December, and a missing row in that is unknown.
+const DATES_PER_PERIOD_MIN: usize = 2;
+
+impl OpenTable {
+    /// Gives a position to every period of a line that draws `aggregate` from the answer to a request.
+    /// It reads the disk.
+    pub fn show_every_period(
+        &self,
+        chart: &mut Chart,
+        (request, aggregate): (&Request, &Aggregate),
+        basis: &Basis,
+    ) -> Result<(), QueryError> {
+        let Some(dates) = request.groups.iter().find(|group| group.period.is_some()) else {
+            return Ok(());
+        };
+        let Some(period) = dates.period else { return Ok(()) };
+        let are_events = match aggregate.function {
+            Function::Count => true,
+            Function::Sum => self.has_payments(&aggregate.column),
+            _ => return Ok(()),
+        };
+
+        let has_zeros = are_events
+            && self.has_finer_dates(&dates.column, period)?
+            && !self.may_hide_rows(basis)
+            && !self.selects_periods(request, dates);
+        let is_whole =
+            |line: Option<&str>, days: DayRange| has_zeros && basis.periods.covers(line, days);
+        chart.show_every_period(period, is_whole);
+        Ok(())
+    }
+
+    /// Returns whether a column has amounts that add up over time.
+    fn has_payments(&self, column: &str) -> bool {
+        self.field(column).is_some_and(|field| {
+            match field.column().meaning().stated_summing(self.outline().status()) {
+                Some(summing) => summing == Summing::Always,
+                None => field.has_payments(),
+            }
+        })
+    }
+
+    /// Returns whether the table's dates are finer than the periods that they are grouped into.
+    fn has_finer_dates(&self, column: &str, period: Period) -> Result<bool, QueryError> {
+        let longest_days = match period {
+            Period::Year => 366,
+            Period::Quarter => 92,
+            Period::Month => 31,
+            _ => return Ok(true),
+        };
+        let Some(days) = self.file.covered_days(column)? else { return Ok(false) };
+
+        let periods =
+            usize::try_from((days.last - days.first) / longest_days + 1).unwrap_or(usize::MAX);
+        Ok(self
+            .field(column)
+            .is_some_and(|dates| dates.distinct() / DATES_PER_PERIOD_MIN >= periods))
+    }
+
+    /// Returns whether rows of the period may exist, but be masked, undated, left out or missing.
+    fn may_hide_rows(&self, basis: &Basis) -> bool {
+        let mut warnings = self.outline().warnings().iter().chain(&basis.warnings);
+        self.is_partial()
+            || basis.publishers.iter().any(|publisher| publisher.unjudged > 0)
+            || warnings.any(|warning| warning.is(WarningCode::RowsRedacted))
+    }
+
+    /// Returns whether a filter may remove whole periods that the basis calls covered: one on the groups,
+    /// or on a second column of periods.
+    fn selects_periods(&self, request: &Request, dates: &GroupBy) -> bool {
+        request.query.filters.iter().any(|filter| match self.field(&filter.column) {
+            Some(field) => field.is_time() && field.key() != dates.column,
+            None => true,
+        })
+    }
+}
