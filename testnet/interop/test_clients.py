@@ -36,7 +36,7 @@ def places(node):
     return f"/api/v1/datasets/{dataset}/rows"
 
 
-@pytest.fixture(params=["current", "0.4.0"])
+@pytest.fixture(params=["current", "0.4.0", "0.5.0"])
 def document(request, node):
     """Writes the document that a client is generated from, and returns it."""
     released = ROOT / "testnet/tests/fixtures" / request.param / "openapi.json"
@@ -110,6 +110,29 @@ def test_gdal_pandas_and_duckdb_read_a_filtered_table_from_its_url(node, places,
         _, _, geometries, [names] = pyogrio.raw.read(url, columns=["plats"])
         assert names.tolist() == expected
     assert len(geometries) == last
+
+
+def test_the_download_urls_of_a_page_work_as_given(node):
+    dataset = node.dataset()
+    Path("bad.csv").write_text("plats,latitud,longitud\nViken,59.3,18.0\nUdden,59.4,17.9\n")
+    require(node.dela("put", "bad.csv", "--dataset", dataset))
+    page = html.unescape(node.request(f"/dataset/{dataset}/table").read().decode())
+    extensions = Path(duckdb_extension_httpfs.__path__[0]).rglob("httpfs.duckdb_extension")
+    duckdb.execute(f"LOAD '{next(extensions)}'")
+
+    def url(extension):
+        paths = re.findall(rf'href="(/api/v1/[^"]+/rows\.{extension}\?[^"]+)"', page)
+        return node.url + next(path for path in paths if "semicolon" not in path)
+
+    names = ["Viken", "Udden"]
+    for extension, read in [("csv", pd.read_csv), ("parquet", pd.read_parquet)]:
+        assert read(url(extension))["plats"].tolist() == names
+        assert duckdb.sql(f"SELECT plats FROM '{url(extension)}'").df()["plats"].tolist() == names
+    assert pd.read_excel(url("xlsx"))["plats"].tolist() == names
+    for address in (url("geojson"), f"/vsicurl/{url('geojson')}"):
+        _, _, geometries, [found] = pyogrio.raw.read(address, columns=["plats"])
+        assert found.tolist() == names
+        assert len(geometries) == 2
 
 
 def test_rows_are_compressed_on_request(node, places):
