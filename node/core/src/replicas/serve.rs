@@ -302,7 +302,8 @@ impl Shared {
             match removals.urgency_of(agency, file) {
                 None => is_signed || is_replaced() || is_unlisted_for_good(file),
                 // The day's rewrite may have come between the new record and the signed removal.
-                Some(Urgency::Routine) => is_replaced(),
+                // The position of an agency that is out says nothing about that.
+                Some(Urgency::Routine) => !is_out && is_replaced(),
                 Some(_) => false,
             }
         };
