@@ -224,6 +224,21 @@ async fn a_chart_has_the_warning_of_its_grouped_request() {
 }
 
 #[tokio::test]
+async fn equally_many_payments_on_each_day_are_drawn_by_month() {
+    let mut text = "datum,mottagare,belopp\n".to_owned();
+    for month in 1..=3 {
+        for day in 1..=28 {
+            writeln!(text, "2025-0{month}-{day:02},Alm,{day}\n2025-0{month}-{day:02},Ek,{month}")
+                .unwrap();
+        }
+    }
+    let table = Shared::new("a.csv", &text).await;
+
+    let points = table.chart("_along=datum&_measure=belopp__sum&_by=-").await;
+    assert_eq!(points, ["2025-01,434", "2025-02,462", "2025-03,490"]);
+}
+
+#[tokio::test]
 async fn the_chart_form_has_one_list_of_what_to_show() {
     let table = Shared::new("a.csv", &ledger()).await;
 

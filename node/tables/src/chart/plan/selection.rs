@@ -11,7 +11,7 @@ use core::cmp::Reverse;
 use super::dimension::{Counts, Dimension};
 use super::groups::Groups;
 use super::{Chooser, Plan, Planner};
-use crate::chart::axis::Axis;
+use crate::chart::axis::{Axis, Step};
 use crate::chart::summary::How;
 use crate::limits::{CHART_FIXED_MAX, CHART_LINES_MAX};
 use crate::model::role::{Role, are_years};
@@ -391,14 +391,23 @@ impl<'t, 'p> Selection<'t, 'p> {
     /// Returns how many steps the line may have if periods can be joined, or else `None`.
     fn steps_max(&self, counts: &Counts) -> Option<usize> {
         let planner = self.planner;
+        let has_payments = self.has_daily_payments();
         let is_forbidden = planner.how == How::Each
             || (planner.how == How::Sum && self.along.column.meaning().never_added)
-            || keeps_periods_apart(planner, counts);
-        let measure = planner.measure.cells.and_then(|cells| cells.field());
-        let has_payments = measure.is_some_and(Field::has_payments);
+            || (keeps_periods_apart(planner, counts) && !has_payments);
         let has_events =
             matches!(planner.how, How::Sum | How::Count) && (has_payments || !counts.is_even());
         (!is_forbidden).then_some(if has_events { EVENT_STEPS_MAX } else { STEPS_MAX })
+    }
+
+    /// Returns whether the rows look like a ledger, even if each day has equally many.
+    fn has_daily_payments(&self) -> bool {
+        let measure = self.planner.measure.cells.and_then(|cells| cells.field());
+        let is_daily = self
+            .exact_axis
+            .as_ref()
+            .is_some_and(|(axis, days)| axis.steps.step == Step::Day && *days > EVENT_STEPS_MAX);
+        is_daily && self.planner.summing.is_none() && measure.is_some_and(Field::has_payments)
     }
 
     /// Returns the first time column in which the rows differ, unless the chart shows the time.
