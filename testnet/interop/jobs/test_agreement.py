@@ -166,3 +166,16 @@ def test_all_interfaces_agree(node, seed):
             check_chart(node.request(f"/dataset/{dataset}/chart.csv?lang=en&{query}"), right[0])
             charts += 1
     assert charts
+
+
+def test_the_basis_of_sql_counts_each_row_once(node):
+    dataset = node.dataset()
+    rows = [{"ort": PLACES[number % 3], "belopp": number} for number in range(1, 31)]
+    Path("t.csv").write_text(as_csv(rows))
+    require(node.dela("put", "--dataset", dataset, "t.csv"))
+    parts = "sum(belopp) FILTER (WHERE belopp > 5) a, sum(belopp) FILTER (WHERE belopp < 25) b"
+    sql = f"WITH p AS (SELECT ort, {parts} FROM t GROUP BY ort) SELECT sum(a), sum(b) FROM p"
+
+    result = node.api("sql", {"sql": sql, "tables": {"t": {"dataset": dataset}}})
+    assert result["rows"] == [[450, 300]]
+    assert 25 <= sum(entry["used"] for entry in result["basis"]) <= len(rows)
