@@ -135,7 +135,7 @@ def check_chart(response, rows):
     header = response.readline().decode()
     drawn = comparable(csv.reader(response.read().decode().splitlines()))
     right = [value for key, value in rows if value != "" and (key or "datum" not in header)]
-    assert sorted(value for _, value in drawn if value != "") == sorted(right)
+    assert sorted(value for _, value, *_note in drawn if value != "") == sorted(right)
 
 
 @pytest.mark.parametrize("seed", SEEDS)

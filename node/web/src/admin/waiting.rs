@@ -475,7 +475,11 @@ impl WaitingFile {
             let main = read.edition.tables.first();
             (read.edition.file, main.map(|table| (table.rows, table.first_rows.clone())))
         };
-        let marks = |chart: &Chart| (chart.labels.clone(), chart.series.clone());
+        // A signed chart does not say which of its sums are incomplete.
+        let marks = |chart: &Chart| {
+            let lines = chart.series.iter().map(|line| (line.name.clone(), line.values.clone()));
+            (chart.labels.clone(), lines.collect::<Vec<_>>())
+        };
         rows(read) == rows(&self.read)
             && read.contents.schema.as_ref().is_none_or(|signed| {
                 !signed.tables.iter().any(is_misfit)
