@@ -45,6 +45,7 @@ use crate::record::{Position, Record, RecordKind, Statement, Withdrawal};
 use crate::removal::confirmation;
 use crate::specification::SpecificationBody;
 use crate::summary::MonthlySummary;
+use crate::table_details::TableDetails;
 use crate::time::Timestamp;
 use crate::wire::{BUCKETS, Gossip, Request, Response, encode_acts, encode_application};
 
@@ -200,6 +201,9 @@ pub fn later_bodies(data: &[u8]) {
     }
     if let Ok(body) = FileGrouping::decode(data) {
         assert_eq!(read_signed(data, body.statement(), FileGrouping::of), Some(body));
+    }
+    if let Ok(body) = TableDetails::decode(data) {
+        assert_eq!(read_signed(data, body.statement(), TableDetails::of), Some(body));
     }
     listing_body::<MarkBatch>(data);
     listing_body::<OrganisationDecisions>(data);

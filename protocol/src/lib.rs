@@ -70,6 +70,7 @@ pub mod specification;
 pub mod store;
 #[doc(hidden)]
 pub mod summary;
+pub mod table_details;
 pub mod table_schema;
 pub mod time;
 pub mod wire;

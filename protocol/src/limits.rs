@@ -35,6 +35,10 @@ pub const FILES_PER_DATASET_MAX: usize = 64;
 /// files of a full dataset take 2 KiB, and the rest is for patterns and renamed columns.
 pub const FILE_GROUPING_BYTES_MAX: usize = 32 * 1024;
 
+/// The maximum size of the statement of the addresses and periods of a dataset's tables, which every
+/// query reads. A part takes about 45 bytes, and a renamed file 70.
+pub const TABLE_DETAILS_BYTES_MAX: usize = 96 * 1024;
+
 /// The maximum number of editions listed for one file. This covers a year of monthly updates, or a
 /// week of repeated corrections.
 pub const EDITIONS_PER_FILE_MAX: usize = 12;

@@ -27,6 +27,7 @@ use crate::listing::{
 };
 use crate::specification::SpecificationBody;
 use crate::summary::MonthlySummary;
+use crate::table_details::TableDetails;
 use crate::table_schema::FileSchemas;
 use crate::time::Timestamp;
 
@@ -377,6 +378,7 @@ impl Record {
             LaterKind::Specification => self.specification()?.iri(&self.agency()),
             LaterKind::Handover => Handover::of(self)?.statement(&self.agency()).iri,
             LaterKind::FileGrouping => FileGrouping::iri(&FileGrouping::of(self)?.dataset),
+            LaterKind::TableDetails => TableDetails::iri(&TableDetails::of(self)?.dataset),
             LaterKind::Campaign => CampaignBody::of(self)?.iri(),
             LaterKind::MarkBatch => MarkBatch::of(self)?.iri(),
             LaterKind::OrganisationDecisions => OrganisationDecisions::of(self)?.iri(),

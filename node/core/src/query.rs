@@ -41,6 +41,7 @@ use crate::query::statistics::history::History;
 use crate::telemetry::Counts;
 
 mod agencies;
+pub mod calendar;
 mod campaigns;
 mod dataset_cache;
 mod datasets;

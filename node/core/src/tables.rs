@@ -25,6 +25,7 @@ use dela_protocol::api::DatasetView;
 use dela_protocol::edition::{DataFile, Editions};
 use dela_protocol::file_grouping::FileGrouping;
 use dela_protocol::id::{EntityId, FileId};
+use dela_protocol::table_details::TableDetails;
 use dela_protocol::table_schema::FileSchemas;
 use dela_tables::{Chart, QueryError, Unanswerable};
 use tokio_util::sync::CancellationToken;
@@ -179,7 +180,8 @@ impl Tables {
 
         let agency = view.summary.agency;
         let dataset = view.summary.id;
-        let mut records = vec![Editions::iri(&dataset), FileGrouping::iri(&dataset)];
+        let mut records =
+            vec![Editions::iri(&dataset), FileGrouping::iri(&dataset), TableDetails::iri(&dataset)];
         match self.select(&view, wanted)?.target {
             Target::File(shared, _) => records.push(FileSchemas::iri(&dataset, &shared.name)),
             Target::MultiFile(table) => {

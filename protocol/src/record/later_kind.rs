@@ -18,10 +18,11 @@ pub(crate) enum LaterKind {
     OrganisationDecisions = 17,
     Attachment = 18,
     MonthlyOrganisations = 19,
+    TableDetails = 20,
 }
 
 impl LaterKind {
-    const ALL: [Self; 11] = [
+    const ALL: [Self; 12] = [
         Self::FileSchemas,
         Self::Offer,
         Self::Specification,
@@ -33,6 +34,7 @@ impl LaterKind {
         Self::OrganisationDecisions,
         Self::Attachment,
         Self::MonthlyOrganisations,
+        Self::TableDetails,
     ];
 
     /// Returns `None` for a kind of a later release.

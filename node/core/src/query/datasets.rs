@@ -21,6 +21,7 @@ use dela_protocol::federation::Standing;
 use dela_protocol::file_grouping::FileGrouping;
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::record::{Record, RecordKind, Withdrawal};
+use dela_protocol::table_details::TableDetails;
 use dela_search::DUPLICATE;
 use dela_search::{
     Filters, Findings, LISTED_BY, Matching, Part, Query, Search, SearchError, Term, ValueMatch,
@@ -379,7 +380,8 @@ impl Index {
         }
         // Their schemas have column names and the values of a chart, and a grouping has names too.
         let described = record.file_schemas().map(|schemas| schemas.dataset);
-        if let Some(dataset) = described.or_else(|| Some(FileGrouping::of(&record)?.dataset))
+        let described = described.or_else(|| Some(FileGrouping::of(&record)?.dataset));
+        if let Some(dataset) = described.or_else(|| Some(TableDetails::of(&record)?.dataset))
             && self.editions(&record.agency(), &dataset)?.is_none()
         {
             return Err(IndexError::NotFound(shown(name)));

@@ -10,6 +10,7 @@ use dela_protocol::edition::Editions;
 use dela_protocol::file_grouping::FileGrouping;
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::record::{RecordKind, Withdrawal};
+use dela_protocol::table_details::TableDetails;
 use dela_protocol::table_schema::FileSchemas;
 use dela_store::Change;
 
@@ -137,6 +138,7 @@ impl Index {
         let dataset = Editions::dataset_of(&iri)
             .or_else(|| FileSchemas::dataset_of(&iri))
             .or_else(|| FileGrouping::of(&record).map(|grouping| grouping.dataset))
+            .or_else(|| TableDetails::of(&record).map(|details| details.dataset))
             .or_else(|| record.file_schemas().map(|schemas| schemas.dataset));
         let Some(dataset) = dataset else { return Ok(Some(change.entity)) };
         // An agency can sign such a record about any id.

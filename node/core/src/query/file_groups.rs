@@ -3,7 +3,10 @@
 //! Invariant: files are one table only if their publisher has signed that, or a reader asks for it.
 //! Likeness alone leads to a warning and a question, because like files may be snapshots of one register.
 
+mod address;
+
 use std::cell::OnceCell;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use dela_catalogue::vocabulary::is_restricted;
@@ -12,8 +15,11 @@ use dela_protocol::edition::DataFile;
 use dela_protocol::file_grouping::{FileGrouping, StatedTable};
 use dela_protocol::id::FileId;
 use dela_protocol::removal::name_hash;
+use dela_protocol::table_details::TableDetails;
 use dela_protocol::time::Timestamp;
 
+pub use self::address::Addressed;
+use super::calendar::Calendar;
 use super::similar_files::{Appearance, like_sheets};
 use super::specifications::DatasetKey;
 use super::{Index, IndexError};
@@ -30,6 +36,10 @@ pub struct MultiFileTable {
     pub named: DatasetKey,
     /// Its name, which queries use like that of a file.
     pub name: String,
+    /// Its lasting address, which queries use like its name.
+    pub address: String,
+    /// Its periods, if its publisher has stated them.
+    pub calendar: Option<Calendar>,
     /// The names of its files, in the order in which they were first shared. It has at least one.
     pub files: Vec<String>,
     /// A hash of the files' newest editions, which queries use like the edition of a file.
@@ -67,7 +77,9 @@ impl MultiFileTable {
 pub struct FileGroups<'a> {
     named: DatasetKey,
     files: &'a [DataFile],
+    /// The signed grouping, in which tables of snapshots have their parts too.
     pub(crate) grouping: FileGrouping,
+    pub(crate) details: TableDetails,
     /// The files of APIs that are made from downloads, each with such a download.
     derived: Arc<[(String, String)]>,
     appearances: OnceCell<Vec<(&'a DataFile, Appearance)>>,
@@ -84,7 +96,7 @@ impl Index {
                 .visible_dataset(&named.agency, &named.dataset)?
                 .is_none_or(|description| is_restricted(&description))
         {
-            return Ok(FileGroups::new(named, &[], FileGrouping::new(named.dataset)));
+            return Ok(FileGroups::new(named, &[], None, None));
         }
         self.groups_among(named, &view.files)
     }
@@ -99,8 +111,11 @@ impl Index {
         let entity = FileGrouping::entity(&named.agency, &named.dataset);
         let record = self.reader().newest_of(&named.agency, &entity)?;
         let grouping = record.as_ref().and_then(FileGrouping::of);
-        let mut groups =
-            FileGroups::new(named, files, grouping.unwrap_or(FileGrouping::new(named.dataset)));
+        let entity = TableDetails::entity(&named.agency, &named.dataset);
+        let record = self.reader().newest_of(&named.agency, &entity)?;
+        let details = record.as_ref().and_then(TableDetails::of);
+
+        let mut groups = FileGroups::new(named, files, grouping, details);
         if files.len() > 1
             && let Some(participant) = self.participant(named)?
         {
@@ -111,11 +126,44 @@ impl Index {
 }
 
 impl<'a> FileGroups<'a> {
-    fn new(named: DatasetKey, files: &'a [DataFile], grouping: FileGrouping) -> Self {
-        Self { named, files, grouping, derived: Arc::default(), appearances: OnceCell::new() }
+    fn new(
+        named: DatasetKey,
+        files: &'a [DataFile],
+        grouping: Option<FileGrouping>,
+        details: Option<TableDetails>,
+    ) -> Self {
+        let mut grouping = grouping.unwrap_or(FileGrouping::new(named.dataset));
+        let details = details.unwrap_or(TableDetails::new(named.dataset));
+        for table in &mut grouping.tables {
+            let calendar = details.table(&table.name).and_then(|it| it.calendar.as_ref());
+            let Some(snapshots) = calendar.filter(|it| it.has_snapshots) else { continue };
+            let is_part = |file: &mut _| snapshots.parts.iter().any(|part| part.file == *file);
+            table.parts.extend(grouping.separate.extract_if(.., is_part));
+        }
+        Self {
+            named,
+            files,
+            grouping,
+            details,
+            derived: Arc::default(),
+            appearances: OnceCell::new(),
+        }
     }
 
-    /// Returns the signed statement.
+    /// Returns the two records as they are signed. Release 0.5.0 adds up all parts in the grouping, so
+    /// snapshots are separate files there.
+    pub(crate) fn records(&self) -> (FileGrouping, TableDetails) {
+        let mut grouping = self.grouping.clone();
+        for table in &mut grouping.tables {
+            let calendar = self.details.table(&table.name).and_then(|it| it.calendar.as_ref());
+            if calendar.is_some_and(|calendar| calendar.has_snapshots) {
+                grouping.separate.append(&mut table.parts);
+            }
+        }
+        (grouping, self.details.clone())
+    }
+
+    /// Returns the tables and the separate files that the publisher has stated.
     pub const fn grouping(&self) -> &FileGrouping {
         &self.grouping
     }
@@ -252,7 +300,17 @@ impl<'a> FileGroups<'a> {
     fn stated(&self, table: &StatedTable) -> Option<MultiFileTable> {
         let is_part = |file: &&DataFile| table.parts.contains(&name_hash(&file.name));
         let files: Vec<_> = self.files.iter().filter(is_part).collect();
-        self.table_with(table.name.clone(), &files, table.renamed.clone())
+        let mut stated = self.table_with(table.name.clone(), &files, table.renamed.clone())?;
+        stated.address = self.address_of_table(&table.name);
+        stated.calendar = self.calendar_of(&stated);
+        Some(stated)
+    }
+
+    fn calendar_of(&self, table: &MultiFileTable) -> Option<Calendar> {
+        let stated = self.details.table(&table.name)?.calendar.as_ref()?;
+        let parts: BTreeMap<_, _> = stated.parts.iter().map(|part| (part.file, part)).collect();
+        let files = table.files.iter().map(|name| (&**name, parts.get(&name_hash(name)).copied()));
+        Some(Calendar::new(stated.length, stated.has_snapshots, files))
     }
 
     fn table_with(
@@ -268,6 +326,8 @@ impl<'a> FileGroups<'a> {
         }
         Some(MultiFileTable {
             named: self.named,
+            address: name.clone(),
+            calendar: None,
             name,
             files: files.iter().map(|file| file.name.clone()).collect(),
             edition: FileId::from_bytes(hasher.finalize().into()),

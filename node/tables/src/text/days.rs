@@ -84,7 +84,13 @@ impl DayRange {
         Self::new(limited(self.first), limited(self.last))
     }
 
-    fn of_months(first: i64, count: i64) -> Self {
+    /// Returns the month of a day, counted from January of year 0.
+    pub fn month_of(day: i64) -> i64 {
+        month_of(day)
+    }
+
+    /// Returns some whole months. The first is counted as [`Self::month_of`] does.
+    pub fn of_months(first: i64, count: i64) -> Self {
         Self::new(first_day_of(first), first_day_of(first + count) - 1)
     }
 

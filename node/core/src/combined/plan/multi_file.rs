@@ -10,6 +10,7 @@ use dela_protocol::edition::{Edition, TableOutline};
 use dela_protocol::file_grouping::FileGrouping;
 use dela_protocol::id::{Digest, EntityId};
 use dela_protocol::removal::name_hash;
+use dela_protocol::table_details::TableDetails;
 use dela_store::Change;
 use dela_tables::schema::{ColumnSchema, TableSchema};
 use dela_tables::specification::multi_file::{Alignment, Layout, Sheet, SignedTable};
@@ -84,6 +85,7 @@ fn make(index: &Index, dataset: EntityId, name: Digest) -> Result<Option<Plan>, 
     let specification = Specification::of_files(&table, &participant.agency_name, &layout);
     let mut plan = Plan::of(Arc::new(specification), vec![(participant, Arc::new(Ok(planned)))]);
     plan.file_records.insert(FileGrouping::entity(&agency, &dataset), dataset);
+    plan.file_records.insert(TableDetails::entity(&agency, &dataset), dataset);
     plan.own_columns = Some(Arc::new(OwnColumns { table, layout }));
     Ok(Some(plan))
 }

@@ -16,6 +16,7 @@ use dela_protocol::file_grouping::FileGrouping;
 use dela_protocol::handover::Handover;
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::record::Statement;
+use dela_protocol::table_details::TableDetails;
 use dela_protocol::table_schema::FileSchemas;
 
 use super::{Entry, explained, new_report};
@@ -355,10 +356,16 @@ impl Publisher {
         ];
         statements.extend(copy.schemas.iter().map(FileSchemas::statement));
         let original = DatasetKey { agency: former, dataset: read.named.dataset };
-        let mut grouping = self.index.groups_among(original, &[])?.grouping;
-        grouping.dataset = dataset;
-        if grouping != FileGrouping::new(dataset) && !is_restricted(&copy.description) {
-            statements.push(grouping.statement());
+        if !is_restricted(&copy.description) {
+            let (mut grouping, mut details) = self.index.groups_among(original, &[])?.records();
+            grouping.dataset = dataset;
+            details.dataset = dataset;
+            if details != TableDetails::new(dataset) {
+                statements.push(details.statement());
+            }
+            if grouping != FileGrouping::new(dataset) {
+                statements.push(grouping.statement());
+            }
         }
 
         let event =
