@@ -37,6 +37,7 @@ pub fn apply(state: &mut State, event: Event, context: &Context) -> Result<Vec<E
         Event::Submit { submission, origin } => change.submit(submission, &origin)?,
         Event::Hold { name, hold, origin } => change.hold(&name, *hold, &origin)?,
         Event::Accept(submission) => change.accept(submission)?,
+        Event::MoveHold { from, to, name } => change.move_hold(&from, &to, name)?,
         Event::Discard { name, hash } => change.discard(&name, hash),
         Event::Rename { from, to, is_undone } => change.rename(&from, &to, is_undone)?,
         Event::Revert(submission) => change.revert(submission)?,
@@ -90,6 +91,7 @@ const fn adds_files(event: &Event) -> bool {
         event,
         Event::Submit { .. }
             | Event::Hold { .. }
+            | Event::MoveHold { .. }
             | Event::Accept(_)
             | Event::Revert(_)
             | Event::Restore(_)

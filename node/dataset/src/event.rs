@@ -19,6 +19,9 @@ pub enum Event {
     Hold { name: String, hold: Box<Hold>, origin: Origin },
     /// A person publishes a file's held edition.
     Accept(Submission),
+    /// The held edition of `from`, which is not public, is meant for the public file `to`. That gets
+    /// its rules and its job too, and is called `name` once the edition is accepted.
+    MoveHold { from: String, to: String, name: String },
     /// The held edition with these bytes is deleted, if the file `name` still has it.
     Discard { name: String, hash: FileId },
     /// A file gets another name. If a person chose it, going back to an edition `is_undone` with it.

@@ -4,6 +4,7 @@
 //! follows it when a person renames it.
 
 use dela_protocol::id::FileId;
+use dela_protocol::limits::EDITIONS_PER_FILE_MAX;
 use dela_protocol::removal::{Removal, name_hash};
 use serde::{Deserialize, Serialize};
 
@@ -105,6 +106,10 @@ impl Interruption {
 }
 
 impl JobFeed {
+    fn is_for(&self, job: &str, name: &str) -> bool {
+        self.job == job && self.name == name
+    }
+
     /// Records that a file of the job has been published.
     pub(crate) const fn deliver(&mut self, delivery: Delivery) {
         self.replaces = Some(delivery.edition);
@@ -139,8 +144,20 @@ impl File {
         newest.is_some_and(|it| it.supplier == Supplier::Link || Some(it.hash) == delivered)
     }
 
-    fn is_fed_by(&self, job: &str, name: &str) -> bool {
-        self.job.as_ref().is_some_and(|feed| feed.job == job && feed.name == name)
+    fn feed(&self, job: &str, name: &str) -> Option<&JobFeed> {
+        self.job.iter().chain(&self.replaced_jobs).find(|feed| feed.is_for(job, name))
+    }
+
+    pub(crate) fn feeds_mut(&mut self) -> impl Iterator<Item = &mut JobFeed> {
+        self.job.iter_mut().chain(&mut self.replaced_jobs)
+    }
+
+    /// Makes a job's file its source, and remembers the one that it had.
+    pub(crate) fn switch_job(&mut self, feed: JobFeed) {
+        self.replaced_jobs.splice(..0, self.job.take());
+        self.replaced_jobs.retain(|other| !other.is_for(&feed.job, &feed.name));
+        self.replaced_jobs.truncate(EDITIONS_PER_FILE_MAX);
+        self.job = Some(feed);
     }
 
     fn has_had_name(&self, removal: &Removal) -> bool {
@@ -154,13 +171,13 @@ impl State {
     ///
     /// If no file knows the job, that is the public file that has or had the name.
     pub fn job_file(&self, job: &str, name: &str, removals: &Removals) -> JobFile {
-        let known = self.files.iter().find(|file| file.is_fed_by(job, name));
+        let known = self.files.iter().find(|file| file.feed(job, name).is_some());
         let renamed =
             || self.public_files().find(|file| file.former_names.iter().any(|it| it == name));
         let file = known.or(self.public_file(name)).or_else(renamed).or(self.file(name));
 
         let name_now = file.map(|file| file.name.as_str()).filter(|name| !name.is_empty());
-        let feed = known.and_then(|file| file.job.clone());
+        let feed = known.and_then(|file| file.feed(job, name).cloned());
         JobFile {
             name: name_now.unwrap_or(name).to_owned(),
             editions: file.map(|file| file.editions.clone()).unwrap_or_default(),
@@ -197,9 +214,12 @@ impl State {
         (job, name): (&str, &str),
         removals: &Removals,
     ) -> &mut JobFeed {
-        if !self.files[position].is_fed_by(job, name) {
-            for other in self.files.iter_mut().filter(|file| file.is_fed_by(job, name)) {
-                other.job = None;
+        if let Some(known) = self.files[position].feed(job, name).cloned() {
+            self.files[position].switch_job(known);
+        } else {
+            for other in &mut self.files {
+                other.job.take_if(|feed| feed.is_for(job, name));
+                other.replaced_jobs.retain(|feed| !feed.is_for(job, name));
             }
             let feed = new_feed(job, name, Some(&self.files[position]), removals);
             self.files[position].job = Some(feed);

@@ -66,6 +66,10 @@ pub struct File {
     /// The last job that has had it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub job: Option<JobFeed>,
+    /// The files of jobs that another has replaced as its source, the latest first. They stay known, so
+    /// that they are not published again.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub replaced_jobs: Vec<JobFeed>,
     /// The link that delivers it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub link: Option<LinkFeed>,
@@ -160,6 +164,7 @@ impl File {
             hold: None,
             doubtful: None,
             job: None,
+            replaced_jobs: Vec::new(),
             link: None,
             known_removal,
         }

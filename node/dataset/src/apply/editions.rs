@@ -12,8 +12,8 @@ use dela_protocol::limits::{EDITIONS_PER_FILE_MAX, FILES_PER_DATASET_MAX};
 
 use super::Change;
 use crate::{
-    Context, Delivery, Effect, ExpiredEdition, Hold, Interruption, Origin, OwnEdition, Place,
-    Refusal, Submission, Supplier, TrashReason,
+    Context, Delivery, Effect, ExpiredEdition, Hold, Interruption, JobFeed, Origin, OwnEdition,
+    Place, Refusal, Submission, Supplier, TrashReason,
 };
 
 /// How many expired editions a dataset remembers: three weeks of an hourly job, in about 100 kB.
@@ -76,6 +76,25 @@ impl Change<'_> {
         self.publish(position, new, supplier)
     }
 
+    pub(super) fn move_hold(&mut self, from: &str, to: &str, name: String) -> Result<(), Refusal> {
+        let outdated = || Refusal::Outdated(from.to_owned());
+        let target = self.public_position(to)?;
+        let source = self.state.position(from).ok_or_else(outdated)?;
+        let source = &mut self.state.files[source];
+        let is_public = source.is_public();
+        let hold = source.hold.take_if(|_| !is_public).ok_or_else(outdated)?;
+        let (source_key, feed) = (source.key, source.job.take());
+
+        let file = &mut self.state.files[target];
+        file.hold = Some(Hold { name, ..hold });
+        if let Some(feed) = feed {
+            file.switch_job(JobFeed { replaces: file.newest(), ..feed });
+        }
+        let (key, rules) = (file.key, self.state.rules.clone());
+        self.state.rules.merge(key, &rules, source_key);
+        Ok(())
+    }
+
     pub(super) fn discard(&mut self, name: &str, hash: FileId) {
         for file in &mut self.state.files {
             let is_named = file.name == name;
@@ -106,7 +125,7 @@ impl Change<'_> {
             supplier => supplier,
         };
 
-        if let Some(feed) = file.job.as_mut().filter(|feed| feed.replaces == Some(source)) {
+        for feed in file.feeds_mut().filter(|feed| feed.replaces == Some(source)) {
             feed.replaces = Some(new.edition.hash);
             if let Some(delivery) = feed.delivered.as_mut().filter(|last| last.edition == source) {
                 delivery.edition = new.edition.hash;

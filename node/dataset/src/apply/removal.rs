@@ -246,7 +246,7 @@ impl Change<'_> {
             // The next edition is likely to have personal data too, and a link can deliver it again.
             let is_personal_data = new.iter().any(|removal| removal.is_personal_data);
             file.hold.take_if(|hold| is_personal_data || hold.supplier == Supplier::Link);
-            if let Some(feed) = &mut file.job {
+            for feed in file.job.iter_mut().chain(&mut file.replaced_jobs) {
                 feed.note_removals(&new, &file.editions);
             }
             file.known_removal = new.iter().map(|removal| removal.removed_at).max();

@@ -8,7 +8,7 @@
 use dela_protocol::removal::retraction::Retraction;
 
 use super::Change;
-use crate::{Context, Delivery, Effect, JobEvent, Origin, Refusal, Supplier, TrashReason};
+use crate::{Context, Delivery, Effect, File, JobEvent, Origin, Refusal, Supplier, TrashReason};
 
 impl Change<'_> {
     /// Makes the sender of new bytes known to their file, and returns it as a supplier.
@@ -84,7 +84,7 @@ impl Change<'_> {
         let reviewed = file.job.as_ref().and_then(|feed| feed.delivered);
 
         // A job that replaces another may have its id, but begins anew.
-        for feed in self.state.files.iter_mut().filter_map(|file| file.job.as_mut()) {
+        for feed in self.state.files.iter_mut().flat_map(File::feeds_mut) {
             if feed.job == job {
                 feed.job.clear();
             }

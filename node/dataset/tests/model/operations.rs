@@ -24,10 +24,11 @@ const LINK_NAME: &str = "b.csv";
 const EDITIONS_MAX: usize = 3;
 
 /// Everything that must happen in many sequences, or the test would prove little.
-pub(super) const EXPECTED: [&str; 27] = [
+pub(super) const EXPECTED: [&str; 28] = [
     "submit",
     "hold",
     "accept",
+    "move a hold",
     "discard",
     "rename",
     "revert",
@@ -358,6 +359,13 @@ impl World {
             return Some(());
         }
 
+        if self.machine.state().public_file(&name).is_none()
+            && hold.supplier != Supplier::Link
+            && self.chance(2)
+        {
+            return self.move_hold(name, hold.hash);
+        }
+
         // A file that was not public when the edition was held may have returned since.
         let facts = self.editions[&hold.hash];
         let is_first = self.editions.values().filter(|it| it.lineage == facts.lineage).count() == 1;
@@ -375,6 +383,22 @@ impl World {
         // After a restore, a hold may be the only copy of an edition that was in the trash.
         if self.run("accept", events) {
             self.trashed.remove(&hold.hash);
+        }
+        Some(())
+    }
+
+    /// Makes the held edition of a new file that of a public one. Its job follows it.
+    fn move_hold(&mut self, from: String, hash: FileId) -> Option<()> {
+        let mut older = self.machine.public();
+        older.retain(|file| file.editions[0].hash < hash);
+        let to = self.pick(&older)?.name;
+        let lineage = self.lineage_of(&to)?;
+        let has_job = self.machine.state().file(&from)?.job.is_some();
+        if self.run("move a hold", vec![Event::MoveHold { from, name: to.clone(), to }]) {
+            self.editions.get_mut(&hash)?.lineage = lineage;
+            if has_job {
+                self.local.sources[0] = Some(lineage);
+            }
         }
         Some(())
     }
