@@ -15,6 +15,7 @@ mod periods;
 pub(crate) mod profile;
 mod rows;
 mod rule;
+mod series;
 pub(crate) mod sketch;
 mod structure;
 mod terms;
@@ -26,7 +27,7 @@ use serde::{Deserialize, Serialize};
 use self::history::{Habits, TableHistory};
 #[doc(hidden)]
 pub use self::patterns::has_contact_details;
-pub use self::profile::Profile;
+pub use self::profile::{Profile, ends_with_total};
 pub use self::rule::Rule;
 use crate::limits::{ACCEPTED_FINDINGS_MAX, NOTES_MAX};
 use crate::text::sentence::{Sentence, say};
@@ -39,7 +40,7 @@ pub struct Deviation {
     pub rule: Rule,
     /// One sentence with the figures.
     pub message: Sentence,
-    /// For new columns, their names.
+    /// For new or missing columns, their names.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub columns: Vec<String>,
 }
@@ -63,6 +64,9 @@ pub enum Approval {
 pub struct Contract {
     /// The rules that a person has turned off.
     pub relaxed: BTreeSet<Rule>,
+    /// Whether a person has stated that a last row which looks like a total is no part of the table.
+    #[serde(skip_serializing_if = "core::ops::Not::not")]
+    pub leaves_out_total: bool,
     tables: Vec<TableHistory>,
     habits: Habits,
     /// The hashes of the privacy findings that were published.
@@ -145,59 +149,6 @@ impl Contract {
     /// Forgets the recurring changes that were accepted, because one may have been a mistake.
     pub fn forget_habits(&mut self) {
         self.habits = Habits::default();
-    }
-
-    /// Like [`Self::check`], for the next file of a series, such as the next month's. It has its own
-    /// period, and may be much shorter.
-    pub fn check_next_file(&self, edition: &Profile) -> Vec<Deviation> {
-        let main = self.tables.first().zip(edition.tables.first());
-        let is_short = main.is_none_or(|(known, table)| table.rows * 4 < known.rows());
-        let mut found = self.check(edition);
-        found.retain(|deviation| match deviation.rule {
-            Rule::Period | Rule::Outdated => false,
-            Rule::Rows => is_short,
-            _ => true,
-        });
-        found
-    }
-
-    /// Finds that a file of a series has got the rows of the file whose contract is `other`, so that sums
-    /// would count them twice.
-    pub fn check_overlap(&self, other: &Self, edition: &Profile) -> Option<Deviation> {
-        let is_allowed = self.habits.files_overlap || self.relaxed.contains(&Rule::Repeats);
-        (!is_allowed && other.last_rows()?.shares_most(&edition.tables.first()?.sketch)).then(
-            || {
-                Rule::Repeats.broken(say(
-                    "Många av raderna finns redan i en annan fil i samma serie.",
-                    "Many of the rows are already in another file of the same series.",
-                ))
-            },
-        )
-    }
-
-    /// Returns whether the published editions of two files already share most of their rows.
-    pub fn overlaps(&self, other: &Self) -> bool {
-        self.last_rows().zip(other.last_rows()).is_some_and(|(own, other)| own.shares_most(other))
-    }
-
-    fn last_rows(&self) -> Option<&profile::RowSketch> {
-        Some(&self.tables.first()?.editions.first()?.sketch)
-    }
-
-    /// Forgets the rows of all editions but the last, which is the first of its own file. The traits
-    /// that were accepted in the earlier files stay accepted.
-    pub fn begin_next_file(&mut self) {
-        self.habits.replaces_periods = false;
-        for table in &mut self.tables {
-            if let [new, last, ..] = &*table.editions {
-                self.habits.files_overlap |= new.is_reviewed
-                    && new.digest != last.digest
-                    && new.sketch.shares_most(&last.sketch);
-            }
-            for earlier in table.editions.split_off(table.editions.len().min(1)) {
-                table.earlier_files.add(&earlier);
-            }
-        }
     }
 
     /// Returns whether a table has been approved.

@@ -333,3 +333,109 @@ fn a_fault_in_only_the_new_rows_of_a_ledger_is_found() {
         assert_eq!(broken_after(&first, &next), rules, "{}", &next[first.len()..]);
     }
 }
+
+/// Publishes the files of a series in order. Returns their contracts, newest first, and the rules that
+/// each file broke.
+fn replay_series(
+    files: &[String],
+    renamed: &[(String, String)],
+) -> (Vec<Contract>, Vec<Vec<Rule>>) {
+    let mut contracts: Vec<Contract> = Vec::new();
+    let mut broken = Vec::new();
+    for text in files {
+        let edition = profile(text);
+        let others: Vec<&Contract> = contracts.iter().collect();
+        let mut next = contracts.first().cloned().unwrap_or_default();
+        next.follow_headings(&edition, renamed);
+        next.follow_series(&edition, &others);
+        broken.push(next.check_next_file(&edition, &others).iter().map(|it| it.rule).collect());
+
+        next.learn(&edition, Approval::Reviewed);
+        next.begin_next_file();
+        contracts.insert(0, next);
+    }
+    (contracts, broken)
+}
+
+fn months_of_sizes(sizes: &[usize]) -> Vec<String> {
+    let months = sizes.iter().enumerate();
+    months.map(|(month, size)| register(month * 1000..month * 1000 + size)).collect()
+}
+
+#[test]
+fn a_series_may_return_to_any_accepted_heading_or_wording() {
+    let mut files = months_of_sizes(&[50; 7]);
+    files[1] = files[1].replace("antal", "besök");
+    files[3] = format!("Källa: kommunen\n\n{}", files[3]);
+    files[5] = files[5].replace("plats", "Plats:");
+    files[6] = files[6].replace("antal", "besök").replace('\n', "000\n").replacen("000", "", 1);
+    let (_, broken) = replay_series(&files, &[]);
+    let new_heading = [Rule::Columns, Rule::NewColumns];
+    let expected: [&[Rule]; 7] =
+        [&[], &new_heading, &[], &[Rule::Wording], &[], &[], &[Rule::Magnitudes]];
+    assert_eq!(broken, expected);
+}
+
+#[test]
+fn headings_may_return_one_at_a_time_and_an_empty_column_without_one_is_ignored() {
+    let mut files = months_of_sizes(&[50; 5]);
+    files[1] = files[1].replace("plats", "ort").replace("antal", "besök");
+    for file in &mut files[2..] {
+        *file = file.replace("plats", "ort");
+    }
+    files[3] = files[3].replace('\n', "; \n");
+    files[4] = files[4].replace('\n', ";Berit\n").replacen("Berit", "", 1);
+    let (_, broken) = replay_series(&files, &[]);
+    assert!(broken[2].is_empty() && broken[3].is_empty(), "{broken:?}");
+    assert!(broken[4].contains(&Rule::NewColumns), "{broken:?}");
+}
+
+#[test]
+fn a_few_garbled_names_do_not_hold_a_month() {
+    for (garbled, expected) in [(2, &[][..]), (20, &[Rule::Encoding])] {
+        let mut files = months_of_sizes(&[50; 2]);
+        files[1] = files[1].replacen("Plats", "Ã…s", garbled);
+        assert_eq!(replay_series(&files, &[]).1[1], expected);
+    }
+}
+
+#[test]
+fn an_alternative_heading_is_checked_as_the_same_column() {
+    let mut files = months_of_sizes(&[50; 3]);
+    files[1] = files[1].replace("antal", "besök");
+    files[2] = files[2].replace("antal", "gäster").replace('\n', "000\n").replacen("000", "", 1);
+    let renamed = ["besök", "gäster"].map(|heading| (heading.to_owned(), "antal".to_owned()));
+    let expected: [&[Rule]; 3] = [&[], &[], &[Rule::Magnitudes]];
+    assert_eq!(replay_series(&files, &renamed).1, expected);
+}
+
+#[test]
+fn a_file_is_too_small_only_if_its_series_has_had_no_such_size() {
+    let steady = [200; 12];
+    for (earlier, rows, is_held) in [
+        (&steady[..], 125, false),
+        (&steady, 100, true),
+        (&steady, 0, true),
+        (&[200], 60, false),
+        (&[200], 40, true),
+        (&[60, 60, 60, 280], 60, false),
+        (&[&[20], &steady[..]].concat(), 18, false),
+        (&[&[20], &steady[..]].concat(), 80, true),
+    ] {
+        let (_, broken) = replay_series(&months_of_sizes(&[earlier, &[rows]].concat()), &[]);
+        assert_eq!(broken[earlier.len()].contains(&Rule::Rows), is_held, "{earlier:?} {rows}");
+    }
+}
+
+#[test]
+fn accepted_repeats_are_no_habit_and_a_stored_habit_is_ignored() {
+    let files = [register(0..50), register(3..50), register(100..150)];
+    let (mut contracts, _) = replay_series(&files, &[]);
+    let mut stored = serde_json::to_value(&contracts[0]).unwrap();
+    stored["habits"]["files_overlap"] = true.into();
+    let last: Contract = serde_json::from_value(stored).unwrap();
+    assert!(last.check_overlap(&last, "c.csv", &profile(&register(103..150))).is_some());
+
+    contracts.reverse();
+    assert_eq!(Contract::overlapping(&contracts), [(1, 0)]);
+}

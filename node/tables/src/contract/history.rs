@@ -23,8 +23,6 @@ pub(super) struct Habits {
     pub(super) replaces_periods: bool,
     /// Whether rows return to earlier states, as in a list of closed roads.
     pub(super) may_return: bool,
-    /// Whether the files of a series share rows, as monthly copies of a register do.
-    pub(super) files_overlap: bool,
 }
 
 impl Habits {
@@ -225,9 +223,11 @@ impl ColumnHistory {
 
     /// Returns whether a table can lack it merely because no row has a value.
     pub(super) fn is_optional_in(&self, table: &TableProfile) -> bool {
-        // Stray cells at the end of some rows make a column without a name.
-        let number = self.name.strip_prefix("column_");
-        let is_unnamed = number.is_some_and(|number| number.parse::<u16>().is_ok());
-        (table.has_optional_columns || is_unnamed) && !self.is_well_filled()
+        (table.has_optional_columns || is_unnamed(&self.name)) && !self.is_well_filled()
     }
+}
+
+/// Returns whether a column has no heading. Stray cells at the end of some rows make such a column.
+pub(super) fn is_unnamed(name: &str) -> bool {
+    name.strip_prefix("column_").is_some_and(|number| number.parse::<u16>().is_ok())
 }

@@ -4,6 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::history::is_unnamed;
 use super::patterns::{self, Contact};
 use super::periods::{self, Period};
 use super::share;
@@ -156,9 +157,7 @@ impl TableProfile {
                 dates.extend(periods::measure(&cells, &column.name, &codes));
             }
         }
-        // Among few numbers, one can be the sum of the others by chance.
-        if file.fields().iter().any(|field| field.facts.sum_row.is_some() && field.distinct() > 10)
-        {
+        if sum_rows(file).next().is_some() {
             table.warnings.push(Warning::from_code(WarningCode::TotalRow, Sentence::default()));
         }
         table.period = periods::choose(dates);
@@ -167,6 +166,8 @@ impl TableProfile {
             scan.columns().last().zip(last_row).is_some_and(|(cells, row)| {
                 cells.codes_at(&[row]).iter().all(|code| *code >= cells.column.ranked)
             });
+        // A delimiter at the end of each row makes no new column. One that gets values later is new then.
+        table.columns.retain(|column| column.kind.is_some() || !is_unnamed(&column.name));
         match scan.finish(Ok(())) {
             // A cell that is too large to read must not prevent the upload. It counts as empty.
             Ok(()) | Err(QueryError::Refused(_)) => Ok(table),
@@ -303,6 +304,25 @@ impl ColumnProfile {
                 .filter(|(high, largest)| *high > 0.0 && largest.is_finite());
         }
     }
+}
+
+/// Returns the rows whose number in some column is the sum of all others.
+fn sum_rows(file: &TableFile) -> impl Iterator<Item = u32> {
+    // Among few numbers, one can be the sum of the others by chance.
+    let varied = file.fields().iter().filter(|field| field.distinct() > 10);
+    varied.filter_map(|field| field.facts.sum_row)
+}
+
+/// Returns whether readers are warned that a table's last row is a total, because of its label or its
+/// amount. That is no news if a person has stated which values are totals.
+pub fn ends_with_total(file: &TableFile) -> bool {
+    let schema = file.schema();
+    let is_stated = |column: &ColumnSchema| {
+        !column.meaning.totals.is_empty() || !column.meaning.not_totals.is_empty()
+    };
+    let is_labelled = schema.warnings.iter().any(|warning| warning.is(WarningCode::TotalRow));
+    let is_sum = sum_rows(file).any(|row| row as usize + 1 == file.rows());
+    (is_labelled || is_sum) && !schema.columns.iter().any(is_stated)
 }
 
 /// Returns a name that may be stored. In a file without a header, it is a cell.

@@ -22,7 +22,7 @@ const SWING_FACTOR: f32 = 1.5;
 const SHORT_LIST_ROWS: usize = 20;
 
 /// So few rows can leave any table, unless they are half of it.
-const FEW_ROWS: usize = 3;
+pub(super) const FEW_ROWS: usize = 3;
 
 /// How far the share of repeated rows may exceed its highest.
 const REPEATS_MARGIN: f32 = 0.25;

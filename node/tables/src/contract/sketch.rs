@@ -44,6 +44,15 @@ impl<const K: usize> Sketch<K> {
         self.0.len()
     }
 
+    /// Returns whether the set has at least `K` items.
+    pub(super) const fn is_full(&self) -> bool {
+        self.0.len() >= K
+    }
+
+    pub(super) fn hashes(&self) -> &[u32] {
+        &self.0
+    }
+
     pub(super) fn intersects(&self, other: &Self) -> bool {
         self.0.iter().any(|hash| other.0.binary_search(hash).is_ok())
     }

@@ -129,7 +129,7 @@ pub(super) fn absent_columns<'a>(
 
 /// Finds missing and new columns. In a table with a column for each period, the next period's numbers
 /// are expected, and may take the place of an old period.
-fn check_columns(known: &TableHistory, table: &TableProfile) -> Vec<Deviation> {
+pub(super) fn check_columns(known: &TableHistory, table: &TableProfile) -> Vec<Deviation> {
     let series_of = |name| Dated::parse(name).map(|dated| (dated.subject, dated.form));
     let mut lengths = BTreeMap::<_, usize>::new();
     for series in known.columns.iter().filter_map(|old| series_of(&old.name)) {
@@ -157,9 +157,10 @@ fn check_columns(known: &TableHistory, table: &TableProfile) -> Vec<Deviation> {
     }
     let mut found = Vec::new();
     if !missing.is_empty() {
-        let names = list(missing);
+        let names = list(missing.iter().copied());
         let message = sentence!("Kolumner saknas: {names}.", "Columns are missing: {names}.");
-        found.push(Rule::Columns.broken(message));
+        let columns = missing.into_iter().map(str::to_owned).collect();
+        found.push(Deviation { columns, ..Rule::Columns.broken(message) });
     }
     if !new.is_empty() {
         let names = list(new.iter().copied());

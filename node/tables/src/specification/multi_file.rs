@@ -17,7 +17,7 @@ use std::collections::BTreeSet;
 
 pub use self::align::Alignment;
 use self::names::Matcher;
-pub use self::names::{ColumnNames, column_key};
+pub use self::names::{ColumnNames, column_key, is_same_column, name_in_table};
 pub use self::sheets::Sheet;
 use super::{Definition, Term};
 use crate::model::column::Column;

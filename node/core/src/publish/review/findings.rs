@@ -139,7 +139,9 @@ impl Submission<'_> {
             found.extend(partial.map(|concern| Doubt::Partial.because(concern)));
         }
         found.extend(if history.is_next_file {
-            self.deviations(contract.check_next_file(self.profile), Doubt::UnlikeSeries, history)
+            let others: Vec<_> = history.series.iter().map(|other| &other.contract).collect();
+            let deviations = contract.check_next_file(self.profile, &others);
+            self.deviations(deviations, Doubt::UnlikeSeries, history)
         } else {
             self.deviations(contract.check(self.profile), Doubt::Change, history)
         });
@@ -158,7 +160,7 @@ impl Submission<'_> {
             let is_known =
                 |other: &Sibling| history.public.is_some() && own.overlaps(&other.contract);
             let mut new = others.iter().filter(|other| !is_known(other));
-            new.find_map(|other| own.check_overlap(&other.contract, self.profile))
+            new.find_map(|other| own.check_overlap(&other.contract, &other.name, self.profile))
                 .map(Concern::from)
         };
 

@@ -105,6 +105,9 @@ impl Review {
             if !history.contract.contract.has_table() {
                 history.contract.contract = predecessor.contract.clone();
                 history.is_next_file = true;
+                let others: Vec<_> = history.series.iter().map(|other| &other.contract).collect();
+                history.contract.contract.follow_headings(&plan.profile, &[]);
+                history.contract.contract.follow_series(&plan.profile, &others);
             }
         }
         Ok(history)

@@ -13,6 +13,9 @@ use crate::model::table::unique_key;
 use crate::schema::{ChartChoice, ColumnSchema, TableSchema};
 use crate::specification::{columns, units};
 
+/// A column may be renamed again, but renamings may also form a circle.
+const STEPS_MAX: usize = 4;
+
 /// Returns the form in which names are compared: without case, accents and separators. Other signs
 /// stay, because `<5` and `>5` are different columns.
 pub fn column_key(name: &str) -> String {
@@ -20,6 +23,25 @@ pub fn column_key(name: &str) -> String {
         !(letter.is_whitespace() || is_combining_mark(*letter) || "_-./:()[],".contains(*letter))
     };
     name.nfkd().flat_map(char::to_lowercase).filter(is_kept).collect()
+}
+
+/// Returns the name that a heading has in a table. `renamed` has each alternative heading with the
+/// name that it stands for.
+pub fn name_in_table<'a>(heading: &'a str, renamed: &'a [(String, String)]) -> &'a str {
+    let mut name = heading;
+    for _ in 0..STEPS_MAX {
+        let key = column_key(name);
+        let Some((_, next)) = renamed.iter().rfind(|(from, _)| column_key(from) == key) else {
+            break;
+        };
+        name = next;
+    }
+    name
+}
+
+/// Returns whether two headings stand for the same column of a table.
+pub fn is_same_column(one: &str, other: &str, renamed: &[(String, String)]) -> bool {
+    column_key(name_in_table(one, renamed)) == column_key(name_in_table(other, renamed))
 }
 
 /// The names of a table's columns, for comparison with another table's.
@@ -104,9 +126,6 @@ impl<'a> Matcher<'a> {
     /// Returns the names of a table's columns after renaming. A file that has both the old and the
     /// new name keeps both columns.
     pub(super) fn wanted_names(&self, table: &'a TableSchema) -> Vec<&'a str> {
-        /// A column may be renamed again, but renamings may also form a circle.
-        const STEPS_MAX: usize = 4;
-
         let own = table.columns.iter().take(MULTI_FILE_COLUMNS_MAX);
         let mut names: Vec<&str> = own.map(|column| column.name.as_str()).collect();
         let mut keys: BTreeSet<String> = names.iter().copied().map(column_key).collect();
