@@ -6,6 +6,7 @@
 //!
 //! A multi-file table is built by the same steps, with its own columns in place of a specification.
 //! Each [`Pool`] has its own queues and disk space, so neither kind evicts or delays the other.
+//! `earlier` limits the earlier states of multi-file tables, which citations ask for.
 //!
 //! Invariants:
 //! - A table is current as of the call that returns it, or says since when it is not: see `standby`
@@ -35,6 +36,7 @@ use tokio_util::sync::CancellationToken;
 use crate::files::keyed_limit::KeyedLimit;
 use crate::publish::ReadFile;
 use crate::publish::storage::edition_files::EditionFiles;
+use crate::query::citation::StateHash;
 use crate::query::file_groups::MultiFileTable;
 use crate::query::specifications::Specification;
 use crate::query::{Index, IndexError};
@@ -47,6 +49,7 @@ mod basis;
 mod choice;
 mod coverage;
 mod doubts;
+mod earlier;
 mod entry;
 mod folder;
 mod merged;
@@ -173,6 +176,8 @@ struct Services {
     retries: Semaphore,
     /// Held during a merge, which bounds their memory and processor time.
     merging: Arc<tokio::sync::Mutex<()>>,
+    /// Held while an earlier state is built, and during the pause after that.
+    earlier_turn: Arc<tokio::sync::Mutex<()>>,
     /// Held during an eviction, so that each sees the room that the previous one made.
     evicting: Mutex<()>,
     parts_made: AtomicU64,
@@ -275,7 +280,25 @@ impl Combiner {
             return Ok(current);
         }
         self.start();
-        MergedFiles::new(self.multi_file.table(table.into()).await?).ok_or(CombineError::Gone)
+        let merged = if table.is_earlier() {
+            Box::pin(self.multi_file.earlier_state(table)).await?
+        } else {
+            self.multi_file.table(table.into()).await?
+        };
+        MergedFiles::new(merged).ok_or(CombineError::Gone)
+    }
+
+    /// Returns the hash of a table's state, unless it has just changed. It reads the disk, but needs
+    /// only the signed schemas.
+    pub(crate) fn state_hash(
+        &self,
+        table: &MultiFileTable,
+    ) -> Result<Option<StateHash>, IndexError> {
+        if let Some(merged) = self.current_files(table) {
+            return Ok(Some(merged.state_hash()));
+        }
+        let own = plan::own_columns(&self.multi_file.index, table)?;
+        Ok(own.map(|own| own.state_hash))
     }
 
     /// Returns the columns that some files of a table lack, each with those files. It reads the disk,
@@ -284,7 +307,7 @@ impl Combiner {
         &self,
         table: &MultiFileTable,
     ) -> Result<Vec<(String, Vec<String>)>, IndexError> {
-        let plan = plan::Plan::update(&self.multi_file.index, table.into(), None)?;
+        let plan = plan::Plan::update(&self.multi_file.index, table.into(), None, None)?;
         let own = plan.and_then(|(plan, _)| plan.own_columns.clone());
         Ok(own.map(|own| own.incomplete_columns()).unwrap_or_default())
     }
@@ -364,6 +387,7 @@ impl Services {
             fetches_of_agency: KeyedLimit::new(FETCHES_OF_AGENCY),
             retries: Semaphore::new(RETRIES_AT_ONCE),
             merging: Arc::default(),
+            earlier_turn: Arc::default(),
             evicting: Mutex::default(),
             parts_made: AtomicU64::new(0),
             merges: AtomicU64::new(0),

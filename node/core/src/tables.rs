@@ -7,6 +7,7 @@
 //! their client.
 
 mod answer;
+mod citation;
 pub mod comparison;
 mod conditions;
 mod empty_periods;
@@ -31,6 +32,7 @@ use dela_tables::{Chart, QueryError, Unanswerable};
 use tokio_util::sync::CancellationToken;
 
 pub use self::answer::{Answer, AnswerReader};
+pub use self::citation::{CitationEnd, CitedTable};
 pub use self::conditions::Conditions;
 pub use self::exports::Exports;
 pub use self::lookups::is_small;
@@ -77,6 +79,9 @@ pub enum TableError {
     /// The file no longer has the edition.
     #[error("this edition is no longer available")]
     NoEdition,
+    /// The state that a citation names can no longer be shown.
+    #[error("the cited figure is no longer available")]
+    CitationEnded(CitationEnd),
     /// The file with this name has no edition before the requested one.
     #[error("{0} has no earlier edition to compare with")]
     NoEarlierEdition(String),

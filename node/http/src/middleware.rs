@@ -7,6 +7,7 @@ pub(crate) mod compression;
 pub(crate) mod cors;
 mod dataset_token;
 pub(crate) mod edition_prefix;
+pub(crate) mod ended_citation;
 pub(crate) mod gaps;
 pub(crate) mod header_size;
 pub(crate) mod moved;

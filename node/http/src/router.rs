@@ -228,6 +228,7 @@ pub fn router(app: App, web: WebUi) -> Router {
         .layer(from_fn_with_state(app.clone(), middleware::usage::count))
         .layer(from_fn_with_state(app.clone(), middleware::gaps::mark))
         .layer(from_fn_with_state(app.clone(), middleware::moved::redirect))
+        .layer(axum::middleware::from_fn(middleware::ended_citation::link_to_latest))
         .layer(from_fn_with_state(app.clone(), middleware::edition_prefix::expand))
         .layer(from_fn_with_state(app.clone(), websocket::accept_peers));
     let others = ckan::routes()

@@ -8,7 +8,6 @@ use dela_core::combined::CombinedTable;
 use dela_core::files::cache::FileCache;
 use dela_core::publish::storage::edition_files::SharedEdition;
 use dela_core::query::DatasetName;
-use dela_core::query::file_groups::MultiFileTable;
 use dela_core::query::specifications::Specification;
 use dela_core::tables::{Conditions, OpenTable, Selection, TableError, Tables, Target, Wanted};
 use dela_core::usage::UsageKind;
@@ -64,7 +63,7 @@ impl App {
         question: &TableRequest,
     ) -> ApiResult<SharedEdition> {
         let app = self.clone();
-        let Wanted { name, edition, .. } = question.wanted()?;
+        let (name, edition) = (question.file.clone(), question.edition()?);
         blocking(move || app.tables.edition(&dataset, name.as_deref(), edition.as_ref())).await
     }
 
@@ -121,10 +120,7 @@ impl App {
             Target::File(shared, index) => Box::pin(self.table(shared, *index)).await?,
             Target::MultiFile(table) => {
                 let merged = Box::pin(self.combiner().merge_files(table)).await?;
-                // A file may have changed during the wait.
-                if selection.is_pinned && merged.description().edition != table.edition {
-                    return Err(TableError::NoEdition.into());
-                }
+                selection.confirm(&merged)?;
                 OpenTable::of_files(merged)?
             }
         };
@@ -193,7 +189,7 @@ impl App {
         question: &TableRequest,
     ) -> ApiResult<Compared> {
         let app = self.clone();
-        let wanted = question.wanted()?;
+        let wanted = Wanted { edition: question.edition()?, ..question.wanted()? };
         let since = question.hash("_since")?;
         let find = move || {
             let (new, notices) = app.tables.edition_of(&app.index.dataset(&dataset)?, &wanted)?;
@@ -232,30 +228,18 @@ pub fn citation(
     edition: &Edition,
     language: Language,
 ) -> String {
-    let path = format!("file/{}?edition={}", url::segment(&file.name), edition.file);
-    cite(here, view, &file.name, edition.issued_at, &path, language)
+    let (here, dataset) = (here.trim_end_matches('/'), view.summary.id);
+    let name = url::segment(&file.name);
+    let link = format!("{here}/dataset/{dataset}/file/{name}?edition={}", edition.file);
+    citation_text(view, &file.name, edition.issued_at, &link, language)
 }
 
-/// Returns a citation of a multi-file table. Its URL gives these rows, or status 410.
-pub fn table_citation(
-    here: &str,
-    view: &DatasetView,
-    table: &MultiFileTable,
-    language: Language,
-) -> String {
-    let path = url::with_query(
-        "table",
-        [("_file", &*table.name), ("_edition", &table.edition.to_string())],
-    );
-    cite(here, view, &table.name, table.issued_at, &path, language)
-}
-
-fn cite(
-    here: &str,
+/// Returns the citation of a file or table as it was at a time. `link` opens it.
+pub fn citation_text(
     view: &DatasetView,
     name: &str,
     issued_at: Timestamp,
-    path: &str,
+    link: &str,
     language: Language,
 ) -> String {
     let summary = &view.summary;
@@ -267,6 +251,5 @@ fn cite(
         Language::English => ("Data set", "edition of"),
     };
     let agency = summary.publisher_name();
-    let page = format!("{}/dataset/{}", here.trim_end_matches('/'), summary.id);
-    format!("{agency} ({year}). {title} [{kind}]. {name}, {version} {day}. {page}/{path}")
+    format!("{agency} ({year}). {title} [{kind}]. {name}, {version} {day}. {link}")
 }

@@ -11,6 +11,7 @@ use super::requests::{assert_has, call, ok};
 use super::{Answer, get, send, write};
 
 mod building;
+mod citing;
 mod pages;
 mod property;
 mod reading;

@@ -171,7 +171,8 @@ impl Quoted {
         };
         let app = app.clone();
         blocking(move || {
-            Source::new(&app, &frame, &sheet, cautions).map(|source| Self {
+            let link = picture.cited_link(&frame, &sheet, "table");
+            Source::new(&app, &frame, &sheet, cautions, link).map(|source| Self {
                 frame,
                 sheet,
                 picture,

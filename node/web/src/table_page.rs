@@ -174,7 +174,7 @@ pub(super) async fn contents(
         && contents.listing.as_ref().is_ok_and(|listing| !listing.request.is_grouped());
 
     let (tables, sheet) = (app.tables.clone(), Arc::clone(sheet));
-    let is_newest = sheet.question.edition()?.is_none();
+    let is_newest = !sheet.question.is_fixed();
     let draw = move || {
         if let Ok(listing) = &contents.listing {
             let mut default = DefaultChart::Unknown;

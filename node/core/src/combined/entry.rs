@@ -25,12 +25,15 @@ use super::standby::Standby;
 use super::table::CombinedTable;
 use super::upkeep::Shortage;
 use super::{CombineError, REQUEST_MAX, Services, TableId};
+use crate::query::file_groups::MultiFileTable;
 use crate::query::{Index, IndexError};
 
 /// A specification's combined table, or a multi-file table.
 #[derive(Debug)]
 pub(super) struct TableEntry {
     pub(super) id: TableId,
+    /// The earlier state that it builds. Without one, such an entry is deleted, as it is after a restart.
+    pub(super) earlier: Mutex<Option<MultiFileTable>>,
     pub(super) folder: Folder,
     pub(super) parts: Parts,
     /// Limits its files in the queue of all tables, so that a large table does not block others.
@@ -106,6 +109,7 @@ impl TableEntry {
     pub(super) fn new(id: TableId, folder: PathBuf) -> Self {
         Self {
             id,
+            earlier: Mutex::default(),
             folder: Folder::new(folder),
             parts: Parts::default(),
             reads: Semaphore::new(id.pool().reads_at_once()),
@@ -146,8 +150,9 @@ impl TableEntry {
 
     /// Returns the current plan, unless the specification is gone. Reads the disk.
     fn plan(&self, index: &Index) -> Result<Option<(Arc<Plan>, Revision)>, IndexError> {
+        let earlier = self.earlier.lock().clone();
         let mut plan = self.plan.lock();
-        *plan = Plan::update(index, self.id, plan.as_ref())?;
+        *plan = Plan::update(index, self.id, earlier.as_ref(), plan.as_ref())?;
         Ok(plan.clone())
     }
 
@@ -192,6 +197,7 @@ impl TableEntry {
         self.parts.retain(|_| false);
         (*self.used_at.lock(), *self.latest.lock(), *state) = (None, None, UpdateState::default());
         *self.plan.lock() = None;
+        *self.earlier.lock() = None;
         self.standby.clear();
         self.folder.remove()
     }
@@ -218,6 +224,7 @@ impl TableEntry {
         }
         state.plan = Some(Arc::clone(&plan));
         if is_in_use {
+            services.link_parts(self, &plan, &mut state.stored);
             parts::start(services, self, &plan, &state.stored);
         } else {
             self.parts.retain(|_| false);

@@ -73,6 +73,17 @@ impl Folder {
         Ok(SealedFile { path, key: *key, stamp })
     }
 
+    /// Links a part of another folder into this one. Returns `None` if that has no such part, or the file
+    /// system has no hard links. The part is then made again.
+    pub(super) fn link_part(&self, other: &Self, key: &Hash) -> Option<PathBuf> {
+        let name = format!("{key}.{PART}");
+        let (source, path) = (other.path.join(&name), self.path.join(name));
+        let bytes = source.metadata().ok()?.len();
+        fs::create_dir_all(&self.path).and_then(|()| fs::hard_link(source, &path)).ok()?;
+        self.bytes.fetch_add(bytes, Ordering::Relaxed);
+        Some(path)
+    }
+
     /// Deletes the parts and merged tables that `is_kept` rejects, and the exports of the tables
     /// that are gone. Returns the paths of the others by their keys.
     pub(super) fn retain(

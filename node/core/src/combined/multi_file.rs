@@ -14,6 +14,7 @@ use dela_tables::{Chart, QueryError, Request, Sentence, Warning, WarningCode, Wi
 use super::table::{Absence, CombinedTable, IncludedFile, MissingData};
 use crate::basis::Basis;
 use crate::basis::messages::{append, counted, listed, naming, sentence};
+use crate::query::citation::StateHash;
 use crate::query::file_groups::MultiFileTable;
 
 /// The most warnings of single files in one result. One more names the files that have others.
@@ -43,6 +44,7 @@ const DOUBTS: [(WarningCode, &str, &str); 3] = [
 pub(super) struct OwnColumns {
     pub(super) table: MultiFileTable,
     pub(super) layout: Layout,
+    pub(super) state_hash: StateHash,
 }
 
 impl OwnColumns {
@@ -81,6 +83,11 @@ impl MergedFiles {
     /// Returns its name, its files and its edition.
     pub fn description(&self) -> &MultiFileTable {
         &self.own.table
+    }
+
+    /// Returns the hash by which its state is cited.
+    pub(crate) fn state_hash(&self) -> StateHash {
+        self.own.state_hash
     }
 
     /// Returns the default chart of all rows. The first call reads the table.

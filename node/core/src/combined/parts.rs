@@ -350,8 +350,9 @@ impl PartJob {
         self.demand_room(0, 0)?;
         // If the edition or its schema has just changed, the next plan replaces this task.
         let mut all = servable_editions(index, file.named).into_iter().flatten();
-        let edition = all.find(|one| one.name == file.name).and_then(|one| one.newest().cloned());
-        let edition = edition.filter(|it| it.file == file.edition).ok_or(Absence::Pending)?;
+        let editions = all.find(|one| one.name == file.name).map(|one| one.editions);
+        let edition = editions.into_iter().flatten().find(|it| it.file == file.edition);
+        let edition = edition.ok_or(Absence::Pending)?;
         let how = instructions(index, file.named, &file.name, &edition).ok();
         let how = how.filter(|how| how.key() == file.instructions).ok_or(Absence::Pending)?;
         let shared = SharedEdition { named: file.named, name: file.name.clone(), edition };

@@ -27,12 +27,15 @@ use super::table::Absence;
 use crate::files::availability::{is_served, servable_editions};
 use crate::files::cache::DatasetRef;
 use crate::files::tables::{instructions, usable_editions};
+use crate::query::file_groups::MultiFileTable;
 use crate::query::gaps::{Gap, GapReason};
 use crate::query::specifications::{Participant, Specification};
 use crate::query::{DatasetName, Index, IndexError};
 use crate::sandbox::conform::Task;
 
 mod multi_file;
+
+pub(super) use multi_file::own_columns;
 
 /// The most bytes of files in one combined table, all of which the node fetches and reads. The
 /// ledgers of 290 municipalities for a year have about 25 GiB.
@@ -162,10 +165,12 @@ struct Outdated {
 
 impl Plan {
     /// Returns the current plan, which is `old` itself if no change concerns it. Returns `None` if
-    /// the table is gone. Reads the disk, and may wait for the search index.
+    /// the table is gone. `earlier` is the state that the id of an earlier state stands for. Reads the
+    /// disk, and may wait for the search index.
     pub(super) fn update(
         index: &Index,
         id: TableId,
+        earlier: Option<&MultiFileTable>,
         old: Option<&(Arc<Self>, Revision)>,
     ) -> Result<Option<(Arc<Self>, Revision)>, IndexError> {
         if old.is_some_and(|(_, revision)| revision.is_current(index)) {
@@ -175,7 +180,16 @@ impl Plan {
         let id = match id {
             TableId::Specification(id) => id,
             TableId::MultiFile(dataset, name) => {
-                return multi_file::update(index, dataset, name, old, now);
+                return multi_file::update(
+                    index,
+                    dataset,
+                    &|it| multi_file::find(it, name),
+                    old,
+                    now,
+                );
+            }
+            TableId::Earlier(dataset, _) => {
+                return multi_file::update(index, dataset, &|it| it.same_state(earlier?), old, now);
             }
         };
         index.demand_ready()?;

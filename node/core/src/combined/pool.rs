@@ -5,8 +5,11 @@ use core::fmt;
 use dela_protocol::id::{Digest, EntityId};
 use dela_protocol::removal::name_hash;
 
-use super::CombinedSettings;
+use super::{CombinedSettings, hash_of};
 use crate::query::file_groups::MultiFileTable;
+
+/// Marks the folder of an earlier state.
+const EARLIER: &str = "earlier-";
 
 /// The tables that share their queues and their disk space.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -56,27 +59,50 @@ pub(super) enum TableId {
     Specification(EntityId),
     /// A dataset, and the hash of the table's name.
     MultiFile(EntityId, Digest),
+    /// A dataset, and a hash of an earlier state of one of its multi-file tables.
+    Earlier(EntityId, Digest),
 }
 
 impl TableId {
     pub(super) fn parse(name: &str) -> Option<Self> {
-        Some(match name.split_once('-') {
-            None => Self::Specification(name.parse().ok()?),
-            Some((dataset, table)) => Self::MultiFile(dataset.parse().ok()?, table.parse().ok()?),
+        let Some((dataset, table)) = name.split_once('-') else {
+            return Some(Self::Specification(name.parse().ok()?));
+        };
+        Some(match table.strip_prefix(EARLIER) {
+            Some(state) => Self::Earlier(dataset.parse().ok()?, state.parse().ok()?),
+            None => Self::MultiFile(dataset.parse().ok()?, table.parse().ok()?),
         })
+    }
+
+    pub(super) const fn is_earlier(self) -> bool {
+        matches!(self, Self::Earlier(..))
+    }
+
+    /// Returns whether two tables are of one dataset, and at least one is an earlier state.
+    pub(super) fn shares_parts_with(self, other: Self) -> bool {
+        let dataset = |id| match id {
+            Self::Specification(_) => None,
+            Self::MultiFile(dataset, _) | Self::Earlier(dataset, _) => Some(dataset),
+        };
+        (self.is_earlier() || other.is_earlier()) && dataset(self) == dataset(other)
     }
 
     pub(super) const fn pool(self) -> Pool {
         match self {
             Self::Specification(_) => Pool::Specifications,
-            Self::MultiFile(..) => Pool::MultiFile,
+            Self::MultiFile(..) | Self::Earlier(..) => Pool::MultiFile,
         }
     }
 }
 
 impl From<&MultiFileTable> for TableId {
     fn from(table: &MultiFileTable) -> Self {
-        Self::MultiFile(table.named.dataset, name_hash(&table.name))
+        let dataset = table.named.dataset;
+        let Some(editions) = &table.earlier else {
+            return Self::MultiFile(dataset, name_hash(&table.name));
+        };
+        let state = hash_of(&(&table.name, &table.files, editions));
+        Self::Earlier(dataset, Digest::from_bytes(state.into()))
     }
 }
 
@@ -85,6 +111,7 @@ impl fmt::Display for TableId {
         match self {
             Self::Specification(id) => id.fmt(f),
             Self::MultiFile(dataset, name) => write!(f, "{dataset}-{name}"),
+            Self::Earlier(dataset, state) => write!(f, "{dataset}-{EARLIER}{state}"),
         }
     }
 }

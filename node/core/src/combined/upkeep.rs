@@ -167,11 +167,13 @@ impl Services {
             && Disk::of(self.data_folder()).takes(bytes)
     }
 
-    /// Evicts other tables, the least recently used first, until there is room for `bytes` more.
+    /// Evicts other tables until there is room for `bytes` more: first the earlier states, and among
+    /// equals the least recently used.
     pub(super) fn make_room(&self, wanted: &TableEntry, bytes: u64) -> Result<(), Shortage> {
         let _turn = self.evicting.lock();
 
         let (mut others, mut shortage) = (self.by_last_use(), Shortage::Lasting);
+        others.sort_by_key(|entry| entry.id.is_earlier());
         while !self.has_room(bytes) {
             let Some(entry) = others.pop() else { return Err(shortage) };
             if entry.id == wanted.id || entry.folder.bytes() == 0 {

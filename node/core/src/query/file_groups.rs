@@ -4,6 +4,7 @@
 //! Likeness alone leads to a warning and a question, because like files may be snapshots of one register.
 
 mod address;
+mod earlier;
 
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
@@ -11,9 +12,9 @@ use std::sync::Arc;
 
 use dela_catalogue::vocabulary::is_restricted;
 use dela_protocol::api::DatasetView;
-use dela_protocol::edition::DataFile;
+use dela_protocol::edition::{DataFile, Edition};
 use dela_protocol::file_grouping::{FileGrouping, StatedTable};
-use dela_protocol::id::FileId;
+use dela_protocol::id::{Digest, FileId};
 use dela_protocol::removal::name_hash;
 use dela_protocol::table_details::TableDetails;
 use dela_protocol::time::Timestamp;
@@ -49,6 +50,8 @@ pub struct MultiFileTable {
     /// Their total size.
     pub bytes: u64,
     pub(crate) renamed: Vec<(String, String)>,
+    /// For an earlier state: the hash and the time of each file's edition, in place of the newest.
+    pub(crate) earlier: Option<Vec<(FileId, Timestamp)>>,
     has_like_sheets: bool,
 }
 
@@ -70,6 +73,15 @@ impl MultiFileTable {
     pub fn has(&self, file: &str) -> bool {
         self.files.iter().any(|part| part == file)
     }
+}
+
+/// Returns the edition of a multi-file table, given the hash of each file's name and its edition.
+fn edition_of_parts<'a>(parts: impl Iterator<Item = (Digest, &'a Edition)>) -> FileId {
+    let mut hasher = blake3::Hasher::new_derive_key("dela 1 multi-file edition");
+    for (name, edition) in parts {
+        hasher.update(name.as_bytes()).update(edition.file.as_bytes());
+    }
+    FileId::from_bytes(hasher.finalize().into())
 }
 
 /// A dataset's files, with what their publisher has stated about them.
@@ -320,20 +332,18 @@ impl<'a> FileGroups<'a> {
         renamed: Vec<(String, String)>,
     ) -> Option<MultiFileTable> {
         let editions = || files.iter().filter_map(|file| file.newest());
-        let mut hasher = blake3::Hasher::new_derive_key("dela 1 multi-file edition");
-        for (file, edition) in files.iter().zip(editions()) {
-            hasher.update(name_hash(&file.name).as_bytes()).update(edition.file.as_bytes());
-        }
+        let names = files.iter().map(|file| name_hash(&file.name));
         Some(MultiFileTable {
             named: self.named,
             address: name.clone(),
             calendar: None,
             name,
             files: files.iter().map(|file| file.name.clone()).collect(),
-            edition: FileId::from_bytes(hasher.finalize().into()),
+            edition: edition_of_parts(names.zip(editions())),
             issued_at: editions().map(|edition| edition.issued_at).max()?,
             bytes: editions().map(|edition| edition.bytes).fold(0, u64::saturating_add),
             renamed,
+            earlier: None,
             has_like_sheets: !like_sheets(&editions().next()?.tables).is_empty(),
         })
     }

@@ -13,10 +13,11 @@ use serde_json::json;
 
 use super::selection::Notices;
 use super::sql::SqlOrigin;
-use super::{Selection, TableError};
+use super::{CitedTable, Selection, TableError};
 use crate::basis::Basis;
 use crate::combined::{CombinedTable, MergedFiles};
 use crate::publish::storage::edition_files::SharedEdition;
+use crate::query::citation::Citation;
 use crate::query::upload_names::name_from_title;
 
 /// The origin of a table's rows. An interface needs it only to describe the sources.
@@ -41,6 +42,10 @@ pub struct OpenTable {
     link_name: Option<String>,
     /// See [`Selection::notices`].
     pub(super) notices: Notices,
+    /// The citation by which it was selected.
+    citation: Option<Citation>,
+    /// Its own citation, if it is one file.
+    pub(super) cited_file: Option<CitedTable>,
 }
 
 impl From<Arc<CombinedTable>> for OpenTable {
@@ -51,7 +56,14 @@ impl From<Arc<CombinedTable>> for OpenTable {
 
 impl OpenTable {
     fn new(file: TableFile, origin: Origin) -> Self {
-        Self { origin, file, link_name: None, notices: Notices::default() }
+        Self {
+            origin,
+            file,
+            link_name: None,
+            notices: Notices::default(),
+            citation: None,
+            cited_file: None,
+        }
     }
 
     /// Opens a multi-file table. Without any of its files it would only give zeros, so that is an error.
@@ -112,7 +124,13 @@ impl OpenTable {
     /// Adds how it was selected, so that every result has those warnings.
     #[must_use]
     pub fn selected_as(self, selection: Selection) -> Self {
-        Self { link_name: Some(selection.name), notices: selection.notices, ..self }
+        Self {
+            link_name: Some(selection.name),
+            notices: selection.notices,
+            citation: selection.citation,
+            cited_file: selection.cited_file,
+            ..self
+        }
     }
 
     /// Returns the warnings about the tables that were not selected.
@@ -230,17 +248,25 @@ impl OpenTable {
             Origin::Sql(_) => return None,
         };
         // Another file changes the warnings, although the rows stay the same.
-        Some(blake3::hash(json!([sources, self.notices.to_vec()]).to_string().as_bytes()))
+        let inputs = json!([sources, self.notices.to_vec(), self.citation_parameters(None)]);
+        Some(blake3::hash(inputs.to_string().as_bytes()))
+    }
+
+    /// Returns the name and the edition that select the same rows of a dataset again.
+    pub fn pinned_edition(&self) -> Option<(&str, String)> {
+        match self.citation {
+            Some(citation) => Some((self.link_name()?, citation.to_string())),
+            None => self.file_and_edition().map(|(file, edition)| (file, edition.to_string())),
+        }
     }
 
     /// Returns the URL parameters that keep a later request on the same rows.
     pub fn pins(&self) -> Vec<(String, String)> {
-        let mut pins = match (&self.origin, self.file_and_edition()) {
+        let mut pins = match (&self.origin, self.pinned_edition()) {
             (Origin::Sql(sql), _) => sql.pinned_query.parameters(),
-            (_, Some((file, edition))) => vec![
-                ("_file".to_owned(), file.to_owned()),
-                ("_edition".to_owned(), edition.to_string()),
-            ],
+            (_, Some((file, edition))) => {
+                vec![("_file".to_owned(), file.to_owned()), ("_edition".to_owned(), edition)]
+            }
             _ => Vec::new(),
         };
         // A parameter with the name of a column is a filter.

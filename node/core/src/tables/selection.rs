@@ -7,9 +7,10 @@ use dela_protocol::api::DatasetView;
 use dela_protocol::id::{EntityId, FileId};
 use dela_tables::{Warning, WarningCode};
 
-use super::{TableError, Tables};
+use super::{CitedTable, TableError, Tables};
 use crate::basis::messages::{listed, sentence};
 use crate::publish::storage::edition_files::SharedEdition;
+use crate::query::citation::Citation;
 use crate::query::file_groups::{FileGroups, MultiFileTable};
 use crate::query::similar_files::like_sheets;
 
@@ -20,6 +21,8 @@ pub struct Wanted {
     pub name: Option<String>,
     /// The hash of its edition.
     pub edition: Option<FileId>,
+    /// The citation of a state, in place of such a hash.
+    pub citation: Option<Citation>,
     /// The index of a table in the file.
     pub index: Option<usize>,
 }
@@ -47,6 +50,10 @@ pub struct Selection {
     pub notices: Notices,
     /// Whether the request named its edition.
     pub is_pinned: bool,
+    /// The citation by which the request named it.
+    pub(super) citation: Option<Citation>,
+    /// Its own citation, if it is one file. That of a multi-file table comes with its columns.
+    pub(super) cited_file: Option<CitedTable>,
 }
 
 /// The warnings of a [`Selection`].
@@ -60,7 +67,11 @@ pub struct Notices {
 }
 
 impl Notices {
-    fn of_file(groups: &FileGroups<'_>, shared: &SharedEdition, wanted: &Wanted) -> Self {
+    pub(super) fn of_file(
+        groups: &FileGroups<'_>,
+        shared: &SharedEdition,
+        wanted: &Wanted,
+    ) -> Self {
         let mut notices = Self::default();
         if wanted.name.is_none() && wanted.edition.is_none() {
             notices.files = about_file(groups, &shared.name);
@@ -81,6 +92,9 @@ impl Tables {
     /// Finds the table that a request means. By default that is the dataset's first multi-file
     /// table, or else its first file with a table. It reads the disk.
     pub fn select(&self, view: &DatasetView, wanted: &Wanted) -> Result<Selection, TableError> {
+        if let Some(citation) = wanted.citation {
+            return self.select_cited(view, wanted, citation);
+        }
         let groups = self.index.file_groups(view)?;
         let Some(table) = multi_file_table(&groups, wanted) else {
             return self.select_among_files(view, &groups, wanted);
@@ -97,12 +111,17 @@ impl Tables {
                 Box::new(self.edition_in(view, Some(file), wanted.edition.as_ref())?),
                 index,
             )
-        } else if wanted.edition.is_some_and(|edition| edition != table.edition) {
-            return Err(TableError::NoEdition);
         } else if index > 0 {
             return Err(TableError::NoSheets(name));
+        } else if let Some(edition) = wanted.edition.filter(|edition| *edition != table.edition) {
+            let earlier = groups.state_with_edition(&table, edition);
+            Target::MultiFile(Box::new(earlier.ok_or(TableError::NoEdition)?))
         } else {
             Target::MultiFile(Box::new(table))
+        };
+        let cited_file = match &target {
+            Target::File(shared, _) => Some(self.cite_file(&groups, shared)?),
+            Target::MultiFile(_) => None,
         };
         Ok(Selection {
             dataset: view.summary.id,
@@ -110,6 +129,8 @@ impl Tables {
             name,
             notices,
             is_pinned: wanted.edition.is_some(),
+            citation: None,
+            cited_file,
         })
     }
 
@@ -119,7 +140,14 @@ impl Tables {
         view: &DatasetView,
         wanted: &Wanted,
     ) -> Result<Selection, TableError> {
-        self.select_among_files(view, &self.index.file_groups(view)?, wanted)
+        let Some(citation) = wanted.citation else {
+            return self.select_among_files(view, &self.index.file_groups(view)?, wanted);
+        };
+        let selection = self.select_cited(view, wanted, citation)?;
+        match selection.target {
+            Target::File(..) => Ok(selection),
+            Target::MultiFile(_) => Err(TableError::NoEdition),
+        }
     }
 
     /// Like [`Self::select_file`], for a caller that needs the edition and not its rows.
@@ -143,6 +171,7 @@ impl Tables {
         let notices = Notices::of_file(groups, &shared, wanted);
 
         let name = shared.name.clone();
+        let cited_file = Some(self.cite_file(groups, &shared)?);
         let target = Target::File(Box::new(shared), wanted.index.unwrap_or_default());
         Ok(Selection {
             dataset: view.summary.id,
@@ -150,6 +179,8 @@ impl Tables {
             name,
             notices,
             is_pinned: wanted.edition.is_some(),
+            citation: None,
+            cited_file,
         })
     }
 }
@@ -192,7 +223,7 @@ fn about_file(groups: &FileGroups<'_>, name: &str) -> Option<Warning> {
     Some(Warning::from_code(code(is_separate), message))
 }
 
-fn about_table(
+pub(super) fn about_table(
     groups: &FileGroups<'_>,
     table: &MultiFileTable,
     wanted: &Wanted,

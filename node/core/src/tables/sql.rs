@@ -61,6 +61,8 @@ pub struct SqlOrigin {
     pub(super) table_versions: Vec<String>,
     /// The query with the file and the edition that each of its datasets had.
     pub(super) pinned_query: SqlQuery,
+    /// The query with a citation of each table, if all have one.
+    pub(super) cited_query: Option<SqlQuery>,
 }
 
 impl SqlOrigin {
@@ -70,6 +72,19 @@ impl SqlOrigin {
             Some((table.file.as_deref()?, table.edition.as_ref()?.parse().ok()?))
         })
     }
+}
+
+/// Returns a query in which each table is named by its citation.
+fn cite_tables(query: &SqlQuery, tables: &[(String, OpenTable)]) -> Option<SqlQuery> {
+    let mut cited_query = query.clone();
+    for (name, table) in tables {
+        let (dataset, cited) = table.cite([("sql", query.sql.to_lowercase().as_str())])?;
+        let named = cited_query.tables.get_mut(name)?;
+        named.dataset = Some(dataset.to_string());
+        named.file = Some(cited.address);
+        named.edition = Some(cited.citation.to_string());
+    }
+    Some(cited_query)
 }
 
 impl SqlSettings {
@@ -248,8 +263,9 @@ impl Tables {
                 pinned.edition = Some(edition.to_string());
             }
         }
+        let cited_query = cite_tables(&query, tables);
         Ok(OpenTable::of_sql(
-            SqlOrigin { query, sources, basis, table_versions, pinned_query },
+            SqlOrigin { query, sources, basis, table_versions, pinned_query, cited_query },
             file,
         ))
     }

@@ -4,6 +4,7 @@
 
 use dela_catalogue::compose::ComposeError;
 use dela_core::query::IndexError;
+use dela_core::tables::CitationEnd;
 use dela_protocol::time::Timestamp;
 use dela_tables::Refusal;
 
@@ -23,6 +24,8 @@ pub enum Cause {
     BodyLimit(u64),
     /// A table query was rejected, with a message in both languages.
     Table(Refusal),
+    /// The state that a citation names can no longer be shown.
+    CitationEnded(CitationEnd),
     /// A situation that needs no further data.
     Known(Situation),
 }
@@ -72,6 +75,11 @@ impl From<Situation> for Cause {
 }
 
 impl Cause {
+    /// Returns whether the request was for a state of a table that is gone, while the table may remain.
+    pub const fn is_ended_state(&self) -> bool {
+        matches!(self, Self::CitationEnded(_) | Self::Known(Situation::EditionRemoved))
+    }
+
     /// Returns the cause of an invalid form, if one field is at fault.
     pub(super) fn from_form_error(error: &ComposeError) -> Option<Self> {
         let is_missing = matches!(error, ComposeError::Missing { .. });

@@ -2,6 +2,7 @@
 
 use std::io;
 
+use dela_catalogue::language::Language;
 use dela_core::combined::CombineError;
 use dela_core::publish::HINT_DISK;
 use dela_core::publish::storage::edition_files::EditionError;
@@ -124,6 +125,12 @@ impl From<TableError> for ApiError {
                 let hint =
                     "older editions are kept for a limited time; omit `edition` to get the newest";
                 Self::new(Kind::Gone, detail, hint).because(Situation::EditionRemoved)
+            }
+            TableError::CitationEnded(end) => {
+                let cause = end.explanation().text(Language::English).trim_end_matches('.');
+                let hint = "omit _edition to get today's figure, which may differ";
+                Self::new(Kind::Gone, format!("{detail}. {cause}"), hint)
+                    .because(Cause::CitationEnded(end))
             }
             TableError::NoEarlierEdition(_) => {
                 Self::new(Kind::NotFound, detail, "a file with the same name is a new edition")

@@ -77,7 +77,10 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
     if has_table || location.names_a_table() {
         let selection = location.find(&server.app, &view).await?;
         let table = describe_table(server, &selection, location.index(), column_offset).await?;
-        data["source"] = source::of_table(&server.here, &view, &selection.target);
+        let (tables, selected) = (server.app.tables.clone(), selection.clone());
+        let cited = blocking(move || tables.cite(&selected)).await?;
+        let cited = cited.map(|cited| location.with_index(cited.parameters().into()));
+        data["source"] = source::of_table(&server.here, &view, &selection.target, cited.as_deref());
         data["table"] = table.facts.clone();
         described = Some(table);
         match selection.target {

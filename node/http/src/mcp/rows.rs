@@ -370,17 +370,19 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
     let parameters = query.parameters()?;
     let view = location.view(&server.app).await?;
     let selection = location.find(&server.app, &view).await?;
-    let source = source::of_table(&server.here, &view, &selection.target);
+    let target = selection.target.clone();
     let file = server.app.open(selection).await?;
     // These keep a new upload or schema from changing the table between two pages.
-    let (name, edition) = file.file_and_edition().unzip();
+    let (name, edition) = file.pinned_edition().unzip();
     let pins = json!({ "file": name, "edition": edition, "version": file.version() });
     let id = view.summary.id;
-    let index = location.index();
-    let mut selector = file.pins();
+
+    let cited = file.citation_parameters(parameters.iter().map(|(name, it)| (&**name, &**it)));
+    let is_cited = cited.is_some();
+    let mut selector = location.with_index(cited.unwrap_or_else(|| file.pins()));
     selector.retain(|(name, _)| name != VERSION);
-    selector.extend((index > 0).then(|| ("_table".to_owned(), index.to_string())));
     selector.extend_from_slice(&parameters);
+    let source = source::of_table(&server.here, &view, &target, is_cited.then_some(&selector));
     let (page, api) = (format!("/dataset/{id}/table"), format!("/api/v1/datasets/{id}/rows"));
     let urls = query.urls(server, &file, (&page, &api), &selector);
     let (request, conditions) = query.request(&file, parameters, version)?;

@@ -2,7 +2,6 @@
 
 use dela_catalogue::language::Language;
 use dela_catalogue::vocabulary;
-use dela_core::publish::storage::edition_files::SharedEdition;
 use dela_core::tables::Target;
 use dela_protocol::api::{DatasetSummary, DatasetView};
 use dela_protocol::dcat::Text;
@@ -10,7 +9,8 @@ use dela_protocol::edition::Edition;
 use serde_json::{Value, json};
 
 use crate::public_url::PublicAddress;
-use crate::tables::{citation, table_citation};
+use crate::tables::citation_text;
+use crate::url;
 
 /// The value of `licence` if the publisher has stated none.
 const NO_LICENCE: &str = "none stated";
@@ -57,28 +57,35 @@ pub(super) fn of_edition(name: &str, edition: &Edition) -> Value {
     json!({ "file": name, "edition": edition.file, "edition_date": edition.issued_at })
 }
 
-/// Returns the facts about a dataset and one of its tables, with a ready-made citation.
-pub(super) fn of_table(here: &PublicAddress, view: &DatasetView, target: &Target) -> Value {
-    let table = match target {
-        Target::File(shared, _) => return of_file(here, view, shared),
-        Target::MultiFile(table) => table,
+/// Returns the facts about a dataset and one of its tables. `cited` has the parameters of its lasting
+/// link, from which a ready-made citation is made.
+pub(super) fn of_table(
+    here: &PublicAddress,
+    view: &DatasetView,
+    target: &Target,
+    cited: Option<&[(String, String)]>,
+) -> Value {
+    let (facts, name, issued_at) = match target {
+        Target::File(shared, _) => {
+            (of_edition(&shared.name, &shared.edition), &shared.name, shared.edition.issued_at)
+        }
+        Target::MultiFile(table) => {
+            let facts = json!({
+                "file": table.name,
+                "file_count": table.files.len(),
+                "edition": table.edition,
+                "edition_date": table.issued_at,
+            });
+            (facts, &table.name, table.issued_at)
+        }
     };
-    let facts = json!({
-        "file": table.name,
-        "file_count": table.files.len(),
-        "edition": table.edition,
-        "edition_date": table.issued_at,
-        "citation": table_citation(&here.of(""), view, table, Language::English),
-    });
-    merge(of_dataset(here, &view.summary), facts)
-}
 
-/// Returns the facts about a dataset and one edition of its files, with a ready-made citation.
-fn of_file(here: &PublicAddress, view: &DatasetView, shared: &SharedEdition) -> Value {
-    let file = view.files.iter().find(|file| file.name == shared.name);
-    let cite = |file| citation(&here.of(""), view, file, &shared.edition, Language::English);
-    let source = merge(of_dataset(here, &view.summary), of_edition(&shared.name, &shared.edition));
-    merge(source, json!({ "citation": file.map(cite) }))
+    let citation = cited.map(|parameters| {
+        let pairs = parameters.iter().map(|(name, value)| (&**name, &**value));
+        let page = url::with_query(&format!("/dataset/{}/table", view.summary.id), pairs);
+        citation_text(view, name, issued_at, &here.of(&page), Language::English)
+    });
+    merge(merge(of_dataset(here, &view.summary), facts), json!({ "citation": citation }))
 }
 
 /// Adds the fields of one object to another, and replaces those that it already has.

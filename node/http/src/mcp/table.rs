@@ -76,6 +76,13 @@ impl Location {
         self.table.unwrap_or_default()
     }
 
+    /// Adds the index of the table to the URL parameters that select its file.
+    pub(super) fn with_index(&self, mut selector: Vec<(String, String)>) -> Vec<(String, String)> {
+        let index = self.index();
+        selector.extend((index > 0).then(|| ("_table".to_owned(), index.to_string())));
+        selector
+    }
+
     /// Looks up the dataset.
     pub(super) async fn view(&self, app: &App) -> Result<DatasetView, ToolError> {
         let name = self.dataset.trim().parse::<DatasetName>().map_err(|_| {
@@ -91,13 +98,15 @@ impl Location {
 
     /// Finds the file or the multi-file table.
     pub(super) async fn find(&self, app: &App, view: &DatasetView) -> Result<Selection, ToolError> {
-        let edition = (!self.edition.is_empty()).then(|| self.edition.parse::<FileId>());
+        let citation = self.edition.parse().ok();
+        let is_hash = !self.edition.is_empty() && citation.is_none();
+        let edition = is_hash.then(|| self.edition.parse::<FileId>());
         let edition = edition.transpose().map_err(|_| {
             let hint = "use a hash that get_dataset lists, or omit edition to get the newest";
             ToolError::invalid("edition is not the hash of an edition", hint)
         })?;
         let name = (!self.file.is_empty()).then(|| self.file.clone());
-        let wanted = Wanted { name, edition, index: self.table };
+        let wanted = Wanted { name, edition, citation, index: self.table };
         let tables = app.tables.clone();
         let view = view.clone();
         let find = move || tables.select(&view, &wanted);

@@ -1,5 +1,6 @@
 //! The URL parameters of a query on a table.
 
+use dela_core::query::citation::Citation;
 use dela_core::tables::{Conditions, OpenTable, Wanted};
 use dela_protocol::id::FileId;
 use dela_tables::{Query, Request, is_grouping_parameter};
@@ -25,8 +26,8 @@ pub const STRICT: &str = "_strict";
 /// The parameter that requests CSV that is safe to open in a spreadsheet.
 pub const ESCAPE_FORMULAS: &str = "_escape_formulas";
 
-/// The parameter with the hash of an older edition. It stays in `rest`, so that URLs built from
-/// the query keep it.
+/// The parameter with the hash of an older edition, or with a citation. It stays in `rest`, so that
+/// URLs built from the query keep it.
 pub const EDITION: &str = "_edition";
 
 /// A query on one of a dataset's tables, parsed from URL parameters.
@@ -59,7 +60,19 @@ impl TableRequest {
 
     /// Returns what it says about the table that it is for.
     pub fn wanted(&self) -> ApiResult<Wanted> {
-        Ok(Wanted { name: self.file.clone(), edition: self.edition()?, index: self.table })
+        let citation = self.citation();
+        let edition = if citation.is_some() { None } else { self.edition()? };
+        Ok(Wanted { name: self.file.clone(), edition, citation, index: self.table })
+    }
+
+    /// Returns whether it names one edition or a cited state, and so does not follow the table.
+    pub fn is_fixed(&self) -> bool {
+        self.non_empty_pairs().any(|(name, _)| name == EDITION)
+    }
+
+    /// Returns its citation, if it has one.
+    pub fn citation(&self) -> Option<Citation> {
+        self.non_empty_pairs().find(|(name, _)| *name == EDITION)?.1.parse().ok()
     }
 
     /// Removes and parses options of the request, by the rules for all parameters of the API.

@@ -10,6 +10,7 @@ use dela_protocol::api::PublisherBasis;
 use dela_tables::Warning;
 
 use crate::error::ApiError;
+use crate::request::table::VERSION;
 use crate::url;
 
 /// The maximum number of rows in a JSON response. The other formats have whole results.
@@ -98,12 +99,25 @@ pub(crate) fn answer_headers(table: &OpenTable, answer: &Answer) -> HeaderMap {
 
 /// Returns a query string that stays on the rows of `table`, without the parameters in `paging`.
 pub(crate) fn pinned_query(table: &OpenTable, query: &str, paging: &[&str]) -> String {
-    let pins = table.pins();
+    with_pins(query, &table.pins(), paging)
+}
+
+/// Returns a query string that cites the result of `query`, if its table has a citation.
+pub(crate) fn cited_query(table: &OpenTable, query: &str) -> Option<String> {
+    let pairs: Vec<_> = form_urlencoded::parse(query.as_bytes()).collect();
+    let pins = table.citation_parameters(pairs.iter().map(|(name, value)| (&**name, &**value)))?;
+
+    // A version changes with the names of the files, which a citation outlasts.
+    let conditions: &[&str] = if table.field(VERSION).is_none() { &[VERSION] } else { &[] };
+    Some(with_pins(query, &pins, conditions))
+}
+
+fn with_pins(query: &str, pins: &[(String, String)], left_out: &[&str]) -> String {
     let is_replaced =
-        |name: &str| paging.contains(&name) || pins.iter().any(|(pin, _)| pin == name);
+        |name: &str| left_out.contains(&name) || pins.iter().any(|(pin, _)| pin == name);
     let kept =
         form_urlencoded::parse(query.as_bytes()).filter(|(name, _)| !is_replaced(name.trim()));
-    form_urlencoded::Serializer::new(String::new()).extend_pairs(kept).extend_pairs(&pins).finish()
+    form_urlencoded::Serializer::new(String::new()).extend_pairs(kept).extend_pairs(pins).finish()
 }
 
 /// Returns the value of [`BASIS`], as a dictionary of RFC 9651.

@@ -9,7 +9,8 @@ use super::{Ledgers, ok};
 use crate::http::{Answer, get, write};
 
 /// The values that differ between runs, and their placeholders. The files have dates of 2025.
-const VARIABLE: [(&str, &str); 7] = [
+const VARIABLE: [(&str, &str); 8] = [
+    (r"\d{8}T[\d.]+Z-[0-9a-f]{48}", "[CITATION]"),
     (r"request \d+<", "request [ID]<"),
     (r#""queryTime": \d+"#, r#""queryTime": [TIME]"#),
     (r"20(2[6-9]|[3-9]\d)-\d\d-\d\d(T[\d:.]+(Z|\+00:00)?)?", "[DATE]"),

@@ -11,17 +11,17 @@ use super::*;
 use crate::http::combined::{add_specification, with_peer};
 
 /// Returns the numbers of files read and of merges.
-fn work(node: &Node) -> (u64, u64) {
+pub(super) fn work(node: &Node) -> (u64, u64) {
     let figures = node.app.combiner().figures();
     (figures.parts_made, figures.merges)
 }
 
-fn restart(node: &mut Node, settings: CombinedSettings) {
+pub(super) fn restart(node: &mut Node, settings: CombinedSettings) {
     node.app = node.app.clone().with_combined_settings(settings);
     node.router = router(node.app.clone());
 }
 
-fn is_stored(node: &Node, text: &str) -> bool {
+pub(super) fn is_stored(node: &Node, text: &str) -> bool {
     let folders = node.dir.path().join("combined").read_dir().unwrap().flatten();
     let files = folders.filter_map(|folder| folder.path().read_dir().ok()).flatten().flatten();
     files
@@ -29,7 +29,7 @@ fn is_stored(node: &Node, text: &str) -> bool {
         .any(|bytes| String::from_utf8_lossy(&bytes).contains(text))
 }
 
-async fn until(condition: impl AsyncFn() -> bool) {
+pub(super) async fn until(condition: impl AsyncFn() -> bool) {
     let mut ticks = tokio::time::interval(Duration::from_millis(20));
     let wait = async {
         while !condition().await {

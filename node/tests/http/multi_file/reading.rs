@@ -3,7 +3,7 @@
 use super::*;
 use crate::http::mcp;
 
-fn local(url: &Value) -> String {
+pub(super) fn local(url: &Value) -> String {
     let url = url.as_str().unwrap();
     format!("/{}", url.splitn(4, '/').last().unwrap())
 }
@@ -79,9 +79,16 @@ async fn a_continuation_stays_on_its_rows_or_is_gone() {
         for path in &continuations {
             assert_eq!(ok(&get(&node, path).await)["rows"][0]["Datum"], "2025-02-15");
         }
+
+        let keeps_state = change["add"].is_array();
         ledger.change(change).await;
-        for path in &continuations {
-            assert_eq!(get(&node, path).await.status, StatusCode::GONE, "{path}");
+        let [named, unnamed] = &continuations;
+        assert_eq!(get(&node, unnamed).await.status, StatusCode::GONE);
+        let answer = get(&node, named).await;
+        if keeps_state {
+            assert_eq!(ok(&answer)["total"], first["total"]);
+        } else {
+            assert_eq!(answer.status, StatusCode::GONE, "{named}");
         }
     }
 }

@@ -9,6 +9,7 @@ use dela_core::publish::{HINT_CLOCK, HINT_DISK, in_language};
 use dela_http::error::{ApiError, Cause, Kind, ParameterFault, Situation};
 use dela_http::paths::is_admin_path;
 use dela_http::request::shown;
+use dela_http::tables::urls::latest_version;
 use dela_http::url;
 use dela_protocol::id::AgencyId;
 use dela_protocol::time::Timestamp;
@@ -16,7 +17,7 @@ use maud::{Markup, html};
 
 use crate::components::layout::{search_form, sentence};
 use crate::i18n::errors::{self as msg, ErrorText};
-use crate::i18n::general;
+use crate::i18n::{general, quote};
 
 /// An error, with the request that caused it.
 #[derive(Debug, Clone)]
@@ -111,6 +112,7 @@ impl Failure {
         let general = msg::of_kind(self.error.kind);
         match cause {
             Some(Cause::Known(situation)) => msg::of_situation(*situation),
+            Some(Cause::CitationEnded(end)) => msg::of_ended_citation(*end),
             Some(Cause::Parameter { .. }) if self.can_repeat => msg::PARAMETER,
             Some(Cause::Table(_)) if self.error.kind == Kind::NotFound => {
                 msg::of_situation(Situation::NoTable)
@@ -162,7 +164,7 @@ impl Failure {
                         p { (sentence(&in_language(message, self.language))) }
                     }
                 },
-                Cause::Known(_) | Cause::Field { .. } => {},
+                Cause::Known(_) | Cause::Field { .. } | Cause::CitationEnded(_) => {},
             }
         }
     }
@@ -213,6 +215,10 @@ impl Failure {
             _ if !self.can_repeat => {}
             Some(Cause::Parameter { name, .. }) => {
                 links.push((here_without(Some(name)), msg::WITHOUT_OPTION));
+            }
+            Some(cause) if cause.is_ended_state() => {
+                let latest = latest_version(&here, self.uri.query().unwrap_or_default());
+                links.extend(latest.map(|latest| (to(&latest), quote::SEE_LATEST)));
             }
             _ if is_temporary => links.push((here_without(None), msg::TRY_AGAIN)),
             _ => {}

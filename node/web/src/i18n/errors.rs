@@ -76,6 +76,21 @@ pub(crate) const fn of_situation(situation: Situation) -> ErrorText {
     }
 }
 
+/// Returns the text for a citation that has ended.
+pub(crate) const fn of_ended_citation(end: dela_core::tables::CitationEnd) -> ErrorText {
+    ErrorText {
+        title: words(
+            "De citerade siffrorna finns inte kvar",
+            "The cited figure is no longer available",
+        ),
+        explanation: end.explanation(),
+        next_step: words(
+            "Samma urval ur dagens data kan ge andra siffror än de citerade.",
+            "The same selection from today's data may give other numbers than the cited ones.",
+        ),
+    }
+}
+
 const NO_PAGE: Words = words("Sidan finns inte", "Page not found");
 const BAD_ADDRESS: Words = words("Något i adressen är fel", "There is a problem with the address");
 const NOT_NOW: Words =

@@ -7,13 +7,24 @@ pub(crate) const OR_EMBED: Words = words("eller bädda in", "or embed");
 pub(crate) const LATEST: Words =
     words("Inbäddningskod som visar senaste data", "Embed code that shows the latest data");
 pub(crate) const FIXED: Words = words(
-    "Inbäddningskod som alltid visar den här utgåvan",
-    "Embed code that always shows this edition",
+    "Inbäddningskod som visar data som de är nu",
+    "Embed code that shows the data as it is now",
 );
 pub(crate) const FIXED_HINT: Words = words(
-    "Äldre utgåvor sparas en begränsad tid. Spara också bilden.",
-    "Older editions are kept for a limited time. Save the picture too.",
+    "Länken visar samma siffror även när nya data har kommit. Den slutar gälla om utgivaren tar bort \
+     eller maskerar data, rättar kolumnerna, eller ersätter en fil så många gånger att den citerade \
+     utgåvan inte sparas längre. Spara därför också siffrorna.",
+    "The link shows the same figure after new data has arrived. It ends if the publisher removes or \
+     masks data, corrects the columns, or replaces a file so often that the cited edition is no longer \
+     kept. Save the figure too.",
 );
+pub(crate) const NOT_CITABLE: Words = words(
+    "Tabellen saknar filer just nu, så det finns ingen länk som alltid visar samma siffror.",
+    "The table lacks files right now, so there is no link that always shows the same figure.",
+);
+pub(crate) const CITED: Words =
+    words("Här visas data som de var den", "This shows the data as it was on");
+pub(crate) const SEE_LATEST: Words = words("Visa dagens siffror", "Show today's figure");
 pub(crate) const COMBINED_HINT: Words = words(
     "Tabellen ändras när någon utgivare publicerar. Bilden är daterad.",
     "The table changes whenever a publisher updates it. The picture is dated.",

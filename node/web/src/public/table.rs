@@ -20,7 +20,9 @@ pub(crate) mod totals;
 
 use core::ops::Range;
 
-use dela_core::tables::{OpenTable, TableError};
+use dela_catalogue::calendar::Day;
+use dela_core::tables::{OpenTable, Origin, TableError};
+use dela_http::request::table::EDITION;
 use dela_protocol::api::DatasetView;
 use dela_tables::{Field, Kind, QueryError, Refusal, Role};
 use maud::{Markup, html};
@@ -36,7 +38,7 @@ use crate::components::layout::{Frame, sentence};
 use crate::components::text::shorten;
 use crate::i18n::language::{Language, Localised as _};
 use crate::i18n::reading::{LEFT_OUT, ONE_LEFT_OUT};
-use crate::i18n::{files as msg, general, groups};
+use crate::i18n::{files as msg, general, groups, quote};
 
 /// The most columns that are shown. Downloads have all of them.
 pub(crate) const COLUMNS_SHOWN: usize = 60;
@@ -107,6 +109,7 @@ pub(crate) fn page(
                 (file)
                 @if let Some(table) = outline.title().filter(|table| *table != title) { " – " (table) }
             }
+            (cited_notice(frame, sheet))
             (files)
             (above_table(frame, view, file, sheet.question.index()))
             (body(frame, sheet, contents))
@@ -119,6 +122,22 @@ pub(crate) fn page(
         }
     };
     contents.picture.previewed(frame, sheet).around(&format!("{file} – {title}"), &html! {}, &main)
+}
+
+/// Says that a page shows a cited or an earlier state, and links to today's figure.
+fn cited_notice(frame: &Frame, sheet: &TableView) -> Markup {
+    let issued_at = match sheet.table.origin() {
+        Origin::MultiFile(merged) if merged.description().is_earlier() => {
+            Some(merged.description().issued_at)
+        }
+        _ => sheet.question.citation().and(sheet.table.cite(None)).map(|(_, it)| it.citation.at),
+    };
+    html! { @if let Some(issued_at) = issued_at {
+        p #cited role="note" {
+            (frame.text(quote::CITED)) " " (Day::of(issued_at).long(frame.language)) ". "
+            a href=(sheet.link(frame, |name, _| name != EDITION, None)) { (frame.text(quote::SEE_LATEST)) }
+        }
+    } }
 }
 
 /// Shows the result of a table, with its actions between the figures and the rows.

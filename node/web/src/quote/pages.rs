@@ -1,8 +1,9 @@
 //! The embedded figure, and the page with its embed codes, downloads and citation.
 
 use dela_catalogue::language::Words;
-use dela_http::error::{ApiError, Kind};
+use dela_http::error::{ApiError, Cause, Kind};
 use dela_http::request::table::EDITION;
+use dela_http::tables::urls::latest_version;
 use maud::{DOCTYPE, Markup, html};
 
 use super::Quoted;
@@ -50,35 +51,57 @@ pub(super) fn embed(quoted: &Quoted) -> Result<Markup, ApiError> {
 
 /// Returns the page that takes the place of an embed without a figure.
 pub(super) fn missing(request: &PageRequest, error: &ApiError, has_table: bool) -> Markup {
-    let is_fixed = request.table_request().is_ok_and(|it| matches!(it.edition(), Ok(Some(_))));
+    let language = request.language;
+    let is_fixed = request.table_request().is_ok_and(|it| it.is_fixed());
     let message = match error.kind {
         _ if error.status().is_server_error() => msg::UNAVAILABLE,
         Kind::Gone | Kind::NotFound if is_fixed && !has_table => msg::GONE,
         _ => msg::NOT_SHOWN,
     };
+
     let page = request.here.split("/embed").next().unwrap_or("/");
-    let main =
-        html! { p { a href=(page) target="_blank" { (msg::EXPLORE.text(request.language)) } } };
-    document(request.language, message.text(request.language), &main)
+    let cause = error.cause.as_deref().filter(|cause| cause.is_ended_state());
+    let latest = cause.and_then(|_| latest_version(&format!("{page}/table"), &request.query));
+    let main = html! {
+        @if let Some(Cause::CitationEnded(end)) = cause { p { (end.explanation().text(language)) } }
+        @if let Some(latest) = latest {
+            p { a href=(latest) target="_blank" { (msg::SEE_LATEST.text(language)) } }
+        } @else {
+            p { a href=(page) target="_blank" { (msg::EXPLORE.text(language)) } }
+        }
+    };
+    document(language, message.text(language), &main)
 }
 
 pub(super) fn quote(quoted: &Quoted) -> Result<Markup, ApiError> {
     let Quoted { frame, sheet, source, picture } = quoted;
     let title = format!("{} {}", frame.text(msg::QUOTE), frame.text(msg::OR_EMBED));
-    let latest = quoted.link("embed", EDITION);
+    let cited = |form| picture.cited_link(frame, sheet, form);
+    let hint = match cited("table") {
+        Some(_) => msg::FIXED_HINT,
+        None if sheet.combined().is_some() => msg::COMBINED_HINT,
+        None => msg::NOT_CITABLE,
+    };
+
+    // A dataset's rows can be cited without a chart.
+    let has_figure = !picture.figures.is_empty() || sheet.combined().is_some();
     let main = html! {
         div.wide.narrow.sheet.quote {
             p.by { a href=(quoted.page()) { (source.heading) } }
             h1 { (title) }
-            (quoted.code("latest", msg::LATEST, &latest)?)
-            @if let Some(hash) = source.edition { (quoted.code("fixed", msg::FIXED, &format!("{latest}&{EDITION}={hash}"))?) }
-            p.quiet.rests { (frame.text(if source.edition.is_some() { msg::FIXED_HINT } else { msg::COMBINED_HINT })) }
-            div.toolbar { @for (form, name) in [("chart.png", msg::PNG), ("chart.svg", msg::SVG), ("chart.csv", msg::CSV)] {
-                a href=(quoted.link(form, "")) download rel="nofollow" { (frame.text(name)) }
-            } }
-            section.preview { h2 { (source.heading) } (quoted.shown(None)?) p.credit { (source.credit) } }
+            @if has_figure {
+                (quoted.code("latest", msg::LATEST, &quoted.link("embed", EDITION))?)
+                @if let Some(fixed) = cited("embed") { (quoted.code("fixed", msg::FIXED, &fixed)?) }
+                div.toolbar { @for (form, name) in [("chart.png", msg::PNG), ("chart.svg", msg::SVG), ("chart.csv", msg::CSV)] {
+                    a href=(cited(form).unwrap_or_else(|| quoted.link(form, ""))) download rel="nofollow" { (frame.text(name)) }
+                } }
+                section.preview { h2 { (source.heading) } (quoted.shown(None)?) p.credit { (source.credit) } }
+            } @else {
+                @for warning in &source.warnings { p.warning.rests role="note" { (warning) } }
+            }
             h2 { (frame.text(msg::CITATION)) }
             p #citation { (source.citation) }
+            p.quiet.rests { (frame.text(hint)) }
             (quoted.copy_button(&source.citation, COPY_CITATION))
             p { a href=(frame.path(&format!("/feeds/editions/{}.atom", source.id))) { (frame.text(msg::FEED)) } }
             (quoted.report())
@@ -147,7 +170,7 @@ impl Quoted {
                 input type="hidden" name="lang" value=(frame.language.tag());
                 input type="hidden" name="title" value=(title);
                 input type="hidden" name="text" value=[frame.absolute(&self.page())];
-                @if source.edition.is_some() {
+                @if self.sheet.combined().is_none() {
                     input type="hidden" name="about" value=(source.id);
                 } @else { div {
                     label for="about" { (frame.text(msg::WHOSE)) }

@@ -15,9 +15,9 @@ use dela_core::query::DatasetName;
 use dela_core::tables::Origin;
 use dela_http::app::App;
 use dela_http::error::ApiError;
-use dela_http::tables::{citation, table_citation};
+use dela_http::tables::citation_text;
 use dela_os::clock::now;
-use dela_protocol::id::{EntityId, FileId};
+use dela_protocol::id::EntityId;
 
 use crate::components::layout::Frame;
 use crate::i18n::{general, links, quote as msg};
@@ -38,19 +38,21 @@ pub(super) struct Source {
     /// The lines that identify the data exactly.
     pub(super) identity: Vec<String>,
     pub(super) citation: String,
-    /// `None` for a combined or multi-file table, whose earlier states are not kept.
-    pub(super) edition: Option<FileId>,
+    /// The URL in the citation.
+    link: String,
     /// A dataset of each publisher, for reports of errors.
     pub(super) datasets: BTreeMap<String, EntityId>,
 }
 
 impl Source {
-    /// Reads the disk. `cautions` are the warnings about the cells that the figure used.
+    /// Reads the disk. `cautions` are the warnings about the cells that the figure used, and `cited`
+    /// is the lasting link to it, if there is one.
     pub(super) fn new(
         app: &App,
         frame: &Frame,
         sheet: &TableView,
         cautions: Vec<String>,
+        cited: Option<String>,
     ) -> Result<Self, ApiError> {
         let (language, outline, mut source) =
             (frame.language, sheet.table.outline(), Self::default());
@@ -62,6 +64,8 @@ impl Source {
         }
         let publishers = names(frame, &source.datasets.keys().map(String::as_str).collect());
         let page = sheet.quote_path().and_then(|it| frame.absolute(it)).unwrap_or_default();
+        let link = cited.unwrap_or_else(|| sheet.link(frame, |_, _| true, None));
+        source.link = frame.absolute(&link).unwrap_or(link);
         let mut warnings = Vec::new();
         let (dated, terms): (_, Vec<_>) = match sheet.table.origin() {
             Origin::Edition(shared, index) => {
@@ -130,9 +134,8 @@ impl Source {
             .title()
             .filter(|it| *it != title && (edition.tables.len() > 1 || *it != outline.source()));
         self.heading = table.map_or_else(|| title.clone(), |it| format!("{title}: {}", cut(it)));
-        (self.id, self.edition) = (view.summary.id.to_string(), Some(edition.file));
-        self.citation =
-            citation(&frame.absolute("/").unwrap_or_default(), &view, file, edition, language);
+        self.id = view.summary.id.to_string();
+        self.citation = citation_text(&view, &file.name, edition.issued_at, &self.link, language);
         self.identity.push(format!(
             "{} {}. BLAKE3 {}",
             frame.text(msg::FILE),
@@ -160,7 +163,7 @@ impl Source {
             self.heading = format!("{}: {}", self.heading, cut(&table.name));
         }
         self.citation =
-            table_citation(&frame.absolute("/").unwrap_or_default(), &view, table, frame.language);
+            citation_text(&view, &table.name, table.issued_at, &self.link, frame.language);
         self.identity.push(format!("{} Version {}", files::count(frame, table), merged.version));
         Ok(credit(frame, &view, publishers, table.issued_at))
     }

@@ -1,4 +1,4 @@
-//! The plan of a multi-file table: the newest editions of its files, and the columns that they have.
+//! The plan of a multi-file table: an edition of each of its files, and the columns that they have.
 //!
 //! Invariant: a part's key depends only on its own file, and on the names and types of its own
 //! columns. A new month therefore leaves the other parts as they are.
@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use dela_files::Instructions;
-use dela_protocol::edition::{Edition, TableOutline};
+use dela_protocol::edition::{DataFile, Edition, TableOutline};
 use dela_protocol::file_grouping::FileGrouping;
 use dela_protocol::id::{Digest, EntityId};
 use dela_protocol::removal::name_hash;
@@ -21,17 +21,30 @@ use crate::combined::{FORMAT, hash_of};
 use crate::files::availability::servable_editions;
 use crate::files::cache::DatasetRef;
 use crate::files::tables::instructions;
+use crate::query::citation::{CitedPart, StateHash};
 use crate::query::file_groups::{FileGroups, MultiFileTable, TOGETHER};
 use crate::query::similar_files::lasting_words;
 use crate::query::specifications::{DatasetKey, Specification};
 use crate::query::{Index, IndexError};
 use crate::sandbox::conform::Task;
 
+/// Finds a table among the present files of its dataset.
+type Finder<'a> = &'a dyn Fn(&FileGroups<'_>) -> Option<MultiFileTable>;
+
+/// Returns the columns of exactly this state of a table, unless one of its editions is gone.
+pub(in crate::combined) fn own_columns(
+    index: &Index,
+    table: &MultiFileTable,
+) -> Result<Option<Arc<OwnColumns>>, IndexError> {
+    let plan = make(index, table.named.dataset, &|groups| groups.same_state(table))?;
+    Ok(plan.and_then(|plan| plan.own_columns))
+}
+
 /// Does the work of [`Plan::update`].
 pub(super) fn update(
     index: &Index,
     dataset: EntityId,
-    name: Digest,
+    find: Finder<'_>,
     old: Option<&(Arc<Plan>, Revision)>,
     now: Revision,
 ) -> Result<Option<(Arc<Plan>, Revision)>, IndexError> {
@@ -47,10 +60,10 @@ pub(super) fn update(
             return Ok(Some((Arc::clone(plan), now)));
         }
     }
-    Ok(make(index, dataset, name)?.map(|plan| (Arc::new(plan), now)))
+    Ok(make(index, dataset, find)?.map(|plan| (Arc::new(plan), now)))
 }
 
-fn make(index: &Index, dataset: EntityId, name: Digest) -> Result<Option<Plan>, IndexError> {
+fn make(index: &Index, dataset: EntityId, find: Finder<'_>) -> Result<Option<Plan>, IndexError> {
     let Some(agency) = index.reader().agency_of(&dataset) else { return Ok(None) };
     let named = DatasetRef { agency, dataset };
     let Some(mut participant) = index.participant(DatasetKey { agency, dataset })? else {
@@ -58,16 +71,24 @@ fn make(index: &Index, dataset: EntityId, name: Digest) -> Result<Option<Plan>, 
     };
     let files = servable_editions(index, named).ok_or(IndexError::Incomplete(agency))?;
     let groups = index.groups_among(participant.named, &files)?;
-    let Some(table) = find(&groups, name) else { return Ok(None) };
+    let Some(table) = find(&groups) else { return Ok(None) };
 
     let mut editions = Vec::new();
-    for file in files.iter().filter(|file| table.has(&file.name)) {
-        let Some(edition) = file.newest() else { continue };
-        editions.push((&file.name, edition, instructions(index, named, &file.name, edition)?));
+    let mut tables = Vec::new();
+    for file in &files {
+        let Some(edition) = table.edition_of(file) else { continue };
+        let how = instructions(index, named, &file.name, edition)?;
+        tables.push(signed_tables(file, edition, &how));
+        editions.push((&file.name, edition, how));
     }
-    let tables: Vec<_> =
-        editions.iter().map(|(_, edition, how)| signed_tables(edition, how)).collect();
     let layout = Layout::of(&tables, &table.renamed);
+
+    let snapshots = table.calendar.as_ref().filter(|calendar| calendar.has_snapshots);
+    let cited = editions.iter().zip(&layout.files).map(|((name, edition, how), sheets)| {
+        let period = snapshots.and_then(|calendar| Some(calendar.part(name)?.period));
+        CitedPart { name, edition: edition.file, instructions: how, sheets, period }
+    });
+    let state_hash = StateHash::of_parts(&cited.collect::<Vec<_>>());
 
     let planned = editions.iter().zip(&layout.files);
     let planned = planned
@@ -78,27 +99,28 @@ fn make(index: &Index, dataset: EntityId, name: Digest) -> Result<Option<Plan>, 
 
     // Only a link that is named like the parts may have rows that the table lacks.
     let words: Vec<_> = table.files.iter().map(|name| lasting_words(name)).collect();
-    let is_lacking =
-        |link: &&String| groups.file(link).is_none() && words.contains(&lasting_words(link));
+    let is_lacking = |link: &&String| {
+        !table.is_earlier() && groups.file(link).is_none() && words.contains(&lasting_words(link))
+    };
     participant.links = participant.links.iter().filter(is_lacking).cloned().collect();
 
     let specification = Specification::of_files(&table, &participant.agency_name, &layout);
     let mut plan = Plan::of(Arc::new(specification), vec![(participant, Arc::new(Ok(planned)))]);
     plan.file_records.insert(FileGrouping::entity(&agency, &dataset), dataset);
     plan.file_records.insert(TableDetails::entity(&agency, &dataset), dataset);
-    plan.own_columns = Some(Arc::new(OwnColumns { table, layout }));
+    plan.own_columns = Some(Arc::new(OwnColumns { table, layout, state_hash }));
     Ok(Some(plan))
 }
 
 /// Finds a table by the hash of its name.
-fn find(groups: &FileGroups<'_>, hash: Digest) -> Option<MultiFileTable> {
+pub(super) fn find(groups: &FileGroups<'_>, hash: Digest) -> Option<MultiFileTable> {
     let stated = groups.grouping().tables.iter().map(|table| table.name.clone());
     let together = groups.files().iter().map(|file| format!("{TOGETHER}{}", file.name));
     let mut names = stated.chain(together).chain([TOGETHER.to_owned()]);
     groups.table(&names.find(|name| name_hash(name) == hash)?)
 }
 
-fn signed_tables(edition: &Edition, how: &Instructions) -> Vec<SignedTable> {
+fn signed_tables(file: &DataFile, edition: &Edition, how: &Instructions) -> Vec<SignedTable> {
     let mut schemas =
         if let Instructions::Signed(schemas) = how { schemas.clone() } else { Vec::new() };
     // Release 0.1.0 signed only outlines.
@@ -109,7 +131,11 @@ fn signed_tables(edition: &Edition, how: &Instructions) -> Vec<SignedTable> {
             None => schemas.push(schema_of(outline)),
         }
     }
-    let rows = edition.tables.iter().map(|table| table.rows).chain(core::iter::repeat(0));
+
+    // Only the newest edition has signed its numbers of rows. They only weigh one type against another.
+    let newest = file.newest().unwrap_or(edition);
+    let scaled = |rows: u64| rows.saturating_mul(edition.bytes) / newest.bytes.max(1);
+    let rows = newest.tables.iter().map(|table| scaled(table.rows)).chain(core::iter::repeat(0));
     schemas.into_iter().zip(rows).map(|(schema, rows)| SignedTable::new(schema, rows)).collect()
 }
 

@@ -29,6 +29,11 @@ struct ResultHead<'a> {
     /// The URL of the next page, which may be relative. It stays on the same rows, or gives 410.
     #[schema(required)]
     next: Option<&'a str>,
+    /// The URL that gives this result again after the table has changed, which may be relative. A
+    /// removal, a new mask, a corrected schema or an expired edition ends it with status 410. It is
+    /// absent for a combined table, and while the node lacks files of the table.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    citation_url: Option<&'a str>,
     /// The columns, in order.
     columns: Vec<ResultColumn<'a>>,
     /// Whether the schema is `inferred`, `declared` by the file or `confirmed` by its publisher.
@@ -268,12 +273,19 @@ fn fields_of(object: &str) -> &str {
     object.strip_prefix('{').and_then(|fields| fields.strip_suffix('}')).unwrap_or(object)
 }
 
+/// The URLs in a page.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Links<'a> {
+    pub(super) next: Option<&'a str>,
+    pub(super) citation: Option<&'a str>,
+}
+
 /// Returns the body for the result of `request`. It reads the disk.
 pub(super) fn body(
     table: &OpenTable,
     request: &Request,
     answer: Answer,
-    next: Option<&str>,
+    links: Links<'_>,
     RowOptions { is_typed, is_short, .. }: RowOptions,
 ) -> ApiResult<Vec<u8>> {
     let warnings = answer.warnings().into_iter().map(ResultWarning::from);
@@ -287,7 +299,8 @@ pub(super) fn body(
     });
     let head = to_json(&ResultHead {
         total: cursor.total(),
-        next,
+        next: links.next,
+        citation_url: links.citation,
         columns: columns.collect(),
         schema_status: table.outline().status(),
         warnings: warnings.collect(),

@@ -12,7 +12,7 @@ pub(crate) struct TableParameters {
     /// The index of the table in the file (the sheet of a workbook), starting at 0
     #[param(rename = "_table", required = false)]
     table: u64,
-    /// The BLAKE3 hash of an older edition to query
+    /// The BLAKE3 hash of an older edition to query, or the time and hash from a `citation_url`
     #[param(rename = "_edition", required = false)]
     edition: String,
 }

@@ -26,7 +26,8 @@ use crate::response::openapi::BYTES;
 use crate::response::set_header;
 use crate::tables::combined_path;
 use crate::tables::response::{
-    BASIS, TOTAL, WARNINGS, basis_counts, edition_headers, pinned_query, rows_max, warning_codes,
+    BASIS, TOTAL, WARNINGS, basis_counts, cited_query, edition_headers, pinned_query, rows_max,
+    warning_codes,
 };
 
 /// Responds with a download, or else with a page of JSON.
@@ -117,13 +118,18 @@ async fn respond_with_page(
     let tag = entity_tag(&table, &parts, "");
     let key = tag.as_ref().filter(|_| request.is_grouped());
     let key = key.map(|tag| Version::of("groups").with(tag).with(paging.url(0)).entity_tag());
+    let cited = cited_query(&table, parts.uri.query().unwrap_or_default());
+    let cited = cited.map(|query| format!("{}?{query}", parts.uri.path()));
     let page = blocking_query(move || {
         let answer = table.answer(&request, &conditions)?;
         let summary = Summary::of(&answer);
         // A body with the rows of several datasets is the same on every node, so it has no absolute URL.
-        let link = if table.dataset().is_some() { Paging::url } else { Paging::path };
+        let is_absolute = table.dataset().is_some();
+        let link = if is_absolute { Paging::url } else { Paging::path };
         let next = summary.next_after.map(|after| link(&paging, after));
-        let body = page::body(&table, &request, answer, next.as_deref(), options)?;
+        let citation = cited.map(|path| if is_absolute { paging.here.of(&path) } else { path });
+        let links = page::Links { next: next.as_deref(), citation: citation.as_deref() };
+        let body = page::body(&table, &request, answer, links, options)?;
         let response = ([(CONTENT_TYPE, "application/json")], body).into_response();
         Ok::<_, ApiError>(summary.add_to(response, &paging))
     });

@@ -22,13 +22,19 @@ pub(crate) fn folded(class: &str, name: &str, is_open: bool, content: &Markup) -
     html! { details class=(class) name="actions" open[is_open] { summary { (name) } (content) } }
 }
 
-/// Returns the URL of the page with an offered chart. Its fixed values become ordinary filters.
-fn offer_link(frame: &Frame, sheet: &TableView, chart: &Chart) -> String {
-    let mut added = options::parameters(chart);
+/// Returns the parameters that choose a chart. Its fixed values become ordinary filters.
+fn chart_parameters(sheet: &TableView, chart: &Chart) -> Vec<(String, String)> {
+    let mut parameters = options::parameters(chart);
     for (key, value) in chart.spec().only {
         let field = sheet.table.field(&key).filter(|field| field.distinct() > 1);
-        added.extend(field.map(|field| (filters::equal_to(field), value)));
+        parameters.extend(field.map(|field| (filters::equal_to(field), value)));
     }
+    parameters
+}
+
+/// Returns the URL of the page with an offered chart.
+fn offer_link(frame: &Frame, sheet: &TableView, chart: &Chart) -> String {
+    let added = chart_parameters(sheet, chart);
     let is_kept = |name: &str, _: &str| {
         name != VIEW && !is_sort(name) && added.iter().all(|(own, _)| own != name)
     };
@@ -55,6 +61,40 @@ impl Picture {
             |name, _| name != VIEW && name != without,
             added,
         ))
+    }
+
+    /// Returns the URL that cites the result with its first figure, in a form such as `table` or `embed`.
+    pub(crate) fn cited_link(
+        &self,
+        frame: &Frame,
+        sheet: &TableView,
+        form: &str,
+    ) -> Option<String> {
+        let view = self.figures.first().map(Figure::view);
+        let mut added = Vec::new();
+        // A page shows its rows too, unless the reader has chosen a view.
+        if form != "table" || sheet.chart.view().is_some() {
+            added.extend(
+                view.or(sheet.chart.view()).map(|it| (VIEW.to_owned(), it.word().to_owned())),
+            );
+        }
+        if view == Some(View::Map) {
+            added.extend(self.state.parameter().map(|place| (map::PARAMETER.to_owned(), place)));
+        } else if let Some(chart) = &self.chart
+            && sheet.chart.wish() == Wish::default()
+        {
+            // The publisher may choose another default chart later.
+            added.extend(chart_parameters(sheet, chart));
+        }
+        sheet.cited_link(form, frame, &added)
+    }
+
+    /// Returns the URL of the page on which the result is cited, and its figure is embedded.
+    fn quote_page(&self, frame: &Frame, sheet: &TableView) -> Option<String> {
+        self.link(frame, sheet, "quote", "").or_else(|| {
+            let path = format!("/dataset/{}/quote", sheet.table.dataset()?);
+            Some(sheet.link_to(&path, frame, |_, _| true, None))
+        })
     }
 
     /// Returns a frame whose link preview is its first figure.
@@ -123,7 +163,7 @@ impl Picture {
         html! {
             div.toolbar {
                 @if let Some(picker) = &self.picker { (picker.form(frame, sheet)) }
-                @if let Some(link) = self.link(frame, sheet, "quote", "") { (quote_link(frame, &link)) }
+                @if let Some(link) = self.quote_page(frame, sheet) { (quote_link(frame, &link)) }
                 (others)
             }
         }

@@ -78,7 +78,7 @@ impl Downloads<'_> {
             let path = self.sheet.download(format, self.options, Extent::Whole);
             frame.absolute(&path).unwrap_or(path)
         };
-        let is_fixed = self.sheet.question.edition().is_ok_and(|edition| edition.is_some());
+        let is_fixed = self.sheet.question.is_fixed();
         html! {
             details #live {
                 summary { (frame.text(msg::LIVE)) }

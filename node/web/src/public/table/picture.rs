@@ -229,6 +229,16 @@ impl Picture {
             self.chart.take_if(|chart| chart.measure.is_none());
         }
         let is_open = wish == Wish::default();
+        // A citation spells out the default chart, which has its title while it is still the default.
+        if !is_open
+            && sheet.question.citation().is_some()
+            && table.schema().chart_title.is_some()
+            && let Some(chart) = &mut self.chart
+            && let Some(default) = table.chart(rows, &Wish::default())?
+            && default.series == chart.series
+        {
+            chart.title = default.title;
+        }
         if is_affordable && !(is_open && *choice == ChartChoice::None) {
             self.follow_sort(sheet, &listing.request, rows)?;
         }

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use dela_core::combined::CombinedTable;
 use dela_core::tables::{Conditions, OpenTable};
 use dela_http::error::ApiResult;
-use dela_http::request::table::{COMPLETE, STRICT, TableRequest};
+use dela_http::request::table::{COMPLETE, EDITION, STRICT, TableRequest};
 use dela_http::tables::urls::{Extent, download};
 use dela_http::url;
 use dela_tables::specification::columns;
@@ -321,6 +321,27 @@ impl TableView {
         pairs.extend(identity.iter().map(|(name, value)| (name.as_str(), value.as_str())));
         let (page, rest) = (url::with_query(path, pairs), url::query(kept.chain(added)));
         if rest.is_empty() { page } else { format!("{page}&{rest}") }
+    }
+
+    /// Returns the URL that cites the result, at a page of its dataset such as `table` or `embed`. The
+    /// parameters in `added` replace the page's own.
+    pub(super) fn cited_link(
+        &self,
+        page: &str,
+        frame: &Frame,
+        added: &[(String, String)],
+    ) -> Option<String> {
+        let is_kept = |name: &str| name != EDITION && added.iter().all(|(own, _)| own != name);
+        let own = self.non_empty_pairs().chain(self.chart.pairs());
+        let mut query: Vec<_> = own.filter(|(name, _)| is_kept(name)).collect();
+        query.extend(added.iter().map(|(name, value)| (name.as_str(), value.as_str())));
+        let (dataset, cited) = self.table.cite(query.iter().copied())?;
+
+        let mut identity = Vec::from(cited.parameters());
+        identity.extend(self.identity().into_iter().filter(|(name, _)| name != "_file"));
+        let identity = identity.iter().map(|(name, value)| (name.as_str(), value.as_str()));
+        let pairs = [("lang", frame.language.tag())].into_iter().chain(identity).chain(query);
+        Some(url::with_query(&format!("/dataset/{dataset}/{page}"), pairs))
     }
 
     /// Returns the hidden fields by which a form comes back to this table, and passes on `more`.

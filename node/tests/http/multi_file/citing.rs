@@ -1,0 +1,296 @@
+//! Citations: what they outlast, what ends them, and what they may cost.
+
+use super::building::{is_stored, restart, until, work};
+use super::reading::local;
+use super::*;
+use crate::http::mcp;
+use crate::http::requests::{get_with, page};
+
+const TAXI: &str = "Leverant%C3%B6r=Taxi+AB&Belopp__sum";
+
+/// A link with the rows that it gave.
+struct Cited {
+    path: String,
+    rows: Value,
+}
+
+impl Cited {
+    async fn new(dataset: Dataset<'_>, query: &str) -> Self {
+        let mut result = dataset.rows(query).await;
+        Self { path: local(&result["citation_url"]), rows: result["rows"].take() }
+    }
+
+    /// Returns the result.
+    async fn assert_lasts(&self, node: &Node) -> Value {
+        let result = ok(&get(node, &self.path).await);
+        assert_eq!(result["rows"], self.rows, "{}", self.path);
+        result
+    }
+
+    async fn assert_ended(&self, node: &Node, cause: &str) {
+        let answer = get(node, &self.path).await;
+        assert_eq!(answer.status, StatusCode::GONE, "{}", answer.text());
+        assert_has(&answer.text(), &[cause]);
+
+        let link = answer.header("link");
+        assert_has(link, &["rel=\"latest-version\""]);
+        assert!(!link.contains("_edition"), "{link}");
+    }
+}
+
+fn corrected(number: u32) -> String {
+    month(number).replace(",25\n", ",75\n")
+}
+
+#[tokio::test]
+async fn a_citation_outlasts_new_corrected_and_renamed_months() {
+    let mut node = empty_node();
+    let ledger = Dataset::year(&node, 2).await;
+    let cited = Cited::new(ledger, TAXI).await;
+    assert_eq!(cited.rows, json!([{ "Belopp__sum": 403.5 }]));
+
+    ledger.add("03.csv", month(3).replace("Konto", "Slag")).await;
+    ledger.change(json!({ "rename": { "Slag": "Konto" } })).await;
+    cited.assert_lasts(&node).await;
+    let later = Cited::new(ledger, TAXI).await;
+
+    ledger.put("01.csv", corrected(1)).await;
+    ledger.put("feb.csv&replaces=02.csv", corrected(2)).await;
+    assert_eq!(ledger.rows(TAXI).await["rows"][0]["Belopp__sum"], 607.75);
+    later.assert_lasts(&node).await;
+    let again = cited.assert_lasts(&node).await;
+    assert_eq!(local(&again["citation_url"]), cited.path);
+    assert!(!codes(&again).contains(&"files-unconfirmed".to_owned()));
+
+    ledger.remove("03.csv").await;
+    restart(&mut node, dela_core::combined::CombinedSettings::default());
+    cited.assert_lasts(&node).await;
+}
+
+#[tokio::test]
+async fn a_citation_of_a_lone_file_outlasts_a_new_name_and_a_second_part() {
+    let node = empty_node();
+    let ledger = Dataset::with_months(&node, 1, "").await;
+    let cited = Cited::new(ledger, "").await;
+
+    ledger.put("jan.csv&replaces=01.csv", corrected(1)).await;
+    cited.assert_lasts(&node).await;
+    ledger.put("02.csv&part_of=jan.csv", month(2)).await;
+    assert_eq!(ledger.count().await, 6);
+    cited.assert_lasts(&node).await;
+
+    ledger.remove("jan.csv").await;
+    cited.assert_ended(&node, "has removed").await;
+}
+
+#[tokio::test]
+async fn a_citation_outlasts_regrouping_and_then_says_that_it_chose_the_files() {
+    let changes = [
+        (json!({ "add": ["00.csv"] }), "link names"),
+        (json!({ "separate": ["01.csv"] }), "link names"),
+        (json!({ "dissolve": true }), "has not stated"),
+    ];
+    for (change, reason) in changes {
+        let node = empty_node();
+        let ledger = Dataset::new(&node, "ledger").await;
+        if change["add"].is_array() {
+            ledger.put("00.csv", month(12)).await;
+        }
+        for number in 1..=3 {
+            ledger.add(&format!("{number:02}.csv"), month(number)).await;
+        }
+
+        let cited = Cited::new(ledger, "_file=year&Belopp__sum").await;
+        ledger.change(change).await;
+        assert_warns(&cited.assert_lasts(&node).await, "files-unconfirmed", &[reason]);
+    }
+}
+
+#[tokio::test]
+async fn a_query_on_file_names_ends_with_a_new_name_and_does_not_give_other_rows() {
+    let node = empty_node();
+    let ledger = Dataset::year(&node, 2).await;
+    let cited = Cited::new(ledger, "source_file=02.csv&Belopp__sum").await;
+    ledger.add("03.csv", month(3)).await;
+    cited.assert_lasts(&node).await;
+
+    ledger.put("feb.csv&replaces=02.csv", corrected(2)).await;
+    cited.assert_ended(&node, "files have changed").await;
+}
+
+#[tokio::test]
+async fn a_removal_ends_a_citation_and_its_rows_leave_the_disk() {
+    let node = empty_node();
+    let ledger = Dataset::year(&node, 1).await;
+    ledger.add("02.csv", month(2).replace("Taxi", "Hemlig")).await;
+    let cited = Cited::new(ledger, "").await;
+    let edition = ledger.rows("_file=02.csv").await["edition"].take();
+
+    ledger.put("02.csv", month(2)).await;
+    cited.assert_lasts(&node).await;
+    assert!(is_stored(&node, "Hemlig"));
+
+    ledger.remove(&format!("02.csv&edition={}", edition.as_str().unwrap())).await;
+    cited.assert_ended(&node, "has removed").await;
+    until(async || !is_stored(&node, "Hemlig")).await;
+}
+
+#[tokio::test]
+async fn a_new_mask_ends_a_citation() {
+    let node = empty_node();
+    let ledger = Dataset::year(&node, 2).await;
+    let all = [Cited::new(ledger, "").await, Cited::new(ledger, "_file=01.csv").await];
+
+    let rules =
+        json!({ "rules": [{ "action": "drop-rows", "filter": { "Leverantör": "Taxi AB" } }] });
+    let path = ledger.path("/redaction?name=year");
+    ok(&write(&node, "PATCH", &path, "application/json", &rules.to_string()).await);
+    for cited in all {
+        cited.assert_ended(&node, "has masked").await;
+    }
+}
+
+#[tokio::test]
+async fn a_corrected_type_ends_a_citation_but_a_description_does_not() {
+    let node = empty_node();
+    let ledger = Dataset::year(&node, 2).await;
+    let all = [Cited::new(ledger, TAXI).await, Cited::new(ledger, "_file=01.csv").await];
+    let set = async |field: &str, value: &str| {
+        let mut schema = ok(&ledger.get("/schema?_file=01.csv").await);
+        schema["fields"][0][field] = json!(value);
+        let path = ledger.path("/schema?_file=01.csv");
+        ok(&write(&node, "PUT", &path, "application/json", &schema.to_string()).await);
+    };
+
+    set("description", "Betalningsdag").await;
+    for cited in &all {
+        cited.assert_lasts(&node).await;
+    }
+    set("type", "string").await;
+    for cited in &all {
+        cited.assert_ended(&node, "has corrected").await;
+    }
+}
+
+#[tokio::test]
+async fn a_link_without_a_time_finds_its_state() {
+    let node = empty_node();
+    let ledger = Dataset::year(&node, 2).await;
+    let first = ledger.rows(TAXI).await;
+    let [edition, version] = ["edition", "version"].map(|field| first[field].as_str().unwrap());
+    let path =
+        ledger.path(&format!("/rows?{TAXI}&_file=year&_edition={edition}&_version={version}"));
+    let cited = Cited { path, rows: first["rows"].clone() };
+
+    ledger.add("03.csv", month(3)).await;
+    ledger.put("01.csv", corrected(1)).await;
+    cited.assert_lasts(&node).await;
+    ledger.remove("02.csv").await;
+    cited.assert_ended(&node, "no longer available").await;
+}
+
+#[tokio::test]
+async fn earlier_states_reuse_the_parts_and_only_eight_are_kept() {
+    let node = empty_node();
+    let ledger = Dataset::year(&node, 1).await;
+    let mut all = Vec::new();
+    for number in 2..=12 {
+        ledger.add(&format!("{number:02}.csv"), month(number)).await;
+        all.push(Cited::new(ledger, TAXI).await);
+    }
+
+    let (parts, merges) = work(&node);
+    let hash = all[0].path.split_once("Z-").unwrap().1[..48].to_owned();
+    for made_up in [format!("{:048}", 0), format!("{hash:.16}{:032}", 0)] {
+        let path = all[0].path.replace(&hash, &made_up);
+        assert_eq!(get(&node, &path).await.status, StatusCode::GONE);
+    }
+    assert_eq!(work(&node), (parts, merges), "a made-up hash builds nothing");
+
+    for cited in &all {
+        cited.assert_lasts(&node).await;
+        cited.assert_lasts(&node).await;
+    }
+    assert_eq!(work(&node), (parts, merges + 10));
+    assert_eq!(node.app.combiner().figures().tables, 8 + 1);
+}
+
+/// Returns the path of the URL that follows `start` in some markup.
+fn link_after(markup: &str, start: &str) -> String {
+    let rest = markup.split_once(start).unwrap().1.replace("&amp;", "&").replace("&amp;", "&");
+    let rest = &rest[rest.find("/dataset/").unwrap()..];
+    rest.split(['<', '"']).next().unwrap().split("&quot;").next().unwrap().to_owned()
+}
+
+#[tokio::test]
+async fn the_page_cites_a_chart_with_its_filters_in_every_form() {
+    let node = empty_node();
+    let ledger = Dataset::year(&node, 2).await;
+    let query = "lang=en&Datum__groupby=month&Belopp__sum&Leverant%C3%B6r=Taxi+AB";
+    let quote = page(&node, &format!("/dataset/{}/quote?{query}", ledger.id)).await;
+    assert_has(&quote, &["It ends if the publisher removes or masks data"]);
+    let [table, embed] = ["[Data set]", "id=\"fixed\""].map(|start| link_after(&quote, start));
+    let figures = embed.replace("/embed?", "/chart.csv?");
+    assert_has(&quote.replace("&amp;", "&"), &[&figures]);
+    let before = page(&node, &figures).await;
+
+    ledger.add("03.csv", month(3)).await;
+    ledger.put("01.csv", corrected(1)).await;
+    assert_eq!(page(&node, &figures).await, before);
+    for link in [&table, &embed, &embed.replace("/embed?", "/chart.svg?")] {
+        let shown = page(&node, link).await;
+        assert!(shown.contains("Taxi AB") && !shown.contains("2025-03"), "{shown}");
+    }
+    let today = link_after(&page(&node, &table).await, "id=\"cited\"");
+    assert_has(&page(&node, &today).await, &["203.25"]);
+
+    ledger.remove("02.csv").await;
+    for link in [&table, &embed] {
+        let gone = get_with(&node, link, &[("accept", "text/html")]).await;
+        assert_eq!(gone.status, StatusCode::GONE);
+        let today = link_after(&gone.text(), "has removed data that the citation used");
+        assert_has(&page(&node, &today).await, &["203.25", "Taxi AB"]);
+    }
+}
+
+#[tokio::test]
+async fn rows_without_a_chart_are_cited_on_the_page() {
+    let node = empty_node();
+    let ledger = Dataset::year(&node, 2).await;
+    let table = page(&node, &format!("/dataset/{}/table?lang=en&{TAXI}", ledger.id)).await;
+    let quote = page(&node, &link_after(&table, "id=\"quote\"")).await;
+
+    ledger.add("03.csv", month(3)).await;
+    assert_has(&page(&node, &link_after(&quote, "[Data set]")).await, &["403.5"]);
+}
+
+#[tokio::test]
+async fn a_later_page_of_a_citation_stays_on_its_state() {
+    let node = empty_node();
+    let ledger = Dataset::year(&node, 2).await;
+    let cited = Cited::new(ledger, "_limit=4").await;
+    ledger.put("feb.csv&replaces=02.csv", corrected(2)).await;
+
+    let first = ok(&get(&node, &cited.path).await);
+    let second = ok(&get(&node, &local(&first["next"])).await);
+    assert_eq!(second["rows"][0]["Belopp"], 202.25);
+}
+
+#[tokio::test]
+async fn an_assistant_gets_a_citation_with_its_query() {
+    let node = empty_node();
+    let ledger = Dataset::year(&node, 2).await;
+    let query = json!({
+        "dataset": ledger.id,
+        "filters": [{ "column": "Leverantör", "value": "Taxi AB" }],
+        "aggregates": [{ "function": "sum", "column": "Belopp" }],
+    });
+    let source = mcp::call(&node, "query_rows", query).await["untrusted_data"]["source"].take();
+    let described = mcp::call(&node, "get_dataset", json!({ "dataset": ledger.id })).await;
+    let link = |source: &Value| link_after(source["citation"].as_str().unwrap(), "[Data set]");
+
+    ledger.put("feb.csv&replaces=02.csv", corrected(2)).await;
+    assert_has(&page(&node, &format!("{}&lang=en", link(&source))).await, &["403.5"]);
+    assert_eq!(ok(&get(&node, &local(&source["api_url"])).await)["rows"][0]["Belopp__sum"], 403.5);
+    assert_has(&page(&node, &link(&described["untrusted_data"]["source"])).await, &["202.25"]);
+}
