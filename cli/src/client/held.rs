@@ -30,6 +30,18 @@ pub(crate) struct WaitingEdition {
     pub(crate) broken_rules: Vec<String>,
 }
 
+/// The editions of a dataset that do not expire.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct KeptEditions {
+    pub(crate) editions: Vec<KeptEdition>,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct KeptEdition {
+    pub(crate) name: String,
+    pub(crate) edition: FileId,
+}
+
 /// The settings of a dataset's guard. In a request, `None` keeps a setting.
 #[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct GuardChange {
@@ -89,6 +101,25 @@ impl Client {
         let mut query = vec![("name", name), ("edition", edition.as_str())];
         query.extend(flag("anyway", anyway));
         self.call(Method::POST, &["datasets", dataset, "files", "current"], &query)
+    }
+
+    /// `GET /api/v1/datasets/{id}/files/kept`: lists the editions that do not expire.
+    pub(crate) fn kept_editions(&self, dataset: &str) -> ApiResult<KeptEditions> {
+        self.call(Method::GET, &["datasets", dataset, "files", "kept"], &[])
+    }
+
+    /// `PUT` or `DELETE /api/v1/datasets/{id}/files/kept`: keeps an edition, or stops keeping it.
+    pub(crate) fn keep_edition(
+        &self,
+        dataset: &str,
+        name: &str,
+        edition: &FileId,
+        is_kept: bool,
+    ) -> ApiResult<KeptEditions> {
+        let method = if is_kept { Method::PUT } else { Method::DELETE };
+        let edition = edition.to_string();
+        let query = [("name", name), ("edition", edition.as_str())];
+        self.call(method, &["datasets", dataset, "files", "kept"], &query)
     }
 
     /// `GET` or `PATCH /api/v1/datasets/{id}/guard`: returns a dataset's guard after any change.

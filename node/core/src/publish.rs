@@ -68,10 +68,11 @@ mod statistics;
 pub mod storage;
 mod transaction;
 
-#[doc(hidden)]
 pub use community::notes::NoteError;
 pub use community::notes::NoteOutcome;
 pub use dela_dataset::GuardSettings;
+#[doc(hidden)]
+pub use dela_dataset::KEPT_EDITIONS_MAX;
 pub use descriptions::filled_in::follow_other_file;
 pub(crate) use descriptions::plan::is_marked;
 pub use descriptions::plan::{ImportScope, PublishedEntries, UploadPolicy, Withdraw, title_of};

@@ -4,6 +4,7 @@ use crate::effect::cleanup_between;
 use crate::{Context, Effect, Event, File, FileKey, FileRules, Refusal, State};
 
 mod editions;
+pub(crate) mod keeping;
 mod names;
 mod records;
 pub(crate) mod removal;
@@ -43,6 +44,7 @@ pub fn apply(state: &mut State, event: Event, context: &Context) -> Result<Vec<E
         Event::Revert(submission) => change.revert(submission)?,
         Event::Rewrite { submission, source } => change.rewrite(submission, source)?,
         Event::Approve { name } => change.approve(&name),
+        Event::Keep { name, hash, is_kept } => change.keep(&name, hash, is_kept)?,
         Event::Remove { targets, whole_file, disposal } => {
             change.remove(&targets, whole_file.as_deref(), disposal);
         }
@@ -77,6 +79,7 @@ pub fn apply(state: &mut State, event: Event, context: &Context) -> Result<Vec<E
     if change.effects.contains(&Effect::SignList) {
         change.date_new_editions(state);
     }
+    change.release_kept();
     change.forget_unneeded();
 
     let mut effects = change.effects;
@@ -94,6 +97,7 @@ const fn adds_files(event: &Event) -> bool {
             | Event::MoveHold { .. }
             | Event::Accept(_)
             | Event::Revert(_)
+            | Event::Keep { .. }
             | Event::Restore(_)
             | Event::HandOver(_)
     )

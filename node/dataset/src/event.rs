@@ -7,7 +7,9 @@ use dela_protocol::limits::FILES_PER_DATASET_MAX;
 use dela_protocol::time::Timestamp;
 use dela_tables::redaction::{Redaction, Rule};
 
-use crate::{DoubtfulFile, Hold, Interruption, OwnEdition, Removals, Target, TrashReason};
+use crate::{
+    DoubtfulFile, Hold, Interruption, KEPT_EDITIONS_MAX, OwnEdition, Removals, Target, TrashReason,
+};
 
 /// An input to [`apply`](crate::apply).
 #[derive(Debug, Clone)]
@@ -32,6 +34,8 @@ pub enum Event {
     Rewrite { submission: Submission, source: FileId },
     /// A person keeps the sharp change in a file's newest edition.
     Approve { name: String },
+    /// A person keeps a public edition from expiring, or stops keeping it.
+    Keep { name: String, hash: FileId, is_kept: bool },
     /// The redaction of a file, which need not be public, changes. New rules apply `since` then.
     ChangeRules {
         name: String,
@@ -207,6 +211,12 @@ pub enum Refusal {
     /// The dataset is full.
     #[error("a dataset can have at most {FILES_PER_DATASET_MAX} files")]
     TooManyFiles,
+    /// The file has no public edition with this hash.
+    #[error("\"{0}\" has no public edition {1}")]
+    NoEdition(String, FileId),
+    /// The file has no room for another kept edition.
+    #[error("\"{0}\" already has {KEPT_EDITIONS_MAX} kept editions, which is the limit")]
+    TooManyKept(String),
     /// The file has changed since the event was planned.
     #[error("\"{0}\" was replaced, renamed or removed meanwhile")]
     Outdated(String),

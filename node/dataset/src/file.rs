@@ -1,6 +1,7 @@
 //! One file of a dataset, with its editions and its hold.
 
 use core::fmt;
+use std::collections::BTreeSet;
 
 use dela_protocol::edition::{DataFile, Edition};
 use dela_protocol::id::{Digest, FileId};
@@ -57,6 +58,9 @@ pub struct File {
     pub former_names: Vec<String>,
     /// Its public editions, newest first.
     pub editions: Vec<OwnEdition>,
+    /// The editions that a person keeps from expiring.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub kept: BTreeSet<FileId>,
     /// The edition that waits for a person.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hold: Option<Hold>,
@@ -161,6 +165,7 @@ impl File {
             is_displaced: false,
             former_names: Vec::new(),
             editions: Vec::new(),
+            kept: BTreeSet::new(),
             hold: None,
             doubtful: None,
             job: None,

@@ -21,6 +21,7 @@ pub(crate) mod hidden;
 pub(crate) mod imports;
 pub(crate) mod inventory;
 pub(crate) mod jobs;
+pub(crate) mod kept_editions;
 pub(crate) mod links;
 pub(crate) mod listings;
 pub(crate) mod multi_file;

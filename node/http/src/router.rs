@@ -64,6 +64,7 @@ fn slow_routes() -> OpenApiRouter<App> {
         .merge(campaigns::routes())
         .merge(report::routes())
         .merge(crate::api::held::routes())
+        .merge(crate::api::kept_editions::routes())
         .merge(crate::api::contracts::routes())
         .merge(crate::api::multi_file::routes())
         .merge(crate::api::redaction::routes())

@@ -237,6 +237,7 @@ pub(crate) fn slow_routes() -> Router<App> {
         .route(setup::PATH, get(setup::page).post(setup::save))
         .route("/share/trash/restore", post(trash::restore))
         .route(editions::CURRENT_PATH, post(editions::make_current))
+        .route(editions::KEPT_PATH, get(editions::kept_page).post(editions::keep))
         .route(updating::PATH, get(updating::page).post(updating::choose))
         .route(jobs::address::PATH, post(jobs::address::identify))
         .merge(held::routes())

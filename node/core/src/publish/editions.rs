@@ -19,6 +19,7 @@ mod events;
 pub(super) mod file_warnings;
 mod going_back;
 mod holding;
+mod keeping;
 pub(super) mod linked;
 pub(super) mod mappings;
 pub(super) mod prepare;

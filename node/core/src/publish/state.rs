@@ -35,6 +35,10 @@ impl From<Refusal> for PublishError {
             Refusal::NameTaken(_) => {
                 "share the file under another name, or remove one of the two first"
             }
+            Refusal::NoEdition(..) => "`dela files DATASET` lists the editions",
+            Refusal::TooManyKept(_) => {
+                "stop keeping another one, or share this edition as a file of its own"
+            }
             Refusal::Outdated(_) | Refusal::NotRedacted(_) => {
                 "nothing was changed; look at the file again"
             }

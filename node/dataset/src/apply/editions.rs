@@ -3,7 +3,7 @@
 //! Invariants:
 //! - A file has at most one hold, and any later edition supersedes it.
 //! - Bytes that are not public yet are published only under all their file's rules.
-//! - The limit on editions never deletes the last edition that had no concern.
+//! - The limit on editions never deletes the last edition that had no concern, or one that a person keeps.
 
 use std::collections::BTreeSet;
 
@@ -275,14 +275,25 @@ impl Change<'_> {
             }
         }
 
-        let mut dropped = editions.split_off(editions.len().min(editions_max));
-        dropped.retain(|old| editions.iter().all(|edition| edition.hash != old.hash));
         let last_good = file.doubtful.as_ref().map(|doubtful| doubtful.last_good);
-        if let Some(kept) = dropped.iter().position(|edition| Some(edition.hash) == last_good) {
-            let kept = dropped.remove(kept);
-            dropped.extend(editions.split_off(editions.len().min(EDITIONS_PER_FILE_MAX - 1)));
-            editions.push(kept);
+        let is_spared = |hash: FileId| Some(hash) == last_good || file.kept.contains(&hash);
+        let mut dropped = editions.split_off(editions.len().min(editions_max));
+        for old in dropped.iter().filter(|old| is_spared(old.hash)) {
+            if editions.iter().all(|edition| edition.hash != old.hash) {
+                editions.push(old.clone());
+            }
         }
+
+        // The spared editions count among the twelve, so the oldest of the others give way to them.
+        while editions.len() > EDITIONS_PER_FILE_MAX
+            && let Some(oldest) = (1..editions.len()).rfind(|at| {
+                let hash = editions[*at].hash;
+                !is_spared(hash) || editions[..*at].iter().any(|edition| edition.hash == hash)
+            })
+        {
+            dropped.push(editions.remove(oldest));
+        }
+        dropped.retain(|old| editions.iter().all(|edition| edition.hash != old.hash));
         self.note_expired(position, dropped);
     }
 

@@ -67,6 +67,8 @@ struct Facts {
 struct Local {
     /// The editions that must be on the disk.
     kept: BTreeSet<FileId>,
+    /// The public editions that a person keeps from expiring.
+    spared: BTreeSet<FileId>,
     /// The lineages that have a mask.
     masked: BTreeSet<u32>,
     /// The lineages that the job and the link keep up to date.
@@ -160,7 +162,7 @@ impl World {
         let file = self.pick(&before);
 
         let is_open = matches!(self.machine.standing, Standing::Public { .. });
-        match self.random.rand_range(0..25) {
+        match self.random.rand_range(0..27) {
             0..=2 => drop(self.restore_from_trash()),
             3 => drop(self.empty_trash()),
             4 => drop(self.remove(file.as_ref().map_or(name, |file| &file.name))),
@@ -201,6 +203,7 @@ impl World {
                 self.run("revert", vec![Event::Revert(submission)]);
             }
             21 => self.mask(file),
+            25 | 26 => self.keep(file),
             _ => drop(self.remove(&file.name)),
         }
     }
@@ -220,9 +223,15 @@ impl World {
             ["submit", "job", "link", "accept", "revert", "mask", "restore"].contains(&name);
         for file in before.iter().filter(|_| is_new_edition) {
             let gone = file.editions.iter().skip(EDITIONS_MAX - 1).map(|edition| edition.hash);
-            for hash in gone.filter(|hash| !hashes(&after).contains(hash)) {
-                self.released.insert(hash);
-                self.noted.push("expire");
+            for hash in gone {
+                let is_public = hashes(&after).contains(&hash);
+                if self.local.spared.contains(&hash) && name != "mask" {
+                    self.noted
+                        .extend((is_public && after != before).then_some("spare a kept edition"));
+                } else if !is_public {
+                    self.released.insert(hash);
+                    self.noted.push("expire");
+                }
             }
         }
         outcome == Ok(true)
@@ -401,6 +410,16 @@ impl World {
             }
         }
         Some(())
+    }
+
+    fn keep(&mut self, file: &SignedFile) {
+        let hash = self.pick(&file.editions).unwrap().hash;
+        let is_kept = !self.local.spared.contains(&hash);
+        let event = Event::Keep { name: file.name.clone(), hash, is_kept };
+        if self.run(if is_kept { "keep" } else { "stop keeping" }, vec![event]) {
+            self.local.spared.retain(|other| *other != hash);
+            self.local.spared.extend(is_kept.then_some(hash));
+        }
     }
 
     fn new_lineage(&mut self) -> u32 {
@@ -630,6 +649,7 @@ impl World {
 
         let is_public = hashes(&public);
         let kept = state.kept_hashes();
+        self.local.spared.retain(|hash| is_public.contains(hash));
         for hash in self.local.kept.difference(&kept) {
             let may_go = self.released.contains(hash) || self.erased.contains(hash);
             require(may_go, &format!("the upload {hash} is lost"))?;

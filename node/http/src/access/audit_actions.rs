@@ -123,6 +123,16 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
         "went|go back to an earlier edition of {file} in {dataset}",
     ),
     (
+        &["POST /share/files/kept", "PUT /api/v1/datasets/{id}/files/kept"],
+        "bevarade|bevara en utgåva av {file} i {dataset}",
+        "kept|keep an edition of {file} in {dataset}",
+    ),
+    (
+        &["POST /share/files/kept no", "DELETE /api/v1/datasets/{id}/files/kept"],
+        "slutade|sluta bevara en utgåva av {file} i {dataset}",
+        "stopped|stop keeping an edition of {file} in {dataset}",
+    ),
+    (
         &["POST /share/files/contract", "PATCH /api/v1/datasets/{id}/contract"],
         "ändrade|ändra kontrollerna av {file} i {dataset}",
         "changed|change the contract of {file} in {dataset}",

@@ -274,11 +274,7 @@ async fn make_current(
     mut parameters: Parameters,
 ) -> ApiResult<Json<UploadReport>> {
     let (name, language) = (files::named(&mut parameters)?, parameters.language()?);
-    let edition: FileId =
-        parameters.parsed("edition", "the hash of an edition")?.ok_or_else(|| {
-            let hint = "add ?edition=HASH; GET /api/v1/datasets/{id}/files lists the editions";
-            ApiError::bad_request("no edition is named", hint)
-        })?;
+    let edition = super::kept_editions::named_edition(&mut parameters)?;
     let anyway = parameters.flag("anyway")?;
     parameters.finish()?;
 

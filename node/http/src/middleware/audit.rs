@@ -95,9 +95,15 @@ impl About {
                     _ => "edition",
                 }
             }
-            "/share/files/current" | "/api/v1/datasets/{id}/files/current" => {
+            "/share/files/current"
+            | "/api/v1/datasets/{id}/files/current"
+            | "/api/v1/datasets/{id}/files/kept" => {
                 self.file(field("name"));
                 ""
+            }
+            "/share/files/kept" => {
+                self.file(field("name"));
+                yes_or_no("is_kept")
             }
             "/share/files/share" if field("do") == "give-up" => "give-up",
             "/share/federation/{deed}" if !field("motion").is_empty() => yes_or_no("for"),

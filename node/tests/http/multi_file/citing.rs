@@ -294,3 +294,78 @@ async fn an_assistant_gets_a_citation_with_its_query() {
     assert_eq!(ok(&get(&node, &local(&source["api_url"])).await)["rows"][0]["Belopp__sum"], 403.5);
     assert_has(&page(&node, &link(&described["untrusted_data"]["source"])).await, &["202.25"]);
 }
+
+/// Keeps the newest edition of `night.csv`, and returns the response with the path that it was sent to.
+async fn keep_newest(dataset: Dataset<'_>) -> (Answer, String) {
+    let edition = dataset.rows("_file=night.csv").await["edition"].take();
+    let path =
+        dataset.path(&format!("/files/kept?name=night.csv&edition={}", edition.as_str().unwrap()));
+    (call(dataset.node, "PUT", &path).await, path)
+}
+
+/// Returns a file that gains a row each night.
+fn night(number: u32) -> String {
+    let rows = (1..=number).map(|day| format!("2025-02-{day:02};Skolmat AB;Inköp;{day},25\n"));
+    month(1) + &rows.collect::<String>()
+}
+
+#[tokio::test]
+async fn six_kept_editions_outlast_the_nights_and_leave_room_for_new_ones() {
+    let node = empty_node();
+    let ledger = Dataset::new(&node, "ledger").await;
+    let mut all = Vec::new();
+    for number in 1..=7 {
+        ledger.put("night.csv", night(number)).await;
+        let (answer, path) = keep_newest(ledger).await;
+        assert_eq!(answer.status.is_success(), number <= 6, "{}", answer.text());
+        all.push((Cited::new(ledger, "Belopp__sum").await, path));
+    }
+    for number in 8..=20 {
+        ledger.put("night.csv", night(number)).await;
+    }
+
+    let (unkept, path) = all.pop().unwrap();
+    unkept.assert_ended(&node, "no longer kept").await;
+    assert_has(&call(&node, "PUT", &path).await.text(), &["has no public edition"]);
+    for (cited, _) in &all {
+        cited.assert_lasts(&node).await;
+    }
+    let editions = ok(&ledger.get("/files").await)["files"][0]["editions"].take();
+    assert_eq!(editions.as_array().unwrap().len(), 12);
+
+    let (released, path) = &all[2];
+    assert_eq!(ok(&call(&node, "DELETE", path).await)["editions"].as_array().unwrap().len(), 5);
+    released.assert_lasts(&node).await;
+    ledger.put("night.csv", night(21)).await;
+    released.assert_ended(&node, "no longer kept").await;
+
+    let (removed, path) = &all[0];
+    ledger.remove(path.split_once("name=").unwrap().1).await;
+    removed.assert_ended(&node, "has removed").await;
+    let kept = ok(&call(&node, "GET", &ledger.path("/files/kept")).await);
+    assert_eq!(kept["editions"].as_array().unwrap().len(), 4);
+}
+
+#[tokio::test]
+async fn a_kept_edition_of_a_masked_file_lasts_until_it_shows_what_the_newest_hides() {
+    let node = empty_node();
+    let ledger = Dataset::new(&node, "ledger").await;
+    let drop_rows = async |date: &str| {
+        let rules = json!({ "rules": [{ "action": "drop-rows", "filter": { "Datum": date } }] });
+        let path = ledger.path("/redaction?name=night.csv");
+        ok(&write(&node, "PATCH", &path, "application/json", &rules.to_string()).await);
+    };
+    ledger.put("night.csv", night(1)).await;
+    drop_rows("2025-01-15").await;
+    ok(&keep_newest(ledger).await.0);
+    let cited = Cited::new(ledger, "").await;
+
+    for number in 2..=16 {
+        ledger.put("night.csv", night(number)).await;
+    }
+    cited.assert_lasts(&node).await;
+
+    drop_rows("2025-01-28").await;
+    cited.assert_ended(&node, "has masked").await;
+    assert_eq!(ok(&call(&node, "GET", &ledger.path("/files/kept")).await)["editions"], json!([]));
+}

@@ -1,8 +1,10 @@
-//! The earlier editions of a file on its dataset's page of files, and going back to one.
+//! The earlier editions of a file on its dataset's page of files, going back to one, and keeping one.
 
 use std::collections::BTreeSet;
 
 use dela_catalogue::language::{Words, words};
+use dela_core::publish::KEPT_EDITIONS_MAX;
+use dela_core::query::{DatasetName, Index};
 use dela_http::request::run_to_completion;
 use dela_http::{App, url};
 use dela_protocol::api::DatasetView;
@@ -11,15 +13,35 @@ use dela_protocol::id::FileId;
 use maud::{Markup, html};
 
 use super::AdminUi;
-use super::auth::{Submitted, csrf_failure};
+use super::auth::{SignedIn, Submitted, csrf_failure};
 use super::files::{PATH, own_dataset};
 use super::layout::redirect;
 use crate::components::time::moment;
-use crate::page::PageResult;
+use crate::page::{PageResult, page_not_found};
+use crate::public::dataset::files::address;
 use crate::public::dataset::size;
 
 pub(super) const CURRENT_PATH: &str = "/share/files/current";
+pub(super) const KEPT_PATH: &str = "/share/files/kept";
 
+const KEEP_TITLE: Words = words("Bevara en utgåva", "Keep an edition");
+const KEEP_TEXT: Words = words(
+    "En fil har högst tolv utgåvor, och den äldsta raderas när en ny kommer. Ni kan bevara upp till sex \
+     av dem, till exempel den från årsskiftet, så att hänvisningar till dem fortsätter att gälla. En \
+     bevarad utgåva försvinner ändå om ni tar bort den, eller om den visar något som ni maskerar.",
+    "A file has at most twelve editions, and the oldest is deleted when a new one arrives. You can keep \
+     up to six of them, such as the one from the end of the year, so that their citations last. A kept \
+     edition still goes if you remove it, or if it shows something that you mask.",
+);
+const KEEP_LIMIT: Words = words(
+    "Sex utgåvor är redan bevarade. Sluta bevara en av dem för att välja en annan.",
+    "Six editions are kept already. Stop keeping one of them to choose another.",
+);
+const KEEP: Words = words("Bevara", "Keep");
+const STOP_KEEPING: Words = words("Sluta bevara", "Stop keeping");
+const IS_KEPT: Words = words("Bevaras", "Kept");
+const SAVED: Words = words("Ändringen är sparad.", "The change has been saved.");
+const BACK: Words = words("Tillbaka till datamängden", "Back to the dataset");
 const EARLIER: Words = words("Tidigare utgåvor", "Earlier editions");
 const MAKE_CURRENT: Words = words("Gå tillbaka till den här", "Go back to this one");
 
@@ -28,7 +50,7 @@ pub(super) fn earlier(ui: &AdminUi<'_>, view: &DatasetView, file: &DataFile) -> 
     let (dataset, mut seen) = (view.summary.id, BTreeSet::new());
     let distinct = file.editions.iter().filter(|edition| seen.insert(edition.file));
     let earlier: Vec<_> = distinct.skip(1).collect();
-    let address = format!("/dataset/{dataset}/file/{}", url::segment(&file.name));
+    let address = address(view, file);
     html! {
         @if !earlier.is_empty() { details {
             summary { (ui.text(EARLIER)) span.hidden { " " (file.name) } }
@@ -44,8 +66,61 @@ pub(super) fn earlier(ui: &AdminUi<'_>, view: &DatasetView, file: &DataFile) -> 
                     &ui.button(MAKE_CURRENT, &moment(edition.issued_at)),
                 ))
             } } }
+            p { a href=(ui.path_with(KEPT_PATH, [("dataset", &*dataset.to_string()), ("name", &*file.name)])) {
+                (ui.text(KEEP_TITLE)) span.hidden { " " (file.name) }
+            } }
         } }
     }
+}
+
+/// The page on which staff choose the editions of a file that do not expire.
+pub(super) async fn kept_page(app: App, signed: SignedIn) -> PageResult {
+    let (dataset, name, done) =
+        (signed.param("dataset"), signed.param("name"), signed.param("done"));
+    let id = own_dataset(&app, &dataset, signed.language()).await?;
+    let publisher = app.publisher.clone();
+    let make = move |index: &Index, ui: &AdminUi<'_>| {
+        let view = index.dataset(&DatasetName::Id(id))?;
+        let file = view.files.iter().find(|file| file.name == name).ok_or_else(page_not_found)?;
+        let mut kept = publisher.kept_editions(id)?;
+        kept.retain(|(own, _)| *own == name);
+        let has_room = kept.len() < KEPT_EDITIONS_MAX;
+
+        let mut seen = BTreeSet::new();
+        let main = html! {
+            p.by { a href=(ui.path_with(PATH, [("dataset", &*dataset)])) { (ui.text(BACK)) } }
+            h1 { (ui.text(KEEP_TITLE)) ": " (name) }
+            @if !done.is_empty() { (ui.success(SAVED)) }
+            p { (ui.text(KEEP_TEXT)) }
+            @if !has_room { p.notice { (ui.text(KEEP_LIMIT)) } }
+            ul.own { @for edition in file.editions.iter().filter(|it| seen.insert(it.file)) { li {
+                @let is_kept = kept.iter().any(|(_, hash)| *hash == edition.file);
+                div {
+                    a href={ (address(&view, file)) "?edition=" (edition.file) } { (moment(edition.issued_at)) }
+                    @if is_kept { " " span.tag { (ui.text(IS_KEPT)) } }
+                }
+                @if is_kept || has_room { (ui.form(
+                    KEPT_PATH,
+                    &[("dataset", &id), ("name", &name), ("edition", &edition.file), ("is_kept", &if is_kept { "no" } else { "yes" })],
+                    &ui.button(if is_kept { STOP_KEEPING } else { KEEP }, &moment(edition.issued_at)),
+                )) }
+            } } }
+        };
+        Ok(ui.around(ui.text(KEEP_TITLE), "/share/datasets", &main))
+    };
+    Ok(signed.show(app, make).await)
+}
+
+/// Keeps an edition from expiring, or stops keeping it.
+pub(super) async fn keep(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
+    let (language, dataset, name) = (signed.language(), fields.one("dataset"), fields.one("name"));
+    let edition = fields.one("edition").parse::<FileId>().map_err(|_| csrf_failure(language))?;
+    let id = own_dataset(&app, dataset, language).await?;
+
+    let (file, is_kept) = (name.to_owned(), fields.one("is_kept") == "yes");
+    let work = async move { app.publisher.keep_edition(id, file, edition, is_kept).await };
+    run_to_completion(Box::pin(work)).await?;
+    redirect(language, KEPT_PATH, [("dataset", dataset), ("name", name), ("done", "yes")], "")
 }
 
 /// Makes an earlier edition current.

@@ -3,9 +3,11 @@
 //! Invariant: a schema is withdrawn in the same publication as its edition, because it has column
 //! names, cell values in its warnings and the values of a chart.
 
+use std::collections::BTreeSet;
+
 use dela_files::EditionSchema;
 use dela_protocol::edition::{DataFile, Edition, Editions};
-use dela_protocol::id::EntityId;
+use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::limits::DESCRIPTION_BYTES_MAX;
 use dela_protocol::record::{RecordKind, Statement};
 use dela_protocol::table_schema::FileSchemas;
@@ -21,7 +23,7 @@ pub(in crate::publish) fn schemas_statement(
     index: &Index,
     dataset: EntityId,
     (signed_name, former_names): (&str, &[String]),
-    listed: &DataFile,
+    (listed, kept): (&DataFile, &BTreeSet<FileId>),
     read: &[&ReadFile],
 ) -> Result<Option<Statement>, PublishError> {
     let signed = file_schemas(index, DatasetRef { agency: index.own(), dataset }, signed_name)?;
@@ -42,9 +44,11 @@ pub(in crate::publish) fn schemas_statement(
     }
 
     retain_editions(&mut schemas, Some(listed));
-    // The oldest schemas give way to the newest. Their editions are then read by inference.
+    // The oldest schemas give way to the newest, those of `kept` editions last. Their editions are then
+    // read by inference.
     while schemas.editions.len() > 1 && schemas.encode().len() > DESCRIPTION_BYTES_MAX {
-        schemas.editions.pop();
+        let oldest = schemas.editions[1..].iter().rposition(|(hash, _)| !kept.contains(hash));
+        schemas.editions.remove(oldest.map_or(schemas.editions.len() - 1, |index| index + 1));
     }
 
     let is_empty = schemas.editions.is_empty() && schemas.former_names.is_empty();

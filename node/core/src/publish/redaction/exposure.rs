@@ -62,6 +62,7 @@ impl Redactor {
         let named = DatasetRef { agency: self.index.own(), dataset };
         let signed = file_schemas(&self.index, named, signed_name)?;
         let schema_of = |hash: &FileId| EditionSchema::decode(signed.as_ref()?.of(hash)?);
+        let is_new = newest.is_some();
         let newest = newest.or_else(|| schema_of(&file.newest()?.file));
         let Some(mut later) = newest.filter(|schema| is_redacted(&schema.tables)) else {
             return Ok(BTreeSet::new());
@@ -75,6 +76,15 @@ impl Redactor {
             && revealing.remove(&changes.since)
         {
             later = earlier;
+        }
+
+        // The chain to a kept edition ends where those after it have expired. Each of them had all its
+        // rows, so it is enough that the newest has all those of the previous one.
+        let previous = file.editions.get(1).map(|edition| edition.file);
+        if !is_new || previous.is_some_and(|hash| !revealing.contains(&hash)) {
+            let state = self.own_files.state(dataset)?;
+            let own = state.file(signed_name);
+            revealing.retain(|hash| own.is_none_or(|file| !file.kept.contains(hash)));
         }
         Ok(revealing)
     }

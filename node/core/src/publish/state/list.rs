@@ -41,7 +41,13 @@ impl OwnFiles {
             if !own.is_empty() {
                 let signed_name = signed_name(before, file).unwrap_or(&file.name);
                 let names = (signed_name, file.former_names.as_slice());
-                statements.extend(schemas_statement(&self.index, dataset, names, listed, &own)?);
+                statements.extend(schemas_statement(
+                    &self.index,
+                    dataset,
+                    names,
+                    (listed, &file.kept),
+                    &own,
+                )?);
             }
         }
 
