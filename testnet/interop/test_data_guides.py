@@ -263,5 +263,10 @@ class TestUsingData:
             assert "192,750" in embed.read().decode()
             assert code in html.unescape(quote.read().decode())
 
+    def test_citing_a_figure(self, reader):
+        budget = reader.type("dela --json files Budget").json()["files"][0]
+        reader.words["9b41c07e"] = budget["edition"][:8]
+        reader.follow(*read_guide("cite-a-figure").values())
+
     def test_keeping_a_copy(self, reader):
         reader.follow(*read_guide("keep-a-copy-current").values())
