@@ -2,7 +2,7 @@
 //! nodes with a small model.
 //!
 //! `state`, `preconditions`, `effects` and `listing` are the model. `system` drives the nodes, and `checks`
-//! compares the two.
+//! compares the two. `links` collects the URLs that the nodes hand out.
 //!
 //! Invariant: a seed gives the sequence, though not the timing. An operation that this machine
 //! cannot perform is an error, unless it was left out by name.
@@ -11,6 +11,7 @@ mod checks;
 pub mod edition;
 mod effects;
 pub mod generate;
+pub mod links;
 pub mod listing;
 pub mod mirror;
 pub mod operation;

@@ -5,10 +5,12 @@
 
 mod answers;
 mod availability;
+mod links;
 mod listings;
 mod privacy;
 mod problems;
 
+pub(super) use self::links::check_links;
 use super::state::{Disk, Job, Model, Standing};
 use super::system::System;
 

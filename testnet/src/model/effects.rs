@@ -39,6 +39,10 @@ impl Model {
 
     fn note_changes(&mut self, index: usize, before: &Node, kind: Kind) {
         let node = &mut self.nodes[index];
+        // A removal or a mask overrides keeping, but a closed dataset returns with its kept editions.
+        let remaining = kept_editions(&node.catalogue);
+        node.local.spared.retain(|edition| remaining.contains(edition));
+
         if node.catalogue.datasets != before.catalogue.datasets
             || node.catalogue.harvested != before.catalogue.harvested
         {
@@ -153,6 +157,15 @@ impl Model {
                     let edition = self.make_edition(operation, Shape::Whole);
                     self.share(operation, edition, true);
                 }
+            }
+            Kind::Keep => {
+                let newest = self.file(operation).editions.last().copied();
+                self.nodes[operation.node].local.spared.extend(newest);
+            }
+            Kind::StopKeeping => {
+                let file = self.file(operation).clone();
+                let node = &mut self.nodes[operation.node];
+                node.local.spared.remove(&node.spared_in(&file)[0]);
             }
             Kind::Remove => self.remove(operation, Reason::Removed),
             Kind::Trash => {
@@ -356,13 +369,16 @@ impl Model {
             }
         }
 
+        let spared = self.nodes[target.node].local.spared.clone();
         let file = self.file(target);
         file.is_chosen = is_chosen;
         file.is_corrected = false;
         file.past.insert(edition);
         file.editions.push(edition);
-        if file.editions.len() > EDITIONS_KEPT {
-            file.editions.remove(0);
+        if file.editions.len() > EDITIONS_KEPT
+            && let Some(oldest) = file.editions.iter().position(|id| !spared.contains(id))
+        {
+            file.editions.remove(oldest);
         }
         if target.dataset == 0 && target.file == 0 {
             self.nodes[target.node].drop_held();
@@ -375,6 +391,10 @@ impl Model {
         let node = &mut self.nodes[index];
         node.rules = Rules::Extended;
         node.current_at = BTreeSet::from([index]);
+        let rewritten = node.catalogue.datasets[0].files.iter().flat_map(|file| &file.editions);
+        for edition in rewritten {
+            node.local.spared.remove(edition);
+        }
         // Its rules would be outdated.
         node.backup = None;
         for edition in node.catalogue.datasets[0].files.iter().flat_map(|file| &file.editions) {

@@ -69,6 +69,7 @@ const fn companions(kind: Kind) -> &'static [Kind] {
         Kind::Rename => &[Kind::Run, Kind::Trash, Kind::Untrash],
         Kind::Nightly | Kind::Patch => &[Kind::Restrict, Kind::Reopen],
         Kind::Join | Kind::Split => &[Kind::Join, Kind::Remove],
+        Kind::Keep | Kind::StopKeeping => &[Kind::Keep, Kind::Expire, Kind::BackUp, Kind::Restore],
         Kind::UploadPage => &[Kind::Remove],
         Kind::HandOver => &[Kind::EmptyTrash, Kind::Revoke],
         Kind::Run | Kind::RunShort | Kind::RunDoubled | Kind::RunPrivate | Kind::RunMissing => {

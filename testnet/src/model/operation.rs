@@ -63,6 +63,10 @@ pub enum Kind {
     Revert,
     /// Publish so many editions that all earlier ones expire
     Expire,
+    /// Keep a file's newest edition from expiring
+    Keep,
+    /// Stop keeping a file's oldest kept edition
+    StopKeeping,
     /// Remove a file
     Remove,
     /// Remove a file to the trash
@@ -206,6 +210,8 @@ impl Kind {
             | Self::Rename
             | Self::Revert
             | Self::Expire
+            | Self::Keep
+            | Self::StopKeeping
             | Self::Remove
             | Self::Trash
             | Self::Untrash

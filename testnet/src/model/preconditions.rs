@@ -6,8 +6,8 @@
 use super::edition::Shape;
 use super::operation::{Kind, Operation};
 use super::state::{
-    Access, Catalogue, Dataset, Disk, HUB, Held, Job, Model, Node, Process, Rules, SavedAs, Source,
-    Standing, Store,
+    Access, Catalogue, Dataset, Disk, HUB, Held, Job, Model, Node, Process, Rules, SPARED_MAX,
+    SavedAs, Source, Standing, Store,
 };
 
 /// The most submissions in a run at one node. It accepts five from one network.
@@ -152,6 +152,12 @@ impl Model {
             Kind::Rename => is_public && !is_job_behind && !file.editions.is_empty(),
             Kind::UploadPage => is_public && !is_job_busy && !node.catalogue.secrets.is_empty(),
             Kind::Expire => is_public && !is_job_busy && !file.editions.is_empty(),
+            Kind::Keep => {
+                let has_room = node.spared_in(file).len() < SPARED_MAX;
+                let is_new = file.editions.last().is_some_and(|it| !node.local.spared.contains(it));
+                is_public && !is_job_behind && has_room && is_new
+            }
+            Kind::StopKeeping => is_public && !node.spared_in(file).is_empty(),
             Kind::Trash => is_public && !file.editions.is_empty() && file.trashed.is_empty(),
             Kind::Untrash => {
                 // A later rule would rewrite the file.

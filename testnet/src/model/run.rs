@@ -1,6 +1,7 @@
 //! One run: applies each operation to the nodes and to the model.
 
 use super::checks;
+use super::links::Links;
 use super::mirror::Mirror;
 use super::operation::{Kind, Operation, Sequence};
 use super::state::{Disk, Model};
@@ -13,6 +14,8 @@ pub struct Run {
     pub model: Model,
     /// One client for each node. Releases up to 0.3.0 cannot be mirrored, and get none.
     pub mirrors: Vec<Mirror>,
+    /// The URLs that the nodes have handed out. Releases up to 0.5.0 have no lasting ones.
+    pub links: Option<Links>,
     /// The operations so far, including one that has failed.
     pub performed: Vec<Operation>,
 }
@@ -26,7 +29,9 @@ impl Run {
         let has_events = system.apis[0].get("/api/v1/events/batch")?.status != 404;
         let mirrors =
             system.apis.iter().filter(|_| has_events).map(|_| Mirror::default()).collect();
-        Ok(Self { system, model, mirrors, performed: Vec::new() })
+        let description = system.apis[0].get("/api/v1/openapi.json")?.body;
+        let links = String::from_utf8(description)?.contains("citation_url").then(Links::default);
+        Ok(Self { system, model, mirrors, links, performed: Vec::new() })
     }
 
     /// Performs an operation. It is skipped if the model does not allow it, as after a refused upload.
@@ -52,7 +57,15 @@ impl Run {
         if matches!(operation.kind, Kind::RollBack | Kind::SnapshotMemory) {
             checks::settle(&self.system, &mut self.model)?;
         }
-        Ok(())
+        self.visit_links()
+    }
+
+    /// Checks the URLs so far, and collects those of the tables that have changed.
+    fn visit_links(&mut self) -> anyhow::Result<()> {
+        let Some(links) = &mut self.links else { return Ok(()) };
+        links.follow(&self.model);
+        checks::check_links(&self.system, &self.model, links)?;
+        links.collect(&self.system, &self.model)
     }
 
     /// Lets the clients follow before every operation, so that a later event hides no missing one.

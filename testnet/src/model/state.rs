@@ -15,6 +15,9 @@ pub const HUB: usize = 0;
 /// The number of editions that a file keeps.
 pub const EDITIONS_KEPT: usize = 12;
 
+/// The most editions of a file that a person can keep from expiring.
+pub const SPARED_MAX: usize = 6;
+
 /// The expected state of all nodes.
 #[derive(Debug, Clone)]
 pub struct Model {
@@ -107,6 +110,8 @@ pub struct LocalState {
     pub submissions: Vec<usize>,
     /// The content of the job's export when the job last read it.
     pub last_export: Option<EditionId>,
+    /// The editions that a person keeps from expiring.
+    pub spared: BTreeSet<EditionId>,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -369,6 +374,11 @@ impl Node {
     /// Returns the file that the job publishes.
     pub const fn job_file(&self) -> &File {
         &self.catalogue.datasets[0].files[0]
+    }
+
+    /// Returns the editions of a file that are kept from expiring, oldest first.
+    pub fn spared_in(&self, file: &File) -> Vec<EditionId> {
+        file.editions.iter().copied().filter(|id| self.local.spared.contains(id)).collect()
     }
 
     /// Returns the content of the export that the job should read.

@@ -175,6 +175,7 @@ impl System {
             Kind::Nightly => return self.run_script(step),
             Kind::UploadPage => self.upload_page(step)?,
             Kind::Redact | Kind::MaskMore => self.redact(step)?,
+            Kind::Keep | Kind::StopKeeping => self.keep(step)?,
             Kind::Revert => self.revert(step)?,
             Kind::Remove | Kind::Trash | Kind::Erase | Kind::EraseEdition => self.remove(step)?,
             Kind::Untrash => self.undo_removal(step)?,

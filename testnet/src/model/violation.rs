@@ -18,6 +18,9 @@ pub enum Invariant {
     LastWord,
     /// A client that follows only the events has the node's datasets, or has had status 410.
     ExactCopy,
+    /// A link to the latest data gives the whole table. A citation gives the same figure until a
+    /// documented rule ends it, and then status 410.
+    LastingLinks,
 }
 
 impl Invariant {
@@ -48,6 +51,7 @@ impl fmt::Display for Violation {
             Invariant::NoFalseGreen => "no false green",
             Invariant::LastWord => "a person's last word stands",
             Invariant::ExactCopy => "an exact copy",
+            Invariant::LastingLinks => "lasting links",
         };
         write!(formatter, "\"{name}\" is violated: {}", self.evidence)
     }

@@ -14,7 +14,7 @@ use crate::model::violation::Invariant;
 
 impl Check<'_> {
     /// Returns the editions that this node must not serve by now.
-    fn secrets(self) -> BTreeMap<EditionId, Reason> {
+    pub(super) fn secrets(self) -> BTreeMap<EditionId, Reason> {
         let all = self.model.nodes.iter().flat_map(|agency| &agency.catalogue.secrets);
         let reached = all.filter(|(_, secret)| secret.reached.contains(&self.node));
         reached.map(|(edition, secret)| (*edition, secret.reason)).collect()

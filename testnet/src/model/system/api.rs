@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
-use serde_json::Value;
+use serde_json::{Value, json};
 use ureq::Agent;
 use ureq::http::Request;
 
@@ -14,6 +14,9 @@ use crate::cluster::Member;
 
 /// The most characters of a response in a message.
 const QUOTED_CHARS_MAX: usize = 400;
+
+/// The most redirects of one request: to a successor, to its successor, and from a file to its table.
+const REDIRECTS_MAX: usize = 3;
 
 /// The HTTP server of a node.
 #[derive(Debug)]
@@ -53,13 +56,34 @@ impl Api {
         }
     }
 
-    /// Sends a visitor's request, and follows a redirect within the node.
+    /// Sends a visitor's request, and follows redirects within the node.
     pub fn get(&self, path: &str) -> anyhow::Result<Response> {
-        let response = self.send("GET", path, &[], b"")?;
-        match response.location.as_deref().filter(|location| location.starts_with('/')) {
-            Some(location) => self.send("GET", location, &[], b""),
-            None => Ok(response),
+        let mut response = self.send("GET", path, &[], b"")?;
+        for _ in 0..REDIRECTS_MAX {
+            let location = response.location.as_deref().map(|url| self.path_of(url));
+            let Some(path) = location.filter(|path| path.starts_with('/')) else { break };
+            response = self.send("GET", path, &[], b"")?;
         }
+        Ok(response)
+    }
+
+    /// Returns the path of one of this node's URLs.
+    pub fn path_of<'a>(&self, url: &'a str) -> &'a str {
+        url.strip_prefix(&self.url).unwrap_or(url)
+    }
+
+    /// Calls a tool as an assistant does, and returns its result.
+    pub fn call_tool(&self, name: &str, arguments: &Value) -> anyhow::Result<Value> {
+        let params = json!({"name": name, "arguments": arguments});
+        let call = json!({"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": params});
+        let headers = [
+            ("content-type", "application/json"),
+            ("accept", "application/json, text/event-stream"),
+        ];
+        let response = self.send("POST", "/mcp", &headers, call.to_string().as_bytes())?;
+        let mut reply = response.json()?;
+        ensure!(reply["result"]["isError"] != true, "{response}");
+        Ok(reply["result"]["structuredContent"].take())
     }
 
     /// Returns the JSON at a path, as staff see it.

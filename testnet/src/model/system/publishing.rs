@@ -254,6 +254,18 @@ impl System {
         self.apis[step.operation.node].change("POST", &path, &Value::Null).map(drop)
     }
 
+    pub(super) fn keep(&self, step: Step<'_>) -> anyhow::Result<()> {
+        let node = step.operation.node;
+        let [before, after] =
+            [step.before, step.after].map(|model| &model.nodes[node].local.spared);
+        let edition = before.symmetric_difference(after).next().context("nothing has changed")?;
+        let (name, hash) = (&step.file(step.after).name, step.after.editions[*edition].hash());
+
+        let method = if step.operation.kind == Kind::Keep { "PUT" } else { "DELETE" };
+        let path = format!("{}/files/kept?name={name}&edition={hash}", self.dataset_path(step));
+        self.apis[node].change(method, &path, &Value::Null).map(drop)
+    }
+
     pub(super) fn remove(&self, step: Step<'_>) -> anyhow::Result<()> {
         let file = step.file(step.before);
         let options = match step.operation.kind {
