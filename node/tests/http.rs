@@ -53,6 +53,7 @@ mod joining;
 mod large_files;
 mod links;
 mod listings;
+mod many_files;
 mod maps;
 mod marks;
 mod mcp;

@@ -27,12 +27,16 @@ pub const IRI_BYTES_MAX: usize = 8 * 1024;
 /// separate web server. Nodes of release 0.1.0 fetch files of up to 256 MiB.
 pub const SHARED_FILE_BYTES_MAX: u64 = 1024 * 1024 * 1024;
 
-/// The maximum number of shared files per dataset. The outlines of their tables must fit in one
-/// record.
+/// The maximum number of shared files per dataset: fifty years of monthly files. Their list must fit
+/// in one record.
+pub const DATASET_FILES_MAX: usize = 600;
+
+/// The most files whose list has the whole outlines of all their tables, and the most multi-file
+/// tables in a dataset. Releases up to 0.5.0 share no more files in a dataset, but read any number.
 pub const FILES_PER_DATASET_MAX: usize = 64;
 
 /// The maximum size of the statement of a dataset's multi-file tables, which every query reads. The
-/// files of a full dataset take 2 KiB, and the rest is for patterns and renamed columns.
+/// files of a full dataset take 20 KiB, and the rest is for patterns and renamed columns.
 pub const FILE_GROUPING_BYTES_MAX: usize = 32 * 1024;
 
 /// The maximum size of the statement of the addresses and periods of a dataset's tables, which every

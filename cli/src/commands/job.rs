@@ -29,7 +29,7 @@ enum JobSubcommand {
     List(TokenArgs),
     /// Add a job; at a terminal, it first shows the file and asks
     Add(Box<AddArgs>),
-    /// Add a job like another, with its redaction rules, as for next year's dataset
+    /// Add a job like another, with its redaction rules, for another dataset or source
     Copy(Box<CopyArgs>),
     /// Run a job now and wait; exits with 1 if the run fails or its file is held
     Run {
@@ -180,6 +180,7 @@ fn list(list: &JobList, output: &mut Output) -> Result<(), Error> {
     let mut table = Table::new([
         Left("ID"),
         Left("STATE"),
+        Left("NEW DATA"),
         Left("NEXT RUN"),
         Left("DATASET"),
         Left("FILE"),
@@ -189,7 +190,8 @@ fn list(list: &JobList, output: &mut Output) -> Result<(), Error> {
         let NewJob { dataset, file, from, .. } = job.definition.clone();
         let file = job.published_as.clone().unwrap_or(file);
         let next = job.next_at.map(moment).unwrap_or_default();
-        table.row([job.id.clone(), state(job), next, format!("{dataset:.8}"), file, from]);
+        let changed = job.changed_at.map(|at| format!("{:.10}", moment(at))).unwrap_or_default();
+        table.row([job.id.clone(), state(job), changed, next, format!("{dataset:.8}"), file, from]);
     }
     if list.jobs.is_empty() {
         output.say("there are no jobs; `dela job add` adds one");

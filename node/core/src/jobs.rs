@@ -3,7 +3,7 @@
 //! `source` parses where a job fetches from, `settings` has the operator's definitions, and `run`
 //! starts the jobs that are due. `deliver` gets the bytes from `fetch`, and submits them if `decision`
 //! finds a change. `entry` has a job's stored state, its schedule and its retries. `target` has its memory
-//! of one file's source, `series` delivers every file of a folder, and `arrivals` notices an export that has
+//! of one file's source, `series` delivers every file of a folder, and `rhythm` notices a source that has
 //! stopped. `status` describes a job as it is now. The dataset's state knows what became of each file.
 //!
 //! Invariants:
@@ -33,7 +33,6 @@ use crate::publish::Publisher;
 use crate::query::Index;
 use crate::tasks::{Tasks, blocking};
 
-mod arrivals;
 mod command;
 mod decision;
 mod deliver;
@@ -47,6 +46,7 @@ mod folder;
 #[doc(hidden)]
 pub mod fuzz;
 mod postgres;
+mod rhythm;
 mod run;
 mod series;
 mod settings;
@@ -56,6 +56,7 @@ mod target;
 
 pub use error::{JobError, Reason};
 pub use fetch::{Fetched, RunHandle};
+pub(crate) use rhythm::Standstill;
 pub use settings::{JobAccess, JobSettings};
 pub use source::{suggested_name, without_parameters};
 pub(crate) use status::{Fault, JobHealth};

@@ -30,7 +30,7 @@ use dela_protocol::api::{
 };
 use dela_protocol::description::Description;
 use dela_protocol::id::EntityId;
-use dela_protocol::limits::FILES_PER_DATASET_MAX;
+use dela_protocol::limits::DATASET_FILES_MAX;
 use dela_protocol::record::{RecordKind, Statement};
 use dela_protocol::time::Timestamp;
 use dela_store::StoreError;
@@ -195,7 +195,7 @@ pub enum PublishError {
     #[error("{0} is not a dataset, and only datasets can have files")]
     NoDataset(EntityId),
     /// The dataset already has the maximum number of files.
-    #[error("a dataset can have at most {FILES_PER_DATASET_MAX} files")]
+    #[error("a dataset can have at most {DATASET_FILES_MAX} files")]
     TooManyFiles,
     /// A file cannot be written or read.
     #[error("the node cannot store the file: {0}")]

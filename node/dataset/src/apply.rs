@@ -1,5 +1,7 @@
 //! The one function that changes a dataset's state.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use crate::effect::cleanup_between;
 use crate::{Context, Effect, Event, File, FileKey, FileRules, Refusal, State};
 
@@ -49,7 +51,7 @@ pub fn apply(state: &mut State, event: Event, context: &Context) -> Result<Vec<E
             change.remove(&targets, whole_file.as_deref(), disposal);
         }
         Event::Restore(file) => change.restore(file)?,
-        Event::EmptyTrash { entry } => change.empty_trash(&entry),
+        Event::EmptyTrash { entries } => change.empty_trash(&entries),
         Event::Recovered { entry } => change.drop_recovered(&entry),
         Event::DropFromTrash { entry, hash } => change.drop_from_trash(&entry, hash),
         Event::Withdraw(reason) => change.withdraw(reason),
@@ -113,8 +115,9 @@ impl Change<'_> {
     /// Gives the editions that are new in the list a time that no removal covers.
     fn date_new_editions(&mut self, before: &State) {
         let Context { removals, now, .. } = self.context;
+        let before: BTreeMap<_, _> = before.files.iter().map(|file| (file.key, file)).collect();
         for file in &mut self.state.files {
-            let old = before.file_by_key(file.key).filter(|old| old.name == file.name);
+            let old = before.get(&file.key).filter(|old| old.name == file.name);
             let old = old.map_or(&[][..], |old| &old.editions);
             for edition in &mut file.editions {
                 let identity = (edition.hash, edition.issued_at);
@@ -132,15 +135,16 @@ impl Change<'_> {
             state.description = None;
         }
 
-        let has_trash = |file: &File| state.trash.iter().any(|entry| entry.file == Some(file.key));
+        let owners: BTreeSet<FileKey> = state.trash.iter().filter_map(|entry| entry.file).collect();
+        let has_trash = |file: &File| owners.contains(&file.key);
         let displaced = state.files.iter().filter(|file| file.is_displaced && !has_trash(file));
         let mut forgotten: Vec<FileKey> = displaced.map(|file| file.key).collect();
         if state.files.len() > PAST_FILES_MAX {
             let is_past = |file: &&File| {
                 !file.is_public()
                     && file.hold.is_none()
-                    && state.rules.file(file.key).is_none()
                     && !has_trash(file)
+                    && state.rules.file(file.key).is_none()
             };
             let past = state.files.iter().rev().filter(is_past).skip(PAST_FILES_MAX);
             forgotten.extend(past.map(|file| file.key));

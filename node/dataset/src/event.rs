@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use dela_protocol::id::{EntityId, FileId};
-use dela_protocol::limits::FILES_PER_DATASET_MAX;
+use dela_protocol::limits::DATASET_FILES_MAX;
 use dela_protocol::time::Timestamp;
 use dela_tables::redaction::{Redaction, Rule};
 
@@ -50,8 +50,8 @@ pub enum Event {
     Remove { targets: Vec<Target>, whole_file: Option<String>, disposal: Disposal },
     /// A file returns from the trash.
     Restore(Return),
-    /// An entry of the trash is deleted for good.
-    EmptyTrash { entry: String },
+    /// Entries of the trash are deleted for good.
+    EmptyTrash { entries: BTreeSet<String> },
     /// An entry of the trash is not needed, if its file is public again with all its editions, which are intact.
     Recovered { entry: String },
     /// An entry of the trash lacks an edition: its bytes were missing, or another dataset has them now.
@@ -209,7 +209,7 @@ pub enum Refusal {
     #[error("the dataset already has another file named \"{0}\"")]
     NameTaken(String),
     /// The dataset is full.
-    #[error("a dataset can have at most {FILES_PER_DATASET_MAX} files")]
+    #[error("a dataset can have at most {DATASET_FILES_MAX} files")]
     TooManyFiles,
     /// The file has no public edition with this hash.
     #[error("\"{0}\" has no public edition {1}")]

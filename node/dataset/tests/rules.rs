@@ -2,9 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use dela_dataset::{Event, Origin, OwnEdition, Place, Refusal, Submission, Supplier};
+use dela_dataset::{
+    Event, Origin, OwnEdition, Place, Refusal, SignedFile, Standing, Submission, Supplier,
+    TrashReason,
+};
 use dela_protocol::id::FileId;
-use dela_protocol::limits::{EDITIONS_PER_FILE_MAX, FILES_PER_DATASET_MAX};
+use dela_protocol::limits::{DATASET_FILES_MAX, EDITIONS_PER_FILE_MAX};
 
 use crate::model::machine::Machine;
 
@@ -12,15 +15,19 @@ const fn hash(number: u8) -> FileId {
     FileId::from_bytes([number; 32])
 }
 
-fn upload(machine: &mut Machine, name: &str, number: u8) -> Result<bool, Refusal> {
-    let edition = OwnEdition {
+fn edition(machine: &Machine, number: u8) -> OwnEdition {
+    OwnEdition {
         hash: hash(number),
         bytes: 1,
         media_type: "text/csv".to_owned(),
         issued_at: machine.now,
         supplier: Supplier::Unknown,
         former_name: None,
-    };
+    }
+}
+
+fn upload(machine: &mut Machine, name: &str, number: u8) -> Result<bool, Refusal> {
+    let edition = edition(machine, number);
     let submission = Submission {
         name: name.to_owned(),
         submitted: edition.hash,
@@ -53,10 +60,34 @@ fn a_file_keeps_its_latest_editions_and_remembers_the_others() {
 #[test]
 fn the_number_of_files_in_a_dataset_is_limited() {
     let mut machine = Machine::new();
-    for number in 0..FILES_PER_DATASET_MAX {
-        upload(&mut machine, &format!("{number}.csv"), 1).unwrap();
-    }
+    let file = |number: usize| SignedFile {
+        name: format!("{number}.csv"),
+        former_names: Vec::new(),
+        editions: vec![edition(&machine, 1)],
+    };
+    let files = (1..DATASET_FILES_MAX).map(file).collect();
+    machine.run(vec![Event::HandOver(files)]).unwrap();
+    assert_eq!(upload(&mut machine, "last", 1), Ok(true));
     assert_eq!(upload(&mut machine, "x", 1), Err(Refusal::TooManyFiles));
+}
+
+#[test]
+fn emptying_the_trash_of_a_large_dataset_signs_a_removal_for_every_file() {
+    const FILES: usize = 70;
+    let mut machine = Machine::new();
+    let file = |number: usize| {
+        let editions = (0..12).rev().map(|it| edition(&machine, it)).collect();
+        SignedFile { name: format!("{number}.csv"), former_names: Vec::new(), editions }
+    };
+    let files = (0..FILES).map(file).collect();
+    machine.run(vec![Event::HandOver(files)]).unwrap();
+    machine.close(Standing::Withdrawn, Event::Withdraw(TrashReason::Withdrawn));
+
+    let entries = machine.state().trash.iter().map(|entry| entry.id.clone()).collect();
+    machine.run(vec![Event::EmptyTrash { entries }]).unwrap();
+    assert_eq!(machine.removals.of_dataset().count(), 768, "an agency keeps 1,024");
+    assert_eq!(machine.removals.of_dataset().filter(|it| it.file == hash(11)).count(), FILES);
+    assert!(machine.disk.bytes.is_empty());
 }
 
 #[test]

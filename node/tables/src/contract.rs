@@ -9,6 +9,7 @@
 //! - No rule depends on the order of rows, except the one about a file's last row.
 
 mod cells;
+mod closing;
 mod history;
 pub(crate) mod patterns;
 mod periods;
@@ -24,6 +25,8 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
+#[doc(hidden)]
+pub use self::closing::Closing;
 use self::history::{Habits, TableHistory};
 #[doc(hidden)]
 pub use self::patterns::has_contact_details;

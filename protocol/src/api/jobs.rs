@@ -87,6 +87,9 @@ pub struct Job {
     /// The name of its file in the dataset, if a person has renamed the file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub published_as: Option<String>,
+    /// When its source last had new data, even if those were held.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub changed_at: Option<Timestamp>,
 }
 
 impl Job {

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use dela_protocol::edition::Editions;
 use dela_protocol::id::EntityId;
-use dela_protocol::limits::FILES_PER_DATASET_MAX;
+use dela_protocol::limits::DATASET_FILES_MAX;
 use dela_protocol::record::RecordKind;
 use dela_store::StoreError;
 
@@ -20,7 +20,7 @@ use super::Driver;
 const PATIENCE: Duration = Duration::from_secs(20);
 
 /// The most records that an erasure drops for one dataset: its list, and the schemas of each file.
-const DROPPED_PER_DATASET_MAX: u64 = 1 + FILES_PER_DATASET_MAX as u64;
+const DROPPED_PER_DATASET_MAX: u64 = 1 + DATASET_FILES_MAX as u64;
 
 impl Driver {
     pub(super) fn recover_without_erased_records(&mut self) -> Result<(), StoreError> {

@@ -14,7 +14,8 @@ use super::target::{Fetch, Target};
 use super::{Fetched, JobError, Jobs, Reason, RunHandle};
 use crate::publish::review::concerns;
 use crate::publish::{
-    CommitError, Concern, EditionOptions, EditionPlan, EditionSource, PublishError, Submitter,
+    CommitError, Concern, DatasetState, EditionOptions, EditionPlan, EditionSource, PublishError,
+    Submitter,
 };
 use crate::query::DatasetName;
 use crate::tasks::blocking;
@@ -29,6 +30,8 @@ pub(super) struct Attempt<'a> {
     pub(super) handle: &'a RunHandle,
     /// The file as it is before the fetch.
     pub(super) file: &'a JobFile,
+    /// The state of its dataset then.
+    pub(super) state: &'a DatasetState,
     /// Whether a person requested the run.
     pub(super) is_requested: bool,
     /// For a new file in a series, the published file that it must resemble.
@@ -46,19 +49,22 @@ impl Jobs {
         handle: &RunHandle,
     ) -> Result<JobOutcome, JobError> {
         self.begin(job).await?;
+        let files = self.read_files(job.dataset).await?;
+        job.rhythm.begin_with(&files.edition_times(&job.id), now());
         if is_folder(&job.definition) {
             let listing = self.list_folder(&job.definition, handle.clone()).await?;
-            job.arrivals.get_or_insert_default().observe(&listing.times(), now());
+            job.rhythm.note_exports(&listing.times(), now());
             if job.series.is_some() {
                 return Box::pin(self.deliver_series(job, &listing, run, handle)).await;
             }
         }
         let mut target = job.only_target().ok_or_else(not_a_folder)?;
-        let file = self.read_files(job.dataset).await?.file_of(&target);
+        let file = files.file_of(&target);
         let attempt = Attempt {
             definition: &job.definition,
             handle,
             file: &file,
+            state: &files.state,
             is_requested: job.requests > 0,
             predecessor: None,
             interruption: None,
@@ -186,7 +192,13 @@ impl Jobs {
             fetch.same_as = delivery;
             JobOutcome::Unchanged
         } else {
-            Box::pin(self.submit(target, fetched, attempt, run)).await?
+            let is_known = file.feed.withheld == Some(fetch.file)
+                || delivered.as_ref().is_some_and(|last| last.has_same_rows(&fetch));
+            let outcome = Box::pin(self.submit(target, fetched, attempt, run)).await?;
+            if !is_known && outcome != JobOutcome::Unchanged {
+                target.changed_at = Some(fetch.fetched_at);
+            }
+            outcome
         };
 
         if outcome != JobOutcome::Held {
@@ -209,11 +221,13 @@ impl Jobs {
         let publisher = self.0.publisher.clone();
         let dataset = target.dataset;
         let names = [Some(file.name.clone()), is_folder.then(|| NewJob::EVERY_FILE.to_owned())];
-        let rules = blocking(move || {
-            let rules_of = |name: &String| publisher.redactor().redaction_rules(dataset, name);
-            names.iter().flatten().map(rules_of).collect::<Result<Vec<_>, _>>()
+        let state = attempt.state.clone();
+        let times = blocking(move || {
+            let redactor = publisher.redactor();
+            let time_of = |name: &String| redactor.rules_changed_at(dataset, state.clone(), name);
+            names.iter().flatten().map(time_of).collect::<Result<Vec<_>, _>>()
         });
-        let rules_changed_at = rules.await?.iter().filter_map(|rules| rules.changed_at).max();
+        let rules_changed_at = times.await?.into_iter().flatten().max();
 
         let public = file.newest().filter(|hash| self.0.publisher.files().find(hash).is_some());
         // A person who fetches a new month does not mean to reopen the corrections of old ones.

@@ -8,7 +8,7 @@ use dela_protocol::id::EntityId;
 use dela_protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::arrivals::Arrivals;
+use super::rhythm::{Rhythm, is_next_year};
 use super::series::Series;
 use super::source::masked;
 use super::target::{DatasetFiles, SourceState, Target};
@@ -43,9 +43,9 @@ pub(super) struct JobEntry {
     /// The state of its files, if it does.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) series: Option<Series>,
-    /// The history of its export, if it reads a folder.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) arrivals: Option<Arrivals>,
+    /// The history of its source.
+    #[serde(default, alias = "arrivals")]
+    pub(super) rhythm: Rhythm,
     pub(super) runs: Vec<JobRun>,
 }
 
@@ -84,7 +84,7 @@ impl JobEntry {
             next_at: Timestamp::default(),
             requests: 0,
             single: SourceState::default(),
-            arrivals: None,
+            rhythm: Rhythm::default(),
             runs: Vec::new(),
         })
     }
@@ -96,6 +96,7 @@ impl JobEntry {
             dataset: self.dataset,
             name: self.definition.file.clone(),
             source: self.single.clone(),
+            changed_at: None,
         })
     }
 
@@ -107,17 +108,37 @@ impl JobEntry {
 
     /// Replaces the state of one of its files.
     pub(super) fn store(&mut self, target: Target) {
+        if let Some(at) = target.changed_at {
+            self.note_change(at);
+        }
         match &mut self.series {
             Some(series) => series.members.entry(target.name).or_default().state = target.source,
             None => self.single = target.source,
         }
     }
 
+    /// Records that its current run has found new data.
+    fn note_change(&mut self, now: Timestamp) {
+        let is_complete = |run: &&JobRun| {
+            matches!(run.known_outcome(), Some(JobOutcome::Unchanged | JobOutcome::Published))
+        };
+        let previous = self.runs.first().filter(is_complete);
+        self.rhythm.note_change(previous.map(|run| run.started_at), now);
+    }
+
+    /// Returns whether it fetches the following year from the source of an earlier job.
+    pub(super) fn succeeds(&self, earlier: &Self) -> bool {
+        let source =
+            |job: &NewJob| format!("{} {}", job.from, job.query.as_deref().unwrap_or_default());
+        self.definition.from.len() == earlier.definition.from.len()
+            && is_next_year(&source(&earlier.definition), &source(&self.definition))
+    }
+
     /// Takes over the state of the files from a run's copy of the job.
     pub(super) fn adopt(&mut self, copy: &Self) {
         self.single.clone_from(&copy.single);
         self.series.clone_from(&copy.series);
-        self.arrivals.clone_from(&copy.arrivals);
+        self.rhythm.clone_from(&copy.rhythm);
     }
 
     /// Returns whether it keeps its dataset's file with this name up to date.
@@ -181,7 +202,9 @@ impl JobEntry {
         if has_new_source || change.is_paused == Some(false) {
             self.is_restored = false;
             self.single.last_fetch.take_if(|_| has_new_source);
-            self.arrivals.take_if(|_| has_new_source);
+            if has_new_source {
+                self.rhythm = Rhythm::default();
+            }
             self.next_at = now;
         } else if self.definition != before {
             self.next_at = self.next_regular(now);
@@ -196,14 +219,8 @@ impl JobEntry {
     /// Logs a run, and schedules the next.
     pub(super) fn record(&mut self, run: JobRun, error: Option<&JobError>) {
         let now = run.ended_at;
-        if run.known_outcome() == Some(JobOutcome::Published)
-            && let Some((arrivals, previous)) = self.arrivals.as_mut().zip(self.runs.first())
-            && matches!(
-                previous.known_outcome(),
-                Some(JobOutcome::Unchanged | JobOutcome::Published)
-            )
-        {
-            arrivals.note_change(previous.started_at);
+        if error.is_none() {
+            self.rhythm.note_look(now);
         }
         self.runs.insert(0, run);
         self.runs.truncate(RUNS_MAX);

@@ -175,9 +175,9 @@ impl Reason {
             ),
             Self::Full => words(
                 "Datamängden har inte plats för fler filer. Ta bort gamla filer ur den och ur \
-                 mappen, eller använd en datamängd och ett mönster per år.",
+                 mappen, eller slå ihop dem till färre filer.",
                 "The dataset has no room for more files. Remove old files from it and from the \
-                 folder, or use one dataset and one pattern for each year.",
+                 folder, or merge them into fewer files.",
             ),
             Self::LeftOut => words(
                 "Filen har tagits bort, men ligger kvar i mappen. Flytta den därifrån, eller \

@@ -5,13 +5,14 @@
 //! - A file that leaves the folder stays published.
 //! - No file is added while the first waits for review, because it would have nothing to be compared with.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::{Duration, Instant};
 
 use dela_dataset::{Interruption, JobFile};
 use dela_protocol::api::{JobOutcome, JobRun};
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::EntityId;
-use dela_protocol::limits::FILES_PER_DATASET_MAX;
+use dela_protocol::limits::DATASET_FILES_MAX;
 use serde::{Deserialize, Serialize};
 
 use super::deliver::Attempt;
@@ -24,11 +25,15 @@ use super::target::{DatasetFiles, SourceState, Target};
 use super::{JobError, Jobs, Reason, RunHandle};
 use crate::publish::PublishError;
 
-/// The most matching files. Each is part of the job's stored state, and a dataset has room for far fewer.
+/// The most matching files. Each is part of the job's stored state, and a dataset has room for fewer.
 const MATCHES_MAX: usize = 1_000;
 
 /// How many files the message of a run names. The job's list of files has all.
 const FILES_LOGGED: usize = 3;
+
+/// How long a run goes on with one reading of its dataset while it changes nothing. People may change the
+/// dataset during a long run, but reading it for each of hundreds of files would take quadratic time.
+const INVENTORY_AGE_MAX: Duration = Duration::from_secs(1);
 
 /// The stored state of the files.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
@@ -48,7 +53,13 @@ pub(super) struct Member {
 
 impl Member {
     pub(super) fn target(&self, job: &str, dataset: EntityId, name: &str) -> Target {
-        Target { job: job.to_owned(), dataset, name: name.to_owned(), source: self.state.clone() }
+        Target {
+            job: job.to_owned(),
+            dataset,
+            name: name.to_owned(),
+            source: self.state.clone(),
+            changed_at: None,
+        }
     }
 }
 
@@ -63,13 +74,14 @@ impl Series {
 }
 
 /// The files of a dataset at one moment of a folder job's run.
-struct Inventory<'a> {
-    job: &'a str,
+struct Inventory {
+    job: String,
     files: DatasetFiles,
     signed: Vec<DataFile>,
+    read_at: Instant,
 }
 
-impl Inventory<'_> {
+impl Inventory {
     /// Returns the names of the files that the job has published.
     fn delivered(&self) -> impl Iterator<Item = &str> {
         let is_delivered =
@@ -95,7 +107,8 @@ impl Inventory<'_> {
     ///
     /// A new edition of an old month does not count, since that may lack the rules of later months.
     fn predecessor(&self, listing: &Listing) -> Option<&str> {
-        let is_delivered = |file: &DataFile| self.delivered().any(|name| name == file.name);
+        let delivered: BTreeSet<&str> = self.delivered().collect();
+        let is_delivered = |file: &DataFile| delivered.contains(&*file.name);
         let has_table =
             |file: &DataFile| file.newest().is_some_and(|newest| !newest.tables.is_empty());
         let siblings =
@@ -114,14 +127,14 @@ impl Jobs {
         run: &mut JobRun,
         handle: &RunHandle,
     ) -> Result<JobOutcome, JobError> {
-        let files = self.read_files(job.dataset).await?;
+        let mut inventory = self.inventory(job).await?;
         let series = job.series.get_or_insert_default();
-        follow_listing(series, &job.id, &files, listing)?;
+        follow_listing(series, &job.id, &inventory.files, listing)?;
 
         // The files that a person has seen come first, and then the oldest.
         let mut names: Vec<&str> = listing.files.iter().map(|file| &*file.name).collect();
         names.sort_by_cached_key(|name| {
-            let file = files.file(&job.id, name);
+            let file = inventory.files.file(&job.id, name);
             (file.editions.is_empty(), !file.has_hold)
         });
 
@@ -130,7 +143,15 @@ impl Jobs {
             if handle.stop.is_cancelled() {
                 return Err(cancelled());
             }
-            let part = Box::pin(self.deliver_member(job, name, listing, run, handle)).await?;
+            let part = Box::pin(self.deliver_member(job, name, (listing, &inventory), run, handle))
+                .await?;
+            let outcome = part.as_ref().and_then(JobRun::known_outcome);
+            let is_unchanged = outcome.is_none_or(|outcome| outcome == JobOutcome::Unchanged);
+            let had_hold = inventory.files.file(&job.id, name).has_hold;
+            if !is_unchanged || had_hold || inventory.read_at.elapsed() > INVENTORY_AGE_MAX {
+                inventory = self.inventory(job).await?;
+            }
+
             let member =
                 job.series.get_or_insert_default().members.entry(name.to_owned()).or_default();
             member.last_run.clone_from(&part);
@@ -139,26 +160,28 @@ impl Jobs {
         summarise(&parts, job.series.as_ref().is_some_and(Series::has_waiting_files), run)
     }
 
+    async fn inventory(&self, job: &JobEntry) -> Result<Inventory, JobError> {
+        let files = self.read_files(job.dataset).await?;
+        let signed = self.signed_files(job.dataset).await?;
+        Ok(Inventory { job: job.id.clone(), files, signed, read_at: Instant::now() })
+    }
+
     /// Delivers one file, and returns its part of the run. That is `None` if the file must wait.
     async fn deliver_member(
         &self,
         job: &mut JobEntry,
         name: &str,
-        listing: &Listing,
+        (listing, inventory): (&Listing, &Inventory),
         run: &JobRun,
         handle: &RunHandle,
     ) -> Result<Option<JobRun>, JobError> {
         let Some(series) = &job.series else { return Ok(None) };
         let mut target = series.members[name].target(&job.id, job.dataset, name);
 
-        // People may change the dataset during a long run.
-        let files = self.read_files(job.dataset).await?;
-        let inventory =
-            Inventory { job: &job.id, files, signed: self.signed_files(job.dataset).await? };
         let file = inventory.files.file_of(&target);
         let is_new = file.editions.is_empty();
         let is_delivered = file.feed.delivered.is_some();
-        let predecessor = inventory.predecessor(listing);
+        let predecessor = if is_new { inventory.predecessor(listing) } else { None };
         let has_delivered = inventory.delivered().next().is_some();
 
         let has_begun = predecessor.is_some() && has_delivered;
@@ -169,7 +192,7 @@ impl Jobs {
 
         let DatasetFiles { state, removals } = &inventory.files;
         let is_by_hand = !is_new && !is_delivered;
-        let is_all_removed = predecessor.is_none() && has_delivered;
+        let is_all_removed = is_new && predecessor.is_none() && has_delivered;
         let names: Vec<&String> = series.members.keys().collect();
         let interruption = if state.is_folder_interrupted(&job.id, &names, removals) {
             Some(Interruption::PersonalData)
@@ -180,14 +203,15 @@ impl Jobs {
             definition: &job.definition,
             handle,
             file: &file,
+            state,
             is_requested: job.requests > 0,
-            predecessor: if is_new { predecessor } else { None },
+            predecessor,
             interruption,
         };
 
         let mut part = JobRun::default();
         part.started_at = run.started_at;
-        let result = match self.admit(job, &target, &file, &inventory) {
+        let result = match self.admit(job, &target, &file, inventory) {
             Ok(()) => self.deliver_file(&mut target, attempt, &mut part).await,
             Err(error) => Err(error),
         };
@@ -202,7 +226,7 @@ impl Jobs {
         job: &JobEntry,
         target: &Target,
         file: &JobFile,
-        inventory: &Inventory<'_>,
+        inventory: &Inventory,
     ) -> Result<(), JobError> {
         check_file_name(&target.name)?;
         // The job is its own rival if a person has given this name to another of its files.
@@ -218,7 +242,7 @@ impl Jobs {
         let held = job.series.iter().flat_map(|series| inventory.other_holds(series, file));
         let reserved = held.filter(|held| !held.is_public()).count();
         let is_added = file.editions.is_empty() && file.feed.delivered.is_none();
-        if is_added && inventory.signed.len() + reserved >= FILES_PER_DATASET_MAX {
+        if is_added && inventory.signed.len() + reserved >= DATASET_FILES_MAX {
             return Err(PublishError::TooManyFiles.into());
         }
         Ok(())

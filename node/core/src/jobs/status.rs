@@ -1,12 +1,15 @@
 //! The current state of jobs, for the API and for the list of problems.
 
+use std::time::Duration;
+
 use dela_protocol::api::{Job, JobFile, JobOutcome, JobProgress, JobRun, JobState};
 use dela_protocol::dcat::Resource;
 use dela_protocol::id::EntityId;
 use dela_protocol::time::Timestamp;
 
 use super::entry::JobEntry;
-use super::source::masked;
+use super::rhythm::{Expectation, Standstill};
+use super::source::{is_folder, masked};
 use super::target::{DatasetFiles, Target};
 use super::{Jobs, Reason, RunHandle};
 use crate::publish::PublishError;
@@ -31,8 +34,8 @@ pub(crate) struct JobHealth {
     pub(crate) fault: Option<Fault>,
     pub(crate) files: Vec<FileHealth>,
     pub(crate) is_series: bool,
-    /// The day of its folder's last export, if the next should have come.
-    pub(crate) missing_since: Option<Timestamp>,
+    /// Present if its source should have delivered by now.
+    pub(crate) standstill: Option<Standstill>,
     /// Why it could not be examined in full, if so.
     pub(crate) error: Option<PublishError>,
 }
@@ -113,6 +116,8 @@ impl Jobs {
         job.state = state.as_str().into();
         job.next_at = (entry.is_scheduled() && !is_stopped).then_some(entry.next_at);
         job.progress = snapshot.progress;
+        job.changed_at =
+            entry.rhythm.changed_at().or_else(|| files.edition_times(&entry.id).into_iter().max());
         job.last_run = entry.runs.first().cloned();
         if entry.series.is_some() {
             let present = present_files(&entry).into_iter();
@@ -147,21 +152,29 @@ impl Jobs {
     /// Examines every job.
     pub(crate) fn health(&self) -> Vec<JobHealth> {
         let entries: Vec<_> = self.0.entries.lock().values().cloned().collect();
-        entries.iter().map(|entry| self.job_health(entry)).collect()
+        entries.iter().map(|entry| self.job_health(entry, &entries)).collect()
     }
 
-    fn job_health(&self, job: &JobEntry) -> JobHealth {
+    fn job_health(&self, job: &JobEntry, all: &[JobEntry]) -> JobHealth {
         let error = self.files(job.dataset).err();
         let known = self.known_files(job.dataset);
-        let present = present_files(job);
+        let mut present = present_files(job);
         let is_explained_by_file = |run: &JobRun| {
             let mut parts = present.iter().filter_map(|(_, part)| *part);
             parts.any(|part| part.started_at == run.started_at && part.reason == run.reason)
         };
-        let failure =
+        let mut failure =
             job.runs.first().filter(|run| !is_explained_by_file(run)).and_then(Fault::of_run);
+
+        // The first export of a new year comes weeks after its job was added.
+        let is_early = job.rhythm.awaits_first_export() && all.iter().any(|it| job.succeeds(it));
+        if is_early {
+            failure.take_if(|fault| fault.reason == Reason::Folder);
+            present.retain(|(_, run)| run.and_then(Reason::of_run) != Some(Reason::Folder));
+        }
+
         let files = present.into_iter().map(|(target, run)| file_health(&target, &known, run));
-        let missing = self.missing_export(job);
+        let missing = self.standstill(job, all);
         JobHealth {
             id: job.id.clone(),
             dataset: job.dataset,
@@ -171,19 +184,36 @@ impl Jobs {
             fault: if job.is_restored { Some(Fault::new(Reason::Restored)) } else { failure },
             files: files.collect(),
             is_series: job.series.is_some(),
-            missing_since: missing.as_ref().ok().copied().flatten(),
+            standstill: missing.as_ref().ok().copied().flatten(),
             error: error.or(missing.err().map(PublishError::from)),
         }
     }
 
-    fn missing_export(&self, job: &JobEntry) -> Result<Option<Timestamp>, IndexError> {
-        let missing_since = |interval| job.arrivals.as_ref()?.missing_since(interval);
-        if missing_since(job.every()).is_none() {
+    /// Finds that a job's source has stopped. Of the jobs for successive years, the last answers for all.
+    fn standstill(
+        &self,
+        job: &JobEntry,
+        all: &[JobEntry],
+    ) -> Result<Option<Standstill>, IndexError> {
+        let is_pattern =
+            is_folder(&job.definition) && job.definition.from.contains(['*', '?', '[']);
+        let mut rhythm = job.rhythm.clone();
+        if job.rhythm.is_young()
+            && let Some(earlier) = all.iter().find(|earlier| job.succeeds(earlier))
+        {
+            rhythm.continue_from(&earlier.rhythm);
+        }
+
+        let expecting = |stated| Expectation { every: job.every(), stated, is_pattern };
+        // No stated frequency is shorter than a day.
+        let may_be_late = rhythm.standstill(expecting(Duration::from_secs(24 * 60 * 60))).is_some();
+        if !may_be_late || all.iter().any(|later| !later.is_paused && later.succeeds(job)) {
             return Ok(None);
         }
         match self.0.index.described(&DatasetName::Id(job.dataset)) {
             Ok(dataset) => {
-                Ok(stated_interval(&Resource::of(&dataset.description)).and_then(missing_since))
+                let stated = stated_interval(&Resource::of(&dataset.description));
+                Ok(stated.and_then(|stated| rhythm.standstill(expecting(stated))))
             }
             // The job's runs report that its dataset is gone.
             Err(

@@ -1,7 +1,7 @@
 //! A file that a job publishes, and the job's memory of its source.
 
 use dela_catalogue::fetch::Validators;
-use dela_dataset::{JobFile, Removals};
+use dela_dataset::{File, JobFile, Removals, Supplier};
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::time::Timestamp;
@@ -19,6 +19,8 @@ pub(super) struct Target {
     /// The job's name for the file. A person may have given it another in the dataset.
     pub(super) name: String,
     pub(super) source: SourceState,
+    /// When the current run found new data in its source, if it has.
+    pub(super) changed_at: Option<Timestamp>,
 }
 
 /// The stored part of a [`Target`].
@@ -112,6 +114,16 @@ impl DatasetFiles {
     /// Returns the file of a target.
     pub(super) fn file_of(&self, target: &Target) -> JobFile {
         self.file(&target.job, &target.name)
+    }
+
+    /// Returns the times of the public editions that a job has supplied.
+    pub(super) fn edition_times(&self, job: &str) -> Vec<Timestamp> {
+        let is_own = |file: &&File| file.job.as_ref().is_some_and(|feed| feed.job == job);
+        let editions = self.state.files.iter().filter(is_own).flat_map(|file| &file.editions);
+        // A state that was rebuilt or imported does not know all its suppliers.
+        let supplied =
+            editions.filter(|it| matches!(it.supplier, Supplier::Job | Supplier::Unknown));
+        supplied.map(|edition| edition.issued_at).collect()
     }
 
     /// Returns each file that a job has published or that was held: its name in the dataset, and the

@@ -2,6 +2,8 @@
 //!
 //! Invariant: protection needs no statement, and does not depend on who submits the file.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use dela_protocol::api::NewJob;
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::EntityId;
@@ -11,7 +13,7 @@ use super::grouping::{MATCHING, Membership};
 use super::{EditionOptions, PublishError, Publisher, refused};
 use crate::query::Index;
 use crate::query::file_groups::{FileGroups, MultiFileTable};
-use crate::query::similar_files::{Appearance, like_files};
+use crate::query::similar_files::{Appearance, by_look, like_files};
 use crate::query::specifications::DatasetKey;
 
 /// The facts by which a file is placed in a series.
@@ -78,7 +80,7 @@ pub(crate) fn series_of<'a>(
     let is_other = |file: &&DataFile| file.name != candidate.name;
 
     // A dataset lists its files in the order of their addition.
-    let stated = candidate.stated_table(&groups);
+    let stated = BTreeSet::from_iter(candidate.stated_table(&groups));
     let parts = files.iter().rev().filter(|file| stated.contains(&file.name) && file.has_table());
     let mut series: Vec<_> = parts.filter(is_other).collect();
     if !series.is_empty() {
@@ -87,11 +89,8 @@ pub(crate) fn series_of<'a>(
 
     let follows = candidate.follows.as_ref().and_then(|name| groups.file(name));
     let like = candidate.appearance.iter().flat_map(|new| like_files(new, files));
-    for file in follows.into_iter().chain(like).filter(is_other) {
-        if series.iter().all(|listed| listed.name != file.name) {
-            series.push(file);
-        }
-    }
+    let like = like.filter(|file| follows.is_none_or(|follows| follows.name != file.name));
+    series.extend(follows.into_iter().chain(like).filter(is_other));
     Ok(series)
 }
 
@@ -196,38 +195,45 @@ impl<'a> SeriesFinder<'a> {
 
     /// Returns every series. A table that is like no other is a series of one file.
     pub fn all(&self) -> Vec<Series> {
-        let tables = self.groups.files().iter().filter(|file| file.has_table());
-        let mut groups: Vec<Vec<String>> = Vec::new();
-        for file in tables {
-            let mut related = self.related(file);
-            for joined in groups
-                .extract_if(.., |group| group.iter().any(|it| related.contains(it)))
-                .collect::<Vec<_>>()
-            {
-                related.extend(joined);
+        let mut groups: Vec<BTreeSet<String>> = Vec::new();
+        for related in self.related() {
+            let mut joined = BTreeSet::from_iter(related);
+            for group in groups.extract_if(.., |it| !it.is_disjoint(&joined)).collect::<Vec<_>>() {
+                joined.extend(group);
             }
-            groups.push(related);
+            groups.push(joined);
         }
-        groups.iter().map(|names| self.series(names)).collect()
+
+        let positions: BTreeMap<_, _> =
+            self.groups.files().iter().map(|it| &it.name).zip(0..).collect();
+        let series = groups.into_iter().map(|names| self.series(&Vec::from_iter(names)));
+        let mut all: Vec<Series> = series.filter(|series| !series.files.is_empty()).collect();
+        all.sort_by_key(|series| series.files.last().and_then(|last| positions.get(last)));
+        all
     }
 
-    /// Returns a file, and the files that share its table or its folder, or that it continues.
-    fn related(&self, file: &DataFile) -> Vec<String> {
-        let mut names = vec![file.name.clone()];
-        names.extend(self.groups.table_of(&file.name).into_iter().flat_map(|table| table.files));
-        if self.folder_files.contains(&file.name) {
-            names.extend_from_slice(self.folder_files);
+    /// Returns the sets of files that share a table or a folder, or that resemble each other.
+    fn related(&self) -> Vec<Vec<String>> {
+        let mut related: Vec<Vec<String>> = self.groups.tables().map(|table| table.files).collect();
+        related.push(self.folder_files.to_vec());
+
+        // Hundreds of months have only a few looks, and those are compared with each other.
+        let files = self.groups.files().iter();
+        let looks = by_look(files.filter_map(|file| Some((Appearance::of(file)?, &file.name))));
+        for (own, names) in &looks {
+            let like = looks.iter().filter(|(other, _)| own.resembles(other));
+            let like: Vec<&String> = like.flat_map(|(_, names)| names).copied().collect();
+            if like.is_empty() {
+                related.extend(names.iter().map(|name| vec![(*name).clone()]));
+            } else {
+                related.push(like.into_iter().chain(names.iter().copied()).cloned().collect());
+            }
         }
-        if let Some(own) = Appearance::of(file) {
-            let is_like =
-                |other: &&DataFile| Appearance::of(other).is_some_and(|it| own.resembles(&it));
-            names
-                .extend(self.groups.files().iter().filter(is_like).map(|other| other.name.clone()));
-        }
-        names
+        related
     }
 
     fn series(&self, names: &[String]) -> Series {
+        let names: BTreeSet<&String> = names.iter().collect();
         let files = self.groups.files().iter();
         let files = files.filter(|file| file.has_table() && names.contains(&file.name));
         let files: Vec<_> = files.map(|file| file.name.clone()).collect();

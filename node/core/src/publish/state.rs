@@ -2,7 +2,7 @@
 //!
 //! `dela_dataset::apply` has the rules. Here, `store` keeps the state files, `records` makes a state
 //! follow the signed records, `transact` takes events from their proposal to their signature, `list`
-//! writes the statements for that, and `cleanup` moves and deletes bytes. `import` reads the data
+//! writes the statements for that, `outlines` makes them fit, and `cleanup` moves and deletes bytes. `import` reads the data
 //! folders of earlier releases.
 //!
 //! Invariant: effects are stored before they are performed, and are repeated after a crash. Only taking
@@ -15,6 +15,7 @@ use super::{PublishError, refused};
 mod cleanup;
 pub(super) mod import;
 mod list;
+mod outlines;
 mod records;
 mod store;
 mod transact;

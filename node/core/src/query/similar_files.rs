@@ -2,6 +2,7 @@
 //!
 //! Invariant: likeness never adds files up. It leads to checks, redaction, a question or a warning.
 
+use core::borrow::Borrow;
 use core::cmp::Reverse;
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
@@ -129,6 +130,27 @@ impl Appearance {
     pub(super) fn is_other_format_of(&self, other: &Self) -> bool {
         self.stem == other.stem && self.rows == other.rows
     }
+}
+
+/// Groups items whose appearances resemble exactly the same others, as the months of a ledger do. Each
+/// group has the appearance of its first item.
+pub(crate) fn by_look<A: Borrow<Appearance>, T>(
+    items: impl IntoIterator<Item = (A, T)>,
+) -> Vec<(A, Vec<T>)> {
+    let mut groups: Vec<(A, Vec<T>)> = Vec::new();
+    for (appearance, item) in items {
+        let new: &Appearance = appearance.borrow();
+        let has_same_look = |old: &Appearance| {
+            old.names_period == new.names_period
+                && old.lasting_words == new.lasting_words
+                && old.columns == new.columns
+        };
+        match groups.iter_mut().rfind(|(old, _)| has_same_look(old.borrow())) {
+            Some((_, members)) => members.push(item),
+            None => groups.push((appearance, vec![item])),
+        }
+    }
+    groups
 }
 
 /// Returns the files that a new one continues. The first is its predecessor: the last that was added

@@ -6,7 +6,7 @@ use dela_tables::{Column, Table};
 /// The number of rows of a table that are signed with its edition.
 pub(super) const FIRST_ROWS: usize = 10;
 
-/// The maximum size of a file's outlines, so that one record has room for 64 files.
+/// The maximum size of a file's outlines, so that one record has room for those of 64 files.
 pub(super) const OUTLINE_BYTES_MAX: usize = 6 * 1024;
 
 /// The maximum number of characters that are signed of a value, name or description.

@@ -8,7 +8,7 @@
 use std::collections::BTreeSet;
 
 use dela_protocol::id::FileId;
-use dela_protocol::limits::{EDITIONS_PER_FILE_MAX, FILES_PER_DATASET_MAX};
+use dela_protocol::limits::{DATASET_FILES_MAX, EDITIONS_PER_FILE_MAX};
 
 use super::Change;
 use crate::{
@@ -163,7 +163,7 @@ impl Change<'_> {
 
     /// Moves a file that is about to become public to the end of the list. Returns its new position.
     pub(super) fn append_to_list(&mut self, position: usize) -> Result<usize, Refusal> {
-        if self.state.public_files().count() >= FILES_PER_DATASET_MAX {
+        if self.state.public_files().count() >= DATASET_FILES_MAX {
             return Err(Refusal::TooManyFiles);
         }
         self.state.files[position..].rotate_left(1);

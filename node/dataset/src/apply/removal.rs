@@ -5,22 +5,29 @@
 //! - A retraction covers no edition of another file under that file's present name, public or in the
 //!   trash.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use dela_protocol::id::FileId;
+use dela_protocol::limits::{DATASET_FILES_MAX, REMOVALS_PER_AGENCY_MAX};
 use dela_protocol::removal::retraction::Retraction;
 use dela_protocol::removal::{Removal, name_hash};
 use dela_protocol::time::Timestamp;
 
 use super::Change;
 use crate::{
-    Context, Disposal, Effect, Fate, File, OwnEdition, Removals, State, Supplier, TrashEntry,
-    TrashReason,
+    Context, Disposal, Effect, Fate, File, FileKey, OwnEdition, Removals, State, Supplier,
+    TrashEntry, TrashReason,
 };
 
 mod choice;
 
 pub use choice::Target;
+
+/// The most editions whose removals are signed when a withdrawn dataset's trash is emptied, so that they
+/// do not evict each other. The newest edition of every file comes first. Its removal erases the file's
+/// records, and the retraction of the dataset has already taken down the others.
+const REMOVALS_AT_ONCE_MAX: usize = REMOVALS_PER_AGENCY_MAX / 4 * 3;
+const _: () = assert!(DATASET_FILES_MAX <= REMOVALS_AT_ONCE_MAX);
 
 impl Change<'_> {
     pub(super) fn remove(
@@ -84,29 +91,29 @@ impl Change<'_> {
         }
     }
 
-    pub(super) fn empty_trash(&mut self, id: &str) {
-        let Some(position) = self.state.trash.iter().position(|entry| entry.id == id) else {
-            return;
-        };
-        let entry = self.state.trash.remove(position);
+    pub(super) fn empty_trash(&mut self, ids: &BTreeSet<String>) {
+        let entries: Vec<TrashEntry> =
+            self.state.trash.extract_if(.., |entry| ids.contains(&entry.id)).collect();
         let Context { now, removals: known, is_complete, .. } = self.context;
         let removed_at = known.next_time(*now);
-        let mut removals = Vec::new();
 
         // No removal has made other nodes erase these rows yet. Editions that are public again must
         // stay, and an incomplete catalogue does not show which those are.
-        if entry.reason.is_with_dataset() && *is_complete {
-            let public = self.state.public_hashes();
-            for edition in entry.editions.iter().filter(|edition| !public.contains(&edition.hash)) {
-                removals.push(known.removal(
-                    &entry.name,
-                    edition.hash,
-                    edition.issued_at,
-                    removed_at,
-                ));
-            }
-        } else if entry.reason == TrashReason::Removed {
-            removals.extend(self.revoke_mark(entry.trashed_at, removed_at));
+        let public = self.state.public_hashes();
+        let mut ranked = Vec::new();
+        for entry in entries.iter().filter(|entry| entry.reason.is_with_dataset() && *is_complete) {
+            let editions = entry.editions.iter().filter(|edition| !public.contains(&edition.hash));
+            let removal =
+                |it: &OwnEdition| known.removal(&entry.name, it.hash, it.issued_at, removed_at);
+            ranked.extend(editions.map(removal).enumerate());
+        }
+        ranked.sort_by_key(|(age, _)| *age);
+        ranked.truncate(REMOVALS_AT_ONCE_MAX);
+        let mut removals: Vec<Removal> = ranked.into_iter().map(|(_, removal)| removal).collect();
+
+        let removed = entries.iter().filter(|entry| entry.reason == TrashReason::Removed);
+        for trashed_at in removed.map(|entry| entry.trashed_at).collect::<BTreeSet<_>>() {
+            removals.extend(self.revoke_mark(trashed_at, removed_at));
         }
         if !removals.is_empty() {
             self.sign_removals(removals, Vec::new());
@@ -230,14 +237,11 @@ impl Change<'_> {
 
     /// Gives each file the consequences of the removals that are new to it, and purges the trash.
     pub(super) fn follow_removals(&mut self, removals: &Removals) {
-        for position in 0..self.state.files.len() {
-            let file = &self.state.files[position];
-            let is_new = |removal: &&Removal| {
-                Some(removal.removed_at) > file.known_removal && self.state.is_about(file, removal)
-            };
-            let new: Vec<&Removal> = removals.of_dataset().filter(is_new).collect();
+        let mut by_file = self.state.removals_by_file(removals);
+        for file in &mut self.state.files {
+            let mut new = by_file.remove(&file.key).unwrap_or_default();
+            new.retain(|removal| Some(removal.removed_at) > file.known_removal);
 
-            let file = &mut self.state.files[position];
             file.hold.take_if(|hold| removals.erase_hold(hold));
             if new.is_empty() {
                 continue;
@@ -289,15 +293,25 @@ impl Change<'_> {
 }
 
 impl State {
-    /// Returns whether a removal is of an edition of a file. A restored state may know the file by an
-    /// earlier name than the removal does.
-    fn is_about(&self, file: &File, removal: &Removal) -> bool {
-        let has_edition = |entry: &TrashEntry| {
-            let is_removed =
-                |it: &OwnEdition| (it.hash, it.issued_at) == (removal.file, removal.through);
-            entry.file == Some(file.key) && entry.editions.iter().any(is_removed)
-        };
-        removal.name == file.name_hash || self.trash.iter().any(has_edition)
+    /// Returns the removals of each file's editions. A restored state may know a file by an earlier name
+    /// than a removal does, so the editions in its trash count too.
+    fn removals_by_file<'a>(&self, removals: &'a Removals) -> BTreeMap<FileKey, Vec<&'a Removal>> {
+        let named: BTreeMap<_, _> = self.files.iter().map(|it| (it.name_hash, it.key)).collect();
+        let mut trashed: BTreeMap<_, Vec<FileKey>> = BTreeMap::new();
+        for entry in &self.trash {
+            for edition in &entry.editions {
+                trashed.entry((edition.hash, edition.issued_at)).or_default().extend(entry.file);
+            }
+        }
+
+        let mut by_file: BTreeMap<FileKey, Vec<&Removal>> = BTreeMap::new();
+        for removal in removals.of_dataset() {
+            let owners = trashed.get(&(removal.file, removal.through)).into_iter().flatten();
+            for key in owners.chain(named.get(&removal.name)) {
+                by_file.entry(*key).or_default().push(removal);
+            }
+        }
+        by_file
     }
 
     /// Returns the earlier names under which an outdated list may have a file's edition from a given

@@ -546,7 +546,7 @@ impl World {
 
     fn empty_trash(&mut self) -> Option<()> {
         let entry = self.pick(&self.machine.state().trash.clone())?;
-        if self.run("empty trash", vec![Event::EmptyTrash { entry: entry.id.clone() }]) {
+        if self.run("empty trash", vec![Event::EmptyTrash { entries: [entry.id.clone()].into() }]) {
             self.released.extend(entry.hashes());
             if entry.reason == TrashReason::Removed {
                 self.erased_names.append(&mut self.trashed_names);

@@ -28,8 +28,7 @@ pub(super) const NAME: &str = "get_dataset";
 /// table, and the download continues.
 const TABLE_WAIT: Duration = Duration::from_secs(15);
 
-/// The maximum size of the list of files. It fits the 64 files that a dataset can have, if each has
-/// one table.
+/// The maximum size of the list of files. It fits 64 files, if each has one table.
 const FILES_BYTES_MAX: usize = 8 * 1024;
 
 /// The maximum number of files that are listed with their editions. More would not fit in the list.

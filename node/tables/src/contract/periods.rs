@@ -22,12 +22,12 @@ const PERIOD_DAYS_MIN: i64 = 14;
 pub(super) struct Period {
     column: String,
     /// The first decile, the median and the last decile, which a few stray dates do not move.
-    early: i64,
-    middle: i64,
-    late: i64,
-    last: i64,
+    pub(super) early: i64,
+    pub(super) middle: i64,
+    pub(super) late: i64,
+    pub(super) last: i64,
     /// Whether every row has the same day, which is then the date of the export.
-    is_snapshot: bool,
+    pub(super) is_snapshot: bool,
 }
 
 /// Returns the period of a column of dates or years, from the sorted codes of some rows.

@@ -9,13 +9,14 @@ use dela_core::tasks::Tasks;
 use dela_node::FullConfig;
 use dela_protocol::api::{NodeProblem, PublishReport};
 use dela_protocol::id::EntityId;
-use dela_protocol::limits::FILES_PER_DATASET_MAX;
+use dela_protocol::limits::DATASET_FILES_MAX;
 use serde_json::{Value, from_value, json};
 use tempfile::TempDir;
 
 use super::{TIMEOUT, poll_until};
 use crate::http::fixture::{Node, empty_node};
 use crate::http::held::{only_waiting, table, waiting};
+use crate::http::many_files::add_copies;
 use crate::http::requests::{assert_has, call};
 use crate::http::share::Browser;
 use crate::http::{get, write};
@@ -280,9 +281,8 @@ async fn the_month_after_a_restore_needs_one_approval() {
 #[tokio::test]
 async fn a_full_dataset_is_one_problem_and_its_files_are_still_updated() {
     let ledger = Ledger::with_two_months().await;
-    for number in 3..FILES_PER_DATASET_MAX {
-        ledger.send("POST", &format!("name={number}.csv"), &table(2, 0)).await;
-    }
+    ledger.send("POST", "name=annan.csv", "kod;namn\n1;Åby\n").await;
+    add_copies(&ledger.node, ledger.dataset, DATASET_FILES_MAX - 4).await;
     for month in 2..=5_u8 {
         ledger.export(month.into(), &table(21, month.into()));
     }
@@ -344,6 +344,49 @@ async fn an_export_that_has_stopped_is_a_problem_until_it_is_written_again() {
         ledger.run().await;
         assert_eq!(ledger.problems(), []);
     }
+}
+
+#[tokio::test]
+async fn the_job_for_the_next_year_waits_for_its_first_export_and_answers_for_the_last() {
+    let ledger = Ledger::without_job().await;
+    let export = ledger.folder.path().join("2023-11.csv");
+    fs::write(&export, table(20, 1)).unwrap();
+    let run = async |pattern| {
+        let id = ledger.add("*", pattern).await.unwrap();
+        ledger.jobs().run_now(&id, TIMEOUT).await.unwrap()
+    };
+    let (earlier, later) = (run("2023-*.csv").await, run("2024-*.csv").await);
+    assert_eq!((earlier.changed_at.is_some(), later.changed_at), (true, None));
+    assert_eq!(ledger.problems(), []);
+
+    let written = std::time::UNIX_EPOCH + std::time::Duration::from_secs(1_700_000_000);
+    fs::File::open(export).unwrap().set_modified(written).unwrap();
+    ledger.jobs().remove(&earlier.id).unwrap();
+    run("2023-*.csv").await;
+    let problems = ledger.problems().into_iter();
+    let [stopped] = &problems.filter(|it| it.cause.contains("No new")).collect::<Vec<_>>()[..]
+    else {
+        panic!("{:?}", ledger.problems())
+    };
+    assert_has(&stopped.cause, &["2024-*.csv", "since 2023-11-14"]);
+}
+
+#[tokio::test]
+async fn a_job_shows_when_new_data_last_arrived() {
+    let ledger = Ledger::with_two_months().await;
+    let changed_at = || ledger.jobs().get(&ledger.id()).unwrap().changed_at.unwrap();
+    let first = changed_at();
+    ledger.export(2, &table(20, 2));
+    ledger.run().await;
+    assert_eq!(changed_at(), first, "the same rows are no new data");
+
+    ledger.export(3, &table(20, 3).replace('\n', ";x\n"));
+    assert_eq!(ledger.run().await[2], "held");
+    let held = changed_at();
+    ledger.run().await;
+    assert!(first < held && held == changed_at());
+    let page = Browser::sign_in(&ledger.node).await.get("/share/jobs?lang=en").await.text();
+    assert_has(&page, &["New data last arrived"]);
 }
 
 #[tokio::test]

@@ -1,5 +1,6 @@
 //! A dataset's page for staff: its files, jobs, contracts, copies, quality and use.
 
+use core::cmp::Reverse;
 use core::time::Duration;
 
 use dela_catalogue::calendar::Day;
@@ -22,6 +23,7 @@ use super::findings;
 use super::joining::combined_link;
 use super::joining::membership::Membership;
 use super::{AdminUi, entrance, held, jobs, removal, review, series_rules};
+use crate::components::file_pages::{self, FilePage};
 use crate::components::layout::Frame;
 use crate::i18n::{admin, files as msg, general, joining, listings, replicas, review as correct};
 use crate::page::PageResult;
@@ -56,6 +58,7 @@ pub(crate) fn offer(frame: &Frame, secret: &Secret, view: &DatasetView) -> Marku
 pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
     let (dataset, done) = (signed.param("dataset"), signed.param("done"));
     let name = dataset.parse::<DatasetName>()?;
+    let files_from = signed.param(file_pages::FROM);
     let waiting = review::find(&app, &signed, Chosen::Dataset(&dataset));
     // Rendering the page reports an unknown dataset, and copies that have not been checked.
     app.check_holders(name.clone(), Coverage::Newest, HOLDERS_WAIT).await.ok();
@@ -68,7 +71,10 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
             return super::organisations::dataset_page(index, ui, &view, &done);
         }
         let membership = Membership::load(index, &view, publisher.shares().keeper(&id).is_some())?;
-        let editions = held::of_dataset(ui, publisher, &view)?;
+        let (page, listed) = page_of_files(&view, &files_from);
+        let page_url =
+            |from: &str| ui.path_with(PATH, [("dataset", &*dataset), (file_pages::FROM, from)]);
+        let editions = held::of_dataset(ui, publisher, &listed)?;
         let (rule_alerts, rule_links) = series_rules::of_dataset(&node, ui, &view)?;
         let used = index.used(&view.summary.agency, Some(&id), Day::of(now()))?;
         let main = html! {
@@ -87,7 +93,8 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
                 h2 { (ui.text(msg::UPDATE_DATA)) }
                 (entrance::form(ui.frame, ui.csrf_token, Chosen::Dataset(&id.to_string()), done == "none"))
             }
-            (list(ui, &view, &copies(&node, ui, &view)?))
+            (list(ui, &listed, &copies(&node, ui, &listed)?))
+            (page.links(ui.frame, page_url))
             (jobs::of_dataset(ui, &all_jobs, id))
             (editions.guard)
             (rule_links)
@@ -101,6 +108,17 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
         Ok(ui.around(ui.frame.title(&view.summary.title).0, "/share/datasets", &main))
     };
     Ok(signed.show(app, make).await)
+}
+
+/// Returns the dataset with only the files on one page. A long list begins with the latest edition.
+fn page_of_files(view: &DatasetView, from: &str) -> (FilePage, DatasetView) {
+    let page = FilePage::new(view.files.len(), from);
+    let mut listed = view.clone();
+    if page.is_one_of_several() {
+        listed.files.sort_by_key(|file| Reverse(file.newest().map(|newest| newest.issued_at)));
+        listed.files = page.of(&listed.files).to_vec();
+    }
+    (page, listed)
 }
 
 /// Returns the holders of each file's newest edition, if the node has a replica service.
@@ -183,7 +201,7 @@ fn notices(
 /// Lists a dataset's files, with their copies and the buttons that review and delete them.
 pub(super) fn list(ui: &AdminUi<'_>, view: &DatasetView, copies: &[FileReplicas]) -> Markup {
     html! {
-        h2 { (ui.text(general::FILES)) }
+        h2 #files { (ui.text(general::FILES)) }
         @if view.files.is_empty() { p { (ui.text(msg::NO_FILES)) } } @else {
             ul.own.own-files { @for file in &view.files { li {
                 @let newest = file.newest();

@@ -20,7 +20,7 @@ use super::health::problems::plain;
 use super::layout::redirect;
 use super::{AdminUi, held};
 use crate::components::layout::Frame;
-use crate::components::time::moment;
+use crate::components::time::{day, moment};
 use crate::i18n::language::Localised as _;
 use crate::i18n::{general, jobs as msg};
 use crate::page::{PageResult, with_status};
@@ -111,6 +111,7 @@ fn summary(ui: &AdminUi<'_>, job: &Job) -> Markup {
             strong.bad[job.is(JobState::Idle(JobOutcome::Failed))] { (ui.text(msg::state(job.known_state()))) }
             span.quiet {
                 " · " (interval(ui.frame, &job.definition))
+                @if let Some(at) = job.changed_at { " · " (ui.text(msg::NEW_DATA)) " " (day(at)) }
                 @if let Some(at) = job.next_at { " · " (ui.text(msg::NEXT)) " " (moment(at)) }
             }
         }

@@ -80,6 +80,7 @@ pub(crate) const SCHEDULED: Words = words(
     "När du publicerar startar en schemalagd hämtning som håller filen aktuell:",
     "When you publish, a job starts to keep this file up to date:",
 );
+pub(crate) const NEW_DATA: Words = words("Nya data senast", "New data last arrived");
 pub(crate) const NEXT: Words = words("Nästa körning", "Next run");
 pub(crate) const RUN: Words = words("Hämta nu", "Fetch now");
 pub(crate) const PAUSE: Words = words("Pausa", "Pause");

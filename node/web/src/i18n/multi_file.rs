@@ -7,6 +7,7 @@ pub(crate) const LIKE_FILES: Words = words("Liknande filer tillsammans", "Simila
 pub(crate) const ONE_TABLE: Words =
     words("En tabell med raderna från", "One table with the rows of");
 pub(crate) const CHOOSE_FILE: Words = words("Visa bara en fil", "Show only one file");
+pub(crate) const EARLIER_FILES: Words = words("Tidigare filer", "Earlier files");
 pub(crate) const ONLY: Words = words("Här visas bara", "This shows only");
 pub(crate) const WHOLE_TABLE: Words = words("Visa hela tabellen", "Show the whole table");
 pub(crate) const LEFT_OUT: Words =

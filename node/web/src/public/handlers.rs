@@ -32,6 +32,7 @@ use super::{
     start, statistics,
 };
 use crate::admin;
+use crate::components::file_pages;
 use crate::components::layout::Frame;
 use crate::i18n::language::Localised as _;
 use crate::page::{PageRequest, PageResult, PathId, Rejection};
@@ -126,6 +127,8 @@ async fn dataset_page(app: App, name: DatasetName, request: PageRequest) -> Resp
         }
     };
     let table = table.await;
+    let files_from =
+        request.parse(|it| it.one(file_pages::FROM)).ok().flatten().unwrap_or_default();
     let make = move |index: &Index, frame: &Frame| {
         let view = index.dataset(&name)?;
         if view.summary.kind == DatasetKind::Note {
@@ -141,7 +144,7 @@ async fn dataset_page(app: App, name: DatasetName, request: PageRequest) -> Resp
         let is_own =
             view.summary.agency == index.own() && view.summary.kind == DatasetKind::Dataset;
         let offer = secret.filter(|_| is_own).map(|secret| admin::offer(&frame, &secret, &view));
-        let tables = dataset::files::Tables::load(&loader, &view, table, &frame)?;
+        let tables = dataset::files::Tables::load(&loader, &view, table, &frame, &files_from)?;
         let used = index.used(&view.summary.agency, Some(&id), Day::of(now()))?;
         let same = related::same_data(&frame, index, &view, tables.main_schema(&view));
         let same = maud::html! { (dataset::succession::notices(&frame, index, &view)?) (same) (super::organisations::attachments(&frame, index, &view)?) };

@@ -2,10 +2,8 @@
 //!
 //! Invariant: pausing a job or discarding its edition ends no problem, since the file is still outdated.
 
-use dela_protocol::time::Timestamp;
-
 use super::{Problem, Survey, day, editions, id_of, quoted};
-use crate::jobs::{Fault, JobHealth, Jobs, Reason};
+use crate::jobs::{Fault, JobHealth, Jobs, Reason, Standstill};
 use crate::ops::health::Localiser;
 use crate::tasks::TaskMonitor;
 
@@ -58,23 +56,32 @@ fn find(job: &JobHealth, say: Localiser) -> Vec<Problem> {
         }
     }
     found.extend(full.map(of_job));
-    found.extend(job.missing_since.map(|last| missing_export(job, last, say)));
+    found.extend(job.standstill.map(|standstill| stopped_source(job, standstill, say)));
     found
 }
 
-fn missing_export(job: &JobHealth, last: Timestamp, say: Localiser) -> Problem {
+fn stopped_source(job: &JobHealth, standstill: Standstill, say: Localiser) -> Problem {
     let name = quoted(&job.name);
     let title = quoted(&job.title);
+    let (Standstill::NoExport(last) | Standstill::NoChange(last)) = standstill;
     let date = day(last);
-    let cause = say.of(
-        format!("Ingen ny export av {name} i ”{title}” har kommit till mappen sedan {date}."),
-        format!("No new export of {name} in \"{title}\" has arrived in its folder since {date}."),
-    );
+    let cause = match standstill {
+        Standstill::NoExport(_) => say.of(
+            format!("Ingen ny export av {name} i ”{title}” har kommit till mappen sedan {date}."),
+            format!(
+                "No new export of {name} in \"{title}\" has arrived in its folder since {date}."
+            ),
+        ),
+        Standstill::NoChange(_) => say.of(
+            format!("Källan till {name} i ”{title}” har inte haft några nya data sedan {date}."),
+            format!("The source of {name} in \"{title}\" has had no new data since {date}."),
+        ),
+    };
     let remedy = say.of(
-        "Kontrollera att exporten fortfarande körs. Om den kommer så sällan, ange datamängdens \
+        "Kontrollera att källan fortfarande uppdateras. Om det sker så sällan, ange datamängdens \
          uppdateringsfrekvens. Om den har upphört, ta bort hämtningen.",
-        "Check that the export still runs. If it comes this rarely, state the dataset's update \
-         frequency. If it has ended, remove the job.",
+        "Check that the source is still being updated. If that happens this rarely, state the \
+         dataset's update frequency. If it has ended, remove the job.",
     );
     Problem::new(KIND, &format!("{}-export", job.id), cause, remedy).about(job.dataset)
 }

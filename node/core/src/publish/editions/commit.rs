@@ -271,6 +271,9 @@ impl Publisher {
             };
         let signed = self.own_files.signed(&dataset)?;
         let editions = Editions { dataset, files: list_files(state, &after, &signed, &[file])? };
+        if plan.options.dry_run {
+            self.own_files.fit_list(&mut editions.clone(), &signed, &[file])?;
+        }
 
         let arrival = Arrival {
             name: file.name.clone(),

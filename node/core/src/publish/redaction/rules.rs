@@ -6,6 +6,7 @@
 //!   a restore, count as lost.
 
 use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use dela_catalogue::language::Language;
@@ -217,10 +218,6 @@ impl DatasetRules<'_> {
         Ok(rules)
     }
 
-    fn is_named(&self, rules: &FileRules, name: &str) -> bool {
-        self.state.file_by_key(rules.key).is_some_and(|file| file.name == name)
-    }
-
     /// Returns the rules that a new file starts with, and the file that they come from. `series` begins
     /// with its predecessor, and `tables` are its own if it has been read.
     fn inherited(
@@ -244,7 +241,10 @@ impl DatasetRules<'_> {
 
         // Ending the redaction of one file does not end that of its series, unless a folder follows it.
         let has_rules = |file: &&&FileRules| list.rules_of(file.key).next().is_some();
-        let is_shared = |file: &&&FileRules| series.iter().any(|name| self.is_named(file, name));
+        let keys: BTreeMap<&str, FileKey> =
+            self.state.files.iter().map(|file| (file.name.as_str(), file.key)).collect();
+        let members: BTreeSet<&FileKey> = series.iter().filter_map(|name| keys.get(name)).collect();
+        let is_shared = |file: &&&FileRules| members.contains(&file.key);
         let with_rules = sources.iter().filter(is_shared).find(has_rules);
         let first = if is_from_folder { sources.first() } else { with_rules.or(sources.first()) };
         let mut rules = match first {
@@ -261,9 +261,10 @@ impl DatasetRules<'_> {
 
         // The columns of lost rules are unknown, so they may be meant for any table.
         let mut source = None;
+        let source_keys: BTreeSet<FileKey> = sources.iter().map(|source| source.key).collect();
         for file in self.files.iter().rev() {
             let other = self.of(&file.name)?;
-            let is_source = sources.iter().any(|source| self.is_named(source, &file.name));
+            let is_source = keys.get(&*file.name).is_some_and(|key| source_keys.contains(key));
             let is_lost = other.is_lost && (!tables.is_empty() || series.contains(&&*file.name));
             rules.is_lost |= is_lost;
             if source.is_none() && (is_lost || (is_source && other.are_in_force())) {
@@ -287,6 +288,16 @@ impl Redactor {
         name: &str,
     ) -> Result<StoredRules, PublishError> {
         self.open(dataset)?.of(name)
+    }
+
+    /// Returns when the rules of a file were last changed, without reading the dataset's list of files.
+    pub(crate) fn rules_changed_at(
+        &self,
+        dataset: EntityId,
+        state: DatasetState,
+        name: &str,
+    ) -> Result<Option<Timestamp>, PublishError> {
+        Ok(DatasetRules { redactor: self, dataset, state, files: Vec::new() }.of(name)?.changed_at)
     }
 
     /// Returns the rules of a series. A folder that has no file yet has those that wait for its first.

@@ -1,5 +1,7 @@
 //! Writes the statements that publish a state's files. No other code adds an edition to a signed list.
 
+use std::collections::BTreeMap;
+
 use dela_dataset::{File, State};
 use dela_protocol::edition::{DataFile, Edition, Editions};
 use dela_protocol::record::Statement;
@@ -34,7 +36,8 @@ impl OwnFiles {
         }
 
         let read: Vec<&ReadFile> = change.files.iter().collect();
-        let editions = Editions { dataset, files: list_files(before, after, &signed, &read)? };
+        let mut editions = Editions { dataset, files: list_files(before, after, &signed, &read)? };
+        self.fit_list(&mut editions, &signed, &read)?;
         for (file, listed) in after.public_files().zip(&editions.files) {
             let own: Vec<&ReadFile> =
                 read.iter().copied().filter(|it| it.name == file.name).collect();
@@ -67,9 +70,10 @@ pub(in crate::publish) fn list_files(
     signed: &[DataFile],
     read: &[&ReadFile],
 ) -> Result<Vec<DataFile>, PublishError> {
+    let names: BTreeMap<_, _> = before.public_files().map(|file| (file.key, &file.name)).collect();
+    let signed: BTreeMap<_, _> = signed.iter().map(|file| (&file.name, file)).collect();
     let list = |file: &File| {
-        let name = signed_name(before, file);
-        let signed = signed.iter().find(|signed| Some(signed.name.as_str()) == name);
+        let signed = names.get(&file.key).and_then(|name| signed.get(name).copied());
         let own: Vec<&ReadFile> = read.iter().copied().filter(|it| it.name == file.name).collect();
         list_file(file, signed, &own)
     };

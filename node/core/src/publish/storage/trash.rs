@@ -1,5 +1,6 @@
 //! Listing, finding and deleting the files in the trash.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use dela_catalogue::language::Language;
@@ -134,20 +135,19 @@ impl Publisher {
 
         let planned = self.blocking(move |Self { own_files, .. }| {
             let views: Vec<TrashedFile> = entries.iter().map(Trashed::view).collect();
-            let mut changes: Vec<Change> = Vec::new();
+            let mut by_dataset: BTreeMap<EntityId, BTreeSet<String>> = BTreeMap::new();
             for Trashed { id, origin, .. } in entries {
                 let Some(TrashOrigin { dataset, .. }) = origin else {
                     own_files.trash.delete(&id)?;
                     continue;
                 };
-                let event = Event::EmptyTrash { entry: id };
-                match changes.iter_mut().find(|change| change.dataset == dataset) {
-                    Some(change) => change.events.push(event),
-                    None => changes.push(Change::new(dataset, vec![event])),
-                }
+                by_dataset.entry(dataset).or_default().insert(id);
             }
             own_files.forget_check();
-            Ok((views, changes))
+
+            let change =
+                |(dataset, entries)| Change::new(dataset, vec![Event::EmptyTrash { entries }]);
+            Ok((views, by_dataset.into_iter().map(change).collect()))
         });
 
         let (views, changes) = planned.await?;

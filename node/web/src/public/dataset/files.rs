@@ -18,7 +18,6 @@ use dela_http::tables::citation;
 use dela_http::tables::urls::{Extent, download};
 use dela_protocol::api::DatasetView;
 use dela_protocol::edition::{ColumnOutline, DataFile, Edition, TableOutline};
-use dela_protocol::limits::FILES_PER_DATASET_MAX;
 use dela_tables::Warning;
 use dela_tables::schema::{ChartChoice, Status, TableSchema};
 use dela_tables::{Chart, Table};
@@ -30,6 +29,7 @@ use super::distributions::size;
 use super::origin::{Origins, lacking, own_name};
 use super::{changes, multi_file, reading, url};
 use crate::components::data_table::{Cell, Column, DataTable, Flow};
+use crate::components::file_pages::{self, FilePage};
 use crate::components::layout::Frame;
 use crate::components::time;
 use crate::components::{external_link, map, visualisation};
@@ -76,6 +76,8 @@ pub(crate) struct Tables {
     /// Those tables. The first leads the page, if it answers for the dataset.
     merged: Shown,
     leading_file: Option<LeadingFile>,
+    /// The page of the list of files, and the names of the files on it.
+    page: (FilePage, BTreeSet<String>),
 }
 
 impl Tables {
@@ -85,9 +87,11 @@ impl Tables {
         view: &DatasetView,
         main: Option<Arc<Table>>,
         frame: &Frame,
+        files_from: &str,
     ) -> Result<Self, ApiError> {
         let mut tables = Self { main, ..Self::default() };
         tables.group_files(app, view, frame)?;
+        tables.choose_page(view, files_from);
 
         let (agency, dataset, mut schemas) =
             (view.summary.agency, view.summary.id, BTreeMap::new());
@@ -153,6 +157,17 @@ impl Tables {
         Ok(())
     }
 
+    /// Chooses the files to list. The pages have the separate files first, and then the latest parts.
+    fn choose_page(&mut self, view: &DatasetView, from: &str) {
+        let names = view.files.iter().map(|file| &file.name);
+        let (parts, mut all): (Vec<_>, Vec<_>) = names.partition(|name| self.parts.contains(*name));
+        all.extend(parts.into_iter().rev());
+
+        let page = FilePage::new(all.len(), from);
+        let names = page.of(&all).iter().map(|name| (*name).clone()).collect();
+        self.page = (page, names);
+    }
+
     /// Returns the signed schema of the first table.
     pub(crate) fn main_schema(&self, view: &DatasetView) -> Option<&TableSchema> {
         let file = view.files.iter().find(|file| file.has_table())?;
@@ -169,7 +184,9 @@ impl Tables {
         view: &'a DatasetView,
     ) -> impl Iterator<Item = (&'a DataFile, &'a Edition, bool)> {
         let mut tables = 0;
-        view.files.iter().take(FILES_PER_DATASET_MAX).filter_map(move |file| {
+        let is_listed =
+            |file: &&DataFile| self.page.1.contains(&file.name) || self.leading(file).is_some();
+        view.files.iter().filter(is_listed).filter_map(move |file| {
             let is_own_table = file.has_table() && !self.parts.contains(&file.name);
             tables += usize::from(is_own_table);
             let has_rows = is_own_table && (tables <= TABLES_SHOWN || self.leading(file).is_some());
@@ -346,20 +363,36 @@ pub(super) fn files(frame: &Frame, view: &DatasetView, tables: &Tables) -> Shown
         let article = shared(frame, view, (file, edition), (origin, schema), &glance, &content);
         if is_part { &mut parts } else { &mut articles }.push(article);
     }
-    shown.list = html! {
+    shown.list = list(frame, view, tables, &shown.list, (&parts, &articles));
+    shown
+}
+
+/// Shows the section with the other multi-file tables, their parts, and the separate files.
+fn list(
+    frame: &Frame,
+    view: &DatasetView,
+    tables: &Tables,
+    merged: &Markup,
+    (parts, articles): (&[Markup], &[Markup]),
+) -> Markup {
+    let page = &tables.page.0;
+    let url = |from: &str| {
+        frame.url(&format!("/dataset/{}", view.summary.id), [(file_pages::FROM, from)])
+    };
+    html! {
         @if !view.files.is_empty() {
             section.files aria-labelledby="files" {
                 h2 #files { (frame.text(general::FILES)) }
-                (shown.list)
-                @if !parts.is_empty() { details #parts {
-                    summary { (frame.text(EACH_FILE)) " (" (parts.len()) ")" }
+                (merged)
+                (page.links(frame, url))
+                @if !parts.is_empty() { details #parts open[page.is_later()] {
+                    summary { (frame.text(EACH_FILE)) " (" (tables.parts.len()) ")" }
                     @for article in parts { (article) }
                 } }
                 @for article in articles { (article) }
             }
         }
-    };
-    shown
+    }
 }
 
 fn actions(

@@ -15,6 +15,9 @@ use crate::i18n::multi_file as msg;
 /// How many like files are named. The dataset's page lists all.
 const NAMED_MAX: usize = 3;
 
+/// How many of a table's latest files have a link. The dataset's page has all.
+const LINKED_MAX: usize = 64;
+
 /// Shows which files the rows of a table page are from, and leads to the others.
 pub(crate) fn switch(frame: &Frame, groups: &FileGroups<'_>, sheet: &TableView) -> Markup {
     match sheet.table.origin() {
@@ -34,7 +37,13 @@ pub(crate) fn switch(frame: &Frame, groups: &FileGroups<'_>, sheet: &TableView) 
         Origin::MultiFile(merged) => html! {
             details #parts {
                 summary { (count(frame, merged.description())) " " (frame.text(msg::CHOOSE_FILE)) }
-                ul { @for name in &merged.description().files {
+                @let files = &merged.description().files;
+                @let earlier = files.len().saturating_sub(LINKED_MAX);
+                @if earlier > 0 {
+                    @let dataset = frame.path(&format!("/dataset/{}", merged.description().named.dataset));
+                    p { a href={ (dataset) "#files" } { (frame.text(msg::EARLIER_FILES)) " (" (earlier) ")" } }
+                }
+                ul { @for name in &files[earlier..] {
                     li { a href=(frame.url(sheet.path(), [("_file", name.as_str())])) { (name) } }
                 } }
             }

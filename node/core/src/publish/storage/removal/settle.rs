@@ -104,6 +104,9 @@ impl PublishGuard {
                     newest.tables = this.files.contents(&newest.file).unwrap_or_default().tables;
                 }
             }
+            for covered in &mut all {
+                this.own_files.trim_list(&mut covered.remaining, &[])?;
+            }
             Ok(all.iter().map(|covered| without_files(&covered.remaining)).collect())
         });
         let statements = statements.await?;

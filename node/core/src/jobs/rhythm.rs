@@ -1,0 +1,327 @@
+//! Learns how often a job's source delivers, and notices when it has stopped.
+//!
+//! Invariant: a delivery is missing only as of a run that has looked for it.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use dela_protocol::time::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use crate::query::deadline::UpdateDeadline;
+
+const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
+
+/// How many days with a delivery are remembered. A past outage or a stray old file is then forgotten
+/// after a month of daily ones.
+const DAYS_MAX: usize = 31;
+
+/// How many such days show a rhythm. Fewer may be the trials of the person who set the source up.
+const RHYTHM_DAYS_MIN: usize = 6;
+
+/// Two intervals of this many days are no trials, and so show a rhythm too.
+const LONG_INTERVAL_DAYS: u64 = 20;
+
+/// The shortest interval between exports. With its grace period it is a week, which outlasts Easter.
+const EXPORT_INTERVAL_DAYS_MIN: u64 = 4;
+
+/// The shortest interval between changes. With its grace period it outlasts the Christmas holidays,
+/// when exports still run but nobody enters data.
+const CHANGE_INTERVAL_DAYS_MIN: u64 = 10;
+
+/// The interval of a folder's new files until their rhythm is known. With its grace period it is just
+/// over a quarter.
+const UNKNOWN_INTERVAL_DAYS: u64 = 62;
+
+const YEAR_DAYS: u64 = 366;
+
+/// The history of a job's source.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Rhythm {
+    /// The days on which the source had new data.
+    changes: Days,
+    /// The days on which a matching file was written to its folder, with new data or without.
+    #[serde(rename = "days")]
+    exports: Days,
+    /// When new data last arrived.
+    changed_at: Option<Timestamp>,
+    looked_at: Timestamp,
+    /// Whether the folder's first files were named by their years.
+    seems_yearly: bool,
+    /// Whether the folder had no matching file at the last look.
+    is_folder_empty: bool,
+}
+
+/// The latest days on which something happened, counted from 1970.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+struct Days(BTreeSet<u64>);
+
+/// The facts besides its history that say how often a source should deliver.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Expectation {
+    /// The interval of its job.
+    pub(super) every: Duration,
+    /// The interval that its dataset states, or zero.
+    pub(super) stated: Duration,
+    /// Whether it is a pattern in a folder, which is meant to match later files.
+    pub(super) is_pattern: bool,
+}
+
+/// A source that has stopped, with the day of its last delivery.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Standstill {
+    /// No file is written to its folder.
+    NoExport(Timestamp),
+    /// It responds, but always with the same data.
+    NoChange(Timestamp),
+}
+
+const fn day_of(at: Timestamp) -> u64 {
+    at.as_millis() / DAY_MILLIS
+}
+
+fn days_in(duration: Duration) -> u64 {
+    day_of(Timestamp::default().after(duration))
+}
+
+/// Returns whether the only number in a file's name is a year.
+fn is_named_by_year(name: &str) -> bool {
+    let numbers = name.split(|character: char| !character.is_ascii_digit());
+    let numbers: Vec<_> = numbers.filter(|number| !number.is_empty()).collect();
+    matches!(*numbers, [year] if year.len() == 4 && year.starts_with("20"))
+}
+
+impl Days {
+    fn add(&mut self, days: impl IntoIterator<Item = u64>, now: Timestamp) {
+        self.0.extend(days);
+        // A later day comes from a wrong clock.
+        self.0.retain(|day| *day <= day_of(now));
+        while self.0.len() > DAYS_MAX {
+            self.0.pop_first();
+        }
+    }
+
+    fn gaps(&self) -> Vec<u64> {
+        self.0.iter().zip(self.0.iter().skip(1)).map(|(day, next)| next - day).collect()
+    }
+
+    fn shows_rhythm(&self) -> bool {
+        let long_gaps = self.gaps().into_iter().filter(|gap| *gap >= LONG_INTERVAL_DAYS);
+        self.0.len() >= RHYTHM_DAYS_MIN || long_gaps.count() >= 2
+    }
+
+    /// Returns the last day, if the next should have come by `now`. The interval is the longest gap so
+    /// far, and longer still if the gaps vary.
+    fn missing_since(&self, interval_min: u64, now: Timestamp) -> Option<Timestamp> {
+        let last = Timestamp::from_millis(self.0.last()? * DAY_MILLIS);
+        let mut gaps = self.gaps();
+        gaps.sort_unstable();
+        let longest = gaps.last().copied().unwrap_or_default();
+        let median = gaps.get(gaps.len() / 2).copied().unwrap_or_default();
+
+        let interval = interval_min.max(2 * longest - median);
+        UpdateDeadline::new(last, interval).is_missed(now).then_some(last)
+    }
+}
+
+impl Rhythm {
+    /// Returns when new data last arrived.
+    pub(super) const fn changed_at(&self) -> Option<Timestamp> {
+        self.changed_at
+    }
+
+    /// Returns whether its folder has never had a matching file.
+    pub(super) fn awaits_first_export(&self) -> bool {
+        self.is_folder_empty && self.exports.0.is_empty()
+    }
+
+    /// Returns whether it has seen too little to show a rhythm of its own.
+    pub(super) fn is_young(&self) -> bool {
+        !self.changes.shows_rhythm() && !self.exports.shows_rhythm()
+    }
+
+    /// Begins with the times of the editions that the job has published, unless it knows of a change.
+    pub(super) fn begin_with(&mut self, editions: &[Timestamp], now: Timestamp) {
+        if self.changed_at.is_none() {
+            self.changed_at = editions.iter().max().copied();
+            self.changes.add(editions.iter().copied().map(day_of), now);
+        }
+    }
+
+    /// Records that the source has responded.
+    pub(super) const fn note_look(&mut self, now: Timestamp) {
+        self.looked_at = now;
+    }
+
+    /// Records the names and modification times of a folder's matching files.
+    pub(super) fn note_exports(&mut self, files: &[(&str, Timestamp)], now: Timestamp) {
+        if self.exports.0.is_empty() {
+            self.seems_yearly = files.iter().all(|(name, _)| is_named_by_year(name));
+        }
+        self.exports.add(files.iter().map(|(_, modified_at)| day_of(*modified_at)), now);
+        self.is_folder_empty = files.is_empty();
+        self.looked_at = now;
+    }
+
+    /// Records new data. They are a new export too, even if their file has kept an old time.
+    pub(super) fn note_change(&mut self, previous_look: Option<Timestamp>, now: Timestamp) {
+        self.changed_at = Some(now);
+        self.changes.add([day_of(now)], now);
+
+        let last_export = self.exports.0.last();
+        if last_export.zip(previous_look).is_some_and(|(last, look)| *last < day_of(look)) {
+            self.exports.add([day_of(now)], now);
+        }
+    }
+
+    /// Adds the history of the job that this one has succeeded.
+    pub(super) fn continue_from(&mut self, earlier: &Self) {
+        self.looked_at = self.looked_at.max(earlier.looked_at);
+        self.seems_yearly &= earlier.seems_yearly;
+        self.exports.add(earlier.exports.0.iter().copied(), self.looked_at);
+        self.changes.add(earlier.changes.0.iter().copied(), self.looked_at);
+    }
+
+    /// Finds that the source should have delivered by its last look.
+    pub(super) fn standstill(&self, expected: Expectation) -> Option<Standstill> {
+        let stated = days_in(expected.stated);
+        let missing_since = |days: &Days, interval_min: u64| {
+            // A source that has not changed since it was set up may never change.
+            let is_expected = days.shows_rhythm() || (stated > 0 && days.0.len() > 1);
+            let interval = interval_min.max(stated).max(days_in(expected.every));
+            is_expected.then(|| days.missing_since(interval, self.looked_at)).flatten()
+        };
+
+        let export = if expected.is_pattern && !self.exports.shows_rhythm() {
+            let assumed = if self.seems_yearly { YEAR_DAYS } else { UNKNOWN_INTERVAL_DAYS };
+            let interval = assumed.max(stated).max(days_in(expected.every));
+            self.exports.missing_since(interval, self.looked_at)
+        } else {
+            missing_since(&self.exports, EXPORT_INTERVAL_DAYS_MIN)
+        };
+        let change = missing_since(&self.changes, CHANGE_INTERVAL_DAYS_MIN);
+        export.map(Standstill::NoExport).or(change.map(Standstill::NoChange))
+    }
+}
+
+/// Returns whether a source is the same as an earlier one, but for the following year.
+pub(super) fn is_next_year(earlier: &str, later: &str) -> bool {
+    fn pieces(text: &str) -> Vec<&[u8]> {
+        text.as_bytes().chunk_by(|a, b| a.is_ascii_digit() == b.is_ascii_digit()).collect()
+    }
+    let year = |digits: &[u8]| {
+        let year: u16 = str::from_utf8(digits).ok()?.parse().ok()?;
+        (digits.len() == 4 && (1990..2100).contains(&year)).then_some(year)
+    };
+
+    let (old, new) = (pieces(earlier), pieces(later));
+    let follows = |(old, new): (&&[u8], &&[u8])| {
+        old == new || year(old).is_some_and(|old| Some(old + 1) == year(new))
+    };
+    earlier != later && old.len() == new.len() && old.iter().zip(&new).all(follows)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const fn at(day: u64) -> Timestamp {
+        Timestamp::from_millis(day * DAY_MILLIS)
+    }
+
+    fn expecting(stated_days: u64, is_pattern: bool) -> Expectation {
+        Expectation { every: at(1).since(at(0)), stated: at(stated_days).since(at(0)), is_pattern }
+    }
+
+    /// Looks every night, and returns how many days after the last delivery it is first missed. A source
+    /// without a `name` is no folder.
+    fn patience(
+        name: Option<&str>,
+        deliveries: impl IntoIterator<Item = u64>,
+        stated_days: u64,
+    ) -> Option<u64> {
+        let deliveries = BTreeSet::from_iter(deliveries);
+        let mut rhythm = Rhythm::default();
+        let alarm = (0..5_000).find(|today| {
+            let written = deliveries.range(..=*today).next_back().unwrap();
+            match name {
+                Some(name) => rhythm.note_exports(&[(name, at(*written))], at(*today)),
+                None => rhythm.note_look(at(*today)),
+            }
+            if written == today {
+                rhythm.note_change(None, at(*today));
+            }
+            rhythm.standstill(expecting(stated_days, name.is_some())).is_some()
+        });
+        Some(alarm?.checked_sub(*deliveries.last().unwrap()).expect("there is no false alarm"))
+    }
+
+    #[test]
+    fn an_export_is_missed_by_its_own_rhythm() {
+        let patience =
+            |name, exports: &[u64], stated| patience(Some(name), exports.to_vec(), stated);
+        let working_days: Vec<u64> = (0..60).filter(|day| day % 7 < 5).collect();
+        assert_eq!(patience("a.csv", &working_days, 0), Some(9));
+        assert_eq!(patience("a.csv", &[0, 31, 62, 93, 124, 155], 0), Some(47));
+        assert_eq!(patience("a.csv", &[0, 1, 2, 31, 62, 93], 0), Some(50));
+        assert_eq!(patience("a.csv", &[0, 92, 184], 0), Some(139));
+        assert_eq!(patience("a.csv", &[0, 365, 730], 366), Some(457));
+        assert_eq!(patience("budget-2026.csv", &[0, 365, 730], 0), Some(456));
+        assert_eq!(patience("a-2026-01.csv", &[0], 0), Some(94));
+    }
+
+    #[test]
+    fn any_source_is_missed_by_its_changes_or_its_stated_frequency() {
+        assert_eq!(patience(None, 0..8, 0), Some(16));
+        assert_eq!(patience(None, (0..40).chain(53..60), 0), Some(41), "a pause for Christmas");
+        assert_eq!(patience(None, [0, 31, 62], 0), Some(47));
+        assert_eq!(patience(None, [0, 30], 31), Some(47));
+        assert_eq!(patience(None, 0..8, 92), Some(139));
+    }
+
+    #[test]
+    fn a_source_that_never_changes_is_not_missed() {
+        assert_eq!(patience(None, [0], 1), None);
+        assert_eq!(patience(None, [0, 1, 3], 0), None, "those were trials");
+
+        let mut rhythm = Rhythm::default();
+        rhythm.note_exports(&[("codes.csv", at(0))], at(1_000));
+        assert_eq!(rhythm.standstill(expecting(0, false)), None);
+    }
+
+    #[test]
+    fn an_export_that_is_written_with_the_same_data_has_stopped() {
+        let mut rhythm = Rhythm::default();
+        rhythm.begin_with(&(0..8).map(at).collect::<Vec<_>>(), at(8));
+        for day in 0..30 {
+            rhythm.note_exports(&[("a.csv", at(day))], at(day));
+        }
+        assert_eq!(rhythm.standstill(expecting(0, false)), Some(Standstill::NoChange(at(7))));
+    }
+
+    #[test]
+    fn a_wrong_file_time_neither_hides_nor_causes_an_alarm() {
+        let mut rhythm = Rhythm::default();
+        rhythm.note_exports(&[("a.csv", at(1)), ("b.csv", at(9_000))], at(100));
+        assert_eq!(rhythm.standstill(expecting(0, true)), Some(Standstill::NoExport(at(1))));
+        rhythm.note_change(Some(at(99)), at(100));
+        assert_eq!(rhythm.standstill(expecting(0, true)), None);
+    }
+
+    #[test]
+    fn the_history_of_release_0_5_0_is_read() {
+        let stored = r#"{"days":[1,2],"looked_at":"1971-01-01T00:00:00Z","seems_yearly":false}"#;
+        let rhythm: Rhythm = serde_json::from_str(stored).unwrap();
+        assert_eq!(rhythm.standstill(expecting(0, true)), Some(Standstill::NoExport(at(2))));
+    }
+
+    #[test]
+    fn only_the_next_year_succeeds_a_source() {
+        assert!(is_next_year("folder:ut/2025/2025-*.csv", "folder:ut/2026/2026-*.csv"));
+        for other in ["ut/2025-1.csv", "ut/2024-1.csv", "ut/2026-2.csv", "in/2026-1.csv"] {
+            assert!(!is_next_year("ut/2025-1.csv", other), "{other}");
+        }
+        assert!(!is_next_year("?kommun=0114", "?kommun=0115"));
+    }
+}

@@ -1,0 +1,94 @@
+//! Recognises the last edition of a period, whose rows the next edition no longer has.
+
+use super::history::TableHistory;
+use super::periods::{self, Period};
+use super::profile::TableProfile;
+use super::{Contract, Profile};
+use crate::text::days::DayRange;
+
+/// The most days between the first and the last decile of one month's dates, with its late entries.
+const MONTH_DAYS_MAX: i64 = 45;
+
+/// The fewest such days of a financial year.
+const YEAR_DAYS_MIN: i64 = 250;
+
+/// The facts about an edition that a later period has replaced.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Closing {
+    /// The month, quarter or year that its dates fill, if they fill one.
+    pub period: Option<DayRange>,
+    /// Whether the next edition is known to have some of its rows.
+    pub shares_rows: bool,
+}
+
+impl Contract {
+    /// Finds that an edition starts again, as a year-to-date export does, or covers a later period than
+    /// the last one. Habits and relaxed rules do not matter, because the rows are gone either way.
+    #[doc(hidden)]
+    pub fn closing(&self, next: &Profile) -> Option<Closing> {
+        let known = self.tables.first()?;
+        let table = next.tables.first()?;
+        let last = known.editions.first()?;
+
+        let is_restart = periods::restart(known, table).is_some();
+        let is_closed = is_restart
+            || periods::check_replacement(known, table).is_some()
+            || is_emptied_for_next_period(known, table);
+        if !is_closed {
+            return None;
+        }
+
+        let period = match &last.period {
+            Some(old) => period_of(old, table, is_restart),
+            // Without dates, only a restart in January is recognised.
+            None => Some(months_around(table.day - MONTH_DAYS_MAX, 12)),
+        };
+        Some(Closing { period, shares_rows: table.sketch.intersects(&last.sketch) })
+    }
+
+    /// Returns whether a person has accepted that each period replaces the one before.
+    #[doc(hidden)]
+    pub const fn has_replaced_periods(&self) -> bool {
+        self.habits.replaces_periods
+    }
+}
+
+/// Returns the calendar month, quarter or year that has a day.
+fn months_around(day: i64, months: i64) -> DayRange {
+    DayRange::new(day, day).widened(months)
+}
+
+/// Returns whether a table has lost all its rows just after the end of their month or year.
+fn is_emptied_for_next_period(known: &TableHistory, table: &TableProfile) -> bool {
+    let old = known.editions.first().and_then(|last| last.period.as_ref());
+    let Some(old) = old.filter(|old| table.rows == 0 && !old.is_snapshot) else { return false };
+    let months = if old.late - old.early <= MONTH_DAYS_MAX { 1 } else { 12 };
+    let end = months_around(old.middle, months).last;
+    (1..=MONTH_DAYS_MAX).contains(&(table.day - end))
+}
+
+fn period_of(old: &Period, next: &TableProfile, is_restart: bool) -> Option<DayRange> {
+    let is_within = |months| months_around(old.early, months) == months_around(old.late, months);
+    let span = old.late - old.early;
+    let next_middle = next.period.as_ref().map(|period| period.middle);
+
+    // A column of years is measured by their first days.
+    let is_year_column = span == 0 && months_around(old.middle, 12).first == old.middle;
+    let months = if is_year_column && next_middle.is_none_or(|day| day - old.middle >= 365) {
+        12
+    } else if span <= MONTH_DAYS_MAX {
+        1
+    } else if is_within(3) {
+        3
+    } else if is_within(12) || is_restart {
+        12
+    } else {
+        // A financial year ends shortly after its last decile, and before the next edition's dates.
+        let end = DayRange::month_of(old.last).min(DayRange::month_of(next_middle?) - 1);
+        let end = end.min(DayRange::month_of(old.late + MONTH_DAYS_MAX));
+        let year = DayRange::of_months(end - 11, 12);
+        return (span >= YEAR_DAYS_MIN && year.first <= old.early).then_some(year);
+    };
+    Some(months_around(old.middle, months))
+}
