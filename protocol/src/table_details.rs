@@ -45,6 +45,8 @@ pub struct DetailedTable {
     pub address: Option<Digest>,
     /// Its periods, if the publisher has stated them.
     pub calendar: Option<StatedCalendar>,
+    /// Whether the publisher has stated that its files are not periods.
+    pub has_no_periods: bool,
 }
 
 /// The periods of a table's parts.
@@ -141,7 +143,7 @@ impl StatedPart {
 
 type WirePart = (Digest, Option<Days>, Option<Days>, bool);
 type WireCalendar = (PeriodLength, bool, Vec<WirePart>);
-type WireTable = (String, Option<Digest>, Option<WireCalendar>);
+type WireTable = (String, Option<Digest>, Option<WireCalendar>, bool);
 
 impl DetailedTable {
     fn to_wire(&self) -> WireTable {
@@ -150,10 +152,10 @@ impl DetailedTable {
             let parts = parts.map(|part| (part.file, part.period, part.covered, part.is_confirmed));
             (calendar.length, calendar.has_snapshots, parts.collect())
         });
-        (self.name.clone(), self.address, calendar)
+        (self.name.clone(), self.address, calendar, self.has_no_periods)
     }
 
-    fn from_wire((name, address, calendar): WireTable) -> Self {
+    fn from_wire((name, address, calendar, has_no_periods): WireTable) -> Self {
         let part = |(file, period, covered, is_confirmed)| StatedPart {
             file,
             period,
@@ -165,7 +167,7 @@ impl DetailedTable {
             has_snapshots,
             parts: parts.into_iter().map(part).collect(),
         });
-        Self { name, address, calendar }
+        Self { name, address, calendar, has_no_periods }
     }
 }
 
@@ -250,7 +252,11 @@ mod tests {
         };
         let calendar =
             StatedCalendar { length: PeriodLength::Month, has_snapshots: false, parts: vec![part] };
-        let table = DetailedTable { name: "t".to_owned(), address: None, calendar: Some(calendar) };
+        let table = DetailedTable {
+            name: "t".to_owned(),
+            calendar: Some(calendar),
+            ..DetailedTable::default()
+        };
         let moved = vec![(Digest::from_bytes([2; 32]), Digest::from_bytes([4; 32]))];
         TableDetails { dataset: EntityId::from_bytes([3; 16]), tables: vec![table], moved }
     }
@@ -264,9 +270,9 @@ mod tests {
         let expected: [&[u8]; 8] = [
             b"\x83\x50",
             &[3; 16],
-            b"\x81\x83\x61t\xf6\x83\x65month\xf4\x81\x84\x58\x20",
+            b"\x81\x84\x61t\xf6\x83\x65month\xf4\x81\x84\x58\x20",
             &[1; 32],
-            b"\x82\x00\x18\x1e\x82\x00\x0b\xf5\x81\x82\x58\x20",
+            b"\x82\x00\x18\x1e\x82\x00\x0b\xf5\xf4\x81\x82\x58\x20",
             &[2; 32],
             b"\x58\x20",
             &[4; 32],

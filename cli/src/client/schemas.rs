@@ -25,6 +25,8 @@ pub(crate) struct UploadedFile<'a> {
     pub(crate) conforms_to: &'a [String],
     /// The multi-file table that it joins, or another file of that.
     pub(crate) part_of: Option<&'a str>,
+    /// Its period in that table.
+    pub(crate) period: Option<&'a str>,
     /// A change to its redaction rules, as JSON.
     pub(crate) redact: Option<&'a str>,
     pub(crate) options: PutOptions,
@@ -46,6 +48,7 @@ impl<'a> UploadedFile<'a> {
         query.extend(self.replaces.map(|former| ("replaces", former)));
         query.extend(self.conforms_to.iter().map(|name| ("conforms_to", name.as_str())));
         query.extend(self.part_of.map(|table| ("part_of", table)));
+        query.extend(self.period.map(|period| ("period", period)));
         query.extend(self.redact.map(|change| ("redact", change)));
         query.extend(self.options.parameters());
         query.extend(self.on_change.map(|flag| (flag, "true")));
@@ -157,7 +160,7 @@ impl Client {
     /// `POST /api/v1/previews`: reads an uploaded file without sharing it.
     pub(crate) fn preview(&self, file: UploadedFile<'_>) -> ApiResult<FilePreview> {
         let options = PutOptions { dry_run: false, ..file.options };
-        let file = UploadedFile { options, on_change: None, part_of: None, ..file };
+        let file = UploadedFile { options, on_change: None, part_of: None, period: None, ..file };
         self.post_empty(&["previews"], file.query())
     }
 

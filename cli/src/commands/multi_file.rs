@@ -1,5 +1,7 @@
 //! `dela table`: shows and changes which of a dataset's files are parts of one table.
 
+mod calendar;
+
 use clap::Args;
 use dela_protocol::api::{DatasetTables, TableChange};
 
@@ -13,6 +15,9 @@ use crate::output::{Output, clean, count};
 /// A multi-file table has its rows in several files, such as one for each month. Every node queries,
 /// charts and downloads it as a whole. Call files separate if they must not be added up, as with
 /// snapshots of one register. No file is changed, so every change can be undone.
+///
+/// With `--periods`, the table has a calendar, which shows each period as whole, partial, missing or
+/// doubled. Readers are then told which periods a figure lacks.
 ///
 /// Put a pattern in quotes, so that the shell does not expand it.
 #[derive(Debug, Args)]
@@ -35,8 +40,20 @@ pub(crate) struct TableArgs {
     /// Read the column OLD of some files as the column NEW; 'OLD=' undoes that (can be repeated)
     #[arg(long, value_name = "OLD=NEW", value_parser = parse_renaming)]
     rename: Vec<(String, String)>,
+    /// State that each file is a period of this length, which its dates or its name show
+    #[arg(long, value_name = "LENGTH", value_parser = ["day", "week", "month", "quarter", "year", "none"])]
+    periods: Option<String>,
+    /// Each file is a snapshot, such as one year's pupils, which must not be added to the others
+    #[arg(long, requires = "periods")]
+    snapshots: bool,
+    /// Give a file another period, such as 'sept.csv=2025-09' (can be repeated)
+    #[arg(long, value_name = "FILE=PERIOD", value_parser = parse_period)]
+    period: Vec<(String, String)>,
+    /// These files have all rows of their period, or add to the file that has the others
+    #[arg(long, value_name = "FILE", num_args = 1..)]
+    whole: Vec<String>,
     /// Undo the table; its files stay shared
-    #[arg(long, conflicts_with_all = ["add", "rename", "drop_pattern"])]
+    #[arg(long, conflicts_with_all = ["add", "rename", "drop_pattern", "periods", "period", "whole"])]
     dissolve: bool,
     #[command(flatten)]
     token: TokenArgs,
@@ -47,6 +64,12 @@ fn parse_renaming(text: &str) -> Result<(String, String), &'static str> {
     Ok((old.to_owned(), new.to_owned()))
 }
 
+fn parse_period(text: &str) -> Result<(String, String), &'static str> {
+    let (file, period) =
+        text.rsplit_once('=').ok_or("expected a file and a period, such as 'sept.csv=2025-09'")?;
+    Ok((file.to_owned(), period.to_owned()))
+}
+
 impl TableArgs {
     pub(crate) fn run(self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let mut change = TableChange::default();
@@ -54,6 +77,10 @@ impl TableArgs {
         change.separate = self.separate;
         change.drop_patterns = self.drop_pattern;
         change.rename = self.rename.into_iter().collect();
+        change.snapshots = self.periods.is_some().then_some(self.snapshots);
+        change.periods = self.periods;
+        change.period_of = self.period.into_iter().collect();
+        change.whole = self.whole;
         change.dissolve = self.dissolve;
 
         let answer = if change == TableChange::default() {
@@ -69,14 +96,34 @@ impl TableArgs {
     }
 }
 
+/// Lists names, without the middle of a long list. `--json` has all.
+fn first_and_last(names: &[String]) -> String {
+    const LISTED_MAX: usize = 24;
+
+    if names.len() <= LISTED_MAX {
+        return names.join(", ");
+    }
+    format!("{}, …, {}", names[..3].join(", "), names[names.len() - 3..].join(", "))
+}
+
 fn show(listing: &DatasetTables, output: &mut Output) -> Result<(), Error> {
     for table in &listing.tables {
         let files = count(table.files.len() as u64, "file", "files");
         output.heading(&clean(&format!("Table {}, of {files}", table.name)))?;
-        output.field("files", &clean(&table.files.join(", ")))?;
+        output.field("files", &clean(&first_and_last(&table.files)))?;
         output.field("also adds", &clean(&table.patterns.join(", ")))?;
         for (old, new) in &table.renamed {
             output.field("renamed", &clean(&format!("{old} → {new}")))?;
+        }
+        if let Some(calendar) = &table.calendar {
+            calendar::show("periods", calendar, output)?;
+        } else if let Some(proposed) = &table.proposed_calendar {
+            calendar::show("proposed", proposed, output)?;
+            output.suggest(&clean(&format!(
+                "confirm the periods with `--periods {}`, adding `--snapshots` if the files must not \
+                 be added up; or use `--periods none`",
+                proposed.length
+            )));
         }
     }
     for (heading, files) in

@@ -101,6 +101,9 @@ pub(crate) struct PutArgs {
     /// Make the file a part of the multi-file table with this name, or of one with this other file
     #[arg(long, value_name = "TABLE", conflicts_with_all = ["remove", "revert"])]
     part_of: Option<String>,
+    /// The file's period in its table, such as 2025-03 [default: the one that its dates or name show]
+    #[arg(long, value_name = "PERIOD", conflicts_with_all = ["new", "remove", "revert"])]
+    period: Option<String>,
     /// Read the file by this Table Schema or CSVW file, and confirm that schema
     #[arg(long, value_name = "FILE", conflicts_with = "remove")]
     schema: Option<String>,
@@ -189,6 +192,7 @@ impl PutArgs {
             schema: schema.as_deref(),
             replaces: self.replaces.as_deref(),
             part_of: self.part_of.as_deref(),
+            period: self.period.as_deref(),
             redact: redact.as_deref(),
             conforms_to: &self.joining.conforms_to,
             options: PutOptions { anyway, dry_run, language: output.request_language() },
@@ -448,6 +452,7 @@ fn show(
     }
     output.field("replaces", &clean(file.replaces.unwrap_or_default()))?;
     output.field("part of", &clean(report.more.part_of.as_deref().unwrap_or_default()))?;
+    output.field("period", &clean(report.more.period.as_deref().unwrap_or_default()))?;
     tables::outlines(&report.edition, report.no_table.as_deref(), output)?;
     redact::show(&notices.redaction, output)?;
     output.field("bytes", &number(report.edition.bytes))?;

@@ -57,6 +57,7 @@ pub mod grouping;
 mod handover;
 pub(crate) mod listing;
 pub mod own_records;
+pub mod periods;
 mod precondition;
 mod redaction;
 mod released;
@@ -282,6 +283,7 @@ impl Publisher {
         let uploads = Uploads::among(files.clone());
 
         let review = Review {
+            dates: periods::DatesCache::default(),
             index: index.clone(),
             files: files.clone(),
             own_files: own_files.clone(),

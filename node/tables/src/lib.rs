@@ -130,6 +130,7 @@ pub mod basis {
         Condition, FileTally, Needs, Portion, Repeat, RowTest, Scope, Tally,
     };
     pub use crate::text::days::{DayRange, DaySet};
+    pub use crate::text::named_period::period_in_name;
 }
 
 #[doc(hidden)]

@@ -14,6 +14,7 @@ mod columns;
 pub(crate) mod compare;
 pub(crate) mod coverage;
 mod cursor;
+mod dated_rows;
 mod doubts;
 mod expression;
 mod filter;

@@ -5,6 +5,7 @@ pub(crate) mod cell_range;
 pub(crate) mod date;
 pub(crate) mod days;
 pub(crate) mod kind;
+pub(crate) mod named_period;
 pub(crate) mod number;
 pub(crate) mod order;
 pub(crate) mod period;

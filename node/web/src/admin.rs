@@ -29,6 +29,7 @@ mod campaigns;
 mod confirm;
 mod contract;
 mod dataset;
+mod calendar;
 mod dataset_form;
 mod dataset_page;
 mod datasets;

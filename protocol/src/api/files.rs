@@ -31,6 +31,9 @@ pub struct UploadNotices {
     /// The multi-file table that the file is a part of.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub part_of: Option<String>,
+    /// The file's period in that table, if the table has stated periods.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub period: Option<String>,
     /// Whether the node had lost or damaged these bytes, and has stored them again.
     #[serde(skip_serializing_if = "core::ops::Not::not", default)]
     pub repaired: bool,

@@ -30,9 +30,46 @@ pub struct MultiFileTableView {
     pub patterns: Vec<String>,
     /// The names of columns in the table, by the names that they have in some files.
     pub renamed: BTreeMap<String, String>,
+    /// Its periods, if its publisher has stated them. The description of a dataset leaves them out.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub calendar: Option<TableCalendar>,
+    /// The periods that its publisher is asked to confirm. Only the publisher's own node has them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub proposed_calendar: Option<TableCalendar>,
     /// Its URLs.
     #[serde(flatten)]
     pub urls: DataUrls,
+}
+
+/// The periods of a multi-file table.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct TableCalendar {
+    /// The length of a period: `day`, `week`, `month`, `quarter` or `year`.
+    pub length: String,
+    /// Whether each file is a snapshot, which must not be added to the others.
+    pub snapshots: bool,
+    /// Every period from the first file's to the last one's.
+    pub periods: Vec<TablePeriod>,
+    /// The files whose period is unknown.
+    pub undated: Vec<String>,
+}
+
+/// One period of a multi-file table.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct TablePeriod {
+    /// Its name, such as `2025-03`, `2025-Q1`, `2025` or `2024-07/2025-06`.
+    pub period: String,
+    /// `whole`, `partial`, `missing` or `doubled`.
+    pub state: String,
+    /// The files that have any of its days.
+    pub files: Vec<String>,
+    /// The days that a partial period has, such as `2025-03-01/2025-03-12`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub days: Vec<String>,
 }
 
 /// Where a dataset, a file or a multi-file table is shown, downloaded and queried.
@@ -68,6 +105,20 @@ pub struct TableChange {
     pub drop_patterns: Vec<String>,
     /// New names for columns, by their names in the files. An empty name undoes a renaming.
     pub rename: BTreeMap<String, String>,
+    /// The length of the table's periods: `day`, `week`, `month`, `quarter` or `year`. Each file then
+    /// gets the period that its dates or its name show. `none` states that the files are not periods.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub periods: Option<String>,
+    /// Whether each file is a snapshot, such as one year's pupils, which must not be added to the others.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub snapshots: Option<bool>,
+    /// Other periods than the proposed ones, by the names of their files.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub period_of: BTreeMap<String, String>,
+    /// The files that have all rows of their period although days are empty, or that add to another
+    /// file of their period.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub whole: Vec<String>,
     /// Whether to undo the table. Its files stay shared.
     pub dissolve: bool,
 }

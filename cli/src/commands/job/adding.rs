@@ -51,12 +51,20 @@ pub(super) struct CopyArgs {
     pub(super) adding: Adding,
 }
 
+const PERIOD_LENGTHS: [&str; 5] = ["day", "week", "month", "quarter", "year"];
+
 /// The options of both commands.
 #[derive(Debug, Args)]
 pub(super) struct Adding {
     /// Make its files parts of the multi-file table with this name; `dela table` changes that later
     #[arg(long, value_name = "TABLE")]
     part_of: Option<String>,
+    /// Make its files one table, in which each file is a period of this length
+    #[arg(long, value_name = "LENGTH", value_parser = PERIOD_LENGTHS)]
+    periods: Option<String>,
+    /// Each file is a snapshot, such as one year's pupils, which must not be added to the others
+    #[arg(long, requires = "periods")]
+    snapshots: bool,
     #[command(flatten)]
     settings: Settings,
     /// Fetch the file and show its first rows and findings, without adding the job
@@ -144,7 +152,12 @@ impl Adding {
         rules_of: Option<&str>,
         output: &mut Output,
     ) -> Result<(), Error> {
-        let query = present(&[("part_of", self.part_of.as_deref()), ("rules_of", rules_of)]);
+        let query = present(&[
+            ("part_of", self.part_of.as_deref()),
+            ("periods", self.periods.as_deref()),
+            ("snapshots", self.snapshots.then_some("true")),
+            ("rules_of", rules_of),
+        ]);
         let answer = client
             .add_job_with(job, &query)
             .map_err(|error| Error::or_too_old(error, "run jobs"))?;

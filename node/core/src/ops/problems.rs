@@ -41,6 +41,7 @@ pub(crate) mod links;
 pub(crate) mod listings;
 pub(crate) mod membership;
 pub mod overdue;
+pub(crate) mod periods;
 pub(crate) mod redaction;
 pub(crate) mod sign_in;
 pub(crate) mod sources;
@@ -50,7 +51,7 @@ pub mod went_back;
 pub(crate) mod withdrawals;
 
 /// The kinds whose metrics are exported even at zero.
-pub const KINDS: [&str; 22] = [
+pub const KINDS: [&str; 23] = [
     backup::KIND,
     health::KIND,
     council::KIND,
@@ -66,6 +67,7 @@ pub const KINDS: [&str; 22] = [
     super::mail::KIND,
     membership::KIND,
     overdue::KIND,
+    periods::KIND,
     redaction::KIND,
     sign_in::KIND,
     sources::KIND,
@@ -264,6 +266,7 @@ pub struct ProblemTracker {
     pub(crate) deadlines: Arc<overdue::DeadlineCache>,
     pub(crate) export: Arc<export::LastCheck>,
     pub(crate) undecided: Arc<like_files::Undecided>,
+    pub(crate) periods: Arc<periods::Faults>,
     /// The check for damaged files.
     pub damage: state::DamageCheck,
 }

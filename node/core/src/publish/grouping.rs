@@ -5,20 +5,34 @@
 //! - A new part is signed in the same publication as its edition.
 //! - A pattern adds only new files that nobody has decided on, so it never undoes a person's choice.
 
+mod addresses;
+mod calendars;
+mod following;
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
 use dela_protocol::api::{NewJob, TableChange};
-use dela_protocol::edition::{DataFile, Editions, is_bidi_control, is_file_name};
+use dela_protocol::edition::{DataFile, Edition, Editions, is_bidi_control, is_file_name};
 use dela_protocol::file_grouping::{FileGrouping, StatedTable};
 use dela_protocol::id::{Digest, EntityId};
 use dela_protocol::limits::FILES_PER_DATASET_MAX;
 use dela_protocol::record::Statement;
 use dela_protocol::removal::name_hash;
+use dela_protocol::table_details::TableDetails;
+use dela_tables::basis::DayRange;
 use dela_tables::specification::multi_file::column_key;
 use glob::{MatchOptions, Pattern};
 use serde::{Deserialize, Serialize};
 
-use super::{PublishError, Publisher, refused};
+pub(crate) use self::calendars::Dating;
+pub use self::calendars::{NO_PERIODS, read_period};
+use super::periods::{PeriodAnswer, RowDates};
+use super::review::Review;
+use super::{EditionPlan, PublishError, Publisher, Submitter, refused, title_of};
 use crate::files::cache::DatasetRef;
 use crate::files::tables::edition_schema;
+use crate::query::DatasetName;
 use crate::query::file_groups::FileGroups;
 use crate::query::specifications::DatasetKey;
 use crate::query::upload_names::name_from_title;
@@ -30,9 +44,9 @@ pub(crate) const MATCHING: MatchOptions = MatchOptions {
     require_literal_leading_dot: true,
 };
 
-/// The most files that a statement names. Removed ones stay until then, so that a file from the
-/// trash returns to its table.
-const REMEMBERED_MAX: usize = 4 * FILES_PER_DATASET_MAX;
+/// The most files that a statement names, which take 25 of its 32 KiB. Removed ones stay until then, so
+/// that a file from the trash returns to its table.
+const REMEMBERED_MAX: usize = 750;
 
 /// A file's place among the others, as its submitter states it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -54,23 +68,25 @@ pub async fn change(
     sign(publisher, dataset, move |editor| editor.apply(&change)).await
 }
 
-/// Makes a job's present and future files parts of a table. Without a name, the table is the one that
-/// they are in, or else a new one.
+/// Makes a job's present and future files parts of a table, and applies the `periods` and `snapshots`
+/// of a change to it. Unless the change names the table, it is the one that they are in, or a new one.
 pub async fn add_job(
     publisher: &Publisher,
     dataset: EntityId,
     job: &NewJob,
-    table: Option<String>,
+    change: TableChange,
 ) -> Result<(), PublishError> {
     let pattern = pattern_of(job);
     sign(publisher, dataset, move |editor| {
         let files = editor.matching_pattern(&pattern)?;
-        let table = match (table, files.iter().find_map(|file| editor.index_of_file(&file.name))) {
-            (Some(name), _) => editor.find_or_add(&name)?,
+        let known = files.iter().find_map(|file| editor.index_of_file(&file.name));
+        let table = match (&change.table, known) {
+            (Some(name), _) => editor.find_or_add(name)?,
             (None, Some(known)) => known,
-            (None, None) => editor.add_table(editor.free_name())?,
+            (None, None) => editor.add_unnamed_table()?,
         };
-        editor.add_pattern(table, &pattern)
+        editor.add_pattern(table, &pattern)?;
+        editor.change_periods(table, &change)
     })
     .await
 }
@@ -113,46 +129,100 @@ async fn sign(
     locked.refuse_restricted(None, dataset).await?;
     let editions = locked.editions(dataset).await?;
     let planned = locked.blocking(move |publisher| {
-        let mut editor = Editor::new(publisher, &editions)?;
+        let mut editor = Editor::new(&publisher.review, &editions)?;
         edit(&mut editor)?;
-        editor.statement()
+        editor.statements()
     });
-    if let Some(statement) = planned.await? {
-        locked.send(vec![statement]).await?;
+    let statements = planned.await?;
+    if !statements.is_empty() {
+        locked.send(statements).await?;
     }
     Ok(())
 }
 
 /// A file that is about to be signed.
 #[derive(Debug)]
-pub(super) struct Arrival {
-    pub(super) name: String,
+struct Arrival {
+    name: String,
     /// The file that it is a new edition of, if that has another name.
-    pub(super) replaces: Option<String>,
-    pub(super) is_new_file: bool,
-    pub(super) membership: Option<Membership>,
+    replaces: Option<String>,
+    is_new_file: bool,
+    /// The edition that has been its newest.
+    previous: Option<Edition>,
+    membership: Option<Membership>,
+    answer: PeriodAnswer,
+    /// Whether a person has seen its findings.
+    is_reviewed: bool,
+}
+
+impl Arrival {
+    fn new(name: &str) -> Self {
+        Self {
+            name: name.to_owned(),
+            replaces: None,
+            is_new_file: false,
+            previous: None,
+            membership: None,
+            answer: PeriodAnswer::default(),
+            is_reviewed: false,
+        }
+    }
+
+    /// `signed` has the dataset's files without it.
+    fn of_plan(plan: &EditionPlan, signed: &[DataFile]) -> Self {
+        let present = signed.iter().find(|file| file.name == plan.present_name());
+        Self {
+            name: plan.file.name.clone(),
+            replaces: plan.file.replaces.clone(),
+            is_new_file: present.is_none(),
+            previous: present.and_then(DataFile::newest).cloned(),
+            membership: plan.options.membership.clone(),
+            answer: plan.options.period,
+            is_reviewed: matches!(plan.options.submitter, Submitter::Person | Submitter::Reviewer),
+        }
+    }
 }
 
 /// The place of such a file among the others.
 #[derive(Debug)]
 pub(super) struct Placed {
-    /// The statement to sign with it.
-    pub(super) statement: Option<Statement>,
+    /// The statements to sign with it.
+    pub(super) statements: Vec<Statement>,
     /// The table that it is a part of.
     pub(super) table: Option<String>,
+    /// Its stated period in that table.
+    pub(super) period: Option<DayRange>,
     /// The files like it that queries will not count with it, unless staff have decided that.
     pub(super) apart_from: Vec<String>,
 }
 
-/// Places a file that `editions` already has. Reads the disk.
+/// Returns what the calendar of its table shows about a planned edition. Reads the disk.
+pub(super) fn dating(
+    review: &Review,
+    dataset: EntityId,
+    signed: &[DataFile],
+    plan: &EditionPlan,
+) -> Result<Dating, PublishError> {
+    let mut files = signed.to_vec();
+    files.retain(|file| file.name != plan.present_name() && file.name != plan.file.name);
+    files
+        .push(DataFile { name: plan.file.name.clone(), editions: vec![plan.file.edition.clone()] });
+
+    let editions = Editions { dataset, files };
+    Editor::new(review, &editions)?.place_plan(plan, signed)
+}
+
+/// Places a planned edition, which `editions` has and `signed` does not have yet. Reads the disk.
 pub(super) fn place(
-    publisher: &Publisher,
+    review: &Review,
     editions: &Editions,
-    file: &Arrival,
+    signed: &[DataFile],
+    plan: &EditionPlan,
 ) -> Result<Placed, PublishError> {
-    let mut editor = Editor::new(publisher, editions)?;
-    editor.place(file)?;
-    let statement = editor.statement()?;
+    let file = &plan.file;
+    let mut editor = Editor::new(review, editions)?;
+    let dating = editor.place_plan(plan, signed)?;
+    let statements = editor.statements()?;
 
     let groups = &editor.groups;
     let table = groups.table_of(&file.name);
@@ -167,21 +237,54 @@ pub(super) fn place(
         None => Vec::new(),
     };
     let apart_from = apart_from.into_iter().map(str::to_owned).collect();
-    Ok(Placed { statement, table: table.map(|table| table.name), apart_from })
+    let period = dating.part.map(|it| it.period).filter(|_| groups.has_calendar_for(&file.name));
+    Ok(Placed { statements, table: table.map(|table| table.name), period, apart_from })
 }
 
 /// A statement that is being changed.
 struct Editor<'a> {
-    publisher: &'a Publisher,
+    review: &'a Review,
     groups: FileGroups<'a>,
+    /// The grouping before the change, as [`FileGroups::grouping`] has it.
     signed: FileGrouping,
+    /// The two records before the change.
+    records: (FileGrouping, TableDetails),
+    /// The dates of the files whose newest editions are not stored yet.
+    arriving: Vec<(String, Arc<RowDates>)>,
+    /// The file that is not published yet.
+    new_file: Option<String>,
+    /// The name of a table that this change has named after the dataset.
+    unnamed: Option<String>,
 }
 
 impl<'a> Editor<'a> {
-    fn new(publisher: &'a Publisher, editions: &'a Editions) -> Result<Self, PublishError> {
-        let named = DatasetKey { agency: publisher.index.own(), dataset: editions.dataset };
-        let groups = publisher.index.groups_among(named, &editions.files)?;
-        Ok(Self { publisher, signed: groups.grouping.clone(), groups })
+    fn new(review: &'a Review, editions: &'a Editions) -> Result<Self, PublishError> {
+        let named = DatasetKey { agency: review.index.own(), dataset: editions.dataset };
+        let groups = review.index.groups_among(named, &editions.files)?;
+        Ok(Self {
+            review,
+            signed: groups.grouping.clone(),
+            records: groups.records(),
+            groups,
+            arriving: Vec::new(),
+            new_file: None,
+            unnamed: None,
+        })
+    }
+
+    fn place_plan(
+        &mut self,
+        plan: &EditionPlan,
+        signed: &[DataFile],
+    ) -> Result<Dating, PublishError> {
+        let file = Arrival::of_plan(plan, signed);
+        self.new_file = file.is_new_file.then(|| file.name.clone());
+        self.place(&file)?;
+
+        if self.index_of_file(&file.name).is_some() {
+            self.arriving.push((file.name.clone(), plan.file.row_dates()?));
+        }
+        self.date(&file)
     }
 
     fn tables(&self) -> &[StatedTable] {
@@ -217,9 +320,8 @@ impl<'a> Editor<'a> {
             let reason = format!("the dataset has a multi-file table named \"{name}\"");
             return Err(refused(reason, "share the file under another name"));
         }
-        if let Some(former) = file.replaces.as_ref().filter(|former| self.signed.is_decided(former))
-        {
-            self.assign(name, self.index_of_file(former));
+        if let Some(former) = file.replaces.as_ref().filter(|former| *former != name) {
+            self.follow_renaming(former, name);
         }
 
         match &file.membership {
@@ -258,7 +360,7 @@ impl<'a> Editor<'a> {
         let files = self.groups.joined_with(name);
         let table = match files.iter().find_map(|file| self.index_of_file(file)) {
             Some(table) => table,
-            None => self.add_table(self.free_name())?,
+            None => self.add_unnamed_table()?,
         };
         for file in files {
             self.assign(&file, Some(table));
@@ -266,16 +368,21 @@ impl<'a> Editor<'a> {
         Ok(table)
     }
 
-    /// Names a table after its dataset. The name of a file would outlast that file's removal.
-    fn free_name(&self) -> String {
-        let base = name_from_title(&self.publisher.dataset_title(self.signed.dataset));
+    /// Adds a table that is named after its dataset. The name of a file would outlast its removal.
+    fn add_unnamed_table(&mut self) -> Result<usize, PublishError> {
+        let dataset = self.signed.dataset;
+        let described = self.review.index.described(&DatasetName::Id(dataset));
+        let title = described.map_or_else(|_| dataset.short(), |it| title_of(&it.description));
+
+        let base = name_from_title(&title);
         let mut name = base.clone();
         let mut number = 1;
         while self.index_of(&name).is_some() || self.groups.file(&name).is_some() {
             number += 1;
             name = format!("{base}-{number}");
         }
-        name
+        self.unnamed = Some(name.clone());
+        self.add_table(name)
     }
 
     fn add_table(&mut self, name: String) -> Result<usize, PublishError> {
@@ -296,8 +403,13 @@ impl<'a> Editor<'a> {
     }
 
     fn apply(&mut self, change: &TableChange) -> Result<(), PublishError> {
-        let is_edited =
-            !(change.add.is_empty() && change.rename.is_empty() && change.drop_patterns.is_empty());
+        let has_periods = change.periods.is_some()
+            || change.snapshots.is_some()
+            || !(change.period_of.is_empty() && change.whole.is_empty());
+        let is_edited = has_periods
+            || !(change.add.is_empty()
+                && change.rename.is_empty()
+                && change.drop_patterns.is_empty());
         if change.dissolve && is_edited {
             return Err(refused(
                 "a table cannot be both changed and dissolved",
@@ -329,7 +441,7 @@ impl<'a> Editor<'a> {
         let found = match (change.table.as_deref(), names.as_slice()) {
             (Some(name), _) if may_add => return self.find_or_add(name),
             (Some(name), _) => self.index_of(name).or_else(|| self.index_of_file(name)),
-            (None, []) if may_add => return self.add_table(self.free_name()),
+            (None, []) if may_add => return self.add_unnamed_table(),
             (None, [only]) => self.index_of(only),
             (None, _) => None,
         };
@@ -362,7 +474,7 @@ impl<'a> Editor<'a> {
         for (old, new) in &change.rename {
             self.rename(table, old.trim(), new.trim())?;
         }
-        Ok(())
+        self.change_periods(table, change)
     }
 
     fn add(&mut self, table: usize, entry: &str) -> Result<(), PublishError> {
@@ -440,7 +552,7 @@ impl<'a> Editor<'a> {
 
     /// Returns the names of the columns in all of a table's files.
     fn columns(&self, table: usize) -> Result<Vec<String>, PublishError> {
-        let index = &self.publisher.index;
+        let index = &self.review.index;
         let named = DatasetRef { agency: index.own(), dataset: self.signed.dataset };
         let mut names = Vec::new();
         for file in
@@ -463,31 +575,46 @@ impl<'a> Editor<'a> {
         Ok(names)
     }
 
-    /// Returns the statement to sign, unless nothing has changed.
-    fn statement(&self) -> Result<Option<Statement>, PublishError> {
-        let mut grouping = self.groups.grouping.clone();
-        let parts: usize = grouping.tables.iter().map(|table| table.parts.len()).sum();
-        if parts + grouping.separate.len() > REMEMBERED_MAX
-            || grouping.tables.len() > FILES_PER_DATASET_MAX
-        {
-            let present: Vec<Digest> =
-                self.groups.files().iter().map(|file| name_hash(&file.name)).collect();
-            for list in grouping
-                .tables
-                .iter_mut()
-                .map(|table| &mut table.parts)
-                .chain([&mut grouping.separate])
-            {
-                list.retain(|file| present.contains(file));
-            }
-        }
-        grouping.tables.retain(|table| !(table.parts.is_empty() && table.patterns.is_empty()));
+    /// Returns the statements to sign, for the records that have changed.
+    fn statements(&mut self) -> Result<Vec<Statement>, PublishError> {
+        self.inherit_address();
+        self.forget_removed();
+        self.complete_calendars()?;
+        self.prune_details();
 
-        let statement = grouping.statement();
-        if FileGrouping::decode(&statement.body).is_err() {
+        let (grouping, details) = self.groups.records();
+        let (grouped, detailed) = (grouping.statement(), details.statement());
+        if FileGrouping::decode(&grouped.body).is_err()
+            || TableDetails::decode(&detailed.body).is_err()
+        {
             let reason = "the dataset would have too many tables, patterns or renamed columns";
             return Err(refused(reason, "nothing was changed; remove some, or use shorter names"));
         }
-        Ok((grouping != self.signed).then_some(statement))
+
+        // The details come first, so that no node takes a new snapshot for a separate file.
+        let changed =
+            [(details != self.records.1, detailed), (grouping != self.records.0, grouped)];
+        Ok(changed.into_iter().filter_map(|(has_changed, it)| has_changed.then_some(it)).collect())
+    }
+
+    /// Drops empty tables, and the files that were removed once there are too many.
+    fn forget_removed(&mut self) {
+        let present: BTreeSet<Digest> =
+            self.groups.files().iter().map(|file| name_hash(&file.name)).collect();
+        let FileGrouping { tables, separate, .. } = &mut self.groups.grouping;
+
+        let parts: usize = tables.iter().map(|table| table.parts.len()).sum();
+        if parts + separate.len() > REMEMBERED_MAX || tables.len() > FILES_PER_DATASET_MAX {
+            separate.retain(|file| present.contains(file));
+            for table in tables.iter_mut() {
+                // The first part may have been alone, and links to it still lead to the table.
+                let first = table.parts.first().copied();
+                let has_files = table.parts.iter().any(|file| present.contains(file));
+                table
+                    .parts
+                    .retain(|file| present.contains(file) || has_files && Some(*file) == first);
+            }
+        }
+        tables.retain(|table| !(table.parts.is_empty() && table.patterns.is_empty()));
     }
 }

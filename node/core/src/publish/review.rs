@@ -31,4 +31,5 @@ pub struct Review {
     pub(super) files: Files,
     pub(super) own_files: OwnFiles,
     pub(super) tables: TableReader,
+    pub(super) dates: super::periods::DatesCache,
 }

@@ -88,6 +88,11 @@ impl DatedPart {
         self.covered != self.period
     }
 
+    /// Returns whether the rows of both cover some day.
+    pub fn shares_days(&self, other: &Self) -> bool {
+        self.covered.overlap(other.covered).is_some()
+    }
+
     /// Returns whether a person has stated that its rows are in no other part of its period.
     fn is_addition(&self) -> bool {
         self.is_confirmed && !self.is_short()

@@ -305,6 +305,17 @@ impl<'a> FileGroups<'a> {
             .filter(|table| !table.patterns.is_empty() || self.stated(table).is_some())
     }
 
+    /// Returns whether the publisher has stated a table's periods, or that it has none.
+    pub fn has_decided_periods(&self, table: &str) -> bool {
+        self.details.table(table).is_some_and(|it| it.calendar.is_some() || it.has_no_periods)
+    }
+
+    /// Returns whether a file is a part of a table with stated periods.
+    pub fn has_calendar_for(&self, file: &str) -> bool {
+        let table = self.grouping.table_of(file).and_then(|it| self.details.table(&it.name));
+        table.is_some_and(|table| table.calendar.is_some())
+    }
+
     fn first_table_file(&self) -> Option<&'a DataFile> {
         self.files.iter().find(|file| file.has_table())
     }

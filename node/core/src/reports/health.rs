@@ -213,6 +213,9 @@ impl HealthReporter<'_> {
         let undecided =
             problems::like_files::find(self.index, self.publisher, &self.tracker.undecided, say);
         survey.add(problems::like_files::KIND, undecided, self.tasks);
+        let periods =
+            problems::periods::find(self.index, self.publisher, &self.tracker.periods, now, say);
+        survey.add(problems::periods::KIND, periods, self.tasks);
         let overdue =
             problems::overdue::find(self.index, self.jobs, &self.tracker.deadlines, now, say);
         survey.add(problems::overdue::KIND, overdue, self.tasks);

@@ -17,7 +17,7 @@ use dela_files::Received;
 use dela_protocol::api::{EditionReport, Extended};
 use dela_protocol::id::FileId;
 
-use super::multi_file::PartOf;
+use super::multi_file::{PartOf, PartPeriod, read_place};
 use super::redaction::RedactParameter;
 use super::schemas::Supplied;
 use super::uploads;
@@ -86,6 +86,7 @@ mod content;
         ("conforms_to" = Option<Vec<String>>, Query,
             description = "A specification for the dataset to join, by its IRI or id (repeatable)"),
         PartOf,
+        PartPeriod,
         RedactParameter,
         DryRunParameter,
         LanguageParameter,
@@ -117,7 +118,7 @@ pub(crate) async fn put(
     options.media_type = media_type(&headers).map(str::to_owned);
     (options.anyway, options.dry_run) = (parameters.flag("anyway")?, parameters.flag("dry_run")?);
     options.redaction = RedactParameter::read(&mut parameters)?;
-    options.membership = PartOf::read(&mut parameters)?.membership();
+    read_place(&mut parameters, &mut options)?;
     options.precondition = preconditions::read(&headers);
     options.file.replaces = parameters.one("replaces")?;
     options.conforms_to = parameters.many("conforms_to");

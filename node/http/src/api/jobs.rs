@@ -14,7 +14,7 @@ use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::multi_file::PartOf;
+use super::multi_file::{JobPeriods, PartOf};
 use super::redaction::{self, RedactParameter};
 use super::schemas::{self, FilePreview};
 use crate::app::App;
@@ -142,7 +142,7 @@ async fn preview_job(
     path = "/api/v1/jobs",
     tag = "publishing",
     security(("token" = ["publish"])),
-    params(PartOf, RulesOf),
+    params(PartOf, JobPeriods, RulesOf),
     request_body = NewJob,
     responses((status = 201, body = Job, description = "The job"))
 )]
@@ -154,6 +154,7 @@ async fn add_job(
     body: Body,
 ) -> ApiResult<(StatusCode, Json<Job>)> {
     let PartOf { mut part_of } = PartOf::read(&mut parameters)?;
+    let JobPeriods { periods, snapshots } = JobPeriods::read(&mut parameters)?;
     let copied = RulesOf::read(&app, &mut parameters).await?;
     let new: NewJob = sent(parameters, &headers, body).await?;
     let dataset = app.publisher.own_dataset(new.dataset.parse()?).await?;
@@ -166,11 +167,13 @@ async fn add_job(
         options.redaction = Some(rules);
         app.publisher.redact_future_file(dataset, options, true).await?;
     }
-    if part_of.is_some() {
+    let mut table = dela_protocol::api::TableChange::default();
+    (table.table, table.periods, table.snapshots) = (part_of, periods, snapshots);
+    if table.table.is_some() || table.periods.is_some() || table.snapshots.is_some() {
         // The table comes first, because a stored job runs at once. Signing it again changes nothing,
         // so the request can be repeated. A job that would be refused must not leave a table behind.
         app.jobs()?.check_in_place_of(&new, Some(dataset), None)?;
-        grouping::add_job(&app.publisher, dataset, &new, part_of).await?;
+        grouping::add_job(&app.publisher, dataset, &new, table).await?;
     }
     Ok((StatusCode::CREATED, audited(&about, app.jobs()?.add(new, dataset, false).await?)))
 }

@@ -1,10 +1,15 @@
 //! API endpoints for a dataset's multi-file tables.
 
 use axum::Json;
+use dela_core::basis::intervals;
+use dela_core::publish::EditionOptions;
 use dela_core::publish::grouping::{self, Membership};
 use dela_core::query::DatasetName;
+use dela_core::query::calendar::{Calendar, CalendarPeriod, PeriodState, period_label};
 use dela_core::query::file_groups::FileGroups;
-use dela_protocol::api::{DatasetTables, MultiFileTableView, TableChange};
+use dela_protocol::api::{
+    DatasetTables, MultiFileTableView, TableCalendar, TableChange, TablePeriod,
+};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
@@ -32,10 +37,65 @@ impl PartOf {
     pub(super) fn read(parameters: &mut Parameters) -> ApiResult<Self> {
         Ok(Self { part_of: parameters.one("part_of")? })
     }
+}
 
-    pub(super) fn membership(self) -> Option<Membership> {
-        self.part_of.map(Membership::PartOf)
+/// The parameter by which an upload states its period.
+#[derive(utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(super) struct PartPeriod {
+    /// The file's period in its multi-file table, such as `2025-03`. The default is the one that its
+    /// dates or its name show
+    period: Option<String>,
+}
+
+/// Reads the parameters of [`PartOf`] and [`PartPeriod`].
+pub(super) fn read_place(
+    parameters: &mut Parameters,
+    options: &mut EditionOptions,
+) -> ApiResult<()> {
+    options.membership = PartOf::read(parameters)?.part_of.map(Membership::PartOf);
+    let PartPeriod { period } = PartPeriod { period: parameters.one("period")? };
+    options.period.period = period.as_deref().map(grouping::read_period).transpose()?;
+    Ok(())
+}
+
+/// The parameters by which a job states the periods of its table.
+#[derive(utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(super) struct JobPeriods {
+    /// Make the job's files one table, with periods of this length: `day`, `week`, `month`, `quarter`
+    /// or `year`
+    pub(super) periods: Option<String>,
+    /// Each file is a snapshot, which must not be added to the others. It needs `periods`
+    pub(super) snapshots: Option<bool>,
+}
+
+impl JobPeriods {
+    pub(super) fn read(parameters: &mut Parameters) -> ApiResult<Self> {
+        let snapshots = parameters.flag("snapshots")?.then_some(true);
+        Ok(Self { periods: parameters.one("periods")?, snapshots })
     }
+}
+
+fn calendar_view(calendar: &Calendar) -> TableCalendar {
+    let covered = calendar.covered_days();
+    let period = |period: CalendarPeriod<'_>| {
+        let mut view = TablePeriod::default();
+        view.period = period_label(period.days);
+        period.state.name().clone_into(&mut view.state);
+        view.files = period.parts.iter().map(|part| part.file.clone()).collect();
+        if period.state == PeriodState::Partial {
+            view.days = intervals(&covered.intersection(&period.days.into()));
+        }
+        view
+    };
+
+    let mut view = TableCalendar::default();
+    calendar.length.name().clone_into(&mut view.length);
+    view.snapshots = calendar.has_snapshots;
+    view.periods = calendar.periods().into_iter().map(period).collect();
+    view.undated.clone_from(&calendar.undated);
+    view
 }
 
 /// Returns the stated tables as the API lists them.
@@ -64,6 +124,12 @@ async fn listing(
 
         let mut listing = DatasetTables::default();
         listing.tables = views(&groups, Urls { here: &here, dataset: view.summary.id });
+        for listed in &mut listing.tables {
+            let Some(table) = groups.table(&listed.name) else { continue };
+            let proposed = app.publisher.review().proposed_calendar(&groups, &table)?;
+            listed.calendar = table.calendar.as_ref().map(calendar_view);
+            listed.proposed_calendar = proposed.as_ref().map(calendar_view);
+        }
         listing.separate =
             names.filter(|name| groups.grouping().is_separate(name)).cloned().collect();
         listing.undecided = groups.undecided().into_iter().map(str::to_owned).collect();
@@ -94,7 +160,8 @@ async fn list_tables(
 
 /// State which files are one table
 ///
-/// Creates, changes or dissolves a multi-file table, or calls files separate. No file is changed.
+/// Creates, changes or dissolves a multi-file table, states its periods, or calls files separate.
+/// No file is changed.
 #[utoipa::path(
     patch,
     path = "/api/v1/datasets/{id}/tables",

@@ -22,7 +22,7 @@ use serde_json::{Map, Value};
 use super::check::check_options;
 use super::datasets::TaggedDataset;
 use super::imports::format_and_base;
-use super::multi_file::PartOf;
+use super::multi_file::{PartOf, PartPeriod, read_place};
 use super::redaction::RedactParameter;
 use super::schemas::{PROGRAM, Supplied, TableNotices};
 use super::{files, uploads};
@@ -70,6 +70,7 @@ const REASON_CHARS_MAX: usize = 1_000;
             dataset"),
         ("name" = Option<String>, Query, description = "The name of the uploaded file"),
         PartOf,
+        PartPeriod,
         RedactParameter,
         ("schema" = Option<String>, Query,
             description = "The id of a completed upload with a Table Schema or CSVW document for \
@@ -154,7 +155,7 @@ impl AttachedFile {
         options.anyway = anyway;
         options.dry_run = write.dry_run;
         options.redaction = RedactParameter::read(parameters)?;
-        options.membership = PartOf::read(parameters)?.membership();
+        read_place(parameters, &mut options)?;
         Ok(Some(Self { upload, schema: Supplied::named(parameters)?, options }))
     }
 

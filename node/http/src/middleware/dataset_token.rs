@@ -15,7 +15,7 @@ use crate::error::{ApiError, ApiResult, Kind, shown};
 const UPLOAD_ROUTE: &str = "/api/v1/datasets/{id}/files";
 
 /// The parameters that neither change the rules of a file nor override its checks.
-const PARAMETERS: [&str; 6] = ["name", "part_of", "guard", "ask", "dry_run", "language"];
+const PARAMETERS: [&str; 7] = ["name", "part_of", "period", "guard", "ask", "dry_run", "language"];
 
 /// Checks a request for `route`, whose first variable segment is `named`.
 pub(super) async fn authorise(

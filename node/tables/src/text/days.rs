@@ -99,6 +99,11 @@ impl DayRange {
         self.last - self.first + 1
     }
 
+    /// Returns whether it has a day.
+    pub const fn contains(self, day: i64) -> bool {
+        self.first <= day && day <= self.last
+    }
+
     /// Returns the day that decides which longer period it belongs to.
     pub const fn anchor(self) -> i64 {
         if self.length() == 7 { self.first + 3 } else { self.first }

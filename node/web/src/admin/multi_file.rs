@@ -16,7 +16,7 @@ use dela_protocol::file_grouping::StatedTable;
 use dela_protocol::id::EntityId;
 use maud::{Markup, html};
 
-use super::AdminUi;
+use super::{AdminUi, calendar};
 use super::auth::{Fields, SignedIn, Submitted};
 use super::files::{self, own_dataset};
 use super::layout::redirect;
@@ -25,7 +25,7 @@ use crate::public::dataset::files::table_page;
 use crate::public::dataset::multi_file::at_hand;
 use crate::public::table::files::count;
 
-const PATH: &str = "/share/files/tables";
+pub(super) const PATH: &str = "/share/files/tables";
 
 const QUESTION: Words = words(
     "Är de här filerna delar av en tabell, eller skilda tabeller?",
@@ -43,7 +43,7 @@ const PARTS: Words = words("Delar av en tabell", "Parts of one table");
 const SEPARATE: Words = words("Skilda tabeller", "Separate tables");
 const TITLE: Words = words("Tabeller av flera filer", "Multi-file tables");
 const CHANGE: Words =
-    words("Ändra vilka filer som är en tabell", "Change which files are one table");
+    words("Ändra tabellens filer och perioder", "Change the table's files and periods");
 const LEAD: Words = words(
     "Besökare söker i, summerar och laddar ner en sådan tabell som en helhet. Filerna ändras inte.",
     "Visitors search, sum and download such a table as a whole. The files are not changed.",
@@ -52,7 +52,7 @@ const FILES: Words = words("Filer som ingår", "Files that are included");
 const NEW_TABLE: Words = words("Ny tabell", "New table");
 const NAME: Words = words("Namn, till exempel fakturor", "Name, such as invoices");
 const CREATE: Words = words("Skapa tabellen", "Create the table");
-const SAVE: Words = words("Spara", "Save");
+pub(super) const SAVE: Words = words("Spara", "Save");
 const DISSOLVE: Words = words("Lös upp tabellen", "Dissolve the table");
 const PATTERN: Words =
     words("Nya filer läggs till om de heter", "New files are added if they are named");
@@ -84,6 +84,11 @@ pub(super) fn summary(app: &App, ui: &AdminUi<'_>, view: &DatasetView) -> Result
         (question(ui, dataset, &groups))
         @for table in &tables {
             p { a href=(table_page(ui.frame, view, &table.name, 0)) { (table.name) } ": " (count(ui.frame, table)) }
+            @if let Some(stated) = &table.calendar {
+                (calendar::strip(ui, stated))
+            } @else if let Some(proposed) = app.publisher.review().proposed_calendar(&groups, table)? {
+                (calendar::question(ui, table, &proposed))
+            }
         }
         @if sheets.count() > 1 || groups.listed_tables().next().is_some() {
             p { a #tables href=(ui.path_with(PATH, [("dataset", &*dataset.to_string())])) { (ui.text(CHANGE)) } }
@@ -110,7 +115,7 @@ fn question(ui: &AdminUi<'_>, dataset: EntityId, groups: &FileGroups<'_>) -> Mar
     } }
 }
 
-fn button(ui: &AdminUi<'_>, action: &str, label: Words) -> Markup {
+pub(super) fn button(ui: &AdminUi<'_>, action: &str, label: Words) -> Markup {
     html! { button.button.second type="submit" name="do" value=(action) { (ui.text(label)) } }
 }
 
@@ -130,6 +135,7 @@ async fn show(app: App, signed: SignedIn) -> PageResult {
             @for (number, table) in (1..).zip(groups.listed_tables()) {
                 (table_forms(ui, &groups, table, number))
                 @if let Some(table) = groups.table(&table.name) {
+                    (calendar::forms(ui, &table, number))
                     (rename_form(ui, dataset, &table.name, &node.combiner().incomplete_columns(&table)?, number))
                 }
             }
@@ -234,6 +240,9 @@ fn change_of(fields: &Fields) -> TableChange {
     };
     let mut change = TableChange::default();
     change.table = Some(fields.one("table").trim().to_owned());
+    if calendar::read_answer(fields, &mut change) {
+        return change;
+    }
     match fields.one("do") {
         "dissolve" => change.dissolve = true,
         "separate" => change.separate = all("file"),
@@ -257,7 +266,7 @@ async fn save(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     run_to_completion(async move { grouping::change(&app.publisher, dataset, change).await })
         .await?;
 
-    let is_answer = matches!(fields.one("do"), "parts" | "separate");
+    let is_answer = matches!(fields.one("do"), "parts" | "separate" | "adds-up" | "snapshots" | "no-periods");
     let page = if is_answer { files::PATH } else { PATH };
     redirect(language, page, [("dataset", fields.one("dataset")), ("done", "tables")], "")
 }

@@ -93,6 +93,7 @@ pub(super) fn question(
     };
     html! {
         (answer)
+        @if let Some(period) = &file.period { p #period { (ui.text(msg::COVERS).replace("{}", period)) } }
         @if can_change { (review::button(ui, "plain", "ask-again", &ui.text(msg::CHANGE_ANSWER))) }
     }
 }

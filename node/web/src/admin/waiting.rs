@@ -151,6 +151,7 @@ impl WaitingFile {
         plan: EditionPlan,
     ) -> Result<Self, PublishError> {
         let replaced_edition = plan.replaced_edition();
+        let period = plan.period();
         let (concerns, read) = (plan.concerns(), plan.file);
         let chart = match &read.contents.schema {
             Some(signed) => signed.chart.clone(),

@@ -127,6 +127,10 @@ pub(crate) const NO_SEPARATE: Words = words(
     "Nej, den är en egen tabell och ska inte räknas ihop med andra",
     "No, it is a separate table, and should not be added up with others",
 );
+pub(crate) const COVERS: Words = words(
+    "Filen gäller {}. Om det är fel kan du rätta perioden på datamängdens sida.",
+    "The file covers {}. If that is wrong, you can correct the period on the dataset's page.",
+);
 pub(crate) const JOINS: Words = words(
     "Den blir en tabell med {} och filerna som liknar den, så att deras rader räknas ihop.",
     "It becomes one table with {} and the files like it, so that their rows are added up.",

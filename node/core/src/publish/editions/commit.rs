@@ -18,13 +18,14 @@ use dela_protocol::record::{Position, Statement};
 
 use super::file_warnings;
 use crate::files::uploads::UploadId;
-use crate::publish::grouping::{self, Arrival, Placed};
+use crate::publish::grouping::{self, Placed};
 use crate::publish::state::{Change, list_files};
 use crate::publish::{
     DatasetState, EditionPlan, HeldEdition, PublishError, PublishGuard, Publisher, UploadReport,
     Verdict, earlier_with_findings, in_language, refused,
 };
 use crate::query::DatasetName;
+use crate::query::calendar::period_label;
 
 /// Why an edition or a description was not published.
 #[derive(Debug, thiserror::Error)]
@@ -135,8 +136,8 @@ impl Publisher {
 /// The result of publishing a plan, worked out beforehand.
 struct Preview {
     report: UploadReport,
-    /// The statement that changes the dataset's multi-file tables.
-    grouping: Option<Statement>,
+    /// The statements that change the dataset's tables.
+    grouping: Vec<Statement>,
     /// The earlier editions that would show what the plan hides.
     superseded: BTreeSet<FileId>,
 }
@@ -189,6 +190,7 @@ impl PublishGuard {
         if !plan.options.dry_run {
             let mut change = Change::new(dataset, plan.events(&state, superseded.clone()));
             change.statements = entry.into_iter().chain(attachment).chain(grouping).collect();
+            change.is_placed = true;
             Box::pin(self.publish(change, plan, &superseded)).await?;
         }
         Ok((report, self.position().await?))
@@ -231,22 +233,6 @@ impl PublishGuard {
         })
         .await
     }
-
-    /// Returns the statement that keeps a file in its multi-file table under a new name.
-    pub(in crate::publish) async fn regroup(
-        &self,
-        dataset: EntityId,
-        from: String,
-        to: String,
-    ) -> Result<Option<Statement>, PublishError> {
-        let mut editions = self.editions(dataset).await?;
-        for file in editions.files.iter_mut().filter(|file| file.name == from) {
-            file.name.clone_from(&to);
-        }
-        let arrival =
-            Arrival { name: to, replaces: Some(from), is_new_file: false, membership: None };
-        self.blocking(move |this| Ok(grouping::place(this, &editions, &arrival)?.statement)).await
-    }
 }
 
 impl Publisher {
@@ -275,13 +261,7 @@ impl Publisher {
             self.own_files.fit_list(&mut editions.clone(), &signed, &[file])?;
         }
 
-        let arrival = Arrival {
-            name: file.name.clone(),
-            replaces: file.replaces.clone(),
-            is_new_file: editions.files.len() > signed.len(),
-            membership: plan.options.membership.clone(),
-        };
-        let placed = grouping::place(self, &editions, &arrival)?;
+        let placed = grouping::place(&self.review, &editions, &signed, plan)?;
 
         let listed = editions.files.iter().find(|listed| listed.name == file.name);
         let listed = listed.ok_or_else(|| PublishError::NoFile(file.name.clone()))?;
@@ -297,7 +277,7 @@ impl Publisher {
         report.more.repaired = !is_new
             && !plan.options.dry_run
             && self.files.condition(&file.edition.file) != Condition::Intact;
-        Ok(Some(Preview { report, grouping: placed.statement, superseded }))
+        Ok(Some(Preview { report, grouping: placed.statements, superseded }))
     }
 }
 
@@ -316,6 +296,7 @@ fn report(
     more.warnings = plan.warnings();
     more.warnings.extend(file_warnings::like_files(&file.name, &placed.apart_from, language));
     more.part_of.clone_from(&placed.table);
+    more.period = placed.period.map(period_label);
     let remains = |one| file_warnings::earlier_findings(dataset, &file.name, one, language);
     more.warnings.extend(editions_with_findings.iter().map(remains));
     more.editions_with_findings = editions_with_findings;

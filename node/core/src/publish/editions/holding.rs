@@ -77,6 +77,7 @@ fn hold_events(plan: &EditionPlan, is_stored: bool) -> io::Result<Vec<Event>> {
         review: plan.interruption.clone(),
         series: options.series.clone(),
         membership: options.membership.clone(),
+        period: options.period.period,
         is_paged: options.is_paged,
         schemas: options.file.schemas.clone(),
         declared: options.declared.clone(),

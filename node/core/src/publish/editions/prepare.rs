@@ -15,6 +15,8 @@ use dela_tables::schema::{Status, TableSchema};
 
 use crate::publish::community::specifications::Joining;
 use crate::publish::grouping::Membership;
+use crate::query::calendar::period_label;
+use crate::publish::periods::PeriodAnswer;
 use crate::publish::review::concerns::{self, Shape};
 use crate::publish::review::content_kind::ContentKind;
 use crate::publish::review::findings::{self, Finding, Submission};
@@ -110,6 +112,8 @@ pub struct EditionOptions {
     pub schema_from: Option<String>,
     /// Whether it is a part of a multi-file table. Without this, a file stays where it is.
     pub membership: Option<Membership>,
+    /// Its period in that table. Without this, it gets the one that its dates or its name show.
+    pub period: PeriodAnswer,
     /// The condition that the published file must meet.
     pub precondition: Precondition,
     /// Whether committing only reports the result.
@@ -146,6 +150,7 @@ impl EditionOptions {
             series: None,
             schema_from: None,
             membership: None,
+            period: PeriodAnswer::default(),
             precondition: Precondition::default(),
             dry_run: false,
             language,
@@ -189,6 +194,11 @@ impl EditionPlan {
     /// Returns the reason that the file could not be redacted. Such a plan is never signed.
     pub fn redaction_misfit(&self) -> Option<&Sentence> {
         self.file.redacted()?.report.misfit.as_ref()
+    }
+
+    /// Returns the period that it would have in its table, if that has a calendar.
+    pub fn period(&self) -> Option<String> {
+        Some(period_label(self.history.dating.part.as_ref()?.period))
     }
 
     /// Returns the hash of the edition that it would replace.
@@ -336,6 +346,7 @@ impl Publisher {
                     is_linked |= hold.supplier == Supplier::Link;
                     options.is_paged |= held.is_paged;
                     options.membership = options.membership.or(held.membership);
+                    options.period.period = options.period.period.or(held.period);
                     if matches!(options.submitter, Submitter::Person | Submitter::Reviewer) {
                         options.review = held.review;
                     }

@@ -16,6 +16,7 @@ use serde::{Deserialize, Serialize};
 use super::content_kind::ContentKind;
 use crate::publish::descriptions::messages::finding;
 use crate::publish::{ReadFile, in_language};
+use crate::query::calendar::{DatedPart, period_label};
 use crate::query::specifications::Specification;
 
 /// How many privacy findings are kept with a held edition.
@@ -52,11 +53,17 @@ pub struct Concern {
     /// The new columns that it is about.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     columns: Vec<String>,
+    /// The file's period, if it is about that.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub period: Option<String>,
+    /// The other part that has the same period.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub other_part: Option<String>,
 }
 
 impl From<Deviation> for Concern {
     fn from(Deviation { rule, message, columns, .. }: Deviation) -> Self {
-        Self { kind: ConcernKind::SharpChange, message, rule: Some(rule), columns }
+        Self { rule: Some(rule), columns, ..Self::with_message(ConcernKind::SharpChange, message) }
     }
 }
 
@@ -70,7 +77,7 @@ impl Concern {
     }
 
     const fn with_message(kind: ConcernKind, message: Sentence) -> Self {
-        Self { kind, message, rule: None, columns: Vec::new() }
+        Self { kind, message, rule: None, columns: Vec::new(), period: None, other_part: None }
     }
 
     /// Returns whether somebody who has read this concern knows all that another one says.
@@ -392,6 +399,45 @@ pub(super) fn not_comparable() -> Concern {
         "Det finns ingen godkänd tabell att jämföra filen med.",
         "There is no approved table to compare the file with.",
     )
+}
+
+/// Returns the concern about a part whose rows begin late or end early.
+pub(super) fn short_period(part: &DatedPart) -> Concern {
+    let period = period_label(part.period);
+    let [first, last] = part.covered.iso_days();
+    let concern = Concern::new(
+        ConcernKind::SharpChange,
+        format!("Filen har bara en del av {period}: raderna gäller {first} till {last}."),
+        format!("The file has only a part of {period}: its rows are from {first} to {last}."),
+    );
+    Concern { rule: Some(Rule::Rows), period: Some(period), ..concern }
+}
+
+/// Returns the concern about a part whose period these others have.
+pub(super) fn doubled_period(part: &DatedPart, others: &[String]) -> Concern {
+    let period = period_label(part.period);
+    let names = others[..others.len().min(3)].join(", ");
+    let concern = Concern::new(
+        ConcernKind::SharpChange,
+        format!(
+            "Tabellen har redan {period}, i {names}. Med båda filerna kan rader räknas två gånger."
+        ),
+        format!(
+            "The table already has {period}, in {names}. With both files, rows may be counted twice."
+        ),
+    );
+    let other_part = others.first().cloned();
+    Concern { rule: Some(Rule::Repeats), period: Some(period), other_part, ..concern }
+}
+
+/// Returns the concern about a part whose dates and name show no period.
+pub(super) fn unknown_period() -> Concern {
+    let concern = Concern::new(
+        ConcernKind::SharpChange,
+        "Varken filens datum eller dess namn visar vilken period den gäller.",
+        "Neither the file's dates nor its name show which period it covers.",
+    );
+    Concern { rule: Some(Rule::Period), ..concern }
 }
 
 /// Returns the concern about a file that covers some of the same days as these others.

@@ -77,6 +77,27 @@ pub(crate) fn find(new: Submission<'_>, history: &History) -> Vec<Finding> {
     found
 }
 
+/// Returns what the calendar of its table has against an edition.
+fn about_period(history: &History) -> Vec<Finding> {
+    let dating = &history.dating;
+    let mut found = Vec::new();
+    if let Some(part) = &dating.part {
+        if !dating.doubles.is_empty() {
+            found.push(concerns::doubled_period(part, &dating.doubles));
+        }
+        if dating.is_short {
+            found.push(concerns::short_period(part));
+        }
+    } else if dating.is_undated {
+        found.push(concerns::unknown_period());
+    }
+
+    let is_relaxed =
+        |rule| history.settings.relaxes(rule) || history.contract.contract.relaxed.contains(&rule);
+    found.retain(|concern| !concern.rule.is_some_and(is_relaxed));
+    found.into_iter().map(|concern| Doubt::UnlikeSeries.because(concern)).collect()
+}
+
 impl Submission<'_> {
     fn shape(&self) -> Shape<'_> {
         Shape::of(self.file)
@@ -164,14 +185,20 @@ impl Submission<'_> {
                 .map(Concern::from)
         };
 
-        let period = self.repeated_period(&others, history);
-        let period = period.map(|concern| Doubt::SharedPeriod.because(concern));
-        let repeats = copy.or_else(overlap).map(|concern| Doubt::UnlikeSeries.because(concern));
-        period.into_iter().chain(repeats).collect()
+        let mut found = about_period(history);
+        if !history.dating.has_calendar {
+            let period = self.repeated_period(&others, history);
+            found.extend(period.map(|concern| Doubt::SharedPeriod.because(concern)));
+        }
+        // A doubled period explains the repeated rows.
+        if history.dating.doubles.is_empty() {
+            found.extend(copy.or_else(overlap).map(|it| Doubt::UnlikeSeries.because(it)));
+        }
+        found
     }
 
-    /// Returns a concern if it newly covers days of another file in a series that is split by period.
-    /// Their rows may all differ, as in a correction.
+    /// Returns a concern if it newly covers days of another file, in a series without a calendar. Their
+    /// rows may all differ, as in a correction.
     fn repeated_period(self, others: &[&Sibling], history: &History) -> Option<Concern> {
         let own = self.file.contents.about.period.as_ref()?;
         let dated = others.iter().filter_map(|other| Some((other.period.as_ref()?, &*other.name)));

@@ -9,6 +9,7 @@ use dela_tables::schema::TableSchema;
 
 use super::Review;
 use super::contracts::{FileContract, approved_editions};
+use crate::publish::grouping::{self, Dating};
 use crate::publish::series::{Candidate, series_of};
 use crate::publish::{EditionPlan, PublishError};
 use crate::query::similar_files::{Appearance, Period, period_of};
@@ -25,6 +26,8 @@ pub(crate) struct History {
     pub(crate) is_next_file: bool,
     /// The other files of its series.
     pub(crate) series: Vec<Sibling>,
+    /// What the calendar of its table shows about it.
+    pub(crate) dating: Dating,
     /// The last file that a job has published as the file.
     pub(crate) delivery: Option<Delivery>,
     /// Whether a job sends the edition, and a person has changed its file.
@@ -84,6 +87,8 @@ impl Review {
         if !plan.is_submitted || history.is_same_as(&new.edition) {
             return Ok(history);
         }
+
+        history.dating = grouping::dating(self, dataset, &files, plan)?;
 
         let listed = DataFile { name: new.name.clone(), editions: vec![new.edition.clone()] };
         let candidate = Candidate::new(&plan.options, Appearance::of(&listed));

@@ -33,7 +33,7 @@ impl ReadFile {
 
 impl Review {
     /// Parses an earlier edition again if its tables were dropped. It must run on a blocking thread.
-    pub(super) fn restore_tables(
+    pub(in crate::publish) fn restore_tables(
         &self,
         dataset: EntityId,
         name: &str,

@@ -37,6 +37,8 @@ pub(crate) struct Change {
     pub(crate) statements: Vec<Statement>,
     /// In a handover, the list that is copied. Its schemas are among the `statements`.
     pub(crate) copied: Option<Vec<DataFile>>,
+    /// Whether the `statements` already keep the dataset's tables in step with its files.
+    pub(crate) is_placed: bool,
 }
 
 impl Change {
@@ -48,6 +50,7 @@ impl Change {
             held: None,
             statements: Vec::new(),
             copied: None,
+            is_placed: false,
         }
     }
 
@@ -89,14 +92,19 @@ struct Unsigned {
 
 impl PublishGuard {
     /// Applies events, and performs their effects.
-    pub(crate) async fn transact(&self, changes: Vec<Change>) -> Result<(), PublishError> {
+    pub(crate) async fn transact(&self, mut changes: Vec<Change>) -> Result<(), PublishError> {
         let datasets: Vec<EntityId> = changes.iter().map(|change| change.dataset).collect();
         let decided = async {
             let (unsigned, changes) = self
                 .blocking(move |this| {
                     let mut unsigned = Unsigned::default();
-                    for change in &changes {
+                    for change in &mut changes {
+                        let of_tables = this.table_statements(change)?;
+                        change.statements.extend(of_tables);
                         this.own_files.begin(change, &mut unsigned)?;
+                        for file in &change.files {
+                            this.review.dates.forget(&file.edition.file);
+                        }
                     }
                     Ok((unsigned, changes))
                 })

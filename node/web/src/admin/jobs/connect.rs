@@ -195,7 +195,13 @@ pub(in crate::admin) async fn schedule(
 ) -> Result<(), ApiError> {
     if let Some((job, is_one_table)) = job {
         if is_one_table {
-            grouping::add_job(&app.publisher, dataset, &job, None).await?;
+            grouping::add_job(
+                &app.publisher,
+                dataset,
+                &job,
+                dela_protocol::api::TableChange::default(),
+            )
+            .await?;
         }
         app.jobs()?.add_in_place_of(job, dataset, true, former).await?;
     }

@@ -60,6 +60,9 @@ pub(crate) struct HoldDetails {
     /// The multi-file table that it joins if it is accepted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) membership: Option<Membership>,
+    /// The period that its submitter has stated.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) period: Option<dela_tables::basis::DayRange>,
     /// Whether its URL is that of a paged API.
     pub(crate) is_paged: bool,
     /// The schemas that were supplied with it.

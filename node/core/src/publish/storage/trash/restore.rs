@@ -284,11 +284,6 @@ impl PublishGuard {
                 rules: applied,
             }));
             change.files.extend(files.into_iter().rev());
-            if let WayBack::AsNewest { from, to } = way
-                && from != to
-            {
-                change.statements.extend(self.regroup(dataset, from, to).await?);
-            }
             if origin != Some(dataset) {
                 moved.push(trashed);
             }

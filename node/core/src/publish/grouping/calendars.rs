@@ -1,0 +1,303 @@
+//! Keeps the stated periods of a dataset's tables in step with their parts.
+//!
+//! Invariants:
+//! - A part's period is signed in the same publication as its edition.
+//! - A table gets a calendar only from a person's or a script's statement.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use dela_protocol::api::TableChange;
+use dela_protocol::edition::Edition;
+use dela_protocol::removal::name_hash;
+use dela_protocol::table_details::{PeriodLength, StatedCalendar, StatedPart};
+use dela_tables::basis::DayRange;
+
+use super::{Arrival, Editor};
+use crate::publish::periods::{Dater, PeriodAnswer, length_of};
+use crate::publish::{PublishError, refused};
+use crate::query::calendar::{Calendar, DatedPart, parse_period};
+
+/// The value of [`TableChange::periods`] for a table whose files are not periods.
+pub const NO_PERIODS: &str = "none";
+
+/// What the calendar of its table shows about an arriving file.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Dating {
+    /// Whether the table has a stated or a proposed calendar.
+    pub(crate) has_calendar: bool,
+    /// Whether the table has a stated calendar, in which the file's period is unknown.
+    pub(crate) is_undated: bool,
+    /// The file with its period.
+    pub(crate) part: Option<DatedPart>,
+    /// Whether it newly leaves a period that has ended without some of its days.
+    pub(crate) is_short: bool,
+    /// The other parts whose days it newly has too.
+    pub(crate) doubles: Vec<String>,
+}
+
+/// Reads a period that a person has written.
+pub fn read_period(text: &str) -> Result<DayRange, PublishError> {
+    parse_period(text).ok_or_else(|| {
+        refused(
+            format!("\"{}\" is not a period", text.escape_debug()),
+            "write one such as 2025-03, 2025-Q1, 2025, 2024/25 or 2025-03-01/2025-03-15",
+        )
+    })
+}
+
+/// Reads the length of a table's periods. Returns `None` for [`NO_PERIODS`].
+pub(super) fn read_length(text: &str) -> Result<Option<PeriodLength>, PublishError> {
+    match PeriodLength::from_name(text) {
+        None if text != NO_PERIODS => Err(refused(
+            format!("\"{}\" is not a length of periods", text.escape_debug()),
+            "use day, week, month, quarter, year or none",
+        )),
+        length => Ok(length),
+    }
+}
+
+fn to_stated(part: &DatedPart) -> StatedPart {
+    let mut stated = StatedPart::new(name_hash(&part.file));
+    stated.period = Some(part.period.into());
+    stated.covered = part.is_short().then(|| part.covered.into());
+    stated.is_confirmed = part.is_confirmed;
+    stated
+}
+
+impl Editor<'_> {
+    fn dater(&self) -> Dater<'_> {
+        let (review, dataset) = (self.review, self.signed.dataset);
+        Dater { review, dataset, files: self.groups.files(), arriving: &self.arriving }
+    }
+
+    fn stated_calendar(&self, table: usize) -> Option<&StatedCalendar> {
+        self.groups.details.table(&self.tables()[table].name)?.calendar.as_ref()
+    }
+
+    /// Returns the names of a table's files.
+    fn files_of(&self, table: usize) -> Vec<String> {
+        let parts: BTreeSet<_> = self.tables()[table].parts.iter().collect();
+        let files = self.groups.files().iter().filter(|it| parts.contains(&name_hash(&it.name)));
+        files.map(|file| file.name.clone()).collect()
+    }
+
+    /// Returns the stated calendar of a table, which may have no file yet. Files that have just joined
+    /// it get their proposed periods.
+    fn calendar_without(&self, table: usize, file: &str) -> Result<Option<Calendar>, PublishError> {
+        let Some(stated) = self.stated_calendar(table) else { return Ok(None) };
+        let parts: BTreeMap<_, _> = stated.parts.iter().map(|part| (part.file, part)).collect();
+
+        let mut names = self.files_of(table);
+        names.retain(|name| name != file);
+        let (known, new): (Vec<_>, Vec<_>) =
+            names.into_iter().partition(|name| parts.contains_key(&name_hash(name)));
+
+        let known = known.iter().map(|name| (&**name, parts.get(&name_hash(name)).copied()));
+        let mut calendar = Calendar::new(stated.length, stated.has_snapshots, known);
+        self.dater().extend(&mut calendar, &new)?;
+        Ok(Some(calendar))
+    }
+
+    /// States a calendar. The parts that it lacks keep their periods, since they may return from the trash.
+    fn store(&mut self, table: usize, calendar: &Calendar) {
+        let undated = calendar.undated.iter().map(|name| StatedPart::new(name_hash(name)));
+        let new = calendar.parts.iter().map(to_stated).chain(undated);
+
+        let details = self.details_mut(table);
+        details.has_no_periods = false;
+        let empty = || StatedCalendar::new(calendar.length, calendar.has_snapshots);
+        let stated = details.calendar.get_or_insert_with(empty);
+        let parts = stated.parts.drain(..).chain(new).map(|part| (part.file, part));
+        stated.parts = parts.collect::<BTreeMap<_, _>>().into_values().collect();
+    }
+
+    /// Gives periods to the files that have joined a table, and forgets those that have left.
+    pub(super) fn complete_calendars(&mut self) -> Result<(), PublishError> {
+        for table in 0..self.tables().len() {
+            let Some(calendar) = self.calendar_without(table, "")? else { continue };
+            self.store(table, &calendar);
+
+            let members: BTreeSet<_> = self.tables()[table].parts.iter().copied().collect();
+            if let Some(stated) = &mut self.details_mut(table).calendar {
+                stated.parts.retain(|part| members.contains(&part.file));
+                // The calendar is the only list of a table's snapshots, so it has the removed ones too.
+                let listed: BTreeSet<_> = stated.parts.iter().map(|part| part.file).collect();
+                if stated.has_snapshots {
+                    stated.parts.extend(members.difference(&listed).copied().map(StatedPart::new));
+                    stated.parts.sort_by_key(|part| part.file);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// States the length and the kind of a table's periods. If they change, all periods are proposed anew.
+    pub(super) fn state_periods(
+        &mut self,
+        table: usize,
+        length: Option<PeriodLength>,
+        has_snapshots: Option<bool>,
+    ) {
+        let details = self.details_mut(table);
+        let former = details.calendar.as_ref().map(|it| (it.length, it.has_snapshots));
+        let has_snapshots = has_snapshots.unwrap_or(former.is_some_and(|(_, had)| had));
+
+        details.has_no_periods = length.is_none();
+        if former != length.map(|length| (length, has_snapshots)) {
+            details.calendar = length.map(|length| StatedCalendar::new(length, has_snapshots));
+        }
+    }
+
+    /// Applies the fields of a change that concern periods.
+    pub(super) fn change_periods(
+        &mut self,
+        table: usize,
+        change: &TableChange,
+    ) -> Result<(), PublishError> {
+        if let Some(length) = &change.periods {
+            self.state_periods(table, read_length(length)?, change.snapshots);
+        } else if change.snapshots.is_some() {
+            let length = match self.stated_calendar(table) {
+                Some(stated) => Some(stated.length),
+                None => self.dater().propose(&self.files_of(table))?.map(|it| it.length),
+            };
+            let hint = "state it too, as in `--periods year`";
+            let length =
+                length.ok_or_else(|| refused("the length of the periods is unknown", hint))?;
+            self.state_periods(table, Some(length), change.snapshots);
+        }
+
+        for name in change.period_of.keys().chain(&change.whole).collect::<BTreeSet<_>>() {
+            if self.groups.file(name).is_none() {
+                return Err(PublishError::NoFile(name.clone()));
+            }
+            let given = change.period_of.get(name).map(|text| read_period(text)).transpose()?;
+            let period = given.or_else(|| self.stated_part(name).map(|part| part.period));
+            let answer = PeriodAnswer { period, is_whole: change.whole.contains(name) };
+            self.date(&Arrival { answer, is_reviewed: true, ..Arrival::new(name) })?;
+        }
+        Ok(())
+    }
+
+    fn stated_part(&self, file: &str) -> Option<DatedPart> {
+        let parts = &self.stated_calendar(self.index_of_file(file)?)?.parts;
+        let hash = name_hash(file);
+        DatedPart::new(file, parts.iter().find(|part| part.file == hash)?)
+    }
+
+    /// Returns the calendar by which an arriving file is judged, without that file.
+    fn calendar_for(&self, table: usize, file: &Arrival) -> Result<Option<Calendar>, PublishError> {
+        if let Some(stated) = self.calendar_without(table, &file.name)? {
+            return Ok(Some(stated));
+        }
+        let mut others = self.files_of(table);
+        others.retain(|name| *name != file.name);
+
+        let is_decided = self.groups.has_decided_periods(&self.tables()[table].name);
+        let proposed = if is_decided { None } else { self.dater().propose(&others)? };
+        match (proposed, file.answer.period) {
+            (None, Some(period)) => {
+                let mut calendar = Calendar::new(length_of(period), false, []);
+                self.dater().extend(&mut calendar, &others)?;
+                Ok(Some(calendar))
+            }
+            (proposed, _) => Ok(proposed),
+        }
+    }
+
+    /// Gives an arriving file its period, and returns what the calendar shows about it.
+    pub(super) fn date(&mut self, file: &Arrival) -> Result<Dating, PublishError> {
+        let name = file.name.as_str();
+        let Some(table) = self.index_of_file(name) else {
+            if file.answer.period.is_some() {
+                let reason =
+                    format!("\"{name}\" is a part of no table, so it cannot have a period");
+                return Err(refused(reason, "name its table too, with `--part-of` or `--add`"));
+            }
+            return Ok(Dating::default());
+        };
+        let Some(mut calendar) = self.calendar_for(table, file)? else {
+            return Ok(Dating::default());
+        };
+
+        let is_stated = self.stated_calendar(table).is_some();
+        let mut dating = self.judge(&calendar, file)?;
+        dating.is_undated = is_stated && dating.part.is_none();
+
+        // Readers can be told that a part is partial only if the table has a calendar.
+        let is_answered =
+            file.answer != PeriodAnswer::default() || dating.is_short && file.is_reviewed;
+        if is_stated || is_answered {
+            match dating.part.clone() {
+                Some(part) => calendar.parts.push(part),
+                None => calendar.undated.push(name.to_owned()),
+            }
+            self.store(table, &calendar);
+        }
+        Ok(dating)
+    }
+
+    fn judge(&self, others: &Calendar, file: &Arrival) -> Result<Dating, PublishError> {
+        let dater = self.dater();
+        let mut new = dater.evidence(&file.name)?;
+        new.is_updated = file.previous.is_some();
+        let proposed = dater.date(others, &new, None)?;
+        let former = self.measure_previous(others, file)?;
+        let stated = self.stated_part(&file.name).filter(|_| !file.is_new_file);
+
+        // A correction with the same dates keeps what a person has said about the part.
+        let days = |part: &Option<DatedPart>| part.as_ref().map(|it| (it.period, it.covered));
+        let is_unchanged = file.previous.is_none() || days(&former) == days(&proposed);
+        if stated.is_some() && is_unchanged && file.answer == PeriodAnswer::default() {
+            return Ok(Dating { has_calendar: true, part: stated, ..Dating::default() });
+        }
+
+        let period = |part: &Option<DatedPart>| part.as_ref().map(|part| part.period);
+        let has_moved = proposed.is_some() && period(&former) != period(&proposed);
+        let kept = if has_moved { None } else { period(&stated) };
+        let part = match file.answer.period.or(kept) {
+            Some(period) => dater.date(others, &new, Some(period))?,
+            None => proposed,
+        };
+        let Some(mut part) = part else {
+            return Ok(Dating { has_calendar: true, ..Dating::default() });
+        };
+
+        let before = stated.or(former);
+        let was_short = before.as_ref().is_some_and(|it| it.is_short() || it.period != part.period);
+        let had = |other: &DatedPart| before.as_ref().is_some_and(|it| it.shares_days(other));
+        let is_running = new.is_running(part.period);
+        if file.answer.is_whole {
+            part.covered = part.period;
+        }
+
+        let shared: Vec<_> = others.parts.iter().filter(|other| part.shares_days(other)).collect();
+        part.is_confirmed = if part.is_short() {
+            file.is_reviewed && !is_running
+        } else {
+            file.answer.is_whole && !shared.is_empty()
+        };
+        let doubles = shared.into_iter().filter(|other| !file.answer.is_whole && !had(other));
+        Ok(Dating {
+            has_calendar: true,
+            is_undated: false,
+            is_short: part.is_short() && !is_running && !was_short,
+            doubles: doubles.map(|other| other.file.clone()).collect(),
+            part: Some(part),
+        })
+    }
+
+    /// Returns the period that would be proposed for the edition that a file had before.
+    fn measure_previous(
+        &self,
+        others: &Calendar,
+        file: &Arrival,
+    ) -> Result<Option<DatedPart>, PublishError> {
+        let measure = |edition: &Edition| {
+            let mut previous = self.dater().stored_evidence(&file.name, edition)?;
+            previous.is_updated = true;
+            self.dater().date(others, &previous, None)
+        };
+        Ok(file.previous.as_ref().map(measure).transpose()?.flatten())
+    }
+}

@@ -1,0 +1,71 @@
+//! Keeps addresses and periods right when files change without an upload, as in a removal or a return
+//! from the trash.
+
+use dela_dataset::File;
+use dela_protocol::edition::{DataFile, Editions};
+use dela_protocol::record::Statement;
+
+use super::{Arrival, Editor};
+use crate::publish::state::{Change, list_files};
+use crate::publish::{PublishError, Publisher, ReadFile};
+
+impl Publisher {
+    /// Returns the statements about tables that belong with a change of files. Reads the disk.
+    pub(in crate::publish) fn table_statements(
+        &self,
+        change: &Change,
+    ) -> Result<Vec<Statement>, PublishError> {
+        let dataset = change.dataset;
+        if change.is_placed || change.copied.is_some() || change.held.is_some() {
+            return Ok(Vec::new());
+        }
+        let before = self.own_files.follow(dataset)?;
+        let signed = self.own_files.signed(&dataset)?;
+        let read: Vec<&ReadFile> = change.files.iter().collect();
+
+        // The transaction refuses such a change itself.
+        let Ok(after) = self.own_files.preview(dataset, &before, change.events.clone()) else {
+            return Ok(Vec::new());
+        };
+        let Ok(files) = list_files(&before, &after, &signed, &read) else { return Ok(Vec::new()) };
+
+        let arrival = |file: &File| {
+            let old = before.file_by_key(file.key).filter(|old| old.is_public());
+            if old.is_some_and(|old| old.name == file.name && old.newest() == file.newest()) {
+                return None;
+            }
+            let listed = old.and_then(|old| signed.iter().find(|it| it.name == old.name));
+            Some(Arrival {
+                replaces: old.map(|old| old.name.clone()).filter(|name| *name != file.name),
+                previous: listed.and_then(DataFile::newest).cloned(),
+                ..Arrival::new(&file.name)
+            })
+        };
+        let arrivals: Vec<Arrival> = after.public_files().filter_map(arrival).collect();
+        if arrivals.is_empty() {
+            return Ok(Vec::new());
+        }
+
+        let editions = Editions { dataset, files };
+        let mut editor = Editor::new(&self.review, &editions)?;
+        for file in &editions.files {
+            let newest = file.newest().map(|edition| edition.file);
+            let is_it =
+                |new: &&&ReadFile| new.name == file.name && Some(new.edition.file) == newest;
+            if let Some(new) = read.iter().find(is_it) {
+                editor.arriving.push((file.name.clone(), new.row_dates()?));
+            }
+        }
+        for arrival in &arrivals {
+            if let Some(former) = &arrival.replaces {
+                editor.follow_renaming(former, &arrival.name);
+            }
+        }
+        for arrival in &arrivals {
+            if editor.groups.has_calendar_for(&arrival.name) {
+                editor.date(arrival)?;
+            }
+        }
+        editor.statements()
+    }
+}

@@ -1,0 +1,402 @@
+//! The rules by which a file's dates and name give its period, and the days of it that it covers.
+//!
+//! Invariant: these are pure functions. A few stray dates change none of their results.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use dela_protocol::table_details::{DAYS, PeriodLength};
+use dela_protocol::time::Timestamp;
+use dela_tables::basis::{DayRange, period_in_name};
+
+use super::dates::{DatedRows, RowDates};
+use crate::query::calendar::{Calendar, DatedPart, period_around};
+
+/// A period with this percentage of a file's rows is the file's period, whatever its name says.
+const CLEAR_PERCENT: u64 = 80;
+
+/// A ledger that is dated by its invoices has only about half of its rows in the month of payment. Its
+/// name is believed if this percentage agrees.
+const NAMED_PERCENT: u64 = 20;
+
+/// The rows at either end of a period that may be stray, as one in this many.
+const ROWS_PER_STRAY: u64 = 50;
+
+/// Holidays leave up to this many days without rows, even in a quarter or a year.
+const PAUSE_DAYS_MAX: i64 = 20;
+
+/// An export that is made this close to the end of its period counts as made after it.
+const EARLY_EXPORT_DAYS: i64 = 3;
+
+/// With fewer rows than this, some days may be empty by chance.
+const ROWS_MIN: u64 = 12;
+
+/// Returns the day of a time, counted from 1970.
+pub(crate) const fn day_of(time: Timestamp) -> i64 {
+    (time.as_millis() / (24 * 60 * 60 * 1000)).cast_signed()
+}
+
+/// Returns the longest length of which a period is at least one, or nearly.
+pub(crate) fn length_of(period: DayRange) -> PeriodLength {
+    let days = |length| period_around(length, Some(period.first), period.first).length();
+    let mut lengths = PeriodLength::ALL.into_iter().rev();
+    lengths.find(|length| days(*length) <= period.length()).unwrap_or(PeriodLength::Day)
+}
+
+/// The facts from which an edition's period is proposed.
+#[derive(Debug, Clone)]
+pub(crate) struct Evidence {
+    pub(crate) name: String,
+    dates: Arc<RowDates>,
+    /// The day on which it was published.
+    day: i64,
+    /// Whether it has had earlier editions, as a file with the year to date has.
+    pub(crate) is_updated: bool,
+}
+
+impl Evidence {
+    pub(crate) fn new(name: &str, dates: Arc<RowDates>, issued_at: Timestamp) -> Self {
+        Self { name: name.to_owned(), dates, day: day_of(issued_at), is_updated: false }
+    }
+
+    /// Returns whether a period had not ended when the edition was published.
+    pub(crate) const fn is_running(&self, period: DayRange) -> bool {
+        period.first <= self.day && self.day + EARLY_EXPORT_DAYS < period.last
+    }
+
+    /// Proposes its period among the other parts of a table.
+    pub(crate) fn period(&self, others: &Calendar) -> Option<DayRange> {
+        let named = self.named_period(others);
+        let found = if others.has_snapshots {
+            // The dates in a register, such as when a school was founded, are not its period.
+            named.or_else(|| self.columns().find_map(|rows| clear_period(rows, others, 100)))
+        } else {
+            self.period_of_rows(others, named).or(named)
+        };
+        found.filter(|days| DAYS.contains(&days.first) && DAYS.contains(&days.last))
+    }
+
+    fn named_period(&self, others: &Calendar) -> Option<DayRange> {
+        let named = period_in_name(&self.name)?;
+        let around = others.period_of(named.first);
+        let is_usual = named == period_around(others.length, Some(named.first), named.first);
+        if is_usual && named.length() > 92 && named.first != named.widened(12).first {
+            // A school year keeps its months, and so decides those of the other years.
+            Some(named)
+        } else if named.length() <= around.length() + 1 {
+            Some(around)
+        } else {
+            // `fakturor 2025 nr 3` is not the whole year.
+            (named.length() <= 92).then_some(named)
+        }
+    }
+
+    /// Returns the columns of dates. One with a single date may have the day of the export, so it counts
+    /// only if there is no other.
+    fn columns(&self) -> impl Iterator<Item = &DatedRows> {
+        let is_one_day = |rows: &DatedRows| matches!(&**rows, [(only, _)] if only.length() == 1);
+        let has_other = !self.dates.columns.iter().all(is_one_day);
+        self.dates.columns.iter().filter(move |rows| !(has_other && is_one_day(rows)))
+    }
+
+    /// Returns the column with most rows in a period, and of those the one with the finest dates.
+    fn column_for(&self, period: DayRange) -> Option<&DatedRows> {
+        self.columns().max_by_key(|rows| (percent_in(rows, period) / 10, rows.len()))
+    }
+
+    fn period_of_rows(&self, others: &Calendar, named: Option<DayRange>) -> Option<DayRange> {
+        let percent_named = |named| self.column_for(named).map_or(0, |it| percent_in(it, named));
+        if let Some(named) = named.filter(|named| percent_named(*named) >= CLEAR_PERCENT) {
+            return Some(named);
+        }
+
+        let is_growing = self.is_updated && named.is_none();
+        let financial = || self.columns().find_map(|rows| financial_year(rows, others));
+        let clear = || {
+            let found = self.columns().find_map(|it| clear_period(it, others, CLEAR_PERCENT));
+            found.filter(|_| !is_growing)
+        };
+        financial()
+            .or_else(clear)
+            .or_else(|| named.filter(|named| percent_named(*named) >= NAMED_PERCENT))
+            .or_else(|| self.columns().find_map(|rows| self.run_of_periods(rows, others)))
+    }
+
+    /// Returns the consecutive periods that have most rows, such as three months or the year to date.
+    fn run_of_periods(&self, rows: &DatedRows, others: &Calendar) -> Option<DayRange> {
+        let periods = by_period(rows, others);
+        let most = periods.values().copied().max()?;
+        let is_full = |period: &DayRange, count: u64| {
+            count * 4 >= most
+                || (self.is_updated && period.first <= self.day && self.day <= period.last)
+        };
+        let mut full = periods.iter().rev().filter(|(period, count)| is_full(period, **count));
+
+        let mut run = *full.next()?.0;
+        let mut with_late_rows = run;
+        for (earlier, _) in full {
+            if earlier.last + 1 + earlier.length() < with_late_rows.first {
+                break;
+            }
+            // Rows of a period that another part has are late entries.
+            let is_taken = others.parts.iter().any(|it| it.period.overlap(*earlier).is_some());
+            if !is_taken && run == with_late_rows {
+                run = run.hull(*earlier);
+            }
+            with_late_rows = with_late_rows.hull(*earlier);
+        }
+        (percent_in(rows, with_late_rows) >= CLEAR_PERCENT).then_some(run)
+    }
+
+    /// Returns the first and the last day with rows in a period, and the number of rows there.
+    fn extent_in(&self, period: DayRange) -> Option<(DayRange, u64)> {
+        let rows = self.column_for(period)?.iter();
+        let within: DatedRows =
+            rows.filter_map(|(it, n)| Some((it.overlap(period)?, *n))).collect();
+        Some((without_strays(&within)?, within.iter().map(|(_, count)| count).sum()))
+    }
+
+    /// Returns whether [`Self::covered`] may give less than the period.
+    pub(crate) fn may_be_short(&self, period: DayRange) -> bool {
+        let pause = pause_max(period);
+        let lacks_days = |(rows, _): (DayRange, u64)| {
+            rows.first - period.first > pause || period.last - rows.last > pause
+        };
+        self.is_running(period) || self.extent_in(period).is_some_and(lacks_days)
+    }
+
+    /// Returns the days of a period that it covers. `neighbours` are whole parts, with their periods.
+    pub(crate) fn covered(&self, period: DayRange, neighbours: &[(DayRange, Self)]) -> DayRange {
+        let extent = self.extent_in(period);
+        // A plan or a forecast has rows for days that have not come.
+        if self.is_running(period) && extent.is_none_or(|(rows, _)| rows.last <= self.day) {
+            return DayRange::new(period.first, self.day);
+        }
+        let Some((rows, _)) = extent else { return period };
+
+        let usual = Usual::of(neighbours).unwrap_or_else(|| self.own_rhythm(period, rows));
+        let pause = pause_max(period);
+        let has_fewer_rows = self.dates.rows * 5 < usual.rows * 4;
+        let is_lacking = |days: i64, usual_days: i64| {
+            // Christmas empties a third of December, but the month has its usual number of rows.
+            let is_long = days > pause && (has_fewer_rows || days * 3 > pause * 4);
+            is_long && days > usual_days + pause * 2 / 3 && usual.rows >= ROWS_MIN
+        };
+
+        let mut covered = period;
+        if is_lacking(rows.first - period.first, usual.days_before) {
+            covered.first = rows.first;
+        }
+        if is_lacking(period.last - rows.last, usual.days_after) {
+            covered.last = rows.last;
+        }
+        covered
+    }
+
+    /// Returns what is usual by its own rows: a pause of twice its longest one, if it has several dates.
+    fn own_rhythm(&self, period: DayRange, extent: DayRange) -> Usual {
+        let rows = self.column_for(period).into_iter().flatten();
+        let days: Vec<DayRange> = rows.filter_map(|(days, _)| days.overlap(extent)).collect();
+        let longest = days.windows(2).map(|pair| pair[1].first - pair[0].last).max();
+        let pause = longest.filter(|_| days.len() >= 4).map_or(period.length(), |days| days * 2);
+        Usual { rows: self.dates.rows, days_before: pause, days_after: pause }
+    }
+}
+
+/// The medians of a table's whole parts.
+struct Usual {
+    rows: u64,
+    /// The days of a period before its first row.
+    days_before: i64,
+    /// The days of a period after its last row.
+    days_after: i64,
+}
+
+impl Usual {
+    fn of(parts: &[(DayRange, Evidence)]) -> Option<Self> {
+        let extents = || parts.iter().filter_map(|(days, it)| Some((days, it.extent_in(*days)?.0)));
+        Some(Self {
+            rows: median(parts.iter().map(|(_, part)| part.dates.rows))?,
+            days_before: median(extents().map(|(period, rows)| rows.first - period.first))?,
+            days_after: median(extents().map(|(period, rows)| period.last - rows.last))?,
+        })
+    }
+}
+
+/// Returns whether most files fill one period each, with few periods between them.
+pub(super) fn fits(length: PeriodLength, files: &[Evidence]) -> bool {
+    let mut calendar = Calendar::new(length, false, []);
+    let mut distinct = BTreeSet::new();
+    for file in files {
+        let is_usual =
+            |days: &DayRange| *days == period_around(length, Some(days.first), days.first);
+        if let Some(period) = file.period(&calendar).filter(is_usual) {
+            let file = file.name.clone();
+            calendar.parts.push(DatedPart { file, period, covered: period, is_confirmed: false });
+            distinct.insert(period);
+        }
+    }
+
+    let steps = distinct.iter().zip(distinct.iter().skip(1));
+    let adjacent = steps.filter(|(one, next)| one.last + 1 == next.first).count();
+    distinct.len() >= 2
+        && distinct.len() * 5 >= files.len() * 4
+        && adjacent * 2 >= distinct.len() - 1
+}
+
+/// Returns the longest pause at either end of a period that is no sign of missing rows.
+fn pause_max(period: DayRange) -> i64 {
+    (period.length() / 3).min(PAUSE_DAYS_MAX)
+}
+
+fn median<T: Ord + Copy>(values: impl Iterator<Item = T>) -> Option<T> {
+    let mut values: Vec<T> = values.collect();
+    values.sort_unstable();
+    values.get(values.len().saturating_sub(1) / 2).copied()
+}
+
+fn percent_in(rows: &DatedRows, period: DayRange) -> u64 {
+    let is_within =
+        |days: DayRange| days.length() <= period.length() && period.contains(days.anchor());
+    let all: u64 = rows.iter().map(|(_, count)| count).sum();
+    let within: u64 = rows.iter().filter(|(days, _)| is_within(*days)).map(|(_, n)| n).sum();
+    within * 100 / all.max(1)
+}
+
+fn by_period(rows: &DatedRows, calendar: &Calendar) -> BTreeMap<DayRange, u64> {
+    let mut periods = BTreeMap::new();
+    let mut period = DayRange::new(1, 0);
+    for (days, count) in rows {
+        if !period.contains(days.anchor()) {
+            period = calendar.period_of(days.anchor());
+        }
+        *periods.entry(period).or_default() += count;
+    }
+    periods
+}
+
+/// Returns the period that has at least a percentage of the rows.
+fn clear_period(rows: &DatedRows, calendar: &Calendar, percent: u64) -> Option<DayRange> {
+    let (period, _) = by_period(rows, calendar).into_iter().max_by_key(|(_, count)| *count)?;
+    (percent_in(rows, period) >= percent).then_some(period)
+}
+
+/// Returns the twelve months of the rows, for a table of years that has no part yet.
+fn financial_year(rows: &DatedRows, others: &Calendar) -> Option<DayRange> {
+    if others.length != PeriodLength::Year || !others.parts.is_empty() {
+        return None;
+    }
+    let months = without_strays(rows)?.widened(1);
+    (months == period_around(PeriodLength::Year, Some(months.first), months.first))
+        .then_some(months)
+}
+
+/// Returns the days from the first row to the last, except a few rows at either end.
+fn without_strays(rows: &DatedRows) -> Option<DayRange> {
+    let strays = rows.iter().map(|(_, count)| count).sum::<u64>() / ROWS_PER_STRAY;
+    let after_strays = |ordered: &mut dyn Iterator<Item = &(DayRange, u64)>| {
+        let mut passed = 0;
+        for (days, count) in ordered {
+            passed += count;
+            if passed > strays {
+                return Some(*days);
+            }
+        }
+        None
+    };
+    Some(after_strays(&mut rows.iter())?.hull(after_strays(&mut rows.iter().rev())?))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::query::calendar::{parse_period, period_label};
+
+    /// Returns a file from 1 June 2030, with so many rows on each day of some periods.
+    fn file(name: &str, rows: &[(&str, u64)]) -> Evidence {
+        let mut column = DatedRows::new();
+        for (period, count) in rows {
+            let days = parse_period(period).unwrap();
+            column.extend((days.first..=days.last).map(|day| (DayRange::new(day, day), *count)));
+        }
+        let rows = column.iter().map(|(_, count)| count).sum();
+        let columns = if column.is_empty() { Vec::new() } else { vec![column] };
+        let day = parse_period("2030-06-01").unwrap().first;
+        let dates = Arc::new(RowDates { rows, columns });
+        Evidence { name: name.to_owned(), dates, day, is_updated: false }
+    }
+
+    fn period(file: &Evidence, length: PeriodLength) -> Option<String> {
+        file.period(&Calendar::new(length, false, [])).map(period_label)
+    }
+
+    fn covered(file: &Evidence, month: &str, neighbours: &[(&str, Evidence)]) -> String {
+        let neighbours: Vec<_> =
+            neighbours.iter().map(|(days, it)| (parse_period(days).unwrap(), it.clone())).collect();
+        period_label(file.covered(parse_period(month).unwrap(), &neighbours))
+    }
+
+    #[test]
+    fn clear_dates_decide_and_the_name_settles_doubts() {
+        for (file, expected) in [
+            (file("export.csv", &[("2025-03", 10), ("2025-04-01", 2)]), Some("2025-03")),
+            (file("2025-04.csv", &[("2025-03", 10)]), Some("2025-03")),
+            (file("2025-04.csv", &[("2025-03", 10), ("2025-04", 9)]), Some("2025-04")),
+            (file("2025-04.csv", &[]), Some("2025-04")),
+            (file("export.csv", &[("2025-Q1", 10)]), Some("2025-Q1")),
+            (file("fakturor 2025 nr 3.csv", &[]), None),
+        ] {
+            assert_eq!(period(&file, PeriodLength::Month).as_deref(), expected, "{}", file.name);
+        }
+        let financial = file("2023-24.csv", &[("2023-04/2024-03", 1)]);
+        assert_eq!(period(&financial, PeriodLength::Year).unwrap(), "2023-04/2024-03");
+    }
+
+    #[test]
+    fn half_a_month_is_short_despite_stray_rows() {
+        let usual = [("2025-08", file("", &[("2025-08", 20)]))];
+        let half = file("", &[("2025-09-01/2025-09-12", 20), ("2025-09-30", 2)]);
+        assert_eq!(covered(&half, "2025-09", &usual), "2025-09-01/2025-09-12");
+        assert_eq!(covered(&half, "2025-09", &[]), "2025-09-01/2025-09-12");
+        let late = file("", &[("2025-09-16/2025-09-30", 40)]);
+        assert_eq!(covered(&late, "2025-09", &usual), "2025-09-16/2025-09-30");
+    }
+
+    #[test]
+    fn christmas_and_early_payment_runs_are_whole() {
+        let usual = [("2025-11", file("", &[("2025-11", 20)]))];
+        let december = file("", &[("2025-12-01/2025-12-19", 30)]);
+        assert_eq!(covered(&december, "2025-12", &usual), "2025-12");
+
+        let runs =
+            |month: &str| file("", &[(&format!("{month}-05"), 50), (&format!("{month}-15"), 50)]);
+        assert_eq!(
+            covered(&runs("2025-09"), "2025-09", &[("2025-08", runs("2025-08"))]),
+            "2025-09"
+        );
+    }
+
+    #[test]
+    fn a_running_period_is_covered_until_the_day_of_its_edition() {
+        let mut year_to_date = file("reskontra.csv", &[("2030-01-01/2030-06-01", 10)]);
+        year_to_date.is_updated = true;
+        assert_eq!(period(&year_to_date, PeriodLength::Month).unwrap(), "2030-01/2030-06");
+        assert_eq!(covered(&year_to_date, "2030", &[]), "2030-01-01/2030-06-01");
+    }
+
+    #[test]
+    fn the_length_is_the_shortest_that_the_files_fill() {
+        let length = |files: &[Evidence]| PeriodLength::ALL.into_iter().find(|it| fits(*it, files));
+        let dated = |periods: &[&str]| -> Vec<_> {
+            periods.iter().map(|period| file("a.csv", &[(period, 5)])).collect()
+        };
+        assert_eq!(length(&dated(&["2024-12", "2025-01"])), Some(PeriodLength::Month));
+        assert_eq!(length(&dated(&["2025-01-25", "2025-02-25"])), Some(PeriodLength::Month));
+        assert_eq!(length(&dated(&["2025-Q1", "2025-Q2"])), Some(PeriodLength::Quarter));
+        assert_eq!(
+            length(&[file("2023.csv", &[]), file("2024.csv", &[])]),
+            Some(PeriodLength::Year)
+        );
+        assert_eq!(length(&dated(&["2025-01", "2025-01", "2025-02", "2025-02"])), None);
+    }
+}

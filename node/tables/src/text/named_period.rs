@@ -1,0 +1,113 @@
+//! Finds the period in the name of a file, such as `fakturor_mars_2025.csv`.
+
+use super::date;
+use super::days::DayRange;
+use super::period::year;
+
+/// Returns the day, month, quarter, year or school year that a file's name has.
+pub fn period_in_name(name: &str) -> Option<DayRange> {
+    let stem = name.rsplit_once('.').map_or(name, |(stem, _)| stem).to_lowercase();
+    let words = split_words(&stem);
+
+    let is_plausible = |days: &DayRange| (1900..2100).contains(&days.last_year());
+    let found = (0..words.len()).filter_map(|index| period_at(&words, index)).filter(is_plausible);
+    // A correction may have its own date after the period, as in `2025-03 rättad 2025-04-10`.
+    found.min_by_key(|days| days.length() > 92)
+}
+
+/// Splits a name into runs of letters and runs of digits.
+fn split_words(name: &str) -> Vec<String> {
+    let letters: Vec<char> = name.chars().collect();
+    let is_same_run = |one: &char, next: &char| {
+        one.is_ascii_digit() && next.is_ascii_digit() || one.is_alphabetic() && next.is_alphabetic()
+    };
+    let runs = letters.chunk_by(is_same_run).filter(|run| run.iter().all(|it| it.is_alphanumeric()));
+    runs.map(|run| run.iter().collect()).collect()
+}
+
+/// Reads the period around the word at `index`, if that begins with a year.
+fn period_at(words: &[String], index: usize) -> Option<DayRange> {
+    let word = |offset: isize| {
+        index.checked_add_signed(offset).and_then(|at| words.get(at)).map_or("", String::as_str)
+    };
+    let own = word(0);
+    if !own.bytes().all(|byte| byte.is_ascii_digit()) {
+        return None;
+    }
+    let year = year(own.get(..4)?)?;
+    match own.len() {
+        6 => return month_of(year, number(&own[4..], 12)?),
+        8 => return day_of(year, &own[4..6], &own[6..]),
+        4 => {}
+        _ => return None,
+    }
+
+    let is_next_year = [format!("{}", year + 1), format!("{:02}", (year + 1) % 100)]
+        .iter()
+        .any(|next| next == word(1));
+    let numbered_month = |text: &str| number(text, 12).filter(|_| text.len() == 2);
+    let quarter = |label: &str, digit: &str| {
+        let is_label = ["q", "k", "kv", "kvartal", "quarter"].contains(&label);
+        let quarter = number(digit, 4).filter(|_| is_label)?;
+        Some(DayRange::of_months(year * 12 + quarter * 3 - 3, 3))
+    };
+    let month = || {
+        let after = numbered_month(word(1)).or_else(|| date::month(word(1)));
+        let labelled = || number(word(2), 12).filter(|_| word(1) == "m");
+        let before = || date::month(word(-1)).or_else(|| numbered_month(word(-1)));
+        month_of(year, after.or_else(labelled).or_else(before)?)
+    };
+
+    day_of(year, word(1), word(2))
+        .or_else(|| quarter(word(1), word(2)))
+        .or_else(|| quarter(word(-2), word(-1)))
+        .or_else(month)
+        .or_else(|| Some(DayRange::of_months(year * 12 + if is_next_year { 6 } else { 0 }, 12)))
+}
+
+fn number(text: &str, max: i64) -> Option<i64> {
+    text.parse().ok().filter(|number| (1..=max).contains(number))
+}
+
+fn month_of(year: i64, month: i64) -> Option<DayRange> {
+    (1..=12).contains(&month).then(|| DayRange::of_months(year * 12 + month - 1, 1))
+}
+
+fn day_of(year: i64, month: &str, day: &str) -> Option<DayRange> {
+    if month.len() != 2 || day.len() != 2 {
+        return None;
+    }
+    let day = date::days(year, number(month, 12)?, number(day, 31)?)?;
+    Some(DayRange::new(day, day))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn periods_are_found_as_people_name_files() {
+        for (name, expected) in [
+            ("2025-03.csv", "2025-03"),
+            ("fakturor_202503.xlsx", "2025-03"),
+            ("Fakturor mars 2025.xlsx", "2025-03"),
+            ("spend_March2025.csv", "2025-03"),
+            ("03-2025.csv", "2025-03"),
+            ("2025M03.csv", "2025-03"),
+            ("2025-03 rättad 2025-04-10.csv", "2025-03"),
+            ("budget 2024 utfall 2025-03.csv", "2025-03"),
+            ("export_2025-03-14.csv", "2025-03-14"),
+            ("20250314.csv", "2025-03-14"),
+            ("kv2 2025.csv", "2025-04 – 2025-06"),
+            ("2025-Q2.csv", "2025-04 – 2025-06"),
+            ("elever 2024.csv", "2024-01 – 2024-12"),
+            ("elever 2024 (2).csv", "2024-01 – 2024-12"),
+            ("elever_2023-24.csv", "2023-07 – 2024-06"),
+        ] {
+            assert_eq!(period_in_name(name).unwrap().to_string(), expected, "{name}");
+        }
+        for name in ["fakturor.csv", "03.csv", "tabell 12345.csv", "kommun 2180.csv"] {
+            assert_eq!(period_in_name(name), None, "{name}");
+        }
+    }
+}

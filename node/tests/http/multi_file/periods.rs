@@ -1,0 +1,142 @@
+//! Stating the periods of a table, and what its calendar shows staff.
+
+use super::*;
+
+/// Returns two payments for each day of a month of 2025, up to a day.
+fn ledger(month: u32, last_day: u32) -> String {
+    let row = |number: u32| {
+        let (day, amount) = (number / 2 + 1, month * 1000 + number);
+        format!("2025-{month:02}-{day:02};Bolag {} AB;Inköp;{amount},25\n", number % 7)
+    };
+    format!("{HEADER}{}", (0..last_day * 2).map(row).collect::<String>())
+}
+
+async fn with_ledgers<'a>(node: &'a Node, months: &[u32]) -> Dataset<'a> {
+    let dataset = Dataset::new(node, "ledger").await;
+    for month in months {
+        dataset.add(&format!("export-{month}.csv"), ledger(*month, 28)).await;
+    }
+    dataset
+}
+
+/// Returns each period of the first table with its state. `field` names the calendar.
+async fn strip(dataset: Dataset<'_>, field: &str) -> String {
+    let tables = ok(&dataset.get("/tables").await);
+    let periods = tables["tables"][0][field]["periods"].as_array().cloned().unwrap_or_default();
+    let text = |value: &Value| value.as_str().unwrap().to_owned();
+    let periods = periods.iter().map(|it| format!("{} {}", text(&it["period"]), text(&it["state"])));
+    periods.collect::<Vec<_>>().join(", ")
+}
+
+async fn problems(node: &Node) -> Vec<String> {
+    let all = ok(&call(node, "GET", "/api/v1/problems?language=en").await);
+    let own = all["problems"].as_array().unwrap().iter().filter(|it| it["kind"] == "periods");
+    own.map(|problem| problem["cause"].as_str().unwrap().to_owned()).collect()
+}
+
+#[tokio::test]
+async fn periods_are_proposed_until_staff_answer() {
+    let node = empty_node();
+    let dataset = with_ledgers(&node, &[1, 2, 3, 5]).await;
+    let expected = "2025-01 whole, 2025-02 whole, 2025-03 whole, 2025-04 missing, 2025-05 whole";
+    assert_eq!(strip(dataset, "proposed_calendar").await, expected);
+    assert_eq!(strip(dataset, "calendar").await, "");
+    assert_eq!(problems(&node).await, ["\"Fakturor 2025\" is missing 2025-04, so sums are too low."]);
+
+    dataset.change(json!({ "periods": "none" })).await;
+    assert_eq!(strip(dataset, "proposed_calendar").await, "");
+    assert!(problems(&node).await.is_empty());
+
+    dataset.change(json!({ "periods": "month" })).await;
+    assert_eq!(strip(dataset, "calendar").await, expected);
+    let report = dataset.put("april.csv&part_of=year", ledger(4, 28)).await;
+    assert_eq!(report["period"], "2025-04");
+    assert!(problems(&node).await.is_empty());
+}
+
+#[tokio::test]
+async fn half_a_month_is_held_and_stays_partial_until_it_is_replaced() {
+    let node = empty_node();
+    let dataset = with_ledgers(&node, &[1, 2]).await;
+    let held = dataset.try_put("march.csv&part_of=year&guard=true", ledger(3, 12)).await;
+    assert_has(&held.text(), &["only a part of 2025-03", "2025-03-12"]);
+    assert_eq!(dataset.count().await, 112);
+
+    // Accepting it states the periods, since readers could not be told otherwise.
+    let id = ok(&call(&node, "GET", "/api/v1/held").await).to_string();
+    let id = id.split("\"id\":\"").nth(1).unwrap().split('"').next().unwrap();
+    assert!(call(&node, "POST", &format!("/api/v1/held/{id}/accept")).await.status.is_success());
+    assert_eq!(strip(dataset, "calendar").await, "2025-01 whole, 2025-02 whole, 2025-03 partial");
+    assert!(problems(&node).await.is_empty(), "a person has seen it");
+
+    dataset.put("mars.csv&replaces=march.csv", ledger(3, 28)).await;
+    assert_eq!(strip(dataset, "calendar").await, "2025-01 whole, 2025-02 whole, 2025-03 whole");
+}
+
+#[tokio::test]
+async fn removing_a_correction_makes_its_period_partial_again() {
+    let node = empty_node();
+    let dataset = with_ledgers(&node, &[1, 2]).await;
+    dataset.change(json!({ "periods": "month" })).await;
+    let report = dataset.put("march.csv&part_of=year", ledger(3, 12)).await;
+    assert_has(&report["warnings"].to_string(), &["only a part of 2025-03"]);
+    assert_eq!(problems(&node).await.len(), 1);
+
+    let whole = dataset.put("march.csv", ledger(3, 28)).await;
+    assert!(problems(&node).await.is_empty());
+    dataset.remove(&format!("march.csv&edition={}", whole["edition"]["file"].as_str().unwrap())).await;
+    assert!(strip(dataset, "calendar").await.ends_with("2025-03 partial"));
+
+    dataset.change(json!({ "whole": ["march.csv"] })).await;
+    assert!(strip(dataset, "calendar").await.ends_with("2025-03 whole"));
+    assert!(problems(&node).await.is_empty());
+}
+
+#[tokio::test]
+async fn a_second_file_for_a_month_doubles_it_unless_it_adds_to_the_first() {
+    let node = empty_node();
+    let dataset = with_ledgers(&node, &[1, 2, 3]).await;
+    dataset.change(json!({ "periods": "month" })).await;
+    let other = ledger(2, 28).replace("Bolag", "Firma");
+    let report = dataset.put("cards.csv&part_of=year", other).await;
+    assert_has(&report["warnings"].to_string(), &["already has 2025-02, in export-2.csv"]);
+    assert_eq!(strip(dataset, "calendar").await, "2025-01 whole, 2025-02 doubled, 2025-03 whole");
+    assert_has(&problems(&node).await.concat(), &["several files for 2025-02"]);
+
+    dataset.change(json!({ "whole": ["cards.csv"] })).await;
+    assert_eq!(strip(dataset, "calendar").await, "2025-01 whole, 2025-02 whole, 2025-03 whole");
+}
+
+#[tokio::test]
+async fn a_stated_period_outlasts_a_correction_and_a_wrong_one_is_refused() {
+    let node = empty_node();
+    let dataset = with_ledgers(&node, &[1, 3]).await;
+    let change = json!({ "periods": "month", "period_of": { "export-1.csv": "2025-01/2025-02" }, "whole": ["export-1.csv"] });
+    dataset.change(change).await;
+    dataset.put("export-1.csv", ledger(1, 28).replace("Inköp", "Varor")).await;
+    assert_eq!(strip(dataset, "calendar").await, "2025-01 whole, 2025-02 whole, 2025-03 whole");
+
+    for wrong in [json!({ "period_of": { "export-1.csv": "mars" } }), json!({ "periods": "decade" })] {
+        assert_eq!(dataset.try_change(wrong).await.status, StatusCode::UNPROCESSABLE_ENTITY);
+    }
+    let alone = dataset.try_put("other.csv&period=2025-04", "a;b\n1;2\n").await;
+    assert_has(&alone.text(), &["a part of no table"]);
+}
+
+#[tokio::test]
+async fn snapshots_are_separate_files_for_earlier_releases() {
+    let node = empty_node();
+    let dataset = Dataset::new(&node, "pupils").await;
+    for year in [2023, 2024] {
+        let pupils = format!("Skola;Elever\nÅskolan;{}\nÖskolan;80\n", year - 1900);
+        dataset.add(&format!("elever-{year}.csv"), pupils).await;
+    }
+    let tables = dataset.change(json!({ "snapshots": true })).await;
+    assert_eq!(tables["tables"][0]["files"], json!(["elever-2023.csv", "elever-2024.csv"]));
+    assert_eq!(strip(dataset, "calendar").await, "2023 whole, 2024 whole");
+
+    let entity = dela_protocol::file_grouping::FileGrouping::entity(&node.own, &dataset.id);
+    let record = node.index.reader().newest(&entity).unwrap().unwrap();
+    let signed = dela_protocol::file_grouping::FileGrouping::of(&record).unwrap();
+    assert!(signed.is_separate("elever-2023.csv") && signed.table_of("elever-2024.csv").is_none());
+}
