@@ -13,12 +13,16 @@ use dela_tables::basis::{DaySet, FileTally, Portion, Repeat, Tally};
 use dela_tables::{Field, Kind, Period, QueryError, TableFile, Warning, WarningCode};
 
 use self::messages::{Doubted, counted, naming};
-pub use self::periods::Periods;
-pub(crate) use self::periods::{Coverage, Dating, other_periods};
+pub(crate) use self::periods::{Coverage, Dating, StatedGaps, other_periods};
+pub use self::periods::{Periods, period_names};
 
 /// Rows that equal another row of their file are common in a ledger. They are a warning only if
 /// they are at least one in this many of the rows that a result has from the file.
 const ROWS_PER_REPEAT: u64 = 5;
+
+/// A date that a query does not use shows the table's periods only if at most one in this many rows
+/// lacks it.
+const ROWS_PER_UNDATED: usize = 20;
 
 /// What a result rests on.
 #[derive(Debug, Clone, Default)]
@@ -36,9 +40,18 @@ pub struct Basis {
     pub(crate) absent: Option<Warning>,
     /// Whether a warning counts the rows that could not be judged because they are masked.
     pub(crate) counts_masked_rows: bool,
+    /// Whether its days are those of one table's calendar.
+    pub(crate) is_stated: bool,
+    /// Whether its groups are by a date that follows that calendar.
+    pub(crate) is_by_stated_date: bool,
 }
 
 impl Basis {
+    /// Returns the days that it covers, if they are of one table whose periods are stated.
+    pub fn stated_days(&self) -> Option<&DaySet> {
+        self.periods.shared().filter(|_| self.is_stated)
+    }
+
     /// Moves the warnings that are only notes to [`Self::notes`].
     pub(crate) fn set_notes_apart(mut self) -> Self {
         self.notes.extend(self.warnings.extract_if(.., |warning| warning.is_note()));
@@ -57,18 +70,13 @@ impl Basis {
         }
     }
 
-    /// Describes a query of one file's table, or of a multi-file table. It reads the disk.
+    /// Describes a query of one file's table, or of a multi-file table whose periods are not stated. It
+    /// reads the disk.
     pub(crate) fn of_file(table: &TableFile, tally: &Tally) -> Result<Self, QueryError> {
         let publishers = vec![""; tally.files.len()];
-        let grouped = tally.groups.iter().filter_map(|group| table.field(&group.column));
-        let filtered =
-            table.fields().iter().filter(|field| tally.scope.days(field.key()).is_bounded());
-        let Some(time) =
-            grouped.chain(filtered).chain(table.fields()).find(|field| field.is_time())
-        else {
+        let Some(time) = time_column(table, tally)? else {
             return Ok(Self::new(table, tally, &publishers, None));
         };
-        let mut tally = tally.clone();
         let mut dates = time.key();
         let mut extent = table.covered_days(dates)?;
         // Dates beside a column of their years show how much of each year there is.
@@ -77,18 +85,32 @@ impl Basis {
             && let Some(finer) = table.fields().iter().find(is_date)
             && let Some(days) = table.covered_days(finer.key())?
             && Some(days.widened(12)) == extent
+            && dates_most_rows(table, finer)?
         {
             dates = finer.key();
             extent = Some(days);
-            for group in tally.groups.iter_mut().filter(|group| group.column == time.key()) {
-                group.period = Some(Period::Year);
-            }
         }
+
         let days = DaySet::from_iter(extent).without(&table.missing_months(dates)?);
-        let coverage =
-            BTreeMap::from([(String::new(), Coverage { with_rows: days.clone(), days })]);
-        let dating = Dating { column: time.key(), coverage: &coverage, is_by_publisher: true };
-        Ok(Self::new(table, &tally, &publishers, Some(dating)))
+        let own = Coverage { with_rows: days.clone(), days, stated: None };
+        let coverage = BTreeMap::from([(String::new(), own)]);
+        let mut dating = Dating::new(&[time.key()], tally, &coverage);
+        if let Some(group) = dating.by_time.as_mut().filter(|_| dates != time.key()) {
+            group.period = Some(Period::Year);
+        }
+        Ok(Self::new(table, tally, &publishers, Some(&dating)))
+    }
+
+    /// Describes a query of a multi-file table whose periods are stated.
+    pub(crate) fn of_calendar(table: &TableFile, tally: &Tally, dating: &Dating<'_>) -> Self {
+        let mut basis = Self::new(table, tally, &vec![""; tally.files.len()], Some(dating));
+        basis.is_stated = true;
+        basis.is_by_stated_date = dating.by_time.is_some();
+        // A query for a missing month has no rows, and must still be warned.
+        if basis.periods.0.is_empty() {
+            basis.warnings.extend(dating.warnings(tally, &dating.periods([""].into_iter())));
+        }
+        basis
     }
 
     /// Adds up a tally by publisher. `publishers` has the name for each file, which is empty unless
@@ -97,7 +119,7 @@ impl Basis {
         table: &TableFile,
         tally: &Tally,
         publishers: &[&str],
-        dating: Option<Dating<'_>>,
+        dating: Option<&Dating<'_>>,
     ) -> Self {
         let mut met: BTreeMap<&str, Vec<&FileTally>> = BTreeMap::new();
         for (publisher, file) in publishers.iter().zip(&tally.files) {
@@ -115,7 +137,7 @@ impl Basis {
         if let Some(dating) = dating {
             let selected =
                 met.iter().filter(|(_, files)| files.iter().any(|file| file.selected > 0));
-            basis.periods = dating.periods(tally, selected.map(|(publisher, _)| *publisher));
+            basis.periods = dating.periods(selected.map(|(publisher, _)| *publisher));
             basis.warnings.extend(dating.warnings(tally, &basis.periods));
             basis.absent = dating.absence(tally, publishers);
             basis.warnings.extend(
@@ -129,6 +151,31 @@ impl Basis {
         }
         basis
     }
+}
+
+/// Returns the column that dates the rows of a query: one that it uses, or else one that nearly every
+/// row has. It reads the disk.
+fn time_column<'t>(table: &'t TableFile, tally: &Tally) -> Result<Option<&'t Field>, QueryError> {
+    let times = || table.fields().iter().filter(|field| field.is_time());
+    let grouped = tally.groups.iter().filter_map(|group| table.field(&group.column));
+    let selected = |field: &Field| tally.scope.days(field.key());
+    let bounded = times().filter(|field| selected(field).is_bounded());
+    let filtered = times().filter(|field| !selected(field).complement().is_empty());
+    if let Some(used) = grouped.chain(bounded).chain(filtered).find(|field| field.is_time()) {
+        return Ok(Some(used));
+    }
+
+    for field in times() {
+        if dates_most_rows(table, field)? {
+            return Ok(Some(field));
+        }
+    }
+    Ok(None)
+}
+
+fn dates_most_rows(table: &TableFile, field: &Field) -> Result<bool, QueryError> {
+    let undated = table.rows() - table.rows_with_value(field.key())?;
+    Ok(undated * ROWS_PER_UNDATED <= table.rows())
 }
 
 fn add_up(publisher: &str, files: &[&FileTally], days: Option<&DaySet>) -> PublisherBasis {

@@ -59,6 +59,7 @@ mod plan;
 mod pool;
 mod stand_ins;
 mod standby;
+mod stated_periods;
 mod table;
 mod upkeep;
 mod warnings;

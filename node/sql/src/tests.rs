@@ -239,6 +239,45 @@ fn a_total_among_the_rows_is_found_through_every_form_of_query() {
     );
 }
 
+/// Returns a multi-file table with the same rows as a snapshot of each of two years.
+fn snapshots() -> TableFile {
+    use dela_tables::basis::DayRange;
+    use dela_tables::combine::{Part, PartList, Source};
+    use dela_tables::specification::multi_file::{Layout, SignedTable};
+
+    let file = stored("Bad;Besök\nViken;10\nUdden;25\n", Summing::Always);
+    let layout = Layout::of(&[vec![SignedTable::new(file.schema().clone(), 2)]], &[]);
+    let aligned = layout.files[0][0].part().unwrap().apply(&file).unwrap().part;
+    let part = |year: &str| Part {
+        table: TableFile::of(&aligned),
+        source: Source { file: year.to_owned(), ..Source::default() },
+    };
+    let mut parts = PartList::from_iter(["2024", "2025"].map(part));
+    parts.date_snapshots(|year| Some((year.to_owned(), DayRange::parse(year, false)?)));
+
+    let mut bytes = Vec::new();
+    let merged =
+        parts.combine_files(&layout, std::io::Cursor::new(Vec::new()), &mut bytes).unwrap();
+    let end = bytes.len() as u64 - merged.copies_bytes;
+    TableFile::open(std::sync::Arc::new(bytes), 0..end).unwrap()
+}
+
+#[test]
+fn snapshots_must_not_be_summed_or_counted_together() {
+    let tables = [("t".to_owned(), snapshots())];
+    for (sql, expected) in [
+        ("SELECT count(*) FROM t", 1),
+        ("SELECT sum(besök) FROM t GROUP BY bad", 1),
+        ("SELECT avg(besök) FROM t", 0),
+        ("SELECT count(*) FROM t GROUP BY source_period", 0),
+        ("SELECT sum(besök) FROM t WHERE source_period = (SELECT max(source_period) FROM t)", 0),
+    ] {
+        let (_, report) = run(sql, &tables).unwrap();
+        let codes: Vec<_> = report.warnings.iter().map(|(_, warning)| &warning.code).collect();
+        assert_eq!(codes, vec!["sum-over-periods"; expected], "{sql}");
+    }
+}
+
 #[test]
 fn a_stock_must_not_be_summed_over_periods() {
     const PERIODS: &str = "population:sum-over-periods";

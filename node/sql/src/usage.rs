@@ -82,7 +82,10 @@ pub(crate) fn examine(plan: &LogicalPlan, state: &dyn Session) -> Result<Usage> 
             let read = tally.columns.iter().cloned().chain(scanned.projected_keys());
             report.columns.extend(read.map(|key| (scanned.stored.index, key)));
             let mut computed = request.clone();
-            computed.aggregates.retain(|one| one.function != Function::Count);
+            // Only a count of snapshots can mislead.
+            if !table.fields().iter().any(Field::names_snapshots) {
+                computed.aggregates.retain(|one| one.function != Function::Count);
+            }
             if !computed.aggregates.is_empty() {
                 warnings.extend(cautions(table, &computed, &scanned.rows).map_err(external)?);
             }

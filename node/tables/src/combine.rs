@@ -20,6 +20,7 @@ mod multi_file;
 mod part_list;
 mod profile;
 mod repeats;
+mod snapshots;
 mod survey;
 #[cfg(test)]
 mod tests;
@@ -185,7 +186,7 @@ fn write(
             Origin::Added(index) => {
                 merger.merge(&column, &vec![index; filled.len()], false, None)?;
             }
-            Origin::Source(text) => merger.repeat(&column, text)?,
+            Origin::Source(text) => merger.repeat(&column, |part| text(&part.source))?,
             Origin::Duplicate => {
                 let rows = keys.take_duplicates()?;
                 merger.mark(&column, &rows)?;

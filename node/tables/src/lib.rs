@@ -125,7 +125,7 @@ pub use {
 /// The counts and the periods from which the node derives the basis of a result.
 #[doc(hidden)]
 pub mod basis {
-    pub use crate::query::coverage::{covered, longest_step};
+    pub use crate::query::coverage::{DatedMonth, ROWS_A_MONTH_MIN, days_covered, recurs_every};
     pub use crate::query::tally::{
         Condition, FileTally, Needs, Portion, Repeat, RowTest, Scope, Tally,
     };

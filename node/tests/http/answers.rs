@@ -211,6 +211,20 @@ async fn a_year_that_a_statistic_lacks_is_a_gap() {
 }
 
 #[tokio::test]
+async fn a_date_that_many_rows_lack_shows_missing_months_only_if_the_query_uses_it() {
+    let mut text = "nummer,avregistrerad\n".to_owned();
+    for (month, day) in (1..=12).flat_map(|month| (1..=28).map(move |day| (month, day))) {
+        let date = if month == 8 { String::new() } else { format!("2025-{month:02}-{day:02}") };
+        writeln!(text, "B{month}-{day},{date}").unwrap();
+    }
+    let table = Shared::new("a.csv", &text).await;
+
+    assert_eq!(ok(&table.api("__count&_strict=true").await)["warnings"], json!([]));
+    let of_year = ok(&table.api("__count&avregistrerad=2025").await);
+    assert_has(&of_year["warnings"].to_string(), &["missing-months"]);
+}
+
+#[tokio::test]
 async fn a_chart_has_the_warning_of_its_grouped_request() {
     let table = Shared::new("a.csv", &ledger()).await;
 

@@ -13,6 +13,7 @@ use super::{Answer, get, send, write};
 mod building;
 mod citing;
 mod pages;
+mod period_warnings;
 mod periods;
 mod property;
 mod reading;

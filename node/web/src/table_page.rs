@@ -189,7 +189,8 @@ pub(super) async fn contents(
 }
 
 /// Returns whether a page has the chart of all rows, which paging and sorting do not change.
-fn has_default_chart(sheet: &TableView, query: &Query) -> bool {
+fn has_default_chart(sheet: &TableView, listed: &Query) -> bool {
+    let query = sheet.charted(listed);
     query.filters.is_empty()
         && query.search.trim().is_empty()
         && sheet.chart.wish() == Wish::default()

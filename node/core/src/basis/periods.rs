@@ -3,9 +3,12 @@
 use std::collections::BTreeMap;
 
 use dela_tables::basis::{DayRange, DaySet, Tally};
-use dela_tables::{Period, Warning, WarningCode};
+use dela_tables::{GroupBy, Period, Warning, WarningCode};
 
 use super::messages::naming;
+
+/// The most unbroken periods that a text names.
+const RANGES_NAMED_MAX: usize = 8;
 
 /// The days of all of one publisher's rows.
 #[derive(Debug, Clone, Default)]
@@ -14,6 +17,31 @@ pub(crate) struct Coverage {
     pub(crate) days: DaySet,
     /// Those, and the days of stray rows such as late invoices.
     pub(crate) with_rows: DaySet,
+    /// Set if the publisher has stated the periods of its files.
+    pub(crate) stated: Option<StatedGaps>,
+}
+
+/// The days that a calendar lacks.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct StatedGaps {
+    /// The periods that have no file.
+    pub(crate) missing: DaySet,
+    /// The days that the other periods lack.
+    pub(crate) partial: DaySet,
+}
+
+/// Writes stated periods for people, such as `2019 – 2021, 2022-02 – 2022-06`.
+pub fn period_names(days: &DaySet) -> String {
+    let name = |range: DayRange| match range.ends() {
+        _ if range != range.widened(12) => range.to_string(),
+        [first, _] if range.length() <= 366 => format!("{first:.4}"),
+        [first, last] => format!("{first:.4} – {last:.4}"),
+    };
+    let mut names: Vec<String> = days.ranges().map(name).collect();
+    if names.len() > RANGES_NAMED_MAX {
+        names.splice(RANGES_NAMED_MAX - 1..names.len() - 1, ["…".to_owned()]);
+    }
+    names.join(", ")
 }
 
 /// The days that each publisher covers within a query's filters. They are empty if none is known.
@@ -109,32 +137,47 @@ fn labelled(publisher: &str, days: &DaySet) -> String {
 }
 
 /// How the rows of a query are dated.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone)]
 pub(crate) struct Dating<'a> {
-    pub(crate) column: &'a str,
+    /// The days that the query's filters select.
+    pub(crate) selected: DaySet,
+    /// Its group by time, if it has one.
+    pub(crate) by_time: Option<GroupBy>,
     pub(crate) coverage: &'a BTreeMap<String, Coverage>,
     /// Whether the query's groups keep the publishers apart.
     pub(crate) is_by_publisher: bool,
 }
 
-impl Dating<'_> {
-    pub(super) fn periods<'p>(
-        self,
+impl<'a> Dating<'a> {
+    /// Dates the rows of one publisher by some columns, which may be none.
+    pub(crate) fn new(
+        columns: &[&str],
         tally: &Tally,
-        publishers: impl Iterator<Item = &'p str>,
-    ) -> Periods {
-        let selected = tally.scope.days(self.column);
+        coverage: &'a BTreeMap<String, Coverage>,
+    ) -> Self {
+        let all = DaySet::from(DayRange::ALL);
+        let selected =
+            columns.iter().fold(all, |days, column| days.intersection(&tally.scope.days(column)));
+        let by_time = tally.groups.iter().find(|group| columns.contains(&&*group.column)).cloned();
+        Self { selected, by_time, coverage, is_by_publisher: true }
+    }
+
+    /// Returns the number of months in each group, if they are known.
+    fn step(&self) -> Option<i64> {
+        self.by_time.as_ref()?.period.and_then(Period::months)
+    }
+
+    pub(crate) fn periods<'p>(&self, publishers: impl Iterator<Item = &'p str>) -> Periods {
         let covered = publishers.filter_map(|name| self.coverage.get_key_value(name));
-        Periods(
-            covered.map(|(name, own)| (name.clone(), own.days.intersection(&selected))).collect(),
-        )
+        let own = covered.map(|(name, own)| (name.clone(), own.days.intersection(&self.selected)));
+        Periods(own.collect())
     }
 
     /// Returns a warning if some publishers are left out only because they lack the selected days.
-    pub(super) fn absence(self, tally: &Tally, publishers: &[&str]) -> Option<Warning> {
-        let selected = tally.scope.days(self.column);
-        let lacks_days =
-            |own: &Coverage| !own.days.is_empty() && own.days.intersection(&selected).is_empty();
+    pub(super) fn absence(&self, tally: &Tally, publishers: &[&str]) -> Option<Warning> {
+        let lacks_days = |own: &Coverage| {
+            !own.days.is_empty() && own.days.intersection(&self.selected).is_empty()
+        };
         let files = publishers.iter().zip(&tally.files);
         let absent = files.filter(|(name, file)| {
             file.has_other_days && self.coverage.get(**name).is_some_and(lacks_days)
@@ -142,74 +185,101 @@ impl Dating<'_> {
         other_periods(absent.map(|(name, _)| name))
     }
 
-    /// Returns the warnings about the days of a query's figures.
-    pub(super) fn warnings(self, tally: &Tally, periods: &Periods) -> Vec<Warning> {
-        let selected = tally.scope.days(self.column);
-        let by_time = tally.groups.iter().find(|group| group.column == self.column);
-        let is_pooled_trend = by_time.is_some() && !self.is_by_publisher;
-        let step = by_time.and_then(|group| group.period).and_then(Period::months);
-        // A year's average depends on the seasons that it covers.
-        let has_yearly_averages = tally.has_averages && step == Some(12);
-        if !tally.has_totals && !has_yearly_averages {
-            return Vec::from_iter(
-                periods.inequality().filter(|_| tally.has_averages && is_pooled_trend),
-            );
+    /// Returns the warnings about the days of a query's figures. Stated gaps concern a list too.
+    pub(crate) fn warnings(&self, tally: &Tally, periods: &Periods) -> Vec<Warning> {
+        let is_pooled_trend = self.by_time.is_some() && !self.is_by_publisher;
+        let compares_totals =
+            self.by_time.is_none() && (self.is_by_publisher || self.selected.is_bounded());
+        let needs_same_days = (is_pooled_trend && (tally.has_totals || tally.has_averages))
+            || (compares_totals && tally.has_totals);
+
+        let mut warnings = Vec::new();
+        if needs_same_days {
+            warnings.extend(periods.inequality());
         }
-        let needs_same_days =
-            is_pooled_trend || by_time.is_none() && (self.is_by_publisher || selected.is_bounded());
-        let lacking = |days_of: &dyn Fn(&Coverage) -> DaySet| -> Vec<String> {
-            let own = periods.0.keys().filter_map(|name| {
-                Some((name, days_of(self.coverage.get(name)?).intersection(&selected)))
-            });
-            own.filter(|(_, days)| !days.is_empty())
-                .map(|(name, days)| labelled(name, &days))
-                .collect()
-        };
-        let holes = lacking(&|own| match by_time {
-            None => own.days.holes(),
+        if tally.has_totals && tally.pools_years {
+            warnings.extend(periods.uneven_seasons());
+        }
+        warnings.extend(self.about_missing_periods(tally, periods));
+        warnings.extend(self.about_partial_periods(tally, periods));
+        warnings
+    }
+
+    fn about_missing_periods(&self, tally: &Tally, periods: &Periods) -> Option<Warning> {
+        let holes = self.lacking(periods, |own| match &own.stated {
+            Some(gaps) => gaps.missing.clone(),
+            None if !tally.has_totals => DaySet::default(),
+            None if self.by_time.is_none() => own.days.holes(),
             // A period that lacks all rows has no figure.
-            Some(_) => own.days.holes().intersection(&own.days.widened(step.unwrap_or(1))),
+            None => own.days.holes().intersection(&own.days.widened(self.step().unwrap_or(1))),
         });
-        let ends = lacking(&|own| {
-            let with_rows = own.with_rows.intersection(&selected);
-            // A query for nothing but a ledger's stray rows is as incomplete as their period.
-            let is_stray = own.days.intersection(&selected).is_empty();
-            let shown = step.or(is_stray.then_some(1)).map(|months| with_rows.widened(months));
-            let asked = (by_time.is_none() && selected.is_bounded() && !own.days.is_empty())
-                .then(|| selected.clone());
-            asked.or(shown).unwrap_or_default().without(&DaySet::from_iter(own.days.extent()))
+        let texts = if self.coverage.values().any(|own| own.stated.is_some()) {
+            (
+                "Vissa perioder är inte med, så summor och antal kan vara för låga. Saknas: {}.",
+                "Some periods are not included, so sums and counts may be too low. Missing: {}.",
+            )
+        } else {
+            (
+                "Vissa perioder saknar rader, så summor och antal kan vara för låga. Saknas: {}.",
+                "Some periods have no rows, so sums and counts may be too low. Missing: {}.",
+            )
+        };
+        naming(WarningCode::MissingMonths, holes, texts)
+    }
+
+    fn about_partial_periods(&self, tally: &Tally, periods: &Periods) -> Option<Warning> {
+        // A year's average depends on the seasons that it covers.
+        let has_yearly_averages = tally.has_averages && self.step() == Some(12);
+        let ends = self.lacking(periods, |own| {
+            let stated = own.stated.iter().flat_map(|gaps| gaps.partial.ranges());
+            if tally.has_totals || has_yearly_averages {
+                self.beyond_ends(own).ranges().chain(stated).collect()
+            } else {
+                stated.collect()
+            }
         });
-        if !tally.has_totals {
-            let texts = (
+        let texts = if has_yearly_averages && !tally.has_totals {
+            (
                 "Raderna täcker bara en del av ett år, så dess tal gäller inte hela året. Saknas: {}.",
                 "The rows cover only a part of a year, so its figure is not that of the whole year. Missing: {}.",
-            );
-            let inequality = periods.inequality().filter(|_| is_pooled_trend);
-            return inequality
-                .into_iter()
-                .chain(naming(WarningCode::PartialPeriod, ends, texts))
-                .collect();
-        }
-        let warnings = [
-            periods.inequality().filter(|_| needs_same_days),
-            tally.pools_years.then(|| periods.uneven_seasons()).flatten(),
-            naming(
-                WarningCode::MissingMonths,
-                holes,
-                (
-                    "Vissa perioder saknar rader, så summor och antal kan vara för låga. Saknas: {}.",
-                    "Some periods have no rows, so sums and counts may be too low. Missing: {}.",
-                ),
-            ),
-            naming(
-                WarningCode::PartialPeriod,
-                ends,
-                (
-                    "Raderna täcker bara en del av en period, så dess tal kan vara för lågt. Saknas: {}.",
-                    "The rows cover only a part of a period, so its figure may be too low. Missing: {}.",
-                ),
-            ),
-        ];
-        warnings.into_iter().flatten().collect()
+            )
+        } else {
+            (
+                "Raderna täcker bara en del av en period, så dess tal kan vara för lågt. Saknas: {}.",
+                "The rows cover only a part of a period, so its figure may be too low. Missing: {}.",
+            )
+        };
+        naming(WarningCode::PartialPeriod, ends, texts)
+    }
+
+    /// Returns the days of the selected or grouped periods that are before or after a publisher's.
+    fn beyond_ends(&self, own: &Coverage) -> DaySet {
+        let needed = if self.by_time.is_none() && self.selected.is_bounded() && !own.days.is_empty()
+        {
+            self.selected.clone()
+        } else {
+            // A query for nothing but a ledger's stray rows is as incomplete as their period.
+            let is_stray = own.days.intersection(&self.selected).is_empty();
+            let months = self.step().or(is_stray.then_some(1));
+            let with_rows = own.with_rows.intersection(&self.selected);
+            months.map(|months| with_rows.widened(months)).unwrap_or_default()
+        };
+        needed.without(&DaySet::from_iter(own.days.extent()))
+    }
+
+    /// Names the selected days that each publisher lacks, with the publisher.
+    fn lacking(&self, periods: &Periods, days_of: impl Fn(&Coverage) -> DaySet) -> Vec<String> {
+        let named = periods.0.keys().filter_map(|name| {
+            let own = self.coverage.get(name)?;
+            let days = days_of(own).intersection(&self.selected);
+            if days.is_empty() {
+                None
+            } else if name.is_empty() && own.stated.is_some() {
+                Some(period_names(&days))
+            } else {
+                Some(labelled(name, &days))
+            }
+        });
+        named.collect()
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use dela_tables::basis::{FileTally, Portion, Repeat, Tally};
-use dela_tables::specification::columns::{AGENCY, AGENCY_ID, DATASET, FILE, PUBLISHER};
+use dela_tables::specification::columns::{AGENCY, AGENCY_ID, DATASET, EDITION, FILE, PUBLISHER};
 use dela_tables::{Warning, WarningCode};
 
 use super::table::{CombinedTable, IncludedFile};
@@ -30,8 +30,10 @@ impl CombinedTable {
             .iter()
             .any(|group| Some(&*group.column) != time && self.names_publishers(&group.column));
         let dating =
-            time.map(|column| Dating { column, coverage: &self.coverage, is_by_publisher });
-        let mut basis = Basis::new(&self.table, &tally, &publishers, dating);
+            Dating { is_by_publisher, ..Dating::new(time.as_slice(), &tally, &self.coverage) };
+        let is_dated = time.is_some() || self.coverage.values().any(|own| own.stated.is_some());
+        let mut basis = Basis::new(&self.table, &tally, &publishers, is_dated.then_some(&dating));
+        basis.warnings.extend(about_snapshots(&files, &tally, &dating));
         for own in &mut basis.publishers {
             own.repeated
                 .take_if(|_| own.publisher.as_deref().is_some_and(|name| unchecked.contains(name)));
@@ -116,7 +118,7 @@ impl CombinedTable {
             }
             let mut portion = Portion::default();
             portion.rows = tally.files[doubt.file].selected;
-            if doubt.days.is_bounded() {
+            if doubt.days.is_bounded() && files[doubt.file].days().is_some() {
                 let months = files[doubt.file]
                     .profile
                     .dated
@@ -144,6 +146,29 @@ impl CombinedTable {
         });
         warnings.collect()
     }
+}
+
+/// Returns a warning if a sum or count adds up a publisher's snapshots of different periods.
+fn about_snapshots(files: &[&IncludedFile], tally: &Tally, dating: &Dating<'_>) -> Option<Warning> {
+    let is_by_file = tally.groups.iter().any(|group| [FILE, EDITION].contains(&&*group.column));
+    if !tally.has_totals || is_by_file || dating.by_time.is_some() {
+        return None;
+    }
+    let mut periods = BTreeMap::<&str, BTreeSet<_>>::new();
+    for (file, counts) in files.iter().zip(&tally.files) {
+        if counts.selected > 0 && file.is_snapshot() {
+            let own = periods.entry(file.publisher()).or_default();
+            own.extend(file.stated_part().map(|part| part.period));
+        }
+    }
+    naming(
+        WarningCode::SumOverPeriods,
+        periods.iter().filter(|(_, own)| own.len() > 1).map(|(name, _)| name),
+        (
+            "Varje fil från {} visar läget för en period, men summan eller antalet omfattar flera perioder.",
+            "Each file from {} is a snapshot of one period, but the sum or count covers several periods.",
+        ),
+    )
 }
 
 /// Removes the repeats among rows that have too few columns to be told apart.

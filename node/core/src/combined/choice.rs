@@ -243,7 +243,15 @@ impl Choice {
             table,
             same_as: same_as.map(str::to_owned),
         };
-        let verdicts = sorted.repeated(self.own_columns.is_some());
+        let mut verdicts = sorted.repeated(self.own_columns.is_some());
+        if let Some(own) = &self.own_columns {
+            // A snapshot is no copy of another period's, even if no row has changed.
+            for ((file, ..), verdict) in sorted.conformed.iter().zip(&mut verdicts) {
+                verdict.take_if(|repeated| {
+                    own.table.snapshot_of(&file.name) != own.table.snapshot_of(repeated.same_as)
+                });
+            }
+        }
         let mut names = BTreeSet::new();
         for file in partial_files(sorted, &verdicts) {
             self.add_missing(participant, Some(file), Absence::PartialTable);
@@ -357,6 +365,7 @@ fn included(
         issued_at: file.issued_at,
         report: Arc::clone(&table.report),
         duplicates: 0,
+        calendar: file.calendar.clone(),
         profile: Arc::clone(&table.profile),
         equal_rows: EqualRows::default(),
     };

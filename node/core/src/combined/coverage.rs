@@ -1,87 +1,121 @@
-//! Derives the days that each publisher covers from the dates of its rows.
+//! Derives the days that each publisher covers: from the stated periods of its files, and otherwise from
+//! the dates of their rows.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
-use dela_tables::basis::{DayRange, DaySet, covered, longest_step};
+use dela_tables::basis::{
+    DatedMonth, DayRange, DaySet, ROWS_A_MONTH_MIN, days_covered, recurs_every,
+};
 
-use super::table::IncludedFile;
-use crate::basis::Coverage;
-
-/// With fewer rows in a typical month, a month may be empty by chance.
-const ROWS_A_MONTH_MIN: u64 = 8;
+use super::table::{IncludedFile, MissingData};
+use crate::basis::{Coverage, StatedGaps};
+use crate::query::calendar::{Calendar, PeriodState};
 
 /// A month at either end has only stray rows if a typical month has this many times more.
 const STRAY_RATIO: u64 = 40;
-/// A ledger may pause for this many days in any case.
-const HOLIDAYS_MAX: i64 = 6;
 
-/// The first and last day with rows in one month or longer period, and the number of rows.
-type Month = (DayRange, u64);
-
-pub(super) fn of_publishers(files: &[IncludedFile]) -> BTreeMap<String, Coverage> {
-    let publishers = files.chunk_by(|one, next| one.publisher() == next.publisher());
-    publishers.map(|own| (own[0].publisher().to_owned(), of_publisher(own))).collect()
+/// Returns the coverage of each publisher in a specification's table. The periods of snapshots say
+/// nothing about its dates.
+pub(super) fn of_publishers(
+    files: &[IncludedFile],
+    missing: &[MissingData],
+) -> BTreeMap<String, Coverage> {
+    let of_publisher = |own: &[IncludedFile]| {
+        let (dated, others): (Vec<_>, Vec<_>) =
+            own.iter().partition(|file| file.stated_part().is_some() && !file.is_snapshot());
+        (own[0].publisher().to_owned(), with_stated(estimated(&others), &dated, missing))
+    };
+    files.chunk_by(|one, next| one.publisher() == next.publisher()).map(of_publisher).collect()
 }
 
-fn of_publisher(files: &[IncludedFile]) -> Coverage {
-    let mut months: BTreeMap<DayRange, Month> = BTreeMap::new();
+/// Returns the coverage of some files of a multi-file table. Its one publisher has no name.
+pub(super) fn of_parts<'f>(
+    files: impl IntoIterator<Item = &'f IncludedFile>,
+    missing: &[MissingData],
+) -> BTreeMap<String, Coverage> {
+    let (dated, others): (Vec<_>, Vec<_>) =
+        files.into_iter().partition(|file| file.stated_part().is_some());
+    BTreeMap::from([(String::new(), with_stated(estimated(&others), &dated, missing))])
+}
+
+/// Adds the files that have stated periods to the coverage of the others.
+fn with_stated(others: Coverage, files: &[&IncludedFile], missing: &[MissingData]) -> Coverage {
+    if files.is_empty() {
+        return others;
+    }
+    let stated = files.iter().filter_map(|file| file.stated_part()).map(|part| part.covered);
+    let days: DaySet = stated.chain(others.days.ranges()).collect();
+
+    let mut by_table = BTreeMap::<_, Vec<&IncludedFile>>::new();
+    for file in files {
+        by_table.entry(file.calendar.as_ref().map(Arc::as_ptr)).or_default().push(file);
+    }
+    let mut partial = Vec::new();
+    let mut expected: Vec<DayRange> = days.ranges().collect();
+    for calendar in by_table.values().filter_map(|own| calendar_of(own, missing)) {
+        let covered = calendar.covered_days();
+        let periods = calendar.periods().into_iter();
+        let begun = periods.filter(|period| period.state != PeriodState::Missing);
+        let begun: DaySet = begun.map(|period| period.days).collect();
+        partial.extend(begun.without(&covered).without(&others.days).ranges());
+        expected.extend(begun.ranges());
+    }
+
+    let gaps = StatedGaps {
+        missing: DaySet::from_iter(expected).holes(),
+        partial: DaySet::from_iter(partial),
+    };
+    let with_rows = days.ranges().chain(others.with_rows.ranges()).collect();
+    Coverage { days, with_rows, stated: Some(gaps) }
+}
+
+/// Returns the calendar of some files of one table. It also keeps those that could not be fetched or
+/// read, because another warning names them.
+fn calendar_of(files: &[&IncludedFile], missing: &[MissingData]) -> Option<Calendar> {
+    let first = files.first()?;
+    let absent =
+        missing.iter().filter(|absent| absent.participant.named == first.participant.named);
+    let absent = absent.filter_map(|absent| absent.file.as_ref());
+    let names: BTreeSet<&String> = files.iter().map(|file| &file.file).chain(absent).collect();
+
+    let mut calendar = Calendar::clone(first.calendar.as_ref()?);
+    calendar.parts.retain(|part| names.contains(&part.file));
+    Some(calendar)
+}
+
+/// Estimates the days from the dates. Only whole months are gaps.
+fn estimated(files: &[&IncludedFile]) -> Coverage {
+    let mut months: BTreeMap<DayRange, DatedMonth> = BTreeMap::new();
     for month in files.iter().flat_map(|file| &file.profile.dated) {
         let (days, rows) = months.entry(month.days.widened(1)).or_insert((month.days, 0));
         *days = days.hull(month.days);
         *rows = rows.saturating_add(month.rows);
     }
-    let months: Vec<Month> = months.into_values().collect();
+    let months: Vec<DatedMonth> = months.into_values().collect();
     let typical = typical_rows(&months);
-    let is_full = |(_, rows): &Month| *rows > typical / STRAY_RATIO;
+    let is_full = |(_, rows): &DatedMonth| *rows > typical / STRAY_RATIO;
     let Some((first, last)) = months.iter().position(is_full).zip(months.iter().rposition(is_full))
     else {
         return Coverage::default();
     };
-    let full: Vec<DayRange> = months[first..=last].iter().map(|(days, _)| *days).collect();
-    let is_quarterly = full.len() > 1
-        && full
-            .iter()
-            .all(|days| days.length() <= 7 && month_in_quarter(*days) == month_in_quarter(full[0]));
-    let extents: DaySet = files.iter().filter_map(IncludedFile::days).collect();
-    let continues = |earlier: &DayRange, later: &DayRange| {
-        let next = earlier.widened(1).last + 1;
+    let full = &months[first..=last];
+
+    let is_quarterly = recurs_every(3, full);
+    let extents: DaySet = files.iter().filter_map(|file| file.days()).collect();
+    let holes = full.iter().zip(&full[1..]).filter_map(|((earlier, _), (later, _))| {
+        let hole = DayRange::new(earlier.widened(1).last + 1, later.widened(1).first - 1);
         let is_sparse = typical < ROWS_A_MONTH_MIN && *earlier != earlier.widened(1);
-        next >= later.widened(1).first || is_quarterly || is_sparse && extents.contains(next)
-    };
-    let within_months = files.iter().map(|file| file.profile.longest_step);
-    let step = full.chunk_by(continues).map(longest_step).chain(within_months).fold(0, i64::max);
-    let runs =
-        full.chunk_by(continues).filter_map(|run| run.iter().copied().reduce(DayRange::hull));
-    let days: DaySet = runs.map(|run| covered(run, step)).collect();
-    let days = days.without(&gaps_between(files, &extents));
+        let may_be_chance = is_quarterly || (is_sparse && extents.contains(hole.first));
+        (!may_be_chance).then_some(hole)
+    });
+    let days = DaySet::from_iter(days_covered(full)).without(&holes.collect());
     let with_rows = days.ranges().chain(months.iter().map(|(days, _)| *days)).collect();
-    Coverage { days, with_rows }
-}
-
-/// Returns the pauses between files that are clearly longer than the publisher's usual ones.
-/// `extents` has the days from each file's first row to its last.
-fn gaps_between(files: &[IncludedFile], extents: &DaySet) -> DaySet {
-    let within_file = |file: &IncludedFile| {
-        let months: Vec<DayRange> = file.profile.dated.iter().map(|month| month.days).collect();
-        longest_step(&months).max(file.profile.longest_step)
-    };
-    let step = files.iter().map(within_file).fold(0, i64::max);
-    let pauses = extents.holes();
-    let mut lengths: Vec<i64> = pauses.ranges().map(DayRange::length).collect();
-    lengths.sort_unstable();
-    lengths.pop();
-    let usual = lengths.get(lengths.len() / 2).map_or(step, |median| step.max(*median));
-    let longest = (usual + usual / 2).max(HOLIDAYS_MAX);
-    // Files with a single date say nothing about the days that they cover.
-    pauses.ranges().filter(|pause| step > 0 && pause.length() > longest).collect()
-}
-
-fn month_in_quarter(days: DayRange) -> i64 {
-    (days.widened(1).first - days.widened(3).first) / 28
+    Coverage { days, with_rows, stated: None }
 }
 
 /// Returns the number of rows in the month of the median row, which stray months do not affect.
-fn typical_rows(months: &[Month]) -> u64 {
+fn typical_rows(months: &[DatedMonth]) -> u64 {
     let mut counts: Vec<u64> = months.iter().map(|(_, rows)| *rows).collect();
     counts.sort_unstable();
     let mut left = counts.iter().copied().fold(0, u64::saturating_add) / 2;

@@ -3,6 +3,7 @@
 //! Invariant: this only leads to warnings. Anyone can copy a file, so a doubt never removes a row.
 
 use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
 
 use dela_protocol::id::AgencyId;
 use dela_tables::WarningCode;
@@ -79,8 +80,15 @@ pub(super) fn find(files: &[&IncludedFile]) -> Vec<Doubt> {
     doubts.extend(about_listings(files));
     let numbered: Vec<_> = files.iter().copied().enumerate().collect();
     for own in numbered.chunk_by(|(_, one), (_, next)| one.publisher() == next.publisher()) {
-        doubts.extend(overlapping(own));
-        doubts.extend(summaries(own));
+        // A calendar knows better than the rows which of its files cover the same days.
+        let is_settled = |doubt: &Doubt| {
+            let own = files[doubt.file];
+            let mut others = doubt.beside.iter().map(|other| files[*other]);
+            others.all(|other| other.file != own.file && own.shares_calendar(other))
+        };
+        doubts.extend(overlapping(own).into_iter().filter(|doubt| !is_settled(doubt)));
+        doubts.extend(summaries(own).into_iter().filter(|doubt| !is_settled(doubt)));
+        doubts.extend(doubled(own));
     }
     doubts
 }
@@ -266,6 +274,36 @@ fn overlapping(files: &[(usize, &IncludedFile)]) -> Vec<Doubt> {
         ..Doubt::new(WarningCode::OverlappingPeriods, file, vec![other])
     });
     doubts.collect()
+}
+
+/// Finds the files whose stated periods a calendar calls doubled.
+fn doubled(files: &[(usize, &IncludedFile)]) -> Vec<Doubt> {
+    let mut by_table = BTreeMap::<_, Vec<_>>::new();
+    for &(index, file) in files {
+        if let Some((calendar, part)) = file.calendar.as_ref().zip(file.stated_part()) {
+            by_table.entry(Arc::as_ptr(calendar)).or_default().push((index, calendar, part));
+        }
+    }
+
+    let mut doubts = Vec::new();
+    for parts in by_table.values() {
+        let doubled = parts[0].1.doubled_days();
+        for (place, &(index, _, part)) in parts.iter().enumerate() {
+            let days = doubled.intersection(&part.covered.into());
+            if days.is_empty() {
+                continue;
+            }
+            let earlier = parts[..place].iter().filter(|(_, _, other)| other.file != part.file);
+            let overlaps = earlier.filter_map(|(other, _, its)| {
+                let days = days.intersection(&its.covered.into());
+                let doubt = Doubt::new(WarningCode::OverlappingPeriods, index, vec![*other]);
+                (!days.is_empty()).then_some(Doubt { days, ..doubt })
+            });
+            doubts.extend(overlaps.take(COMPARED_MAX));
+        }
+    }
+    doubts.sort_by_key(|doubt| doubt.file);
+    doubts
 }
 
 /// Finds the tables that summarise a publisher's others: they have the same sum in fewer rows, or

@@ -110,7 +110,10 @@ impl Merged {
         let mut out = ChecksumWriter::new(out);
         let scratch = tempfile::tempfile_in(draft.path().with_file_name(""))?;
         let combined = match &choice.own_columns {
-            Some(own) => parts.combine_files(&own.layout, scratch, &mut out)?,
+            Some(own) => {
+                parts.date_snapshots(|file| own.table.snapshot_of(file));
+                parts.combine_files(&own.layout, scratch, &mut out)?
+            }
             None => parts.combine(definition, title, scratch, &mut out)?,
         };
         let mut counts = combined.duplicates.into_iter().zip(combined.equal_rows);
@@ -156,11 +159,16 @@ impl Merged {
         let mut version = rows_hash(&specification, included.iter()).to_string();
         version.truncate(VERSION_DIGITS);
         let sources: Vec<_> = included.into_iter().map(|one| one.source).collect();
+        let coverage = match own_columns {
+            Some(_) => coverage::of_parts(&sources, &missing),
+            None => coverage::of_publishers(&sources, &missing),
+        };
         let mut table = CombinedTable {
-            coverage: coverage::of_publishers(&sources),
+            coverage,
             specification,
             own_columns,
             chart: OnceLock::new(),
+            period_columns: OnceLock::new(),
             table: self.table.clone(),
             version,
             sources,

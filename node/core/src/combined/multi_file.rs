@@ -1,13 +1,14 @@
 //! A built multi-file table, and the warnings that name its files.
 //!
-//! Invariant: a query has the basis that it would have in one file with the same rows. Whatever
-//! differs between the files adds a warning that names them, if it concerns a column that is used.
+//! Invariant: a query has the basis that it would have in one file with the same rows, except that
+//! stated periods decide its days. Whatever differs between the files adds a warning that names them,
+//! if it concerns a column that is used.
 
 use core::ops::Deref;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use dela_tables::basis::{FileTally, Repeat, Tally};
+use dela_tables::basis::{DayRange, DaySet, FileTally, Repeat, Tally};
 use dela_tables::specification::multi_file::{Alignment, Layout, Sheet};
 use dela_tables::{Chart, QueryError, Request, Sentence, Warning, WarningCode, Wish};
 
@@ -24,8 +25,8 @@ const FILE_WARNINGS_MAX: usize = 10;
 const DOUBTS: [(WarningCode, &str, &str); 3] = [
     (
         WarningCode::OverlappingPeriods,
-        "{} har liknande rader för samma månader, så rader kan finnas med två gånger.",
-        "{} have similar rows for the same months, so rows may be included twice.",
+        "{} verkar gälla samma period, så rader kan finnas med två gånger.",
+        "{} appear to cover the same period, so rows may be included twice.",
     ),
     (
         WarningCode::SummaryTable,
@@ -107,8 +108,13 @@ impl MergedFiles {
         for (file, counts) in files.iter().zip(&mut tally.files) {
             counts.repeats.retain(|kind, _| file.repeats_matter(*kind));
         }
-        let mut basis = Basis::of_file(&self.table, &tally)?;
-        basis.warnings.splice(..0, self.about_files(&tally));
+        let (mut basis, days) = if let Some(stated) = self.stated_basis(&tally)? {
+            stated
+        } else {
+            let time = self.specification.definition.time_column().unwrap_or_default();
+            (Basis::of_file(&self.table, &tally)?, tally.scope.days(time))
+        };
+        basis.warnings.splice(..0, self.about_files(&tally, &days));
         Ok(basis.set_notes_apart())
     }
 }
@@ -116,6 +122,10 @@ impl MergedFiles {
 impl IncludedFile {
     /// Returns whether its equal rows are unlikely to be equal by chance.
     fn repeats_matter(&self, kind: Repeat) -> bool {
+        // Most rows of a snapshot are the same as in the period before.
+        if kind == Repeat::AtPublisher && self.is_snapshot() {
+            return false;
+        }
         let is_mostly_copied = self.equal_rows.at_publisher > self.report.rows / 2;
         let is_wide = self.report.mapping.matched.len() > 3;
         self.has_transactions() || (kind == Repeat::AtPublisher && (is_mostly_copied || is_wide))
@@ -138,10 +148,11 @@ impl MissingData {
 impl CombinedTable {
     /// Returns the warnings about a list of all rows and columns.
     pub(super) fn about_all_files(&self) -> Vec<Warning> {
-        self.about_files(&self.tally)
+        [self.about_files(&self.tally, &DayRange::ALL.into()), self.about_all_periods()].concat()
     }
 
-    fn about_files(&self, tally: &Tally) -> Vec<Warning> {
+    /// `days` are those that the query selects.
+    fn about_files(&self, tally: &Tally, days: &DaySet) -> Vec<Warning> {
         let files = self.filled();
         let met = files.iter().zip(&tally.files);
         let met = met.filter(|(_, counts)| counts.selected > 0 || counts.unjudged.rows > 0);
@@ -150,7 +161,7 @@ impl CombinedTable {
         let mut warnings = self.about_missing_files();
         warnings.extend(self.about_columns(&met, &tally.columns));
         warnings.extend(self.about_repeats(&files, tally));
-        warnings.extend(self.about_doubts(&files, tally));
+        warnings.extend(self.about_doubts(&files, tally, days));
         warnings.extend(about_units(&met));
         warnings.extend(self.about_skipped_files());
         warnings.extend(self.inherited_warnings(&met, tally));
@@ -245,11 +256,9 @@ impl CombinedTable {
         Some(counted(warning, &copies, &self.table, tally))
     }
 
-    fn about_doubts(&self, files: &[&IncludedFile], tally: &Tally) -> Vec<Warning> {
+    fn about_doubts(&self, files: &[&IncludedFile], tally: &Tally, days: &DaySet) -> Vec<Warning> {
         let is_selected =
             |index: &usize| tally.files.get(*index).is_some_and(|file| file.selected > 0);
-        let days =
-            tally.scope.days(self.specification.definition.time_column().unwrap_or_default());
         let warnings = DOUBTS.into_iter().filter_map(|(code, swedish, english)| {
             let mut doubted = Vec::new();
             for doubt in
@@ -257,7 +266,7 @@ impl CombinedTable {
             {
                 let other = doubt.beside.iter().copied().find(is_selected);
                 if (other.is_some() || doubt.beside.is_empty())
-                    && !doubt.days.intersection(&days).is_empty()
+                    && !doubt.days.intersection(days).is_empty()
                 {
                     doubted.extend(other.into_iter().chain([doubt.file]));
                 }

@@ -11,11 +11,13 @@ use blake3::Hash;
 use dela_catalogue::vocabulary;
 use dela_files::Instructions;
 use dela_protocol::agency::profile_iri;
-use dela_protocol::edition::{Edition, Editions};
+use dela_protocol::edition::{DataFile, Edition, Editions};
 use dela_protocol::federation::Federation;
+use dela_protocol::file_grouping::FileGrouping;
 use dela_protocol::id::{AgencyId, EntityId, FileId};
 use dela_protocol::listing::{Attachment, ListingBody as _};
 use dela_protocol::replica::Policy;
+use dela_protocol::table_details::TableDetails;
 use dela_protocol::table_schema::FileSchemas;
 use dela_protocol::time::Timestamp;
 use dela_store::Change;
@@ -28,8 +30,9 @@ use crate::files::availability::{is_served, servable_editions};
 use crate::files::cache::DatasetRef;
 use crate::files::tables::{instructions, usable_editions};
 use crate::query::file_groups::MultiFileTable;
+use crate::query::calendar::Calendar;
 use crate::query::gaps::{Gap, GapReason};
-use crate::query::specifications::{Participant, Specification};
+use crate::query::specifications::{DatasetKey, Participant, Specification};
 use crate::query::{DatasetName, Index, IndexError};
 use crate::sandbox::conform::Task;
 
@@ -129,6 +132,8 @@ pub(super) struct PlannedFile {
     pub(super) instructions: String,
     /// How it is conformed, unless the specification decides that.
     pub(super) task: Option<Arc<Task>>,
+    /// The calendar of the table that it is a part of. Its part does not depend on that.
+    pub(super) calendar: Option<Arc<Calendar>>,
     /// The hash of everything that determines its part.
     pub(super) key: Hash,
 }
@@ -295,6 +300,8 @@ impl Plan {
             let schemas = files.iter().flatten().map(|file| FileSchemas::iri(&dataset, &file.name));
             let iris = schemas.chain([Editions::iri(&dataset)]);
             file_records.extend(iris.map(|iri| (EntityId::of(&agency, &iri), dataset)));
+            file_records.insert(FileGrouping::entity(&agency, &dataset), dataset);
+            file_records.insert(TableDetails::entity(&agency, &dataset), dataset);
         }
         let wanted = within_limit(datasets.iter().flat_map(|(_, files)| files.iter().flatten()));
         Self {
@@ -368,6 +375,7 @@ fn files_of(
     }
     planned.sort_by(|a, b| a.name.cmp(&b.name));
     planned.dedup_by(|a, b| a.name == b.name);
+    add_calendars(index, named, &files, &mut planned)?;
     if !planned.is_empty() {
         return Ok(Ok(planned));
     }
@@ -378,6 +386,25 @@ fn files_of(
         return Ok(Err(Absence::NotPublic));
     }
     Ok(Err(if lacks_file_list(index, named)? { Absence::NoFileList } else { Absence::NoFile }))
+}
+
+/// Gives the planned files the calendars of their tables.
+fn add_calendars(
+    index: &Index,
+    DatasetRef { agency, dataset }: DatasetRef,
+    files: &[DataFile],
+    planned: &mut [PlannedFile],
+) -> Result<(), IndexError> {
+    if index.reader().newest_of(&agency, &TableDetails::entity(&agency, &dataset))?.is_none() {
+        return Ok(());
+    }
+    for mut table in index.groups_among(DatasetKey { agency, dataset }, files)?.tables() {
+        let calendar = table.calendar.take().map(Arc::new);
+        for file in planned.iter_mut().filter(|file| table.has(&file.name)) {
+            file.calendar.clone_from(&calendar);
+        }
+    }
+    Ok(())
 }
 
 /// Returns whether a removal has erased a dataset's list of files, and no new one has arrived.
@@ -428,6 +455,7 @@ fn planned_file(
         loses_events: schemas.iter().any(|schema| definition.loses_events_of(schema)),
         key: super::hash_of(&(super::FORMAT, inputs, &instructions)),
         instructions,
+        calendar: None,
         task: None,
     }
 }
@@ -440,6 +468,7 @@ mod tests {
         let (id, dataset) = (AgencyId::from_bytes([agency; 32]), EntityId::from_bytes([1; 16]));
         PlannedFile {
             task: None,
+            calendar: None,
             editions: Vec::new(),
             named: DatasetRef { agency: id, dataset },
             name: name.to_owned(),

@@ -24,6 +24,7 @@ use super::folder::SealedFile;
 use super::multi_file::OwnColumns;
 use crate::basis::Coverage;
 use crate::basis::messages::sentence;
+use crate::query::calendar::{Calendar, DatedPart};
 use crate::query::gaps::Gap;
 use crate::query::specifications::{Participant, Specification};
 
@@ -57,6 +58,8 @@ pub struct CombinedTable {
     pub(super) own_columns: Option<Arc<OwnColumns>>,
     /// Its default chart, once that is computed.
     pub(super) chart: OnceLock<Option<Chart>>,
+    /// The columns that follow its calendar, once they are found.
+    pub(super) period_columns: OnceLock<Vec<String>>,
     pub(super) doubts: Vec<Doubt>,
     /// The skipped files whose cells differ from those of the file that is taken in their place.
     pub(super) differing: Vec<SkippedFile>,
@@ -88,6 +91,8 @@ pub struct IncludedFile {
     pub report: Arc<Report>,
     /// The number of its rows that are marked as duplicates.
     pub duplicates: u64,
+    /// The calendar of the table that its file is a part of, if the publisher has stated one.
+    pub(super) calendar: Option<Arc<Calendar>>,
     pub(super) equal_rows: EqualRows,
     pub(super) profile: Arc<Profile>,
 }
@@ -237,6 +242,23 @@ impl IncludedFile {
         Some(self.profile.dated.first()?.days.hull(self.profile.dated.last()?.days))
     }
 
+    /// Returns the period that its publisher has stated.
+    pub(super) fn stated_part(&self) -> Option<&DatedPart> {
+        self.calendar.as_ref()?.part(&self.file)
+    }
+
+    pub(super) fn is_snapshot(&self) -> bool {
+        self.calendar.as_ref().is_some_and(|calendar| calendar.has_snapshots)
+    }
+
+    /// Returns whether one calendar has the periods of both.
+    pub(super) fn shares_calendar(&self, other: &Self) -> bool {
+        let calendars = self.calendar.as_ref().zip(other.calendar.as_ref());
+        calendars.is_some_and(|(own, other)| Arc::ptr_eq(own, other))
+            && self.stated_part().is_some()
+            && other.stated_part().is_some()
+    }
+
     pub(crate) fn publisher(&self) -> &str {
         &self.participant.publisher
     }
@@ -351,7 +373,16 @@ impl CombinedTable {
                 .into_values()
                 .map(|own| own.area.as_ref().map(|area| &area.code))
                 .collect();
-            super::hash_of(&(self.sources_json(), &self.specification.title, &self.warnings, areas))
+            // Stated periods change the basis, but not the rows or the version.
+            let periods = self.sources.iter().map(|file| {
+                file.stated_part().map(|part| (part.period, part.covered, part.is_confirmed))
+            });
+            let calendars = self.sources.iter().map(|file| {
+                file.calendar.as_ref().map(|calendar| (calendar.length, calendar.has_snapshots))
+            });
+            let stated: Vec<_> = periods.zip(calendars).collect();
+            let title = &self.specification.title;
+            super::hash_of(&(self.sources_json(), title, &self.warnings, areas, stated))
         })
     }
 

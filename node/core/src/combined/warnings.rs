@@ -26,8 +26,8 @@ pub(super) const ABOUT_ROWS: [(WarningCode, &str, &str); 14] = [
     ),
     (
         WarningCode::OverlappingPeriods,
-        "Flera filer från {} har liknande rader för samma månader, så rader kan finnas med två gånger.",
-        "Several files from {} have similar rows for the same months, so rows may be included twice.",
+        "Flera filer från {} verkar gälla samma period, så rader kan finnas med två gånger.",
+        "Several files from {} appear to cover the same period, so rows may be included twice.",
     ),
     (
         WarningCode::RepeatedRows,

@@ -18,9 +18,10 @@ use dela_protocol::id::{Digest, FileId};
 use dela_protocol::removal::name_hash;
 use dela_protocol::table_details::TableDetails;
 use dela_protocol::time::Timestamp;
+use dela_tables::basis::DayRange;
 
 pub use self::address::Addressed;
-use super::calendar::Calendar;
+use super::calendar::{Calendar, period_label};
 use super::similar_files::{Appearance, like_sheets};
 use super::specifications::DatasetKey;
 use super::{Index, IndexError};
@@ -67,6 +68,12 @@ impl MultiFileTable {
             [only] if !self.has_like_sheets => Some(only),
             _ => None,
         }
+    }
+
+    /// Returns the label and the days of a part's period, if the parts are snapshots.
+    pub(crate) fn snapshot_of(&self, file: &str) -> Option<(String, DayRange)> {
+        let calendar = self.calendar.as_ref().filter(|calendar| calendar.has_snapshots)?;
+        calendar.part(file).map(|part| (period_label(part.period), part.period))
     }
 
     /// Returns whether a file is one of its parts.

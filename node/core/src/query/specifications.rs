@@ -74,6 +74,12 @@ impl Specification {
     pub(crate) fn of_files(table: &MultiFileTable, agency_name: &str, layout: &Layout) -> Self {
         let mut digest = blake3::Hasher::new();
         digest.update(table.edition.as_bytes()).update(&layout.encode());
+        // The periods of snapshots are cells of the table. Other periods do not change its version.
+        for file in &table.files {
+            if let Some((label, _)) = table.snapshot_of(file) {
+                digest.update(blake3::hash(file.as_bytes()).as_bytes()).update(label.as_bytes());
+            }
+        }
         Self {
             id: table.named.dataset,
             agency: table.named.agency,

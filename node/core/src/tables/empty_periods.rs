@@ -4,7 +4,9 @@
 
 use dela_tables::basis::DayRange;
 use dela_tables::schema::Summing;
-use dela_tables::{Aggregate, Chart, Function, GroupBy, Period, QueryError, Request, WarningCode};
+use dela_tables::{
+    Aggregate, Chart, Function, GroupBy, Period, QueryError, Request, Step, WarningCode,
+};
 
 use super::OpenTable;
 use crate::basis::Basis;
@@ -22,18 +24,22 @@ impl OpenTable {
         (request, aggregate): (&Request, &Aggregate),
         basis: &Basis,
     ) -> Result<(), QueryError> {
-        let Some(dates) = request.groups.iter().find(|group| group.period.is_some()) else {
-            return Ok(());
-        };
-        let Some(period) = dates.period else { return Ok(()) };
+        // Dates that are months already need no grouping into months.
+        let has_months = basis.is_by_stated_date && chart.step == Some(Step::Month);
+        let dates = request.groups.iter().find_map(|group| {
+            let is_axis = has_months && group.column == chart.along;
+            Some((group, group.period.or(is_axis.then_some(Period::Month))?))
+        });
+        let Some((dates, period)) = dates else { return Ok(()) };
+        let is_stated = basis.is_by_stated_date && self.snapshot_column().is_none();
         let are_events = match aggregate.function {
             Function::Count => true,
-            Function::Sum => self.has_payments(&aggregate.column),
+            Function::Sum => self.has_payments(&aggregate.column, is_stated),
             _ => return Ok(()),
         };
 
         let has_zeros = are_events
-            && self.has_finer_dates(&dates.column, period)?
+            && (is_stated || self.has_finer_dates(&dates.column, period)?)
             && !self.may_hide_rows(basis)
             && !self.selects_periods(request, dates);
         let is_whole =
@@ -42,12 +48,13 @@ impl OpenTable {
         Ok(())
     }
 
-    /// Returns whether a column has amounts that add up over time.
-    fn has_payments(&self, column: &str) -> bool {
+    /// Returns whether a column has amounts that add up over time. `is_stated` is set if the publisher
+    /// has stated that the table's parts add up.
+    fn has_payments(&self, column: &str, is_stated: bool) -> bool {
         self.field(column).is_some_and(|field| {
             match field.column().meaning().stated_summing(self.outline().status()) {
                 Some(summing) => summing == Summing::Always,
-                None => field.has_payments(),
+                None => is_stated || field.has_payments(),
             }
         })
     }

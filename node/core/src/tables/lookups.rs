@@ -10,8 +10,8 @@ use dela_tables::exchange;
 use dela_tables::schema::ChartSpec;
 use dela_tables::specification::Definition;
 use dela_tables::{
-    Chart, Filter, Locator, Query, QueryError, Refusal, Request, Role, RowSet, Table, TableFile,
-    Wish,
+    Chart, Comparison, Field, Filter, Locator, Query, QueryError, Refusal, Request, Role, RowSet,
+    Table, TableFile, Wish,
 };
 
 use super::OpenTable;
@@ -64,9 +64,30 @@ impl OpenTable {
         Locator::of_file(&self.file)
     }
 
-    /// Loads all of a small table, for the preview on its dataset's page.
+    /// Returns the column with each part's period, if the parts are snapshots.
+    pub fn snapshot_column(&self) -> Option<&Field> {
+        self.fields().iter().find(|field| field.names_snapshots())
+    }
+
+    /// Returns the periods of its snapshots, the latest last. Other tables have none.
+    pub fn snapshot_periods(&self) -> Result<Vec<String>, QueryError> {
+        let Some(field) = self.snapshot_column() else { return Ok(Vec::new()) };
+        let mut periods = self.values(field.key(), field.distinct())?;
+        periods.retain(|period| !period.is_empty());
+        Ok(periods)
+    }
+
+    /// Loads a small table, for the preview on its dataset's page. Of snapshots, it loads the latest.
     pub fn preview(&self) -> Result<Table, QueryError> {
-        self.file.load()
+        let Some((field, latest)) = self.snapshot_column().zip(self.snapshot_periods()?.pop())
+        else {
+            return self.file.load();
+        };
+        let column = field.key().to_owned();
+        let filters = vec![Filter { column, comparison: Comparison::Exact, value: latest }];
+        let request = Request::from(Query { filters, limit: usize::MAX, ..Query::default() });
+        let batch = self.file.run(&request)?.into_batch(usize::MAX)?;
+        Ok(batch.map_or_else(|| self.outline().clone(), |batch| batch.table().clone()))
     }
 
     /// Compares it with an earlier edition. Both are loaded into memory.

@@ -64,6 +64,21 @@ pub(crate) fn may_be_misread(table: &Table) -> bool {
     table.warnings.iter().any(|warning| warning.is_any_of(&MISREAD))
 }
 
+/// Marks the column that tells the periods of a multi-file table's parts apart, if they must not be added.
+fn mark_periods_of_files(
+    scan: &Scan<'_>,
+    dimensions: &mut [Dimension<'_>],
+    summing: Option<Summing>,
+) {
+    let snapshots = scan.snapshot_column().map(|cells| cells.index);
+    let files = scan.files_as_periods().map(|cells| cells.index);
+    for dimension in dimensions {
+        let index = Some(dimension.cells.index);
+        dimension.names_snapshots = index == snapshots;
+        dimension.is_time |= index == files && summing == Some(Summing::WithinPeriods);
+    }
+}
+
 /// One chart that can be computed.
 pub(crate) struct Plan<'t> {
     pub(crate) along: Cells<'t>,
@@ -229,8 +244,10 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
             (cells.index < limit || is_wished(cells.column))
                 && measure.is_none_or(|one| one.index != cells.index)
         });
-        let dimensions =
-            dimensions.filter_map(|cells| Dimension::new(cells, table.status, how == How::Each));
+        let mut dimensions: Vec<_> = dimensions
+            .filter_map(|cells| Dimension::new(cells, table.status, how == How::Each))
+            .collect();
+        mark_periods_of_files(scan, &mut dimensions, summing);
         // The size of a table in memory already bounds the groups.
         let groups_max = if scan.is_stored() { CHART_GROUPS_MAX } else { usize::MAX };
         let detector = measure.map(|measure| Detector::new(scan, measure));
@@ -239,7 +256,7 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
             rows,
             wish,
             chooser,
-            dimensions: dimensions.collect(),
+            dimensions,
             only: Vec::new(),
             summing,
             scan,
@@ -351,6 +368,9 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
                 Role::Category if one.has_unread_numbers() => return None,
                 // A sorted table is a ranking.
                 Role::Time | Role::Scale if self.ranking.is_some() => 6,
+                Role::Time if one.names_snapshots => {
+                    return Some(((0, Reverse((usize::MAX, 0))), one));
+                }
                 Role::Time if used > 2 => u8::from(one.column.kind() != Kind::Date),
                 Role::Scale if used > 2 => 2,
                 Role::Time | Role::Scale => 6,

@@ -6,7 +6,6 @@ use crate::store::spool::Scratch;
 use core::ops::Range;
 use std::io;
 
-use super::Source;
 use super::dictionary::{self, Collector};
 use super::duplicates::Keys;
 use super::part_list::ListedPart;
@@ -14,6 +13,7 @@ use super::survey::Survey;
 use crate::model::column::Column;
 use crate::model::table::Table;
 use crate::store::bits::Bits;
+use crate::store::field::Facts;
 use crate::store::format::Damaged;
 use crate::store::format::stream::TableWriter;
 use crate::store::scan::{BLOCK, Cells, Scan};
@@ -24,6 +24,8 @@ pub(super) struct Merger<'a, 'w> {
     parts: &'a [&'a ListedPart],
     writer: TableWriter<'w>,
     scratch: &'w Scratch,
+    /// The key of the column with each part's period, if the parts are snapshots.
+    pub(super) snapshot_key: Option<String>,
 }
 
 /// Divides rows into blocks.
@@ -37,7 +39,7 @@ impl<'a, 'w> Merger<'a, 'w> {
         writer: TableWriter<'w>,
         scratch: &'w Scratch,
     ) -> Self {
-        Self { parts, writer, scratch }
+        Self { parts, writer, scratch, snapshot_key: None }
     }
 
     pub(super) fn rows(&self) -> usize {
@@ -78,7 +80,7 @@ impl<'a, 'w> Merger<'a, 'w> {
         let (survey, odd_cells) = written?;
         let sum_rows = if is_term { self.sum_rows(indices) } else { Vec::new() };
         let (column, facts) = survey.finish(odd_cells, sum_rows);
-        self.writer.end_column(column, facts);
+        self.end_column(column, facts);
         Ok(())
     }
 
@@ -167,9 +169,13 @@ impl<'a, 'w> Merger<'a, 'w> {
     }
 
     /// Writes a column that has one text for all rows of each part.
-    pub(super) fn repeat(&mut self, blank: &Column, text: fn(&Source) -> &str) -> io::Result<()> {
+    pub(super) fn repeat(
+        &mut self,
+        blank: &Column,
+        text: impl Fn(&ListedPart) -> &str,
+    ) -> io::Result<()> {
         let parts = self.parts;
-        let column = self.add_texts(blank, parts.iter().map(|part| text(&part.source)))?;
+        let column = self.add_texts(blank, parts.iter().map(|part| text(part)))?;
         for (part, code) in parts.iter().zip(column.codes.iter()) {
             for block in blocks(part.rows) {
                 self.writer.add_codes(&vec![code; block.len()])?;
@@ -212,6 +218,11 @@ impl<'a, 'w> Merger<'a, 'w> {
         let mut survey = Survey::new(column, self.rows(), false);
         survey.add(column);
         let (column, facts) = survey.finish(0, Vec::new());
+        self.end_column(column, facts);
+    }
+
+    fn end_column(&mut self, column: Column, mut facts: Facts) {
+        facts.names_snapshots = self.snapshot_key.as_deref() == Some(column.key());
         self.writer.end_column(column, facts);
     }
 

@@ -4,7 +4,7 @@ use std::io::{self, BufWriter, Read, Seek, Write};
 
 use super::headings::heading;
 use super::merger::Merger;
-use super::{Combined, PartList, WRITE_BYTES, repeats, too_large};
+use super::{Combined, PartList, WRITE_BYTES, repeats, snapshots, too_large};
 use crate::model::column::Column;
 use crate::model::crs::Crs;
 use crate::schema::ColumnRole;
@@ -17,8 +17,8 @@ use crate::store::{QueryError, TableFile};
 use crate::text::kind::Kind;
 
 impl PartList {
-    /// Like [`Self::combine`], for the parts of a layout. The only column that it adds has the name
-    /// of each row's file.
+    /// Like [`Self::combine`], for the parts of a layout. It adds a column with the name of each
+    /// row's file, and for snapshots one with their period, unless the files have that.
     pub fn combine_files(
         &self,
         layout: &Layout,
@@ -49,6 +49,18 @@ fn write(
     let mut merger = Merger::new(&filled, TableWriter::new(out, scratch)?, scratch);
     let mut outline = layout.blank();
 
+    if filled.iter().any(|part| part.snapshot.is_some()) {
+        let mut columns = outline.columns.iter_mut();
+        let own = columns.find(|column| snapshots::has_periods(column.key(), &filled, &tables));
+        if let Some(own) = own {
+            snapshots::keep_apart(own);
+            merger.snapshot_key = Some(own.key.clone());
+        } else {
+            let added = snapshots::added_column(&outline.columns, &filled);
+            merger.snapshot_key = Some(added.key.clone());
+            merger.repeat(&added, snapshots::label)?;
+        }
+    }
     for mut column in core::mem::take(&mut outline.columns) {
         let indices: Option<Vec<_>> = tables.iter().map(|part| index_in(part, &column)).collect();
         let indices = indices.ok_or_else(|| QueryError::Storage(Damaged::Content.into()))?;
@@ -56,7 +68,7 @@ fn write(
         merger.merge(&column, &indices, true, None)?;
     }
     let file = heading(columns::FILE, "The name of the file.", Kind::Text, ColumnRole::Code);
-    merger.repeat(&file, |source| &source.file)?;
+    merger.repeat(&file, |part| &part.source.file)?;
 
     outline.rows = merger.rows();
     outline.is_cut = parts.is_cut();

@@ -17,6 +17,7 @@ use crate::specification::{Definition, columns};
 use crate::store::format::Extent;
 use crate::store::scan::Scan;
 use crate::store::{Storage, TableFile};
+use crate::text::days::DayRange;
 
 /// The parts of a combined table, in the order of its rows.
 #[derive(Debug, Default)]
@@ -26,6 +27,8 @@ pub struct PartList(pub(super) Vec<ListedPart>);
 #[derive(Debug)]
 pub(super) struct ListedPart {
     pub(super) source: Source,
+    /// The label and the days of its period, if it is a snapshot.
+    pub(super) snapshot: Option<(String, DayRange)>,
     pub(super) rows: usize,
     pub(super) is_whole: bool,
     pub(super) extents: Vec<Extent>,
@@ -66,6 +69,13 @@ impl ListedPart {
 impl PartList {
     pub(super) fn of(parts: &[Part]) -> Self {
         parts.iter().cloned().collect()
+    }
+
+    /// Makes the parts snapshots. `period_of` returns the label and the days of a file's period.
+    pub fn date_snapshots(&mut self, period_of: impl Fn(&str) -> Option<(String, DayRange)>) {
+        for part in &mut self.0 {
+            part.snapshot = period_of(&part.source.file);
+        }
     }
 
     /// Removes the parts that are not [`fitting`](super::fitting). Returns for each whether it stays.
@@ -132,6 +142,7 @@ impl FromIterator<Part> for PartList {
             let (storage, range, extents) = table.without_head();
             ListedPart {
                 source,
+                snapshot: None,
                 rows: table.rows(),
                 is_whole: table.outline().is_whole(),
                 extents,

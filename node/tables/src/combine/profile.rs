@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::digest::{digest_of, row_hashes, terms};
-use crate::query::coverage::{longest_step, periods};
+use crate::query::coverage::periods;
 use crate::specification::{Conformed, Definition};
 use crate::store::scan::Cells;
 use crate::store::{QueryError, TableFile};
@@ -41,8 +41,6 @@ pub struct Profile {
     pub assumed_unit: Option<String>,
     /// The rows that have a period, by month and in order. Too many months become one entry.
     pub dated: Vec<MonthProfile>,
-    /// The most days from one date to the next within a month.
-    pub longest_step: i64,
     /// The sum of the main amount.
     pub sum: f64,
     /// Whether most amounts are negative.
@@ -143,13 +141,8 @@ impl Profile {
 
     fn add_periods(&mut self, times: Cells<'_>, amounts: Cells<'_>, count: usize) {
         let distinct: Vec<DayRange> = periods(times).into_iter().flatten().collect();
-        let by_month =
-            || distinct.chunk_by(|one, next| month_of(one.first) == month_of(next.first));
-        // A month with a few late invoices has long steps that say nothing about the others.
-        let most_days = by_month().map(count_days).fold(0, usize::max);
-        let full = by_month().filter(|month| 2 * count_days(month) > most_days);
-        self.longest_step = full.map(longest_step).fold(0, i64::max);
-        let is_listed = by_month().count() <= MONTHS_MAX;
+        let by_month = distinct.chunk_by(|one, next| month_of(one.first) == month_of(next.first));
+        let is_listed = by_month.count() <= MONTHS_MAX;
         let dated = by_row(times, count, |text| {
             DayRange::parse(text, false).map(|days| (month_of(days.first), days))
         });
@@ -169,10 +162,6 @@ impl Profile {
         !self.months.is_empty()
             && self.months.iter().all(|(month, rows)| other.months.get(month) == Some(rows))
     }
-}
-
-fn count_days(month: &[DayRange]) -> usize {
-    month.chunk_by(DayRange::eq).count()
 }
 
 fn month(text: &str) -> Option<u32> {

@@ -142,6 +142,7 @@ impl Survey {
                 .filter(|_| stores_gaps(&self.column, self.values, self.profile.rows)),
             role,
             is_time,
+            names_snapshots: false,
             distinct: self.values,
             odd_cells,
             value_type,

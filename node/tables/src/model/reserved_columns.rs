@@ -23,6 +23,11 @@ pub const LATITUDE: &str = "map_latitude";
 /// The longitude in WGS 84, if the position can be trusted.
 pub const LONGITUDE: &str = "map_longitude";
 
+/// The period of each part in a table of snapshots. It is not reserved, so it gets a suffix if a file
+/// has a column with this name.
+#[doc(hidden)]
+pub const PERIOD: &str = "source_period";
+
 /// All reserved names.
 pub const ALL: [&str; 11] = [
     PUBLISHER, AGENCY, AGENCY_ID, DATASET, FILE, EDITION, ROW, DEVIATIONS, DUPLICATE, LATITUDE,

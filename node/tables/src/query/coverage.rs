@@ -1,10 +1,11 @@
 //! The days that dated rows cover, and the days that a filter selects.
 //!
-//! A ledger covers the days between its rows too. It also covers the rest of its first and last
-//! month, if it has pauses of that length elsewhere.
+//! Rows cover the days between them too. They cover the whole of their first and last month, unless
+//! that month lacks over a third of its days.
 
 use std::collections::BTreeMap;
 
+use super::tally::without_value;
 use super::{Comparison, Filter, RowSet};
 use crate::limits::EXPRESSION_BYTES_MAX;
 use crate::store::bits::Bits;
@@ -12,36 +13,70 @@ use crate::store::scan::Cells;
 use crate::store::{QueryError, TableFile, Unanswerable};
 use crate::text::days::{DayRange, DaySet};
 
-/// The most distinct dates that are read to find a table's longest pause.
-const DATES_READ_MAX: u32 = 4_096;
+/// With fewer rows in a month, a month may be empty by chance.
+pub const ROWS_A_MONTH_MIN: u64 = 8;
 
-/// The longest step between two dates that is assumed in a table with more: the Easter holidays.
-const USUAL_STEP_DAYS: i64 = 5;
+/// The first and the last day with rows in one month or longer period, and the number of its rows or dates.
+pub type DatedMonth = (DayRange, u64);
 
-/// Rows with longer steps than this may stand for quarters or years.
-const MONTHLY_STEP_DAYS_MAX: i64 = 62;
+/// Returns the days from the first to the last that some months cover. The months are in order.
+pub fn days_covered(months: &[DatedMonth]) -> Option<DayRange> {
+    let ((first, later), (last, earlier)) = (months.split_first()?, months.split_last()?);
+    let rows = first.0.hull(last.0);
+    if recurs_every(12, months) {
+        return Some(rows.widened(12));
+    } else if recurs_every(3, months) {
+        return Some(rows.widened(3));
+    } else if are_rare_events(months, rows) {
+        return Some(rows.widened(12));
+    }
 
-/// Returns the most days from one of these ordered periods to the next, or 0 if there is only one.
-pub fn longest_step(periods: &[DayRange]) -> i64 {
-    let pairs = periods.iter().zip(periods.iter().skip(1));
-    pairs.map(|(earlier, later)| later.first - earlier.last).fold(0, i64::max)
+    // A single date stands for its month.
+    let whole = rows.widened(1);
+    if rows.length() == 1 {
+        return Some(whole);
+    }
+    let begins_late = |days: DayRange| is_over_a_third(days.first, days.widened(1).first);
+    let ends_early = |days: DayRange| is_over_a_third(days.last, days.widened(1).last);
+    let lacks_start = begins_late(first.0) && !is_usual(later, begins_late);
+    let lacks_end = ends_early(last.0) && !is_usual(earlier, ends_early);
+    Some(DayRange::new(
+        if lacks_start { rows.first } else { whole.first },
+        if lacks_end { rows.last } else { whole.last },
+    ))
 }
 
-/// Returns the days that rows cover, given their first and last day and their longest step.
-pub fn covered(rows: DayRange, step: i64) -> DayRange {
-    let within_month = if step == 0 { 31 } else { step.saturating_add(step / 2) };
-    let beyond_month = if step > MONTHLY_STEP_DAYS_MAX { step } else { 0 };
-    let mut days = rows;
-    for (months, reach) in [(1, within_month), (3, beyond_month), (12, beyond_month)] {
-        let whole = rows.widened(months);
-        if rows.first - whole.first < reach {
-            days.first = whole.first;
-        }
-        if whole.last - rows.last < reach {
-            days.last = whole.last;
-        }
-    }
-    days
+/// Returns whether there is one date, or one week, in every third or twelfth month. Such dates name
+/// quarters or years.
+pub fn recurs_every(count: i64, months: &[DatedMonth]) -> bool {
+    let phase = |days: DayRange| DayRange::month_of(days.first) % count;
+    let [(first, _), _, ..] = months else { return false };
+    months.iter().all(|(days, _)| days.length() <= 7 && phase(*days) == phase(*first))
+}
+
+/// Returns whether most months are empty and none has many rows. Such dates show only which years
+/// are covered.
+fn are_rare_events(months: &[DatedMonth], rows: DayRange) -> bool {
+    let is_filled = |(days, count): &DatedMonth| {
+        *days == days.widened(1) || (*count >= ROWS_A_MONTH_MIN && days.length() > 7)
+    };
+    let days_of_months: i64 = months.iter().map(|(days, _)| days.widened(1).length()).sum();
+    2 * days_of_months < rows.widened(1).length() && !months.iter().any(is_filled)
+}
+
+/// Returns whether over a third of a month lies between one of its days and one of its ends.
+fn is_over_a_third(day: i64, end: i64) -> bool {
+    3 * (day - end).abs() > DayRange::new(day, day).widened(1).length()
+}
+
+/// Returns whether most rows are in months that pass a test. If payments are always made on the 10th,
+/// a month that ends then is whole.
+fn is_usual(months: &[DatedMonth], test: impl Fn(DayRange) -> bool) -> bool {
+    let count = |passes: bool| {
+        let own = months.iter().filter(|(days, _)| test(*days) == passes);
+        own.map(|(_, count)| *count).fold(0, u64::saturating_add)
+    };
+    count(true) > count(false)
 }
 
 /// Returns the period of each ranked value of a column.
@@ -51,40 +86,48 @@ pub(crate) fn periods(cells: Cells<'_>) -> Vec<Option<DayRange>> {
     periods
 }
 
-/// Returns the months that a column has, each with its number of distinct dates. The dates are
-/// sorted, so only a few in each month are read.
-fn dates_by_month(cells: Cells<'_>) -> Vec<(DayRange, u32)> {
+/// Returns the latest months that a column has, in order, each with its number of distinct dates. The
+/// dates are sorted, so only a few in each month are read.
+fn dates_by_month(cells: Cells<'_>) -> Vec<DatedMonth> {
     const MONTHS_MAX: usize = 1_200;
 
     if let Some(runs) = cells.day_runs() {
-        let mut months = BTreeMap::<_, u32>::new();
+        let mut months = BTreeMap::<_, DatedMonth>::new();
         for (codes, day) in runs {
-            *months.entry(DayRange::new(day, day).widened(1)).or_default() +=
-                codes.end - codes.start;
+            let own = DayRange::new(day, day);
+            let (days, count) = months.entry(DayRange::month_of(day)).or_insert((own, 0));
+            *days = days.hull(own);
+            *count += u64::from(codes.end - codes.start);
         }
-        return months.into_iter().rev().take(MONTHS_MAX).collect();
+        let skipped = months.len().saturating_sub(MONTHS_MAX);
+        return months.into_values().skip(skipped).collect();
     }
-    let month_of = |code| {
-        Some(DayRange::parse(&cells.text(code), cells.column.writing.month_first)?.widened(1))
-    };
+
+    let month_of = |code| Some(period_at(cells, code)?.widened(1));
     let mut months = Vec::new();
     let mut end = cells.column.ranked;
     while months.len() < MONTHS_MAX
-        && let Some(month) = end.checked_sub(1).and_then(month_of)
+        && let Some(last) = end.checked_sub(1).and_then(|code| period_at(cells, code))
     {
         let mut start = 0..end - 1;
         while !start.is_empty() {
             let middle = start.start.midpoint(start.end);
-            start = if month_of(middle) == Some(month) {
+            start = if month_of(middle) == Some(last.widened(1)) {
                 start.start..middle
             } else {
                 middle + 1..start.end
             };
         }
-        months.push((month, end - start.end));
+        let days = period_at(cells, start.end).map_or(last, |first| first.hull(last));
+        months.push((days, u64::from(end - start.end)));
         end = start.end;
     }
+    months.reverse();
     months
+}
+
+fn period_at(cells: Cells<'_>, code: u32) -> Option<DayRange> {
+    DayRange::parse(&cells.text(code), cells.column.writing.month_first)
 }
 
 /// Returns the whole months of the values with these codes.
@@ -122,24 +165,27 @@ impl TableFile {
     pub fn covered_days(&self, column: &str) -> Result<Option<DayRange>, QueryError> {
         let scan = self.scan();
         let cells = scan.named(column)?;
-        let count = cells.column.ranked;
-        let period = |code| DayRange::parse(&cells.text(code), cells.column.writing.month_first);
-        let days = period(0).zip(count.checked_sub(1).and_then(period)).map(|(first, last)| {
-            let step = if count > DATES_READ_MAX {
-                USUAL_STEP_DAYS
-            } else {
-                longest_step(&periods(cells).into_iter().flatten().collect::<Vec<_>>())
-            };
-            covered(first.hull(last), step)
-        });
+        // Only the latest months are listed, so the first date may be an earlier one.
+        let days = days_covered(&dates_by_month(cells));
+        let days = days.and_then(|days| Some(days.hull(period_at(cells, 0)?)));
         scan.finish(Ok(days))
+    }
+
+    /// Counts the rows that have a readable value in a column.
+    pub fn rows_with_value(&self, column: &str) -> Result<usize, QueryError> {
+        let scan = self.scan();
+        let lacking = without_value(scan.named(column)?, Bits::all(self.rows())).count();
+        scan.finish(Ok(self.rows() - lacking))
     }
 
     /// Returns the months without rows between two ordinary months, if most months have rows.
     pub fn missing_months(&self, column: &str) -> Result<DaySet, QueryError> {
         let scan = self.scan();
-        let months = dates_by_month(scan.named(column)?);
-        let mut counts: Vec<u32> = months.iter().map(|(_, dates)| *dates).collect();
+        let mut months = dates_by_month(scan.named(column)?);
+        for (days, _) in &mut months {
+            *days = days.widened(1);
+        }
+        let mut counts: Vec<u64> = months.iter().map(|(_, dates)| *dates).collect();
         counts.sort_unstable();
         let typical = counts.get(counts.len() / 2).copied().unwrap_or(0);
         let ordinary: DaySet = months
@@ -148,7 +194,8 @@ impl TableFile {
             .map(|(month, _)| *month)
             .collect();
         // In a list of a few events, a month may be empty by chance.
-        let is_dense = self.rows() >= months.len() * 8 || counts.last() == Some(&1);
+        let is_dense = self.rows() as u64 >= months.len() as u64 * ROWS_A_MONTH_MIN
+            || counts.last() == Some(&1);
         let is_monthly = is_dense && ordinary.ranges().count() * 3 <= months.len();
         let holes = ordinary.holes().without(&months.iter().map(|(month, _)| *month).collect());
         scan.finish(Ok(if is_monthly { holes } else { DaySet::default() }))
@@ -174,5 +221,37 @@ impl TableFile {
             }
         }
         scan.finish(Ok(RowSet(found)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Each month is its first and its last day in 2025, and has twenty dates.
+    fn covered(months: &[(&str, &str)]) -> String {
+        let day = |text: &str| DayRange::parse(&format!("2025-{text}"), false).unwrap();
+        let months = months.iter().map(|(first, last)| (day(first).hull(day(last)), 20));
+        days_covered(&months.collect::<Vec<_>>()).unwrap().to_string()
+    }
+
+    #[test]
+    fn a_first_or_last_month_is_whole_unless_it_lacks_over_a_third() {
+        assert_eq!(covered(&[("11-11", "11-28"), ("12-01", "12-21")]), "2025-11 – 2025-12");
+        assert_eq!(covered(&[("11-12", "11-28"), ("12-01", "12-20")]), "2025-11-12 – 2025-12-20");
+        let with_hole = [("05-02", "05-30"), ("08-01", "08-29"), ("09-01", "09-05")];
+        assert_eq!(covered(&with_hole), "2025-05-01 – 2025-09-05");
+    }
+
+    #[test]
+    fn a_month_that_ends_as_early_as_the_others_is_whole() {
+        assert_eq!(covered(&[("01-01", "01-10"), ("02-01", "02-10")]), "2025-01 – 2025-02");
+    }
+
+    #[test]
+    fn single_dates_stand_for_their_months_quarters_or_years() {
+        assert_eq!(covered(&[("03-31", "03-31")]), "2025-03");
+        assert_eq!(covered(&[("03-31", "03-31"), ("06-30", "06-30")]), "2025-01 – 2025-06");
+        assert_eq!(covered(&[("03-14", "03-14"), ("10-02", "10-02")]), "2025-01 – 2025-12");
     }
 }

@@ -77,7 +77,7 @@ pub(crate) fn run<'s>(
     let groups_max = groups_max(request);
     let levels = levels(scan, request)?;
     let mut accumulators = accumulators(scan, request)?;
-    let mut checks = Checks::new(scan, &accumulators, &levels);
+    let mut checks = Checks::new(scan, &accumulators, &levels, rows);
     let keys: Vec<_> = levels.iter().map(Level::key).collect();
 
     // The rows of each group are counted only if some cell may be missing from it.
@@ -119,7 +119,7 @@ pub(crate) fn cautions(
     rows: &Bits,
 ) -> Result<Vec<Warning>, Unanswerable> {
     let (levels, mut accumulators) = (levels(scan, request)?, accumulators(scan, request)?);
-    let mut checks = Checks::new(scan, &accumulators, &levels);
+    let mut checks = Checks::new(scan, &accumulators, &levels, rows);
     if checks.needs_groups()
         && let Ok(grouped) = run(scan, request, rows)
     {

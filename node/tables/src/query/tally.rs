@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 pub use self::conditions::{Condition, Needs, RowTest, Scope};
-pub(crate) use self::conditions::{is_count, masked};
+pub(crate) use self::conditions::{is_count, masked, without_value};
 use super::group::measure::Measure;
 use super::{Cursor, GroupBy, Request, RowSet};
 use crate::model::aggregate::{Aggregate, Function};
@@ -56,6 +56,7 @@ pub enum Repeat {
 /// The counts for one file.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub struct FileTally {
     /// The rows that pass the conditions.
     pub selected: u64,
@@ -73,6 +74,10 @@ pub struct FileTally {
     #[doc(hidden)]
     #[serde(default)]
     pub has_last_row_and_more: bool,
+    /// Whether a condition on the name or the period of files rules out the whole file.
+    #[doc(hidden)]
+    #[serde(default)]
+    pub is_ruled_out: bool,
 }
 
 /// The counts for one query of one table.
@@ -171,6 +176,12 @@ impl TableFile {
         for (file, part) in files.iter_mut().zip(&parts) {
             file.has_other_days = other_days.count_in(part) > 0;
             file.has_last_row_and_more = file.selected > 1 && rows.0.contains(part.end - 1);
+        }
+        if scan.is_combined() && !scan.has_publishers() {
+            let admitted = conditions::admitted_files(&scan, &parts, &conditions)?;
+            for (file, part) in files.iter_mut().zip(&parts) {
+                file.is_ruled_out = !admitted.contains(part.start);
+            }
         }
         let keyed =
             |group: &GroupBy| Some(GroupBy::new(self.field(&group.column)?.key(), group.period));

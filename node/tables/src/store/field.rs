@@ -45,6 +45,9 @@ pub(crate) struct Facts {
     pub(crate) role: Role,
     #[serde(default, skip_serializing_if = "is_default")]
     pub(crate) is_time: bool,
+    /// Whether it has the period of each part in a table of snapshots.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) names_snapshots: bool,
     pub(crate) distinct: u32,
     #[serde(default, skip_serializing_if = "is_default")]
     pub(crate) odd_cells: usize,
@@ -104,6 +107,12 @@ impl Field {
     #[doc(hidden)]
     pub const fn is_time(&self) -> bool {
         self.facts.is_time
+    }
+
+    /// Returns whether it has the period of each part in a table of snapshots, which must not be added up.
+    #[doc(hidden)]
+    pub const fn names_snapshots(&self) -> bool {
+        self.facts.names_snapshots
     }
 
     /// Returns how many distinct cells it has.
@@ -220,6 +229,7 @@ impl Facts {
         Self {
             role,
             is_time: false,
+            names_snapshots: false,
             distinct: column.values.len(),
             odd_cells: column.odd_cells(),
             value_type,

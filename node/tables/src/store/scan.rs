@@ -125,6 +125,21 @@ impl<'t> Scan<'t> {
                 .is_some_and(|first| first.key == reserved_columns::PUBLISHER)
     }
 
+    /// Returns the column with the period of each part, if the parts are snapshots.
+    pub(crate) fn snapshot_column(&self) -> Option<Cells<'_>> {
+        self.column(self.layout?.fields.iter().position(Field::names_snapshots)?)
+    }
+
+    /// Returns the column of file names, if nothing else in a multi-file table shows a row's period.
+    /// A sum that must stay within one period then stays within one file.
+    pub(crate) fn files_as_periods(&self) -> Option<Cells<'_>> {
+        let has_time = self.layout?.fields.iter().any(Field::is_time);
+        if has_time || !self.is_combined() || self.has_publishers() {
+            return None;
+        }
+        self.named(reserved_columns::FILE).ok()
+    }
+
     /// Returns whether a column was added when files were combined.
     pub(crate) fn is_added(&self, key: &str) -> bool {
         if self.has_publishers() {

@@ -17,3 +17,16 @@ pub(crate) const FIRST_ROWS_OF: Words = words("De första raderna i", "The first
 pub(crate) const SHOW_FILE: Words = words("Visa filens rader", "Show the file's rows");
 pub(crate) const DOWNLOAD_ALL: Words = words("Ladda ner alla rader", "Download all rows");
 pub(crate) const EACH_FILE: Words = words("Tabellens filer", "The files of the table");
+pub(crate) const PERIOD: Words = words("Period", "Period");
+pub(crate) const PERIODS: Words = words("Perioder som ingår:", "Periods included:");
+pub(crate) const SNAPSHOTS: Words = words(
+    "Varje fil visar läget för en period, så perioderna ska inte läggas ihop.",
+    "Each file is a snapshot of one period, so the periods must not be added up.",
+);
+pub(crate) const LATEST_SHOWN: Words =
+    words("Raderna är från den senaste perioden,", "The rows are from the latest period,");
+pub(crate) const LATEST_MAPPED: Words =
+    words("Kartan visar den senaste perioden,", "The map shows the latest period,");
+pub(crate) const ALL_SHOWN: Words =
+    words("Raderna är från alla perioder.", "The rows are from all periods.");
+pub(crate) const ALL_PERIODS: Words = words("Alla perioder", "All periods");

@@ -16,6 +16,7 @@ pub(crate) mod listing;
 pub(crate) mod picker;
 pub(crate) mod picture;
 pub(crate) mod sheet;
+pub(crate) mod snapshots;
 pub(crate) mod totals;
 
 use core::ops::Range;
@@ -160,6 +161,7 @@ pub(crate) fn body(frame: &Frame, sheet: &TableView, contents: &Contents) -> Mar
         html! { (picture.actions(frame, sheet, &others)) (filters::search(frame, sheet)) };
     html! {
         div #result {
+            @if let Some(snapshots) = &sheet.snapshots { (snapshots.form(frame, sheet, &format!("{}#result", sheet.path()))) }
             (filters::active(frame, sheet))
             @match &contents.listing {
                 Ok(listing) => (result(frame, sheet, listing, contents, &controls)),

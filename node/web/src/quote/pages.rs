@@ -13,6 +13,7 @@ use crate::i18n::language::Language;
 use crate::i18n::table::COPY_CITATION;
 use crate::i18n::{general, quote as msg};
 use crate::page::PageRequest;
+use crate::public::table::snapshots::Snapshots;
 
 fn document(language: Language, title: &str, main: &Markup) -> Markup {
     html! {
@@ -39,6 +40,9 @@ pub(super) fn embed(quoted: &Quoted) -> Result<Markup, ApiError> {
         .at(quoted.link("embed", map::PARAMETER));
     links.window = Some("_blank");
     let main = html! {
+        @if let Some(snapshots) = quoted.period_choice() {
+            (snapshots.form(frame, sheet, &format!("{}/embed", sheet.quote_path().unwrap_or_default())))
+        }
         (quoted.shown(Some(&links))?)
         p.credit {
             (source.credit) " "
@@ -120,6 +124,12 @@ impl Quoted {
         self.picture.link(&self.frame, &self.sheet, form, without).unwrap_or_default()
     }
 
+    /// Returns the periods to choose from, unless the figure is a line over all of them.
+    fn period_choice(&self) -> Option<&Snapshots> {
+        let is_line = matches!(self.picture.figures.first(), Some(Figure::Lines(_)));
+        self.sheet.snapshots.as_ref().filter(|_| !is_line)
+    }
+
     fn page(&self) -> String {
         self.sheet.link(&self.frame, |_, _| true, None)
     }
@@ -138,6 +148,7 @@ impl Quoted {
     fn code(&self, id: &str, label: Words, link: &str) -> Result<Markup, ApiError> {
         let (frame, figure) = (&self.frame, self.figure()?);
         let height = 70 * self.source.warnings.len().min(4)
+            + self.period_choice().map_or(0, |_| 120)
             + match figure {
                 Figure::Lines(_) => 620,
                 Figure::Bars(it) => {

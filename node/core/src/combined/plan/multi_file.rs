@@ -7,10 +7,8 @@ use std::sync::Arc;
 
 use dela_files::Instructions;
 use dela_protocol::edition::{DataFile, Edition, TableOutline};
-use dela_protocol::file_grouping::FileGrouping;
 use dela_protocol::id::{Digest, EntityId};
 use dela_protocol::removal::name_hash;
-use dela_protocol::table_details::TableDetails;
 use dela_store::Change;
 use dela_tables::schema::{ColumnSchema, TableSchema};
 use dela_tables::specification::multi_file::{Alignment, Layout, Sheet, SignedTable};
@@ -96,6 +94,10 @@ fn make(index: &Index, dataset: EntityId, find: Finder<'_>) -> Result<Option<Pla
     let mut planned: Vec<_> = planned.collect();
     planned.sort_by(|one, other| one.name.cmp(&other.name));
     planned.dedup_by(|one, other| one.name == other.name);
+    let calendar = table.calendar.clone().map(Arc::new);
+    for file in &mut planned {
+        file.calendar.clone_from(&calendar);
+    }
 
     // Only a link that is named like the parts may have rows that the table lacks.
     let words: Vec<_> = table.files.iter().map(|name| lasting_words(name)).collect();
@@ -106,8 +108,6 @@ fn make(index: &Index, dataset: EntityId, find: Finder<'_>) -> Result<Option<Pla
 
     let specification = Specification::of_files(&table, &participant.agency_name, &layout);
     let mut plan = Plan::of(Arc::new(specification), vec![(participant, Arc::new(Ok(planned)))]);
-    plan.file_records.insert(FileGrouping::entity(&agency, &dataset), dataset);
-    plan.file_records.insert(TableDetails::entity(&agency, &dataset), dataset);
     plan.own_columns = Some(Arc::new(OwnColumns { table, layout, state_hash }));
     Ok(Some(plan))
 }
@@ -171,6 +171,7 @@ fn planned_file(
         loses_events: sheets.contains(&Sheet::Doubtful),
         key: hash_of(&(FORMAT, dela_os::VERSION, name, edition.file, &instructions, &task)),
         instructions,
+        calendar: None,
         task: Some(Arc::new(task)),
     }
 }

@@ -10,12 +10,15 @@ use crate::text::kind::Kind;
 use crate::text::period::leading_year;
 
 /// A column whose values group rows.
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub(super) struct Dimension<'t> {
     pub(super) cells: Cells<'t>,
     pub(super) column: &'t Column,
     pub(super) role: ColumnRole,
     pub(super) chart_role: Role,
     pub(super) is_time: bool,
+    /// Whether it has the periods of snapshots, whose rows are not even counted together.
+    pub(super) names_snapshots: bool,
     /// Whether its values state what is measured, so that they cannot be compared.
     pub(super) is_contents: bool,
     /// Whether rows with different values may be added, totals aside.
@@ -42,6 +45,7 @@ impl<'t> Dimension<'t> {
             chart_role: cells.role(),
             is_time: role == ColumnRole::Time
                 || (role == ColumnRole::Category && column.kind() == Kind::Date),
+            names_snapshots: false,
             is_contents: !meaning.units.is_empty() || (trusts_names && column.is_named_contents()),
             is_addable: !column.may_overlap(status),
             stated_totals: cells.stated_totals(),

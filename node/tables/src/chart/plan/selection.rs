@@ -79,7 +79,10 @@ impl<'t, 'p> Selection<'t, 'p> {
             }
         }
         match planner.how {
-            How::Count => selection.choose_lines(),
+            How::Count => {
+                selection.choose_lines();
+                selection.fix_all(Self::marks, |one, _| one.names_snapshots)?;
+            }
             How::Each => selection.single_out_cells()?,
             How::Sum | How::Mean | How::Median => selection.guard_arithmetic()?,
         }
@@ -393,6 +396,7 @@ impl<'t, 'p> Selection<'t, 'p> {
         let planner = self.planner;
         let has_payments = self.has_daily_payments();
         let is_forbidden = planner.how == How::Each
+            || self.along.names_snapshots
             || (planner.how == How::Sum && self.along.column.meaning().never_added)
             || (keeps_periods_apart(planner, counts) && !has_payments);
         let has_events =

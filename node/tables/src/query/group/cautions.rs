@@ -3,6 +3,7 @@
 //! Invariant: a doubt never changes a figure.
 
 use core::ops::Range;
+use std::collections::BTreeSet;
 
 use super::aggregate::Accumulator;
 use super::key::Level;
@@ -21,12 +22,14 @@ use crate::store::bits::Bits;
 use crate::store::scan::{Cells, Scan};
 use crate::text::kind::Kind;
 use crate::text::sentence::{Sentence, excerpt, say, sentence};
-use crate::text::warning::{Warning, WarningCode};
+use crate::text::warning::{Remedy, Warning, WarningCode};
 
 /// The columns that are watched while rows are added.
 pub(super) struct Checks<'s> {
     scan: &'s Scan<'s>,
     spreads: Vec<(Input<'s>, Spread<'s>)>,
+    /// The column that tells the periods of a multi-file table's parts apart, if the rows are of several.
+    spanned: Option<Input<'s>>,
     /// The number of rows that were added.
     rows: usize,
 }
@@ -77,13 +80,26 @@ fn about_mixed(key: &str) -> Warning {
     Warning::from_code(WarningCode::MixedCategories, mixed_categories(key)).about(key)
 }
 
+/// Returns the codes that some rows have in a column with one value for each file, in order.
+fn codes_of_files(scan: &Scan<'_>, cells: Cells<'_>, rows: &Bits) -> BTreeSet<u32> {
+    let ends = scan.part_ends();
+    let parts = [&0].into_iter().chain(ends).zip(ends).map(|(start, end)| *start..*end);
+    let starts: Vec<u32> =
+        parts.filter(|part| rows.count_in(part) > 0).map(|part| part.start).collect();
+    cells.codes_at(&starts).into_iter().collect()
+}
+
 impl<'s> Checks<'s> {
     pub(super) fn new(
         scan: &'s Scan<'s>,
         accumulators: &[Accumulator<'_>],
         levels: &[Level<'_>],
+        rows: &Bits,
     ) -> Self {
-        let mut checks = Self { scan, spreads: Vec::new(), rows: 0 };
+        let spanned = scan.snapshot_column().or_else(|| scan.files_as_periods());
+        let spanned = spanned.filter(|cells| codes_of_files(scan, *cells, rows).len() > 1);
+        let spanned = spanned.and_then(|cells| Some(Input { field: cells.field()?, cells }));
+        let mut checks = Self { scan, spreads: Vec::new(), spanned, rows: 0 };
         let is_key = |input: &Input<'_>| {
             levels.iter().any(|it| it.period.is_none() && it.input.field.key() == input.field.key())
         };
@@ -91,7 +107,7 @@ impl<'s> Checks<'s> {
         let may_matter = |cells: &Cells<'_>| {
             let matters =
                 |one| checks.stays_in_period(one) || checks.keeps_apart(one, cells.column);
-            accumulators.iter().any(matters)
+            accumulators.iter().any(matters) || checks.is_spanned(*cells)
         };
         let inputs = scan.columns().filter(may_matter);
         let inputs = inputs.filter_map(|cells| Some(Input { field: cells.field()?, cells }));
@@ -122,9 +138,20 @@ impl<'s> Checks<'s> {
             })
     }
 
+    fn is_spanned(&self, cells: Cells<'_>) -> bool {
+        self.spanned.is_some_and(|periods| periods.cells.index == cells.index)
+    }
+
+    fn has_periods(&self, input: Input<'_>) -> bool {
+        input.field.facts.is_time || self.is_spanned(input.cells)
+    }
+
     /// Returns whether an aggregate misleads if it has rows with different values in a column.
     fn must_not_span(&self, accumulator: &Accumulator<'_>, input: Input<'_>) -> bool {
-        (input.field.facts.is_time && self.stays_in_period(accumulator))
+        if input.field.names_snapshots() {
+            return matches!(accumulator.aggregate.function, Function::Sum | Function::Count);
+        }
+        (self.has_periods(input) && self.stays_in_period(accumulator))
             || self.keeps_apart(accumulator, &input.field.column)
     }
 
@@ -139,6 +166,9 @@ impl<'s> Checks<'s> {
         let is_apart = |level: &Level<'_>| {
             self.must_not_span(accumulator, level.input) || warns_of_totals(warnings, level.input)
         };
+        if self.spanned.is_some_and(|periods| self.must_not_span(accumulator, periods)) {
+            return false;
+        }
         match accumulator.aggregate.function {
             Function::Count => !levels.is_empty(),
             Function::Sum | Function::Per => !levels.is_empty() && !levels.iter().any(is_apart),
@@ -174,8 +204,10 @@ impl<'s> Checks<'s> {
             .spreads
             .iter()
             .filter(|(_, it)| it.is_mixed_after(&merging.targets, merging.groups));
-        let mixed: Vec<Input<'_>> = mixed.map(|(input, _)| *input).collect();
+        let (snapshots, mixed): (Vec<Input<'_>>, Vec<_>) =
+            mixed.map(|(input, _)| *input).partition(|input| input.field.names_snapshots());
         let mut warnings = Vec::new();
+        warnings.extend(snapshots.iter().map(|periods| self.about_snapshots(*periods, rows)));
         if !self.scan.table.is_whole() {
             warnings.push(Warning::from_code(WarningCode::PartialTable, partial()));
         }
@@ -190,7 +222,7 @@ impl<'s> Checks<'s> {
                 warnings.push(about_mixed(input.field.key()));
             }
         }
-        let time = mixed.iter().find(|input| input.field.facts.is_time);
+        let time = mixed.iter().find(|input| snapshots.is_empty() && self.has_periods(**input));
         for accumulator in accumulators {
             for (code, message) in self.about(accumulator, time, rows) {
                 let warning =
@@ -201,6 +233,19 @@ impl<'s> Checks<'s> {
             }
         }
         warnings
+    }
+
+    /// Returns the warning that snapshots were added up, with a filter for the latest of them.
+    fn about_snapshots(&self, periods: Input<'_>, rows: &Bits) -> Warning {
+        let key = periods.field.key();
+        let codes = codes_of_files(self.scan, periods.cells, rows);
+        let latest = codes.range(..periods.field.column.ranked).next_back().map(|code| Remedy {
+            parameter: format!("{key}__exact"),
+            value: periods.cells.text(*code).into_owned(),
+        });
+        let mut warning = Warning::from_code(WarningCode::SumOverPeriods, over_snapshots(key));
+        warning.remedies.extend(latest);
+        warning.about(key)
     }
 
     /// Returns the warnings about one aggregate. `time` has several periods within some group.
@@ -287,6 +332,16 @@ fn over_periods(name: &str, time: &str) -> Sentence {
          gruppera efter ”{time}”.",
         "“{name}” can be summed only within one period, but the sum covers several. Filter or \
          group by “{time}”."
+    )
+}
+
+fn over_snapshots(key: &str) -> Sentence {
+    let name = excerpt(key);
+    sentence!(
+        "Varje fil visar läget för en period, men summan eller antalet omfattar flera perioder. \
+         Filtrera eller gruppera efter ”{name}”.",
+        "Each file is a snapshot of one period, but the sum or count covers several periods. \
+         Filter or group by “{name}”."
     )
 }
 

@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use crate::model::aggregate::{Aggregate, Function};
-use crate::model::reserved_columns::{DEVIATIONS, PUBLISHER};
+use crate::model::reserved_columns::{DEVIATIONS, FILE, PUBLISHER};
 use crate::query::{Comparison, Filter, Query, Request, RowSet, compare, coverage};
 use crate::store::bits::Bits;
 use crate::store::field::Field;
@@ -197,6 +197,26 @@ pub(super) fn on_other_days(
     Ok(rows)
 }
 
+/// Returns the first row of each file that the conditions on whole files admit. Those test the file's
+/// name, or a snapshot's period if it is a text, whose days [`Scope`] does not know.
+pub(super) fn admitted_files(
+    scan: &Scan<'_>,
+    parts: &[Range<u32>],
+    conditions: &[Condition<'_>],
+) -> Result<Bits, QueryError> {
+    let starts: Vec<u32> = parts.iter().map(|part| part.start).collect();
+    let mut rows = Bits::of(scan.rows, &starts);
+    let labels = scan.snapshot_column().filter(|cells| cells.column.kind == Kind::Text);
+    let names_files = |key: &str| key == FILE || labels.is_some_and(|it| it.column.key() == key);
+    for condition in conditions {
+        if matches!(&*condition.columns, [(key, needs)] if *needs != Needs::Column && names_files(key))
+        {
+            rows = (condition.test)(RowSet(rows))?.0;
+        }
+    }
+    Ok(rows)
+}
+
 fn needs(filter: &Filter, cells: Cells<'_>) -> Needs {
     use Comparison::{Differs, Exact, In, IsNotNull, IsNull, NotIn};
     let operands = filter.operands(Some(cells));
@@ -232,7 +252,7 @@ pub(super) fn of_groups<'a>(table: &TableFile, request: &Request) -> Vec<Conditi
 }
 
 /// Keeps the rows whose cell is empty or odd.
-pub(super) fn without_value(cells: Cells<'_>, mut rows: Bits) -> Bits {
+pub(crate) fn without_value(cells: Cells<'_>, mut rows: Bits) -> Bits {
     if cells.column.ranked == cells.len() {
         return Bits::default();
     }

@@ -4,7 +4,7 @@ use std::ops::RangeInclusive;
 
 use oorandom::Rand32;
 
-use super::{HEADER, Ledgers, csv, each, get, ok, year};
+use super::{HEADER, Ledgers, csv, each, get, ok, write, year};
 
 /// Returns a ledger with one invoice on each of some days in January.
 fn january(year: u32, days: RangeInclusive<u32>, supplier: &str) -> String {
@@ -13,16 +13,32 @@ fn january(year: u32, days: RangeInclusive<u32>, supplier: &str) -> String {
 }
 
 #[tokio::test]
-async fn a_gap_of_some_days_between_two_files_is_missing() {
+async fn a_pause_of_some_days_between_two_files_is_no_gap() {
     let ledgers = Ledgers::in_kronor().await;
     ledgers.join("Aby", "").await;
     ledgers.put("Aby", "a.csv", january(2025, 1..=10, "Alm")).await;
     ledgers.put("Aby", "c.csv", january(2025, 21..=31, "Alm")).await;
-    assert_eq!(ledgers.codes("").await, ["missing-months"]);
-    assert_eq!(ledgers.codes("datum__less=2025-01-10").await, [""; 0]);
-
-    ledgers.put("Aby", "b.csv", january(2025, 13..=20, "Alm")).await;
     assert_eq!(ledgers.codes("").await, [""; 0]);
+}
+
+#[tokio::test]
+async fn a_combined_table_uses_the_stated_periods_of_a_member() {
+    let ledgers = Ledgers::in_kronor().await;
+    ledgers.join("Aby", "").await;
+    let in_month =
+        |month: &str| january(2025, 1..=28, month).replace("-01-", &format!("-{month}-"));
+    ledgers.put("Aby", "a.csv&part_of=t", in_month("01") + "F1;2025-02-03;Alm;5\n").await;
+    ledgers.put("Aby", "c.csv&part_of=t", in_month("03")).await;
+    let before = ok(&ledgers.get("rows?belopp__sum").await);
+    assert_eq!(each(&before["warnings"], "code"), [""; 0]);
+
+    let tables = format!("/api/v1/datasets/{}/tables", ledgers.dataset("Aby"));
+    let periods = r#"{"periods": "month", "period_of": {"a.csv": "2025-01", "c.csv": "2025-03"}}"#;
+    ok(&write(&ledgers.node, "PATCH", &tables, "application/json", periods).await);
+    let after = ok(&ledgers.get("rows?belopp__sum").await);
+    assert_eq!(each(&after["warnings"], "code"), ["missing-months"]);
+    assert_eq!(after["version"], before["version"]);
+    assert_eq!(ledgers.codes("datum=2025-03").await, [""; 0]);
 }
 
 #[tokio::test]

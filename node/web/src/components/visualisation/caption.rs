@@ -7,6 +7,8 @@ use crate::components::ranking::{Bar, Ranking};
 use crate::i18n::quote;
 use dela_catalogue::calendar::Day;
 use dela_catalogue::language::Words;
+use dela_core::basis::period_names;
+use dela_tables::basis::DaySet;
 use dela_tables::redaction::MASK;
 use dela_tables::schema::Operation;
 use dela_tables::specification::columns;
@@ -15,7 +17,7 @@ use dela_tables::{BETWEEN, Chart, ChartSeries, Comparison, Filter, Query, Step};
 use crate::components::chart::{Mark, amount, thinned};
 use crate::components::text::shorten_trimmed;
 use crate::i18n::language::{Language, Localised as _};
-use crate::i18n::{general, groups, picture as msg};
+use crate::i18n::{general, groups, multi_file, picture as msg};
 
 /// The most characters of a name or value in a caption.
 const NAME_CHARS_MAX: usize = 160;
@@ -46,6 +48,8 @@ pub(crate) struct Caption {
     grouped_rows: Option<usize>,
     /// Whether Dela has joined dates into periods. Otherwise the axis has the file's own heading and values.
     names_periods: bool,
+    /// The periods that it covers, if the publisher has stated them.
+    stated_periods: Option<String>,
 }
 
 impl Caption {
@@ -64,7 +68,13 @@ impl Caption {
             chart,
             query: query.cloned(),
             grouped_rows: None,
+            stated_periods: None,
         }
+    }
+
+    /// Names the stated days that it covers, in place of the first and the last date in the rows.
+    pub(crate) fn covering(self, days: Option<&DaySet>) -> Self {
+        Self { stated_periods: days.map(period_names), ..self }
     }
 
     /// Returns its bars with their texts.
@@ -186,9 +196,13 @@ impl Caption {
         }
         let joined = chart.joined_dates.iter().map(|(first, last)| (&chart.along, first, last));
         let mixed = chart.mixed_periods.iter().map(|(column, first, last)| (column, first, last));
-        for (column, first, last) in joined.chain(mixed) {
-            let (label, column) = (self.text(msg::DATES_IN), name(column));
-            sentences.push(format!("{label} {column}: {} – {}.", name(first), name(last)));
+        if let Some(periods) = &self.stated_periods {
+            sentences.push(format!("{} {periods}.", self.text(multi_file::PERIODS)));
+        } else {
+            for (column, first, last) in joined.chain(mixed) {
+                let (label, column) = (self.text(msg::DATES_IN), column_name(column));
+                sentences.push(format!("{label} {column}: {} – {}.", name(first), name(last)));
+            }
         }
         let count = self.grouped_rows.unwrap_or(chart.rows);
         let rows = self.text(if count == 1 { general::ROW } else { general::ROWS });
@@ -373,7 +387,9 @@ pub(crate) fn selection(
 
 /// Returns the name of a column, unless it has only a number.
 fn heading(key: &str) -> Option<String> {
-    key.strip_prefix("column_").is_none_or(|rest| rest.parse::<u16>().is_err()).then(|| name(key))
+    key.strip_prefix("column_")
+        .is_none_or(|rest| rest.parse::<u16>().is_err())
+        .then(|| column_name(key))
 }
 
 /// Describes a filter, such as "Amount ≥ 100".
@@ -382,7 +398,7 @@ pub(crate) fn condition(language: Language, filter: &Filter) -> String {
     if filter.column == columns::EDITION && filter.comparison == Comparison::Exact {
         return format!("{} {:.8}", quote::EDITION.text(language), filter.value);
     }
-    let column = name(&filter.column);
+    let column = column_name(&filter.column);
     let relation = match filter.comparison {
         Comparison::Exact => "=",
         Comparison::Differs => "≠",
@@ -413,6 +429,11 @@ pub(crate) fn condition(language: Language, filter: &Filter) -> String {
         Comparison::IsNotNull => return format!("{column} {}", msg::HAS_VALUE.text(language)),
     };
     format!("{column} {relation} {}", name(&filter.value.replace(BETWEEN, ", ")))
+}
+
+/// The added column of periods has the same name for people in both languages.
+fn column_name(key: &str) -> String {
+    name(if key == columns::PERIOD { multi_file::PERIOD.text(Language::English) } else { key })
 }
 
 fn name(text: &str) -> String {

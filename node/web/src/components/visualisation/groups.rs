@@ -4,6 +4,7 @@
 
 use dela_core::basis::Basis;
 use dela_core::tables::OpenTable;
+use dela_tables::basis::DaySet;
 use dela_tables::schema::Operation;
 use dela_tables::{
     Aggregate, Batch, Chart, ChartSeries, Field, Function, How, Kind, Query, QueryError, Request,
@@ -46,6 +47,8 @@ pub(crate) struct GroupChart {
     rows: usize,
     /// Whether dates were grouped into months or other periods.
     is_by_period: bool,
+    /// The days that the groups cover, if they are stated.
+    stated_days: Option<DaySet>,
 }
 
 impl GroupChart {
@@ -97,12 +100,14 @@ impl GroupChart {
             Function::Sum | Function::Count | Function::Distinct => Operation::Sum,
             _ => Operation::Each,
         };
-        Some((Self { chart, query, operation, rows, is_by_period }, drawn))
+        let stated_days = groups.basis.stated_days().cloned();
+        Some((Self { chart, query, operation, rows, is_by_period, stated_days }, drawn))
     }
 
     /// Returns its caption, or `None` if there is nothing to compare.
     pub(crate) fn caption(&self, language: Language) -> Option<Caption> {
-        let caption = Caption::new(language, &self.chart, Some(&self.query))?;
+        let caption = Caption::new(language, &self.chart, Some(&self.query))?
+            .covering(self.stated_days.as_ref());
         Some(caption.of_groups(self.rows, self.operation, self.is_by_period))
     }
 }

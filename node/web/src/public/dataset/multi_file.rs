@@ -115,5 +115,12 @@ fn figures(
         chart,
         table: loaded.as_ref(),
     };
-    Ok((glance.figures(frame, Some(page)), merged.warnings.clone()))
+    let has_map = loaded.is_some() && table.locator()?.is_some();
+    let figures = html! {
+        @if let Some(latest) = table.snapshot_periods()?.last().filter(|_| has_map) {
+            p.quiet { (frame.text(msg::LATEST_MAPPED)) " " (latest) "." }
+        }
+        (glance.figures(frame, Some(page)))
+    };
+    Ok((figures, merged.warnings.clone()))
 }

@@ -2,6 +2,7 @@
 //!
 //! Invariant: a page that shows one of several such files says so, even if its URL names the file.
 
+use dela_core::basis::period_names;
 use dela_core::query::file_groups::{FileGroups, MultiFileTable};
 use dela_core::tables::Origin;
 use dela_http::request::table::EDITION;
@@ -61,13 +62,20 @@ pub(crate) fn drop_repeated_notice(sheet: &TableView, warnings: &mut Vec<Warning
     }
 }
 
-/// States how many files a table has.
+/// States how many files a table has, and which periods they cover.
 pub(crate) fn count(frame: &Frame, table: &MultiFileTable) -> String {
-    format!(
-        "{} {}.",
-        frame.text(msg::ONE_TABLE),
-        frame.counted(table.files.len() as u64, msg::FILES)
-    )
+    let files = frame.counted(table.files.len() as u64, msg::FILES);
+    let text = format!("{} {files}.", frame.text(msg::ONE_TABLE));
+    match table.calendar.as_ref().filter(|calendar| calendar.undated.is_empty()) {
+        Some(calendar) => {
+            format!(
+                "{text} {} {}.",
+                frame.text(msg::PERIODS),
+                period_names(&calendar.covered_days())
+            )
+        }
+        None => text,
+    }
 }
 
 /// Says that a file is only one of several, if it is. `link` returns the URL for a table's name.

@@ -5,6 +5,7 @@
 //! - Its warnings are those of the answer to its request.
 
 use dela_core::tables::{DefaultChart, TableError};
+use dela_tables::basis::DaySet;
 use dela_tables::schema::{ChartChoice, Summing};
 use dela_tables::specification::columns::PUBLISHER;
 use dela_tables::{
@@ -49,6 +50,8 @@ pub(crate) struct Picture {
     /// The columns from which another chart can be made.
     pub(super) columns: Vec<(String, Role)>,
     pub(super) has_places: bool,
+    /// The days that its chart covers, if they are stated.
+    stated_days: Option<DaySet>,
 }
 
 impl Picture {
@@ -82,9 +85,10 @@ impl Picture {
             if sheet.combined().is_some() {
                 picture.add_publishers(sheet, request, listing.matching_rows)?;
             } else {
-                let rows = sheet.table.matching_rows(&request.query)?;
+                let query = sheet.charted(&request.query);
+                let rows = sheet.table.matching_rows(&query)?;
                 picture.choose_chart(sheet, listing, &rows, default, purpose)?;
-                picture.add_chart(sheet, listing, &request.query, &rows)?;
+                picture.add_chart(sheet, listing, &query, &rows)?;
             }
         }
         picture.views.push(View::Table);
@@ -123,13 +127,14 @@ impl Picture {
         listing: &Listing,
         chart: &mut Chart,
     ) -> Result<(), TableError> {
-        let request = sheet.table.request_of(chart, &listing.request.query);
+        let request = sheet.table.request_of(chart, &sheet.charted(&listing.request.query));
         let Ok(answer) = keep_refusal(sheet.table.answer(&request, &sheet.conditions))? else {
             // The request has more groups or filters than a reader may ask for.
             self.warnings = [listing.all_warnings(), chart.warnings.clone()].concat();
             return Ok(());
         };
 
+        self.stated_days = answer.basis.stated_days().cloned();
         self.warnings = answer.warnings();
         // Only the plan knows whether a total has a mark, and whether the publisher chose the sum.
         self.warnings.retain(|warning| {
@@ -320,7 +325,7 @@ impl Picture {
             self.chart
                 .as_ref()
                 .and_then(|it| Caption::new(sheet.language, it, Some(query)))
-                .map(Figure::from),
+                .map(|caption| Figure::from(caption.covering(self.stated_days.as_ref()))),
         );
         if wish != Wish::default() || matches!(table.schema().chart, ChartChoice::Chosen(_)) {
             self.figures.reverse();
@@ -354,7 +359,8 @@ impl Picture {
             spec.only.retain(|name, _| count(name) != count(key));
             if let Some(mut bars) = table.ranking(rows, &spec)? {
                 self.answer(sheet, listing, &mut bars)?;
-                let ranking = Caption::of_own(sheet.language, bars, Some(query)).ranking();
+                let caption = Caption::of_own(sheet.language, bars, Some(query));
+                let ranking = caption.covering(self.stated_days.as_ref()).ranking();
                 let map = MapData::of_regions(ranking, &self.state);
                 self.figures.extend(map.map(|it| Figure::Map(it.into())));
             }

@@ -15,6 +15,7 @@ use dela_tables::specification::columns;
 use dela_tables::{Field, Filter, Kind, Query, Request, Unanswerable, is_grouping_parameter};
 use maud::{Markup, html};
 
+use super::snapshots::{PERIOD, Snapshots};
 use super::{combined, cut};
 use crate::components::aggregate;
 use crate::components::layout::Frame;
@@ -46,6 +47,8 @@ pub(crate) struct TableView {
     pub(crate) question: TableRequest,
     pub(crate) conditions: Conditions,
     pub(crate) chart: ChartOptions,
+    /// Set if the table's parts are snapshots.
+    pub(crate) snapshots: Option<Snapshots>,
     pub(super) decimals: Decimals,
     /// The values for queries, by the names and values of parameters with numbers that were typed
     /// in the page's notation. Links and forms keep them as typed.
@@ -103,6 +106,7 @@ impl TableView {
             translated.extend(decimals.translate(&table, (name, value))?.map(|it| (key(), it)));
         }
         Ok(Self {
+            snapshots: Snapshots::new(&table, &question)?,
             path,
             hidden,
             language,
@@ -217,12 +221,29 @@ impl TableView {
         self.question.non_empty_pairs()
     }
 
-    /// Returns the parameters, with their numbers in the notation of the file.
+    /// Returns the parameters, with their numbers in the notation of the file, and with the shown
+    /// snapshot as a filter.
     fn queried(&self) -> impl Iterator<Item = (&str, &str)> {
-        self.non_empty_pairs().map(|(name, value)| {
+        let own = self.non_empty_pairs().filter(|(name, _)| !self.chooses_period(name));
+        let own = own.map(|(name, value)| {
             let translated = self.translated.get(&(name.to_owned(), value.to_owned()));
             (name, translated.map_or(value, String::as_str))
-        })
+        });
+        own.chain(self.snapshots.as_ref().and_then(Snapshots::filter))
+    }
+
+    fn chooses_period(&self, name: &str) -> bool {
+        name == PERIOD && self.snapshots.is_some()
+    }
+
+    /// Returns the filters and the search that select the rows of a list's chart.
+    pub(crate) fn charted(&self, listed: &Query) -> Query {
+        let Query { filters, search, .. } = listed.clone();
+        let mut query = Query { filters, search, limit: usize::MAX, ..Query::default() };
+        if let Some(snapshots) = &self.snapshots {
+            snapshots.widen(&mut query, self.chart.wish().along);
+        }
+        query
     }
 
     /// Rewrites the URL of this page for the link to the other language, in which a typed `1,250`
@@ -245,6 +266,7 @@ impl TableView {
         // A parameter without a value may be an unknown aggregate.
         let bare = self.question.rest.iter().filter(|(name, value)| {
             value.is_empty()
+                && !self.chooses_period(name)
                 && !is_grouping_parameter(name)
                 && !name.ends_with("null")
                 && !name.ends_with("blank")
