@@ -11,7 +11,7 @@ use dela_catalogue::vocabulary::names;
 use dela_protocol::api::DatasetSummary;
 use dela_protocol::id::{AgencyId, EntityId};
 
-pub(crate) use self::edition::EditionName;
+pub(crate) use self::edition::{EditionName, file_behind};
 use crate::client::{Client, SearchQuery};
 use crate::error::Error;
 use crate::output::{clean, title};

@@ -131,7 +131,9 @@ pub use specifications::{
 };
 pub use sql::{SqlQuery, SqlSource, SqlTable};
 pub use status::{FederationStatus, NodeState, RecoveryStatus, Status, Trouble, TroubleKind};
-pub use tables::{DataUrls, DatasetTables, MultiFileTableView, TableCalendar, TableChange, TablePeriod};
+pub use tables::{
+    DataUrls, DatasetTables, MultiFileTableView, TableCalendar, TableChange, TablePeriod,
+};
 pub use token::{
     CurrentToken, Deed, MadeToken, NamedToken, NewToken, Resumed, Role, SessionList, TokenFile,
     TokenList, TokenScope, Trace, UserAccess, WebSession,

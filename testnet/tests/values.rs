@@ -163,3 +163,32 @@ fn a_value_also_leads_to_the_combined_table_under_the_name_of_its_term() {
     assert!(page.find(&link).unwrap() < page.find("id=\"specifications\"").unwrap());
     assert!(get(&cluster, 1, "/search?q=badvattenprover").contains("id=\"specifications\""));
 }
+
+#[test]
+fn a_value_is_counted_and_linked_in_its_whole_table() {
+    let (mut cluster, id) = start();
+    // The next files spell the column otherwise, and the last lacks the value.
+    for (name, csv) in [
+        ("b.csv", "PLATS;Halt\nEkebybadet;4\nSjövik;5\n"),
+        ("c.csv", "PLATS;Halt\nEkebybadet;6\nEkebybadet;7\nEkebybadet;8\n"),
+        ("d.csv", "PLATS;Halt\nSjövik;9\nSjövik;10\n"),
+    ] {
+        let path = cluster.members[0].data.with_file_name(name);
+        fs::write(&path, csv).unwrap();
+        let path = path.to_str().unwrap();
+        dela(&cluster, 0, &["put", path, "--dataset", &id, "--part-of", "prov.csv"]);
+    }
+
+    let client = cluster.members[1].client.clone();
+    let query = SearchQuery { words: "Ekebybadet".to_owned(), ..SearchQuery::default() };
+    let values = || {
+        let page = client.search(&query).map(|page| page.json).unwrap_or_default();
+        serde_json::from_str::<Value>(&page).unwrap_or_default()["values"].clone()
+    };
+    let is_counted = |it: &Value| it[0]["rows"] == 6 && it[0]["may_have_more_rows"].is_null();
+    cluster.wait_for(1, "all files to be counted", |_| is_counted(&values())).unwrap();
+    let found = values();
+    assert_eq!(found.as_array().unwrap().len(), 1);
+    assert_eq!(found[0]["column"], "Plats");
+    assert_eq!(rows_at(&cluster, &found[0]["rows_url"]), 6);
+}

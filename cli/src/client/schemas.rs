@@ -64,6 +64,8 @@ pub(crate) struct TableNotices {
     pub(crate) difference: Option<Difference>,
     pub(crate) conformance: Vec<FileConformance>,
     pub(crate) redaction: FileRedaction,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) corrected_parts: Vec<String>,
 }
 
 /// A preview of a file that has not been shared.

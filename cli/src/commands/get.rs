@@ -47,7 +47,9 @@ impl GetArgs {
             return Err(Error::usage("--json does not apply to a file that is written to stdout"));
         }
         let client = global.client();
-        let view = client.dataset(&self.dataset.resolve(&client)?)?.value;
+        let answer = client.dataset(&self.dataset.resolve(&client)?)?;
+        self.name = self.name.map(|name| crate::lookup::file_behind(&answer.json, &name));
+        let view = answer.value;
         let wanted =
             self.edition.as_ref().map(|named| named.among(&view.files, self.name.as_deref()));
         let (name, edition) = self.choose(&view.files, wanted.transpose()?)?;

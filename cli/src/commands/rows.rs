@@ -67,7 +67,7 @@ pub(crate) struct RowsArgs {
     /// Skip this many rows
     #[arg(long, alias = "after", value_name = "N")]
     offset: Option<u64>,
-    /// Query this file or multi-file table; '*' reads the first file and all like it together
+    /// Query this file, multi-file table or address; '*' reads the first file and all like it together
     #[arg(long, value_name = "NAME")]
     file: Option<String>,
     /// Query the edition with this hash or prefix instead of the newest; `dela files` lists them
@@ -136,6 +136,8 @@ struct Caveats {
     version: Option<String>,
     /// The files and sheets of a multi-file table.
     parts: Vec<serde::de::IgnoredAny>,
+    /// The multi-file table that the file is a part of.
+    part_of: Option<serde_json::Value>,
     partial: bool,
     /// The sources of a combined table.
     #[serde(skip)]
@@ -424,6 +426,9 @@ impl RowsArgs {
                 parts => format!(" ({})", count(parts, "part", "parts")),
             };
             output.say(&format!("source: {}{parts}, edition {edition}", clean(file)));
+        }
+        if let Some(table) = caveats.part_of.as_ref().and_then(|it| it["name"].as_str()) {
+            output.say(&format!("the file is one part of the table {}", clean(table)));
         }
         if last < page.total {
             let edition = caveats.edition.map(|hash| format!(" --edition {hash}"));

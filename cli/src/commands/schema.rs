@@ -13,7 +13,7 @@ use crate::args::{Global, TokenArgs};
 use crate::client::{TableNotices, present};
 use crate::error::Error;
 use crate::lookup::DatasetName;
-use crate::output::{Output, clean};
+use crate::output::{Output, clean, count};
 use crate::source::read_schema_file;
 
 /// Print the schema of a dataset's table, or confirm or correct it
@@ -21,13 +21,16 @@ use crate::source::read_schema_file;
 /// The schema is a Frictionless Table Schema. It says how the file is read, the types and units of
 /// its columns, what may be summed, and which chart is shown. Save it, edit it and pass it to
 /// --set; the file is not uploaded again. Every node then reads the file by it, and it carries over
-/// to later editions.
+/// to later editions. The columns and the chart of a multi-file table are corrected in all its files.
 #[derive(Debug, Args)]
 pub(crate) struct SchemaArgs {
     /// The dataset: its id, id prefix, IRI, exact title or page URL
     #[arg(value_name = "DATASET")]
     dataset: DatasetName,
-    /// Use this file, if the dataset has several
+    /// The name or address of a table, if the dataset has several
+    #[arg(value_name = "TABLE", conflicts_with = "file")]
+    name: Option<String>,
+    /// Use only this file
     #[arg(long, value_name = "NAME")]
     file: Option<String>,
     /// Use this table of the file, such as a sheet of a workbook, counting from 0
@@ -46,7 +49,8 @@ pub(crate) struct SchemaArgs {
 impl SchemaArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let table = self.table.map(|table| table.to_string());
-        let mut query = present(&[("_file", self.file.as_deref()), ("_table", table.as_deref())]);
+        let name = self.name.as_deref().or(self.file.as_deref());
+        let mut query = present(&[("_file", name), ("_table", table.as_deref())]);
         let Some(path) = &self.set else {
             let client = global.client();
             let answer = client.schema(&self.dataset.resolve(&client)?, &query)?;
@@ -65,6 +69,11 @@ impl SchemaArgs {
             output.line(&format!("Public preview of {name}:"))?;
         } else {
             output.done(&format!("Confirmed the schema of {name}"))?;
+        }
+        let others = answer.extension::<TableNotices>().corrected_parts.len() as u64;
+        if others > 0 {
+            let others = count(others, "other file", "other files");
+            output.line(&format!("The correction also applies to {others} of its table."))?;
         }
         tables::outlines(&answer.value.edition, None, output)?;
         tables::schemas(&answer.extension::<TableNotices>().schemas, output)?;

@@ -27,6 +27,19 @@ impl FromStr for EditionName {
     }
 }
 
+/// Returns the name of the only file with this address in a dataset's JSON, or else the name as it is.
+pub(crate) fn file_behind(dataset: &str, name: &str) -> String {
+    let dataset: serde_json::Value = serde_json::from_str(dataset).unwrap_or_default();
+    let files = dataset["files"].as_array().map_or(&[][..], Vec::as_slice);
+    let addressed: Vec<_> = files.iter().filter(|file| file["address"] == name).collect();
+    match addressed.as_slice() {
+        [only] if files.iter().all(|file| file["name"] != name) => {
+            only["name"].as_str().unwrap_or(name).to_owned()
+        }
+        _ => name.to_owned(),
+    }
+}
+
 impl EditionName {
     /// Returns the whole hash. A prefix is looked up among the editions of one file, or of all.
     pub(crate) fn resolve(
@@ -35,10 +48,12 @@ impl EditionName {
         dataset: &str,
         file: Option<&str>,
     ) -> Result<FileId, Error> {
-        match self.0.parse() {
-            Ok(hash) => Ok(hash),
-            Err(_) => self.among(&client.dataset(dataset)?.value.files, file),
+        if let Ok(hash) = self.0.parse() {
+            return Ok(hash);
         }
+        let answer = client.dataset(dataset)?;
+        let file = file.map(|name| file_behind(&answer.json, name));
+        self.among(&answer.value.files, file.as_deref())
     }
 
     /// Like [`Self::resolve`], among files that have been fetched.

@@ -4,6 +4,7 @@ pub mod availability;
 pub mod cache;
 pub mod download;
 pub mod keyed_limit;
+pub(crate) mod table_columns;
 pub mod tables;
 pub mod uploads;
 

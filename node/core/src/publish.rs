@@ -88,6 +88,7 @@ pub use editions::file_warnings::table_warning;
 pub(crate) use editions::linked::{FileOwner, LinkedFile};
 pub use editions::prepare::{EditionOptions, EditionPlan, EditionSource, Submitter};
 pub use editions::reading::{FileOptions, ReadFile};
+pub use editions::table_schema::SchemaCorrection;
 pub use editions::{UploadReport, earlier_with_findings, in_language};
 pub use precondition::{Precondition, dataset_version};
 pub use redaction::changing::{ChangedFile, FileOutcome};

@@ -43,6 +43,7 @@ use crate::telemetry::Counts;
 mod agencies;
 pub mod calendar;
 mod campaigns;
+mod change_times;
 pub mod citation;
 mod dataset_cache;
 mod datasets;

@@ -38,7 +38,7 @@ pub use self::exports::Exports;
 pub use self::lookups::is_small;
 pub use self::open::{OpenTable, Origin};
 pub use self::provenance::Provenance;
-pub use self::selection::{Notices, Selection, Target, Wanted};
+pub use self::selection::{Notices, Selection, Target, Wanted, WholeTable};
 use crate::combined::{CombinedSettings, CombinedTable, Combiner};
 use crate::files::availability::ensure_served;
 use crate::files::cache::DatasetRef;
@@ -221,6 +221,14 @@ impl Tables {
         if !files.is_empty() {
             self.ensure_served(view)?;
         }
+        let name = match name {
+            Some(name) if files.iter().all(|file| file.name != name) => {
+                let addressed = self.index.file_groups(view)?.find_file(name);
+                Some(addressed.map_or(name, |file| &file.name))
+            }
+            name => name,
+        };
+
         let is_wanted = |file: &&DataFile| match (name, hash) {
             (Some(name), _) => file.name == name,
             (None, Some(hash)) => file.editions.iter().any(|one| one.file == *hash),

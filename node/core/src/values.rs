@@ -29,6 +29,7 @@ mod follow;
 mod hits;
 mod ledger;
 mod read;
+mod whole_table;
 
 pub use hits::{CombinedFilter, ValueHit, search};
 use ledger::Ledger;

@@ -308,6 +308,42 @@ impl ValueIndex {
         self.0.read().keys().filter(|(dataset, _)| is_counted(dataset)).count()
     }
 
+    /// Counts the rows of an edition that have a value, in the columns that `is_column` selects by their
+    /// table and their name. Returns `None` if no such column is in the index, or if the value may be
+    /// one that the index lacks. `table_rows` gives the number of rows of a table.
+    pub fn count_rows(
+        &self,
+        dataset: EntityId,
+        (name, edition): (&str, FileId),
+        is_column: impl Fn(usize, &str) -> bool,
+        table_rows: impl Fn(usize) -> u64,
+        value: &str,
+    ) -> Option<u32> {
+        let file = self.0.read().get(&(dataset, name.to_owned())).cloned();
+        let file = file.filter(|file| file.edition == edition)?;
+
+        let mut total = None;
+        for (column, (table, name)) in (0..).zip(&file.columns) {
+            if !is_column(*table, name) {
+                continue;
+            }
+            let first = file.entries.partition_point(|entry| entry.column < column);
+            let entries = file.entries.iter().enumerate().skip(first);
+            let entries = entries.take_while(|(_, entry)| entry.column == column);
+            let found = entries.clone().find(|(place, entry)| {
+                let text = file.before(*place).text_end as usize..entry.text_end as usize;
+                file.text.get(text) == Some(value)
+            });
+            let indexed_rows = || entries.map(|(_, entry)| u64::from(entry.rows)).sum::<u64>();
+            if found.is_none() && indexed_rows() < table_rows(*table) {
+                return None;
+            }
+            let rows = found.map_or(0, |(_, entry)| entry.rows);
+            total = Some(rows.saturating_add(total.unwrap_or_default()));
+        }
+        total
+    }
+
     pub(crate) fn is_empty(&self) -> bool {
         self.0.read().is_empty()
     }

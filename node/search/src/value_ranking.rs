@@ -32,7 +32,7 @@ const PART_LETTERS_MIN: usize = 3;
 /// How many sets of a question's words are looked up in titles. Further ones count as ordinary.
 const SETS_MAX: usize = 24;
 
-/// How many values a hit shows.
+/// How many values a hit shows, and in how many files each is listed.
 const SHOWN_MAX: usize = 3;
 
 /// The values that match a question, with their scores: by dataset, the best first.
@@ -117,7 +117,18 @@ impl RankedValues {
                 true
             }
         });
-        shown.filter_map(Overlap::to_match).take(SHOWN_MAX).collect()
+
+        // The files of one table have the same values, which must not displace the others.
+        let mut files_by_value: BTreeMap<String, usize> = BTreeMap::new();
+        let is_listed = |found: &ValueMatch| {
+            if files_by_value.len() >= SHOWN_MAX && !files_by_value.contains_key(&found.value) {
+                return false;
+            }
+            let files = files_by_value.entry(found.value.clone()).or_default();
+            *files += 1;
+            *files <= SHOWN_MAX
+        };
+        shown.filter_map(Overlap::to_match).filter(is_listed).collect()
     }
 }
 

@@ -56,6 +56,18 @@ pub struct TableSchema {
     pub warnings: Vec<Warning>,
 }
 
+impl TableSchema {
+    /// Returns whether its chart's title names a year or a month, and so may describe only one file.
+    #[doc(hidden)]
+    pub fn has_dated_title(&self) -> bool {
+        let title = self.chart_title.as_deref().unwrap_or_default();
+        let mut numbers = title.split(|letter: char| !letter.is_ascii_digit());
+        let mut words = title.split(|letter: char| !letter.is_alphabetic());
+        numbers.any(|digits| digits.len() == 4)
+            || words.any(|word| crate::text::date::month(word).is_some())
+    }
+}
+
 /// Where a table is in its file or sheet, and how it is written. `None` leaves it to inference.
 ///
 /// Rows are numbered as a spreadsheet program shows them: from 1, counting blank rows and comments.

@@ -10,8 +10,10 @@ use super::fixture::{Node, empty_node};
 use super::requests::{assert_has, call, ok};
 use super::{Answer, get, send, write};
 
+mod addresses;
 mod building;
 mod citing;
+mod columns;
 mod pages;
 mod period_warnings;
 mod periods;

@@ -25,11 +25,11 @@ use super::i18n::language::Language;
 
 mod ask;
 mod auth;
+mod calendar;
 mod campaigns;
 mod confirm;
 mod contract;
 mod dataset;
-mod calendar;
 mod dataset_form;
 mod dataset_page;
 mod datasets;

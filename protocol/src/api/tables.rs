@@ -86,6 +86,9 @@ pub struct DataUrls {
     /// The URL for queries, if it has a table.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rows_url: Option<String>,
+    /// The lasting address of the table that it is, or is a part of. A query takes it as `_file`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub address: Option<String>,
 }
 
 /// `PATCH /api/v1/datasets/{id}/tables`: a change. Whatever it does not name stays as it is.

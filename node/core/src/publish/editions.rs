@@ -14,17 +14,20 @@ use super::{PublishError, PublishGuard, Publisher, description_of};
 use crate::files::uploads::Uploads;
 use crate::query::{DatasetName, Index};
 
+mod column_settings;
 pub(super) mod commit;
 mod events;
 pub(super) mod file_warnings;
 mod going_back;
 mod holding;
+mod inheritance;
 mod keeping;
 pub(super) mod linked;
 pub(super) mod mappings;
 pub(super) mod prepare;
 pub(super) mod reading;
 pub(super) mod schemas;
+pub(super) mod table_schema;
 
 /// The full report of an upload.
 pub type UploadReport = Extended<EditionReport, UploadNotices>;

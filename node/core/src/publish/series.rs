@@ -47,7 +47,7 @@ impl Candidate {
     }
 
     /// Returns the files of the multi-file table that it is, or will be, a part of.
-    fn stated_table(&self, groups: &FileGroups<'_>) -> Vec<String> {
+    pub(crate) fn stated_table(&self, groups: &FileGroups<'_>) -> Vec<String> {
         let table = match &self.membership {
             Some(Membership::PartOf(other)) if groups.file(other).is_some() => {
                 return groups.joined_with(other);
@@ -88,8 +88,12 @@ pub(crate) fn series_of<'a>(
     }
 
     let follows = candidate.follows.as_ref().and_then(|name| groups.file(name));
-    let like = candidate.appearance.iter().flat_map(|new| like_files(new, files));
-    let like = like.filter(|file| follows.is_none_or(|follows| follows.name != file.name));
+    let mut like = Vec::new();
+    if let Some(new) = &candidate.appearance {
+        let comparable = index.with_headings(dataset, files.to_vec(), new)?;
+        like.extend(like_files(new, &comparable).iter().filter_map(|it| groups.file(&it.name)));
+    }
+    like.retain(|file| follows.is_none_or(|follows| follows.name != file.name));
     series.extend(follows.into_iter().chain(like).filter(is_other));
     Ok(series)
 }
@@ -164,9 +168,9 @@ impl<'a> SeriesFinder<'a> {
         if name == NewJob::EVERY_FILE {
             return Ok(Scope::Series(Series { is_folder: true, ..self.series(self.folder_files) }));
         }
-        Ok(match self.groups.table(&name).filter(MultiFileTable::is_stated) {
+        Ok(match self.groups.find_table(&name).filter(MultiFileTable::is_stated) {
             Some(table) => Scope::Series(self.series(&table.files)),
-            None => Scope::File(name),
+            None => Scope::File(self.groups.find_file(&name).map_or(name, |it| it.name.clone())),
         })
     }
 

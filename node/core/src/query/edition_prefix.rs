@@ -19,13 +19,14 @@ impl Index {
         let view = self.dataset(dataset)?;
         let groups = self.file_groups(&view)?;
         let tables: Vec<_> = match name {
-            Some(name) => groups.table(name).into_iter().collect(),
+            Some(name) => groups.find_table(name).into_iter().collect(),
             None => groups.tables().collect(),
         };
 
         let mut hashes: BTreeSet<FileId> = tables.iter().map(|table| table.edition).collect();
+        let named = name.and_then(|name| groups.find_file(name));
         for file in groups.files() {
-            let is_named = name.is_none_or(|name| name == file.name);
+            let is_named = name.is_none() || named.is_some_and(|named| named.name == file.name);
             if is_named || tables.iter().any(|table| table.has(&file.name)) {
                 hashes.extend(file.editions.iter().map(|edition| edition.file));
             }

@@ -5,6 +5,7 @@
 
 mod address;
 mod earlier;
+mod lookup;
 
 use std::cell::OnceCell;
 use std::collections::BTreeMap;

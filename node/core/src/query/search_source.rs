@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use dela_catalogue::quality::Marks;
-use dela_catalogue::shared_files::{changed_at, with_files};
+use dela_catalogue::shared_files::with_files;
 use dela_protocol::api::DatasetKind;
 use dela_protocol::dcat::Resource;
 use dela_protocol::edition::Editions;
@@ -15,6 +15,7 @@ use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::listing::{Attachment, ListingBody as _};
 use dela_protocol::note::Note;
 use dela_protocol::record::{Record, RecordKind};
+use dela_protocol::table_schema::FileSchemas;
 use dela_search::Document;
 use dela_search::facts::Derived;
 use dela_search::indexer::{Source, SourceError};
@@ -22,6 +23,7 @@ use dela_store::Reader;
 use dela_tables::specification::iri_key;
 
 use super::agencies::{description, profile_in};
+use super::change_times::dataset_changed_at;
 use super::datasets::{dataset_kind, modified, public_editions};
 use super::deadline::UpdateDeadline;
 
@@ -48,8 +50,8 @@ impl SearchSource {
         self.names.get(last, *agency, || Ok(profile_in(&self.reader, agency)?.name))
     }
 
-    /// Returns the record to index when an entity has changed. A change to a dataset's editions or
-    /// attachment returns the dataset's record.
+    /// Returns the record to index when an entity has changed. A change to a dataset's editions,
+    /// schemas or attachment returns the dataset's record.
     fn changed(&self, entity: &EntityId) -> Result<Option<Record>, IndexError> {
         let Some(record) = self.reader.newest(entity)? else { return Ok(None) };
         if let Some(attachment) = Attachment::of(&record) {
@@ -57,9 +59,11 @@ impl SearchSource {
         }
         let about = match record.kind() {
             RecordKind::Editions | RecordKind::Withdrawal => record.iri(),
+            kind if kind == FileSchemas::KIND => record.iri(),
             _ => Ok(None),
         };
-        match about.ok().flatten().as_deref().and_then(Editions::dataset_of) {
+        let dataset_of = |iri: &str| Editions::dataset_of(iri).or(FileSchemas::dataset_of(iri));
+        match about.ok().flatten().as_deref().and_then(dataset_of) {
             Some(dataset) => Ok(self.reader.newest(&dataset)?),
             None => Ok(Some(record)),
         }
@@ -83,7 +87,9 @@ impl SearchSource {
         let scored = (kind == DatasetKind::Dataset)
             .then(|| Marks::with_files(&description, &resource, files));
         let overdue_at = UpdateDeadline::of(&resource, files).map(|it| it.overdue_at);
-        let signed_at = changed_at(record.issued_at(), &resource, files);
+        let named = (&record.agency(), &record.entity());
+        let signed_at =
+            dataset_changed_at(&self.reader, named, record.issued_at(), &resource, files)?;
         if !files.is_empty() {
             resource = with_files(&resource, files).into_owned();
         }

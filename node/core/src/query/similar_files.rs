@@ -7,7 +7,7 @@ use core::cmp::Reverse;
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
 
-use dela_files::Files;
+use dela_files::{EditionSchema, Files};
 use dela_protocol::dcat::{Resource, Text};
 use dela_protocol::edition::{DataFile, Editions, TableOutline};
 use dela_protocol::id::EntityId;
@@ -15,6 +15,7 @@ use dela_protocol::record::RecordKind;
 use dela_tables::About;
 use dela_tables::specification::multi_file::ColumnNames;
 
+use super::listings::columns::header;
 use super::{Index, IndexError};
 
 /// The names of the months in file names. The abbreviations are last, since they begin the others.
@@ -24,6 +25,9 @@ pub(crate) const MONTHS: &str = "january januari february februari march mars ap
 
 /// The most datasets that are offered. People do not compare more.
 const OFFERED_MAX: usize = 5;
+
+/// How many of a dataset's last files are compared by their original headings. Each needs its schema.
+const HEADINGS_COMPARED_MAX: usize = 16;
 
 /// A published file that resembles an upload.
 #[derive(Debug, Clone)]
@@ -224,6 +228,53 @@ impl Likeness {
 }
 
 impl Index {
+    /// Returns files of one of the agency's datasets for comparison with an upload. A file whose columns
+    /// were renamed gets its original headings, if the upload has more of those. Reads the disk.
+    #[doc(hidden)]
+    pub fn with_headings(
+        &self,
+        dataset: EntityId,
+        mut files: Vec<DataFile>,
+        upload: &Appearance,
+    ) -> Result<Vec<DataFile>, IndexError> {
+        for DataFile { name, editions } in files.iter_mut().rev().take(HEADINGS_COMPARED_MAX) {
+            let Some(edition) = editions.first_mut() else { continue };
+            let Some(outline) = edition.tables.first_mut() else { continue };
+            let shared = column_names(outline).percent_shared(&upload.columns);
+            if shared == 100 {
+                continue;
+            }
+
+            let signed = self.file_schemas((&self.own(), &dataset), name)?;
+            let schema = signed.and_then(|signed| EditionSchema::decode(signed.of(&edition.file)?));
+            let Some(main) = schema.as_ref().and_then(|schema| schema.tables.first()) else {
+                continue;
+            };
+            let mut original = outline.clone();
+            for (column, stated) in original.columns.iter_mut().zip(&main.columns) {
+                header(stated).clone_into(&mut column.name);
+            }
+            if column_names(&original).percent_shared(&upload.columns) > shared {
+                *outline = original;
+            }
+        }
+        Ok(files)
+    }
+
+    /// Like [`Self::with_headings`], for an upload that may have no table.
+    #[doc(hidden)]
+    pub fn comparable_files(
+        &self,
+        dataset: EntityId,
+        upload: &DataFile,
+    ) -> Result<Vec<DataFile>, IndexError> {
+        let files = self.public_files(&self.own(), &dataset)?;
+        match Appearance::of(upload) {
+            Some(upload) => self.with_headings(dataset, files, &upload),
+            None => Ok(files),
+        }
+    }
+
     /// Returns the closest file of each of the agency's datasets that has one like `upload`, the
     /// closest first. Reads the disk.
     #[doc(hidden)]
@@ -242,7 +293,7 @@ impl Index {
             if marks.is_listed(&dataset) {
                 continue;
             }
-            let ranked = self.public_files(&own, &dataset)?.into_iter().filter_map(|file| {
+            let ranked = self.comparable_files(dataset, upload)?.into_iter().filter_map(|file| {
                 Some(((Likeness::between(upload, &file)?, file.newest()?.issued_at), file))
             });
             // Within a series, the dates in a correction tell more than its name.

@@ -106,12 +106,12 @@ fn carried(
     Ok(tables)
 }
 
-/// A title with a year describes only the edition that it was written for.
+/// A title with a period describes only the edition that it was written for.
 fn without_dated_title(schema: &TableSchema) -> TableSchema {
     let mut schema = schema.clone();
-    schema.chart_title.take_if(|title| {
-        title.split(|mark: char| !mark.is_ascii_digit()).any(|digits| digits.len() == 4)
-    });
+    if schema.has_dated_title() {
+        schema.chart_title = None;
+    }
     schema
 }
 

@@ -248,7 +248,8 @@ impl OpenTable {
             Origin::Sql(_) => return None,
         };
         // Another file changes the warnings, although the rows stay the same.
-        let inputs = json!([sources, self.notices.to_vec(), self.citation_parameters(None)]);
+        let cited = self.citation_parameters(None);
+        let inputs = json!([sources, self.notices.to_vec(), self.notices.part_of, cited]);
         Some(blake3::hash(inputs.to_string().as_bytes()))
     }
 

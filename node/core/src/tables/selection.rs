@@ -17,7 +17,7 @@ use crate::query::similar_files::like_sheets;
 /// The parameters by which a request selects a table.
 #[derive(Debug, Clone, Default)]
 pub struct Wanted {
-    /// The name of a file or of a multi-file table.
+    /// The name of a file or of a multi-file table, or the address of a table.
     pub name: Option<String>,
     /// The hash of its edition.
     pub edition: Option<FileId>,
@@ -44,7 +44,7 @@ pub struct Selection {
     pub dataset: EntityId,
     /// Its rows.
     pub target: Target,
-    /// Its name in links. A multi-file table keeps its own name while it has only one file.
+    /// Its name in links: the table's lasting address, or the name of a file that was chosen among several.
     pub name: String,
     /// The warnings about the tables that were not chosen.
     pub notices: Notices,
@@ -64,6 +64,20 @@ pub struct Notices {
     pub files: Option<Warning>,
     /// About the file's other sheets.
     pub sheets: Option<Warning>,
+    /// The table that the rows are only a part of.
+    pub part_of: Option<WholeTable>,
+}
+
+/// The multi-file table that a selected file is a part of.
+#[derive(Debug, Clone, serde::Serialize)]
+#[non_exhaustive]
+pub struct WholeTable {
+    /// Its name.
+    pub name: String,
+    /// Its lasting address.
+    pub address: String,
+    /// The number of its files.
+    pub files: usize,
 }
 
 impl Notices {
@@ -75,14 +89,23 @@ impl Notices {
         let mut notices = Self::default();
         if wanted.name.is_none() && wanted.edition.is_none() {
             notices.files = about_file(groups, &shared.name);
+        } else if wanted.edition.is_none() && wanted.name == Some(groups.address_of(&shared.name)) {
+            // An address promises the whole table, which undecided files may belong to.
+            let about = about_file(groups, &shared.name);
+            notices.files = about.filter(|warning| warning.is(WarningCode::OneOfSeveral));
         }
+        notices.part_of = groups.larger_table(&shared.name).map(|table| WholeTable {
+            files: table.files.len(),
+            name: table.name,
+            address: table.address,
+        });
         if wanted.index.is_none() {
             notices.sheets = about_sheets(groups, shared);
         }
         notices
     }
 
-    /// Returns both.
+    /// Returns the warnings.
     pub fn to_vec(&self) -> Vec<Warning> {
         self.files.iter().chain(&self.sheets).cloned().collect()
     }
@@ -100,8 +123,8 @@ impl Tables {
             return self.select_among_files(view, &groups, wanted);
         };
         self.ensure_served(view)?;
-        let notices = Notices { files: about_table(&groups, &table, wanted), sheets: None };
-        let name = table.name.clone();
+        let notices = Notices { files: about_table(&groups, &table, wanted), ..Notices::default() };
+        let name = table.address.clone();
 
         // A link that was fixed while the table had one file has the edition of that file.
         let pinned = table.files.iter().find(|file| has_edition(&groups, file, wanted.edition));
@@ -112,7 +135,7 @@ impl Tables {
                 index,
             )
         } else if index > 0 {
-            return Err(TableError::NoSheets(name));
+            return Err(TableError::NoSheets(table.name));
         } else if let Some(edition) = wanted.edition.filter(|edition| *edition != table.edition) {
             let earlier = groups.state_with_edition(&table, edition);
             Target::MultiFile(Box::new(earlier.ok_or(TableError::NoEdition)?))
@@ -170,7 +193,7 @@ impl Tables {
         let shared = self.edition_in(view, wanted.name.as_deref(), wanted.edition.as_ref())?;
         let notices = Notices::of_file(groups, &shared, wanted);
 
-        let name = shared.name.clone();
+        let name = link_name(groups, &shared.name, wanted);
         let cited_file = Some(self.cite_file(groups, &shared)?);
         let target = Target::File(Box::new(shared), wanted.index.unwrap_or_default());
         Ok(Selection {
@@ -185,6 +208,16 @@ impl Tables {
     }
 }
 
+/// Returns the name by which links stay on the rows of a selected file.
+fn link_name(groups: &FileGroups<'_>, file: &str, wanted: &Wanted) -> String {
+    // A multi-file table has no sheets, and the reader of one undecided file has chosen it.
+    let is_sheet = wanted.index.is_some_and(|index| index > 0);
+    let is_chosen = wanted.name.as_deref() == Some(file)
+        && !groups.grouping().is_decided(file)
+        && !groups.like(&[file]).is_empty();
+    if is_sheet || is_chosen { file.to_owned() } else { groups.link_name(file) }
+}
+
 fn has_edition(groups: &FileGroups<'_>, name: &str, hash: Option<FileId>) -> bool {
     let Some((hash, file)) = hash.zip(groups.file(name)) else { return false };
     file.editions.iter().any(|edition| edition.file == hash)
@@ -193,8 +226,7 @@ fn has_edition(groups: &FileGroups<'_>, name: &str, hash: Option<FileId>) -> boo
 /// Returns the multi-file table that a request means, unless it means a file.
 fn multi_file_table(groups: &FileGroups<'_>, wanted: &Wanted) -> Option<MultiFileTable> {
     match (&wanted.name, wanted.edition) {
-        (Some(name), _) if groups.file(name).is_some() => None,
-        (Some(name), _) => groups.table(name),
+        (Some(name), _) => groups.find_table(name),
         (None, Some(edition)) => groups.tables().find(|table| table.edition == edition),
         (None, None) if wanted.index.is_some_and(|index| index > 0) => None,
         (None, None) => groups.tables().next(),

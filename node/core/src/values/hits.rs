@@ -11,21 +11,30 @@ use dela_search::{ValueMatch, WordNotices};
 use dela_tables::Kind;
 use dela_tables::specification::Definition;
 
+use super::whole_table::{TableValue, in_table};
 use crate::files::availability::servable_editions;
 use crate::files::cache::DatasetRef;
 use crate::files::tables::edition_schema;
-use crate::query::specifications::Specification;
+use crate::query::specifications::{DatasetKey, Specification};
 use crate::query::{Index, IndexError, SearchRequest};
 
 /// The most combined tables that a value links to. Any member can claim a specification's IRI.
 const COMBINED_MAX: usize = 2;
 
+/// How many values a hit shows.
+const VALUES_MAX: usize = 3;
+
 /// A value by which a dataset was found.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct ValueHit {
-    /// The value, and where it is.
+    /// The value, and where it is. For a part of a multi-file table, the file, the column and the rows
+    /// are those of the whole table.
     pub found: ValueMatch,
+    /// The name by which a link selects that table, or that sheet's file.
+    pub link_name: String,
+    /// Whether the table may have more such rows, in files whose values are not all indexed.
+    pub may_have_more_rows: bool,
     /// The same value in the combined tables that the dataset is part of.
     pub combined: Vec<CombinedFilter>,
 }
@@ -58,14 +67,28 @@ pub fn search(
         let named = DatasetRef { agency: hit.agency, dataset: hit.id };
         let files = servable_editions(index, named).unwrap_or_default();
         let specifications = index.specifications_of(&hit.agency, &hit.id)?;
-        for found in matches {
-            let file = files.iter().find(|file| file.name == found.file);
+        let groups =
+            index.groups_among(DatasetKey { agency: hit.agency, dataset: hit.id }, &files)?;
+
+        let mut own: Vec<ValueHit> = Vec::new();
+        for in_file in matches {
+            let file = groups.file(&in_file.file);
             let mut accepted = file.into_iter().flat_map(|file| &file.editions).take(editions);
-            if accepted.any(|edition| edition.file == found.edition) {
-                let combined = combined_filters(index, named, found, &specifications)?;
-                hits.push(ValueHit { found: found.clone(), combined });
+            if own.len() == VALUES_MAX || !accepted.any(|edition| edition.file == in_file.edition) {
+                continue;
+            }
+            let TableValue { found, link_name, may_have_more_rows } =
+                in_table(index, named, &groups, in_file)?;
+            let is_listed = own.iter().any(|ValueHit { found: other, .. }| {
+                (&other.file, other.table, &other.column, &other.value)
+                    == (&found.file, found.table, &found.column, &found.value)
+            });
+            if !is_listed {
+                let combined = combined_filters(index, named, in_file, &specifications)?;
+                own.push(ValueHit { found, link_name, may_have_more_rows, combined });
             }
         }
+        hits.append(&mut own);
     }
     Ok((page, hits, words))
 }

@@ -203,7 +203,7 @@ impl TaggedDataset {
             *files = view
                 .files
                 .iter()
-                .map(|file| json!(Extended { base: file, more: urls.of_file(file) }))
+                .map(|file| json!(Extended { base: file, more: urls.of_file(&groups, file) }))
                 .collect();
         }
         Ok(body)

@@ -124,7 +124,7 @@ pub(crate) async fn list(
         let files = view.files.iter().map(|file| {
             let part_of = groups.grouping().table_of(&file.name).map(|table| table.name.clone());
             let base = listed(&finder, &here, &view, file, part_of, language)?;
-            Ok(Extended { base, more: urls.of_file(file) })
+            Ok(Extended { base, more: urls.of_file(&groups, file) })
         });
         let files = files.collect::<Result<Vec<_>, ApiError>>()?;
         drop(groups);

@@ -8,7 +8,7 @@ use axum::body::Body;
 use axum::extract::Request;
 use axum::http::header::{CONTENT_DISPOSITION, CONTENT_LENGTH, CONTENT_SECURITY_POLICY, ETAG};
 use axum::http::{HeaderMap, StatusCode};
-use axum::response::{IntoResponse as _, Response};
+use axum::response::{IntoResponse as _, Redirect, Response};
 use dela_core::files::uploads::UploadId;
 use dela_core::publish::{EditionOptions, Submitter};
 use dela_core::query::DatasetName;
@@ -31,6 +31,7 @@ use crate::request::{Parameters, Segment, Segments, blocking, media_type, run_to
 use crate::response::attachment::attachment_disposition;
 use crate::response::conditional::check_file_conditions;
 use crate::response::{Accounted, set_header};
+use crate::tables::urls::{Extent, FOLLOWED_TABLE, download};
 
 mod content;
 
@@ -168,6 +169,22 @@ pub(crate) fn named(parameters: &mut Parameters) -> ApiResult<String> {
     })
 }
 
+/// Returns the path of all rows of the table with this address, if it has several files.
+async fn whole_table_path(
+    app: App,
+    dataset: DatasetName,
+    address: String,
+) -> ApiResult<Option<String>> {
+    blocking(move || -> ApiResult<_> {
+        let view = app.index.dataset(&dataset)?;
+        let table = app.index.file_groups(&view)?.find_table(&address);
+        let has_several = table.is_some_and(|table| table.files.len() > 1);
+        let rows = format!("/api/v1/datasets/{}/rows", view.summary.id);
+        Ok(has_several.then(|| download(&rows, "csv", &[("_file", &address)], Extent::Whole)))
+    })
+    .await
+}
+
 /// Download a dataset's file
 ///
 /// Returns the newest edition, or the immutable edition whose hash is given in `edition`. `Range`
@@ -183,12 +200,16 @@ pub(crate) fn named(parameters: &mut Parameters) -> ApiResult<String> {
         ("name" = String, Path, description = "The name of the file"),
         ("edition" = Option<String>, Query,
             description = "The BLAKE3 hash of the edition to download"),
+        ("table" = Option<String>, Query,
+            description = "The address of a table to follow instead of the name. The response is \
+            its only file, or a redirect to all its rows as CSV once it has several."),
     ),
     responses(
         (status = 200, description = "The file, with the media type of its edition",
             content((Vec<u8> = "application/octet-stream"), (Vec<u8> = "*/*"))),
         (status = 206, description = "The requested range", content((Vec<u8> = "*/*"))),
         (status = 304, description = "The edition matches `If-None-Match`"),
+        (status = 307, description = "The followed table has several files"),
     )
 )]
 pub(crate) async fn file(
@@ -201,7 +222,15 @@ pub(crate) async fn file(
     let wanted: Option<FileId> = parameters.parsed("edition", "the hash of an edition")?;
     // Links from the web UI carry the page's language, which is ignored here.
     parameters.one("lang")?;
+    let followed = parameters.one(FOLLOWED_TABLE)?.filter(|_| wanted.is_none());
     parameters.finish()?;
+    if let Some(address) = followed.clone()
+        && let Some(rows) = whole_table_path(app.clone(), id.parse()?, address).await?
+    {
+        return Ok(Redirect::temporary(&rows).into_response());
+    }
+
+    let name = followed.unwrap_or(name);
     let (finder, dataset) = (app.clone(), id.parse()?);
     let find = move || finder.tables.edition(&dataset, Some(&name), wanted.as_ref());
     let shared = blocking(find).await?;

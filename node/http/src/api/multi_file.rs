@@ -103,10 +103,11 @@ pub(super) fn views(groups: &FileGroups<'_>, urls: Urls<'_>) -> Vec<MultiFileTab
     let views = groups.listed_tables().map(|stated| {
         let mut view = MultiFileTableView::default();
         view.name.clone_from(&stated.name);
-        view.files = groups.table(&stated.name).map(|table| table.files).unwrap_or_default();
+        let table = groups.table(&stated.name);
+        view.urls = urls.of_table(table.as_ref().map_or(&stated.name, |table| &table.address));
+        view.files = table.map(|table| table.files).unwrap_or_default();
         view.patterns.clone_from(&stated.patterns);
         view.renamed = stated.renamed.iter().cloned().collect();
-        view.urls = urls.of_table(&stated.name);
         view
     });
     views.collect()

@@ -6,13 +6,15 @@ use axum::http::HeaderMap;
 use dela_catalogue::language::Language;
 use dela_core::files::uploads::{UploadError, UploadId};
 use dela_core::publish::{
-    EditionOptions, EditionPlan, EditionSource, PublishError, Submitter, UploadReport, in_language,
+    EditionOptions, EditionPlan, EditionSource, PublishError, SchemaCorrection, Submitter,
+    UploadReport, in_language,
 };
 use dela_core::query::DatasetName;
-use dela_core::tables::Tables;
+use dela_core::tables::{Tables, Target};
 use dela_files::Received;
 use dela_protocol::api::{EditionReport, Extended, FileConformance, Finding, Severity};
 use dela_protocol::edition::Edition;
+use dela_protocol::id::EntityId;
 use dela_tables::diff::Difference;
 use dela_tables::exchange::{self, Imported};
 use dela_tables::limits::SCHEMA_BYTES_MAX;
@@ -58,6 +60,9 @@ pub(crate) struct TableNotices {
     /// The redaction rules that were applied to the file.
     #[serde(skip_serializing_if = "Option::is_none")]
     redaction: Option<FileRedaction>,
+    /// The other files of its multi-file table, whose schemas were corrected with it.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    corrected_parts: Vec<String>,
 }
 
 /// The report of an upload or of a corrected schema.
@@ -77,7 +82,14 @@ pub(crate) async fn describe(plan: EditionPlan) -> ApiResult<(EditionPlan, Table
         {
             redaction.visible_values = file.visible_values().map_err(PublishError::Disk)?;
         }
-        let notices = TableNotices { schemas, difference, conformance: Vec::new(), redaction };
+        let corrected_parts = plan.other_parts();
+        let notices = TableNotices {
+            schemas,
+            difference,
+            conformance: Vec::new(),
+            redaction,
+            corrected_parts,
+        };
         Ok::<_, ApiError>((plan, notices))
     })
     .await
@@ -186,6 +198,9 @@ pub(crate) async fn get(
 /// Signs a schema for the newest edition of a file, without a new upload. Every node then reads
 /// the file by it, and it carries over to later editions. A schema that does not fit the file is
 /// rejected. The tables that it describes come first in the file, unless `_table` is given.
+///
+/// The columns and the chart of a multi-file table are corrected in all its files at once, unless
+/// `_file` names one of them.
 #[utoipa::path(
     put,
     path = "/api/v1/datasets/{id}/schema",
@@ -195,7 +210,7 @@ pub(crate) async fn get(
     params(
         DatasetPath,
         ("_file" = Option<String>, Query,
-            description = "The name of the file, if there are several"),
+            description = "The name or address of a table, or the name of one file"),
         ("_table" = Option<u64>, Query,
             description = "The index of the table that the schema is for, starting at 0"),
         DryRunParameter,
@@ -218,21 +233,55 @@ pub(crate) async fn set(
     let bytes = body(&headers, stream, SCHEMA_BYTES_MAX).await?;
     let supplied = blocking(move || Supplied::read(&bytes, language)).await?;
     let dataset = app.publisher.own_dataset(id.parse::<DatasetName>()?).await?;
-    let shared = app.edition(dela_core::query::DatasetName::Id(dataset), &question).await?;
     let work = async move {
-        let publisher = &app.publisher;
-        let current = publisher.read_shared(dataset, &shared.name, None).await?;
-        let current = blocking_large(move || Ok::<_, ApiError>(current.schemas_in_use())).await?;
         let tables = supplied.tables.unwrap_or_default();
-        let mut options = EditionOptions::new(Some(dataset), &shared.name, PROGRAM, language);
-        (options.must_fit, options.dry_run) = (Some(tables.len()), dry_run);
-        options.file.schemas = Some(merge(current, tables, place)?);
-        let mut plan = publisher.prepare(EditionSource::Current, options).await?;
+        let mut plan =
+            Box::pin(correction(&app, dataset, (&question, place), tables, language)).await?;
+        plan.set_dry_run(dry_run);
         plan.joining.warnings.extend(supplied.ignored);
         let (plan, more) = describe(plan).await?;
-        Ok::<_, ApiError>(Extended { base: publisher.commit(plan).await?, more })
+        Ok::<_, ApiError>(Extended { base: app.publisher.commit(plan).await?, more })
     };
     run_to_completion(Box::pin(work)).await.map(Json)
+}
+
+/// Plans new schemas for the table or the file that a request names.
+async fn correction(
+    app: &App,
+    dataset: EntityId,
+    (question, place): (&TableRequest, Option<usize>),
+    tables: Vec<TableSchema>,
+    language: Language,
+) -> ApiResult<EditionPlan> {
+    let publisher = &app.publisher;
+    // Without a name, the schema of one file is for the first file, as in earlier releases.
+    if question.file.is_some() || tables.iter().any(SchemaCorrection::describes_table) {
+        let question = TableRequest { table: place, ..question.clone() };
+        let selection = app.select(DatasetName::Id(dataset), &question, Tables::select).await?;
+        if let Target::MultiFile(table) = selection.target {
+            let Ok([schema]) = <[TableSchema; 1]>::try_from(tables) else {
+                let hint = "send one schema, or name one of the table's files with _file";
+                return Err(ApiError::bad_request("a multi-file table has one schema", hint));
+            };
+            let correction = SchemaCorrection::of_table(schema);
+            return Ok(publisher
+                .correct_table(dataset, &table.name, &correction, language)
+                .await?);
+        }
+    }
+
+    let shared = app.edition(DatasetName::Id(dataset), question).await?;
+    let current = publisher.read_shared(dataset, &shared.name, None).await?;
+    let current = blocking_large(move || Ok::<_, ApiError>(current.schemas_in_use())).await?;
+    let mut options = EditionOptions::new(Some(dataset), &shared.name, PROGRAM, language);
+    options.must_fit = Some(tables.len());
+    options.file.schemas = Some(merge(current, tables, place)?);
+    let plan = publisher.prepare(EditionSource::Current, options).await?;
+    if question.file.is_some() || place.is_some_and(|place| place > 0) {
+        return Ok(plan);
+    }
+    plan.verdict()?;
+    Ok(publisher.correct_other_parts(plan).await?)
 }
 
 /// Inserts supplied schemas among a file's current ones: at `place`, or else first.

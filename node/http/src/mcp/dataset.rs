@@ -79,7 +79,8 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
         let (tables, selected) = (server.app.tables.clone(), selection.clone());
         let cited = blocking(move || tables.cite(&selected)).await?;
         let cited = cited.map(|cited| location.with_index(cited.parameters().into()));
-        data["source"] = source::of_table(&server.here, &view, &selection.target, cited.as_deref());
+        let facts = source::of_table(&server.here, &view, &selection.target, cited.as_deref());
+        data["source"] = merge(facts, source::of_address(&server.here, &selection));
         data["table"] = table.facts.clone();
         described = Some(table);
         match selection.target {
@@ -93,7 +94,9 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
     }
     let others = view.files.iter().filter(|file| !parts.contains(&file.name));
     let tables = others.filter_map(DataFile::newest).flat_map(|it| &it.tables);
+    let is_part = data["source"]["part_of"].is_object();
     let reply = Reply::new(view.files.len(), data)
+        .note_if(is_part, source::NOTE_PART)
         .note_if(view.summary.licences.is_empty(), source::NOTE_NO_LICENCE)
         .note_if(view.summary.licences.len() > 1, source::NOTE_LICENCES)
         .note_if(

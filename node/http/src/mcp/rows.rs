@@ -371,6 +371,8 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
     let view = location.view(&server.app).await?;
     let selection = location.find(&server.app, &view).await?;
     let target = selection.target.clone();
+    let address = source::of_address(&server.here, &selection);
+    let is_part = selection.notices.part_of.is_some();
     let file = server.app.open(selection).await?;
     // These keep a new upload or schema from changing the table between two pages.
     let (name, edition) = file.pinned_edition().unzip();
@@ -388,9 +390,10 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
     let (request, conditions) = query.request(&file, parameters, version)?;
     let page = blocking_query(move || read(&file, &request, &conditions)).await?;
     server.usage.put(Use::Of(id, UsageKind::Table));
-    let source = merge(source, urls);
+    let source = merge(merge(source, address), urls);
     Ok(page
         .into_reply(&query, &source, pins)
+        .note_if(is_part, source::NOTE_PART)
         .note_if(view.summary.licences.is_empty(), source::NOTE_NO_LICENCE)
         .note_if(view.summary.licences.len() > 1, source::NOTE_LICENCES))
 }

@@ -1,5 +1,7 @@
 //! The tool that searches for datasets, through the API's own handler.
 
+use dela_core::query::file_groups::{Addressed, FileGroups};
+use dela_core::query::specifications::DatasetKey;
 use dela_protocol::api::{DatasetSummary, Extended};
 use dela_protocol::edition::DataFile;
 use rmcp::model::Tool;
@@ -109,7 +111,9 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
     let (index, here, summaries) = (server.app.index.clone(), server.here.clone(), page.datasets);
     let hits = blocking(move || {
         let hits = summaries.iter().map(|summary| -> ApiResult<Value> {
-            Ok(hit(&here, summary, &index.public_files(&summary.agency, &summary.id)?))
+            let files = index.public_files(&summary.agency, &summary.id)?;
+            let named = DatasetKey { agency: summary.agency, dataset: summary.id };
+            Ok(hit(&here, summary, &index.groups_among(named, &files)?))
         });
         hits.collect::<Result<Vec<Value>, ApiError>>()
     })
@@ -149,22 +153,49 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
         .with_next(page.next.map(|after| json!({ "after": after }))))
 }
 
-/// Describes a dataset and the table that `query_rows` reads by default.
-fn hit(here: &PublicAddress, summary: &DatasetSummary, files: &[DataFile]) -> Value {
-    let file = files.iter().find(|file| file.has_table());
-    let main_table = file.and_then(|file| {
-        let edition = file.newest()?;
-        let table = edition.tables.first()?;
-        let columns = table.columns.iter().map(|column| column.name.as_str());
-        let facts = json!({ "rows": table.rows, "columns": excerpt(columns, NAMES_BYTES_MAX) });
-        Some(source::merge(source::of_edition(&file.name, edition), facts))
+/// Describes the table that `query_rows` reads by default.
+fn main_table(groups: &FileGroups<'_>) -> Option<Value> {
+    let (first, rows, source) = match groups.main_table()? {
+        Addressed::File(file) => {
+            let edition = file.newest()?;
+            let source = source::of_edition(&file.name, edition);
+            (file, edition.tables.first()?.rows, source)
+        }
+        Addressed::Table(table) => {
+            let mut parts = table.files.iter().filter_map(|name| groups.file(name));
+            let first = parts.find(|file| file.has_table())?;
+            let source = match table.lone_file() {
+                Some(_) => source::of_edition(&first.name, first.newest()?),
+                None => json!({
+                    "file": table.name,
+                    "file_count": table.files.len(),
+                    "edition": table.edition,
+                    "edition_date": table.issued_at,
+                }),
+            };
+            (first, groups.signed_rows(&table), source)
+        }
+    };
+    let columns = first.newest()?.tables.first()?.columns.iter().map(|it| it.name.as_str());
+    let facts = json!({
+        "address": groups.address_of(&first.name),
+        "rows": rows,
+        "columns": excerpt(columns, NAMES_BYTES_MAX),
     });
-    let tables: usize = files.iter().filter_map(DataFile::newest).map(|it| it.tables.len()).sum();
+    Some(source::merge(source, facts))
+}
+
+/// Describes a dataset and its main table.
+fn hit(here: &PublicAddress, summary: &DatasetSummary, groups: &FileGroups<'_>) -> Value {
+    let main_table = main_table(groups);
+    let others = groups.files().iter().filter(|it| groups.grouping().table_of(&it.name).is_none());
+    let sheets: usize = others.filter_map(DataFile::newest).map(|it| it.tables.len()).sum();
+    let tables = groups.tables().count() + sheets;
     let facts = json!({
         "kind": summary.kind,
         "description": source::text(&summary.description),
         "formats": excerpt(summary.formats.iter().map(String::as_str), NAMES_BYTES_MAX),
-        "has_table": tables > 0,
+        "has_table": groups.files().iter().any(DataFile::has_table),
         "table_count": (tables > 1).then_some(tables),
         "main_table": main_table,
     });

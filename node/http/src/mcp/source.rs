@@ -2,7 +2,7 @@
 
 use dela_catalogue::language::Language;
 use dela_catalogue::vocabulary;
-use dela_core::tables::Target;
+use dela_core::tables::{Selection, Target};
 use dela_protocol::api::{DatasetSummary, DatasetView};
 use dela_protocol::dcat::Text;
 use dela_protocol::edition::Edition;
@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 
 use crate::public_url::PublicAddress;
 use crate::tables::citation_text;
+use crate::tables::urls::Urls;
 use crate::url;
 
 /// The value of `licence` if the publisher has stated none.
@@ -22,6 +23,18 @@ pub(super) const NOTE_NO_LICENCE: &str =
 /// The note for a result about a dataset with several licences.
 pub(super) const NOTE_LICENCES: &str = "The dataset and its distributions have different \
     licences. get_dataset lists the licence of each distribution.";
+
+/// The note for a result from one file of a multi-file table.
+pub(super) const NOTE_PART: &str = "These rows are only one file of the table in source.part_of. \
+    For all its rows, use its address as file.";
+
+/// Returns the lasting address of a selected table, and the page that always shows its latest data.
+pub(super) fn of_address(here: &PublicAddress, selection: &Selection) -> Value {
+    let whole = selection.notices.part_of.as_ref();
+    let address = whole.map_or(&selection.name, |whole| &whole.address);
+    let urls = Urls { here, dataset: selection.dataset }.of_table(address);
+    json!({ "address": address, "latest_page_url": urls.page_url, "part_of": whole })
+}
 
 /// Returns a text in Swedish, the language of the data and its column names, or else in English.
 pub(super) fn text(texts: &[Text]) -> Option<&str> {

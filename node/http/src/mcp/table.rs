@@ -56,7 +56,7 @@ impl Location {
                 "The dataset's id from search_datasets, its IRI or its page's URL.",
             ),
             "file": string_schema(
-                "The name of a file or multi-file table. The default is the first multi-file table, \
+                "A table's address, or the name of a file or multi-file table. The default is the first multi-file table, \
                  or else the first file. * reads the first file and all like it together.",
             ),
             "table": index_schema("The index of a table or sheet in the file. The default is 0."),

@@ -70,7 +70,8 @@ pub(crate) async fn allow_public_reads(request: Request, next: Next) -> Response
         let exposed = "x-request-id, x-total-count, x-table-warnings, retry-after, etag, link, \
                        accept-ranges, content-range, content-disposition, x-file-pending, \
                        x-table-basis, x-table-partial, x-table-version, x-table-missing, x-table-licences, \
-                       x-records-missing, x-table-file, x-table-edition, x-last-event-id";
+                       x-records-missing, x-table-file, x-table-edition, x-last-event-id, \
+                       x-table-part-of";
         headers.insert(ACCESS_CONTROL_EXPOSE_HEADERS, HeaderValue::from_static(exposed));
     }
     response

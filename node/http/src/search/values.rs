@@ -2,7 +2,6 @@
 
 use dela_core::values::{CombinedFilter, ValueHit};
 use dela_protocol::id::EntityId;
-use dela_search::ValueMatch;
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -21,7 +20,7 @@ pub(crate) struct MatchingValues {
 pub(crate) struct MatchingValue {
     /// The id of the dataset.
     dataset: EntityId,
-    /// The name of the file.
+    /// The name of the file or of the multi-file table.
     file: String,
     /// The index of the table in the file.
     table: usize,
@@ -31,6 +30,9 @@ pub(crate) struct MatchingValue {
     value: String,
     /// The number of rows that have it.
     rows: u32,
+    /// Present if this node has not indexed all values of the table's files, so that `rows` is a minimum.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    may_have_more_rows: Option<bool>,
     /// The URL of those rows in the API, relative to the node.
     rows_url: String,
     /// The URL of the page with those rows, relative to the node.
@@ -53,8 +55,10 @@ pub(crate) struct CombinedValue {
 
 impl MatchingValues {
     pub(crate) fn new(hits: Vec<ValueHit>) -> Self {
-        let values = hits.into_iter().map(|ValueHit { found, combined, .. }| {
-            let (query, dataset) = (rows_query(&found), found.dataset);
+        let values = hits.into_iter().map(|hit| {
+            let query = rows_query(&hit);
+            let ValueHit { found, combined, may_have_more_rows, .. } = hit;
+            let dataset = found.dataset;
             let combined = combined.iter().map(|filter| {
                 let (query, id) = (combined_query(filter), filter.specification.id);
                 CombinedValue {
@@ -70,6 +74,7 @@ impl MatchingValues {
                 column: found.column,
                 value: found.value,
                 rows: found.rows,
+                may_have_more_rows: may_have_more_rows.then_some(true),
                 rows_url: format!("/api/v1/datasets/{dataset}/rows?{query}"),
                 page_url: format!("/dataset/{dataset}/table?{query}"),
                 combined: combined.collect(),
@@ -91,10 +96,10 @@ impl MatchingValues {
 }
 
 /// Returns the query string that selects a value's rows in its dataset.
-pub fn rows_query(found: &ValueMatch) -> String {
+pub fn rows_query(ValueHit { found, link_name, .. }: &ValueHit) -> String {
     let (table, name) = (found.table.to_string(), parameter(&found.column));
     let table = (found.table > 0).then_some(("_table", table.as_str()));
-    let file = [("_file", found.file.as_str())].into_iter().chain(table);
+    let file = [("_file", link_name.as_str())].into_iter().chain(table);
     url::query(file.chain([(name.as_str(), found.value.as_str())]))
 }
 

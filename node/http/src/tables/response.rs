@@ -35,6 +35,9 @@ const FILE: HeaderName = HeaderName::from_static("x-table-file");
 /// recognise those by it.
 const EDITION: HeaderName = HeaderName::from_static("x-table-edition");
 
+/// The percent-encoded address of the multi-file table that the file is a part of.
+const PART_OF: HeaderName = HeaderName::from_static("x-table-part-of");
+
 /// Whether the table lacks rows of its sources.
 const PARTIAL: HeaderName = HeaderName::from_static("x-table-partial");
 
@@ -86,6 +89,7 @@ pub(crate) fn edition_headers(table: &OpenTable) -> HeaderMap {
         read.into_iter().map(|(file, edition)| (url::segment(file), edition.to_string())).unzip();
     let mut facts = vec![(FILE, files.join(", ")), (EDITION, editions.join(", "))];
     facts.push((PARTIAL, table.is_partial().to_string()));
+    facts.extend(table.notices().part_of.iter().map(|it| (PART_OF, url::segment(&it.address))));
     facts.retain(|(_, list)| (1..=LIST_BYTES_MAX).contains(&list.len()));
     facts.into_iter().filter_map(|(name, value)| Some((name, value.parse().ok()?))).collect()
 }

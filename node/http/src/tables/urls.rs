@@ -1,8 +1,10 @@
 //! The URLs of the page, the download and the rows of a dataset, a file or a multi-file table.
 //!
-//! Invariant: every URL of a table's download comes from [`download`].
+//! Invariants:
+//! - Every URL of a table's download comes from [`download`].
+//! - A URL of the latest data names its table by the lasting address.
 
-use dela_core::query::file_groups::FileGroups;
+use dela_core::query::file_groups::{Addressed, FileGroups};
 use dela_protocol::api::DataUrls;
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::EntityId;
@@ -10,6 +12,9 @@ use dela_protocol::id::EntityId;
 use crate::public_url::PublicAddress;
 use crate::request::table::{COMPLETE, EDITION, VERSION};
 use crate::url;
+
+/// The parameter by which the URL of a file follows the table with an address.
+pub(crate) const FOLLOWED_TABLE: &str = "table";
 
 /// What the URL of a download asks for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -77,33 +82,47 @@ impl Urls<'_> {
 
         let mut urls = self.page();
         urls.download_url = match (whole, with_tables.as_slice(), groups.files()) {
-            (Some(table), ..) => self.of_table(&table.name).download_url,
-            (None, &[only], _) | (None, _, [only]) => self.of_file(only).download_url,
+            (Some(table), ..) => self.of_table(&table.address).download_url,
+            (None, &[only], _) => {
+                let address = groups.address_of(&only.name);
+                Some(url::with_query(&self.file_url(only), [(FOLLOWED_TABLE, address.as_str())]))
+            }
+            (None, _, [only]) => Some(self.file_url(only)),
             _ => None,
         };
-        if !with_tables.is_empty() {
-            urls.rows_url = Some(self.here.of(&format!("/api/v1/datasets/{}/rows", self.dataset)));
-        }
+        let address = groups.main_table().map(|main| match main {
+            Addressed::File(file) => groups.address_of(&file.name),
+            Addressed::Table(table) => table.address,
+        });
+        urls.rows_url = address.as_ref().and_then(|address| self.of_table(address).rows_url);
+        urls.address = address;
         urls
     }
 
-    pub(crate) fn of_table(self, name: &str) -> DataUrls {
+    /// Returns the URLs of the table with this address.
+    pub(crate) fn of_table(self, address: &str) -> DataUrls {
         let Self { here, dataset } = self;
-        let named = |path: String| here.of(&url::with_query(&path, [("_file", name)]));
+        let named = |path: String| here.of(&url::with_query(&path, [("_file", address)]));
         let mut urls = DataUrls::default();
         urls.page_url = named(format!("/dataset/{dataset}/table"));
         let rows = format!("/api/v1/datasets/{dataset}/rows");
         urls.download_url =
-            Some(here.of(&download(&rows, "csv", &[("_file", name)], Extent::Whole)));
+            Some(here.of(&download(&rows, "csv", &[("_file", address)], Extent::Whole)));
         urls.rows_url = Some(named(rows));
+        urls.address = Some(address.to_owned());
         urls
     }
 
-    pub(crate) fn of_file(self, file: &DataFile) -> DataUrls {
+    /// The URLs of a file mean that file, also after it has become a part of a table.
+    pub(crate) fn of_file(self, groups: &FileGroups<'_>, file: &DataFile) -> DataUrls {
         let mut urls = if file.has_table() { self.of_table(&file.name) } else { self.page() };
-        let path = format!("/dataset/{}/file/{}", self.dataset, url::segment(&file.name));
-        urls.download_url = Some(self.here.of(&path));
+        urls.download_url = Some(self.file_url(file));
+        urls.address = file.has_table().then(|| groups.address_of(&file.name));
         urls
+    }
+
+    fn file_url(self, file: &DataFile) -> String {
+        self.here.of(&format!("/dataset/{}/file/{}", self.dataset, url::segment(&file.name)))
     }
 
     fn page(self) -> DataUrls {

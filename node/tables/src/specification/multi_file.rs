@@ -77,7 +77,9 @@ impl Layout {
         let files = files.collect();
 
         let leading = parts().max_by_key(|table| authority(table));
+        let chart_title = leading.and_then(|leading| chart_title(leading, parts()));
         let leading = leading.map(|table| matcher.with_table_names(table)).unwrap_or_default();
+        let leading = TableSchema { chart_title, ..leading };
         Self { definition: Definition { columns: terms, ..Definition::default() }, files, leading }
     }
 
@@ -95,8 +97,30 @@ impl Layout {
             columns,
             status: self.leading.status,
             chart: self.leading.chart.clone(),
+            chart_title: self.leading.chart_title.clone(),
             ..Table::empty()
         }
+    }
+}
+
+/// Returns the title of the table's chart. A title that names a period describes only its own file,
+/// unless several files have it. A new file does not inherit such a title, so the earlier files give it.
+fn chart_title<'a>(
+    leading: &SignedTable,
+    parts: impl Iterator<Item = &'a SignedTable>,
+) -> Option<String> {
+    if leading.schema.chart_title.is_some() && !leading.schema.has_dated_title() {
+        return leading.schema.chart_title.clone();
+    }
+    let dated = parts
+        .map(|part| &part.schema)
+        .filter(|schema| schema.has_dated_title() && schema.chart == leading.schema.chart);
+    let titles: Vec<_> = dated.map(|schema| &schema.chart_title).collect();
+    match titles.as_slice() {
+        [first, others @ ..] if !others.is_empty() && others.iter().all(|it| it == first) => {
+            (*first).clone()
+        }
+        _ => None,
     }
 }
 

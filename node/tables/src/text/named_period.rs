@@ -21,7 +21,8 @@ fn split_words(name: &str) -> Vec<String> {
     let is_same_run = |one: &char, next: &char| {
         one.is_ascii_digit() && next.is_ascii_digit() || one.is_alphabetic() && next.is_alphabetic()
     };
-    let runs = letters.chunk_by(is_same_run).filter(|run| run.iter().all(|it| it.is_alphanumeric()));
+    let runs =
+        letters.chunk_by(is_same_run).filter(|run| run.iter().all(|it| it.is_alphanumeric()));
     runs.map(|run| run.iter().collect()).collect()
 }
 

@@ -24,7 +24,8 @@ async fn strip(dataset: Dataset<'_>, field: &str) -> String {
     let tables = ok(&dataset.get("/tables").await);
     let periods = tables["tables"][0][field]["periods"].as_array().cloned().unwrap_or_default();
     let text = |value: &Value| value.as_str().unwrap().to_owned();
-    let periods = periods.iter().map(|it| format!("{} {}", text(&it["period"]), text(&it["state"])));
+    let periods =
+        periods.iter().map(|it| format!("{} {}", text(&it["period"]), text(&it["state"])));
     periods.collect::<Vec<_>>().join(", ")
 }
 
@@ -41,7 +42,10 @@ async fn periods_are_proposed_until_staff_answer() {
     let expected = "2025-01 whole, 2025-02 whole, 2025-03 whole, 2025-04 missing, 2025-05 whole";
     assert_eq!(strip(dataset, "proposed_calendar").await, expected);
     assert_eq!(strip(dataset, "calendar").await, "");
-    assert_eq!(problems(&node).await, ["\"Fakturor 2025\" is missing 2025-04, so sums are too low."]);
+    assert_eq!(
+        problems(&node).await,
+        ["\"Fakturor 2025\" is missing 2025-04, so sums are too low."]
+    );
 
     dataset.change(json!({ "periods": "none" })).await;
     assert_eq!(strip(dataset, "proposed_calendar").await, "");
@@ -84,7 +88,9 @@ async fn removing_a_correction_makes_its_period_partial_again() {
 
     let whole = dataset.put("march.csv", ledger(3, 28)).await;
     assert!(problems(&node).await.is_empty());
-    dataset.remove(&format!("march.csv&edition={}", whole["edition"]["file"].as_str().unwrap())).await;
+    dataset
+        .remove(&format!("march.csv&edition={}", whole["edition"]["file"].as_str().unwrap()))
+        .await;
     assert!(strip(dataset, "calendar").await.ends_with("2025-03 partial"));
 
     dataset.change(json!({ "whole": ["march.csv"] })).await;
@@ -116,7 +122,9 @@ async fn a_stated_period_outlasts_a_correction_and_a_wrong_one_is_refused() {
     dataset.put("export-1.csv", ledger(1, 28).replace("Inköp", "Varor")).await;
     assert_eq!(strip(dataset, "calendar").await, "2025-01 whole, 2025-02 whole, 2025-03 whole");
 
-    for wrong in [json!({ "period_of": { "export-1.csv": "mars" } }), json!({ "periods": "decade" })] {
+    for wrong in
+        [json!({ "period_of": { "export-1.csv": "mars" } }), json!({ "periods": "decade" })]
+    {
         assert_eq!(dataset.try_change(wrong).await.status, StatusCode::UNPROCESSABLE_ENTITY);
     }
     let alone = dataset.try_put("other.csv&period=2025-04", "a;b\n1;2\n").await;

@@ -98,7 +98,8 @@ pub(super) fn strip(ui: &AdminUi<'_>, calendar: &Calendar) -> Markup {
 fn cell(ui: &AdminUi<'_>, period: &CalendarPeriod<'_>, row: &str) -> Markup {
     let label = period_label(period.days);
     let first = label.split('/').next().filter(|_| !row.is_empty());
-    let short = first.and_then(|first| first.strip_prefix(row)?.strip_prefix('-')).unwrap_or(&label);
+    let short =
+        first.and_then(|first| first.strip_prefix(row)?.strip_prefix('-')).unwrap_or(&label);
     let files: Vec<&str> = period.parts.iter().map(|part| part.file.as_str()).collect();
     let is_whole = period.state == PeriodState::Whole;
     html! { li class=(period.state.name()) title=(files.join(", ")) {

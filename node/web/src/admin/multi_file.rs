@@ -16,10 +16,10 @@ use dela_protocol::file_grouping::StatedTable;
 use dela_protocol::id::EntityId;
 use maud::{Markup, html};
 
-use super::{AdminUi, calendar};
 use super::auth::{Fields, SignedIn, Submitted};
 use super::files::{self, own_dataset};
 use super::layout::redirect;
+use super::{AdminUi, calendar};
 use crate::page::PageResult;
 use crate::public::dataset::files::table_page;
 use crate::public::dataset::multi_file::at_hand;
@@ -83,7 +83,7 @@ pub(super) fn summary(app: &App, ui: &AdminUi<'_>, view: &DatasetView) -> Result
     Ok(html! {
         (question(ui, dataset, &groups))
         @for table in &tables {
-            p { a href=(table_page(ui.frame, view, &table.name, 0)) { (table.name) } ": " (count(ui.frame, table)) }
+            p { a href=(table_page(ui.frame, view, &table.address, 0)) { (table.name) } ": " (count(ui.frame, table)) }
             @if let Some(stated) = &table.calendar {
                 (calendar::strip(ui, stated))
             } @else if let Some(proposed) = app.publisher.review().proposed_calendar(&groups, table)? {
@@ -266,7 +266,8 @@ async fn save(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     run_to_completion(async move { grouping::change(&app.publisher, dataset, change).await })
         .await?;
 
-    let is_answer = matches!(fields.one("do"), "parts" | "separate" | "adds-up" | "snapshots" | "no-periods");
+    let is_answer =
+        matches!(fields.one("do"), "parts" | "separate" | "adds-up" | "snapshots" | "no-periods");
     let page = if is_answer { files::PATH } else { PATH };
     redirect(language, page, [("dataset", fields.one("dataset")), ("done", "tables")], "")
 }

@@ -31,6 +31,7 @@ mod page;
 mod range;
 pub(super) mod redaction;
 mod saving;
+mod scope;
 mod sheets;
 mod sums;
 mod total_row;

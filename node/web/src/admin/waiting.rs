@@ -74,6 +74,8 @@ pub(super) struct WaitingFile {
     pub(super) read: Arc<ReadFile>,
     /// The reasons to doubt it, beside its privacy findings.
     pub(super) concerns: Vec<Concern>,
+    /// The period that is proposed for it.
+    pub(super) period: Option<String>,
     /// The values that its masked columns still show.
     pub(super) visible_values: Vec<VisibleValues>,
     /// The public edition that it was compared with.
@@ -91,6 +93,8 @@ pub(super) struct WaitingFile {
     pub(super) unapplied: Fields,
     /// Its name before it was given a format that a redacted file can have.
     unconverted_name: Option<String>,
+    /// Whether the corrections of a shared file are not meant for the other parts of its table.
+    pub(super) is_corrected_alone: bool,
 }
 
 /// The result of accepting a file.
@@ -170,6 +174,7 @@ impl WaitingFile {
             },
             read: Arc::new(read),
             concerns,
+            period,
             replaced_edition,
             schemas,
             chart,
@@ -178,6 +183,7 @@ impl WaitingFile {
             reports: Arc::default(),
             unapplied: Fields::default(),
             unconverted_name: None,
+            is_corrected_alone: false,
         })
     }
 
@@ -400,7 +406,8 @@ impl WaitingFile {
         placement: Placement,
     ) -> Result<Self, PublishError> {
         let index = app.index.clone();
-        let files = blocking(move || Ok(index.public_files(&index.own(), &target)?)).await?;
+        let upload = self.listed();
+        let files = blocking(move || Ok(index.comparable_files(target, &upload)?)).await?;
         let schema_from = match placement {
             Placement::Adds(_) => with_same_columns(&self.listed(), &files),
             _ => None,
@@ -466,6 +473,11 @@ impl WaitingFile {
             && self.looks_like(&plan.file)
             && plan.concerns().iter().all(|it| self.concerns.contains(it))
         {
+            let plan = if self.upload().is_none() && self.is_corrected && !self.is_corrected_alone {
+                Box::pin(publisher.correct_other_parts(plan)).await?
+            } else {
+                plan
+            };
             return Ok(Acceptance::Ready(Box::new(plan)));
         }
         Ok(Acceptance::Changed(Box::new(self.reviewing(plan, schemas).await?)))
@@ -497,8 +509,8 @@ impl WaitingFile {
         let file = blocking(move || Self::new(origin, placement, corrections, read)).await?;
         let rules = file.rules().to_vec();
         let redaction = self.redaction.as_ref().map(|_| file.read.reviewed_under(rules));
-        let Self { is_corrected, joins, unconverted_name, .. } = self.clone();
-        Ok(Self { redaction, is_corrected, joins, unconverted_name, ..file })
+        let Self { is_corrected, joins, unconverted_name, is_corrected_alone, .. } = self.clone();
+        Ok(Self { redaction, is_corrected, joins, unconverted_name, is_corrected_alone, ..file })
     }
 
     fn options(&self, schemas: Option<Vec<TableSchema>>, language: Language) -> EditionOptions {

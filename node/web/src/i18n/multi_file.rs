@@ -30,3 +30,6 @@ pub(crate) const LATEST_MAPPED: Words =
 pub(crate) const ALL_SHOWN: Words =
     words("Raderna är från alla perioder.", "The rows are from all periods.");
 pub(crate) const ALL_PERIODS: Words = words("Alla perioder", "All periods");
+pub(crate) const AT_LEAST: Words = words("minst", "at least");
+pub(crate) const PART_OF: Words =
+    words("Filen är en del av en tabell med", "The file is a part of a table of");

@@ -213,8 +213,8 @@ pub(crate) const BAD_RANGE: Words = words(
 );
 pub(crate) const CHART_TITLE: Words = words("Diagrammets rubrik", "Title of the chart");
 pub(crate) const CHART_TITLE_HINT: Words = words(
-    "Till exempel Arbetslöshet i procent. En rubrik med årtal gäller bara den här utgåvan.",
-    "For example, Unemployment in per cent. A title with a year applies only to this edition.",
+    "Till exempel Arbetslöshet i procent. En rubrik med årtal eller månad gäller bara den här utgåvan.",
+    "For example, Unemployment in per cent. A title with a year or a month applies only to this edition.",
 );
 pub(crate) const HEADER_ROW: Words =
     words("På vilken rad står kolumnernas namn?", "Which row has the column names?");
@@ -247,6 +247,12 @@ pub(crate) const COLUMN_COUNT: [Words; 2] =
     [words("kolumn", "column"), words("kolumner", "columns")];
 pub(crate) const MORE: Words = words("Mer", "More");
 pub(crate) const MORE_ABOUT: Words = words("Mer om kolumnen", "More about the column");
+pub(crate) const COLUMN_DESCRIPTION: Words =
+    words("Vad innehåller kolumnen?", "What does the column contain?");
+pub(crate) const COLUMN_DESCRIPTION_HINT: Words = words(
+    "Förklaringen visas vid tabellen. Högst 500 tecken.",
+    "The description is shown with the table. At most 500 characters.",
+);
 pub(crate) const NAME: Words = words("Namn", "Name");
 pub(crate) const KIND: Words = words("Typ", "Type");
 pub(crate) const TEXT: Words = words("Text", "Text");

@@ -114,6 +114,7 @@ pub(crate) fn page(
             (files)
             (above_table(frame, view, file, sheet.question.index()))
             (body(frame, sheet, contents))
+            (super::dataset::files::described_columns(frame, sheet.table.fields()))
             (reading::remarks(frame, outline))
             details.technical {
                 summary { (frame.text(general::TECHNICAL)) }

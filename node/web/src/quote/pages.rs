@@ -10,9 +10,11 @@ use super::Quoted;
 use crate::components::map::{self, Links};
 use crate::components::visualisation::Figure;
 use crate::i18n::language::Language;
+use crate::i18n::multi_file::WHOLE_TABLE;
 use crate::i18n::table::COPY_CITATION;
 use crate::i18n::{general, quote as msg};
 use crate::page::PageRequest;
+use crate::public::table::files::other_table;
 use crate::public::table::snapshots::Snapshots;
 
 fn document(language: Language, title: &str, main: &Markup) -> Markup {
@@ -46,6 +48,9 @@ pub(super) fn embed(quoted: &Quoted) -> Result<Markup, ApiError> {
         (quoted.shown(Some(&links))?)
         p.credit {
             (source.credit) " "
+            @if let Some(whole) = &sheet.table.notices().part_of {
+                a href=(other_table(frame, sheet, &whole.address)) target="_blank" { (frame.text(WHOLE_TABLE)) } " · "
+            }
             a href=(quoted.page()) target="_blank" { (frame.text(msg::EXPLORE)) } " · "
             a href={ (quoted.link("quote", "")) "#report" } target="_blank" { (frame.text(msg::REPORT)) }
         }

@@ -20,7 +20,7 @@ use dela_os::clock::now;
 use dela_protocol::id::EntityId;
 
 use crate::components::layout::Frame;
-use crate::i18n::{general, links, quote as msg};
+use crate::i18n::{general, links, multi_file, quote as msg};
 use crate::page::page_not_found;
 use crate::public::dataset::{extract, licences};
 use crate::public::specification::{gaps, names};
@@ -90,6 +90,15 @@ impl Source {
             }
             Origin::Sql(_) => return Err(page_not_found()),
         };
+        if let Some(whole) = &sheet.table.notices().part_of {
+            source.warnings.push(format!(
+                "{} {}. {} {}.",
+                frame.text(multi_file::ONLY),
+                sheet.table.name().unwrap_or_default(),
+                frame.text(multi_file::PART_OF),
+                frame.counted(whole.files as u64, multi_file::FILES)
+            ));
+        }
         let terms = if terms.is_empty() {
             frame.text(general::NO_LICENCE).to_owned()
         } else {

@@ -6,18 +6,18 @@
 use std::sync::Arc;
 
 use dela_files::Instructions;
-use dela_protocol::edition::{DataFile, Edition, TableOutline};
+use dela_protocol::edition::Edition;
 use dela_protocol::id::{Digest, EntityId};
 use dela_protocol::removal::name_hash;
 use dela_store::Change;
-use dela_tables::schema::{ColumnSchema, TableSchema};
-use dela_tables::specification::multi_file::{Alignment, Layout, Sheet, SignedTable};
+use dela_tables::specification::multi_file::{Alignment, Layout, Sheet};
 
 use super::{Content, Plan, PlannedFile, Revision};
 use crate::combined::multi_file::OwnColumns;
 use crate::combined::{FORMAT, hash_of};
 use crate::files::availability::servable_editions;
 use crate::files::cache::DatasetRef;
+use crate::files::table_columns::signed_tables;
 use crate::files::tables::instructions;
 use crate::query::citation::{CitedPart, StateHash};
 use crate::query::file_groups::{FileGroups, MultiFileTable, TOGETHER};
@@ -118,37 +118,6 @@ pub(super) fn find(groups: &FileGroups<'_>, hash: Digest) -> Option<MultiFileTab
     let together = groups.files().iter().map(|file| format!("{TOGETHER}{}", file.name));
     let mut names = stated.chain(together).chain([TOGETHER.to_owned()]);
     groups.table(&names.find(|name| name_hash(name) == hash)?)
-}
-
-fn signed_tables(file: &DataFile, edition: &Edition, how: &Instructions) -> Vec<SignedTable> {
-    let mut schemas =
-        if let Instructions::Signed(schemas) = how { schemas.clone() } else { Vec::new() };
-    // Release 0.1.0 signed only outlines.
-    for (index, outline) in edition.tables.iter().enumerate() {
-        match schemas.get_mut(index) {
-            Some(schema) if schema.columns.is_empty() => *schema = schema_of(outline),
-            Some(_) => {}
-            None => schemas.push(schema_of(outline)),
-        }
-    }
-
-    // Only the newest edition has signed its numbers of rows. They only weigh one type against another.
-    let newest = file.newest().unwrap_or(edition);
-    let scaled = |rows: u64| rows.saturating_mul(edition.bytes) / newest.bytes.max(1);
-    let rows = newest.tables.iter().map(|table| scaled(table.rows)).chain(core::iter::repeat(0));
-    schemas.into_iter().zip(rows).map(|(schema, rows)| SignedTable::new(schema, rows)).collect()
-}
-
-fn schema_of(outline: &TableOutline) -> TableSchema {
-    let mut schema = TableSchema::default();
-    for outlined in &outline.columns {
-        let mut column = ColumnSchema::default();
-        column.name.clone_from(&outlined.name);
-        column.kind = serde_json::from_value(outlined.kind.as_str().into()).ok();
-        column.unit = Some(outlined.unit.clone());
-        schema.columns.push(column);
-    }
-    schema
 }
 
 fn planned_file(

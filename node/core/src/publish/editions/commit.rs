@@ -200,10 +200,12 @@ impl PublishGuard {
     async fn publish(
         &self,
         mut change: Change,
-        plan: EditionPlan,
+        mut plan: EditionPlan,
         superseded: &BTreeSet<FileId>,
     ) -> Result<(), PublishError> {
         let dataset = change.dataset;
+        let other_parts = core::mem::take(&mut plan.other_parts);
+        let other_contracts = self.add_other_parts(&mut change, other_parts).await?;
         let contract = plan.next_contract();
         // The link checker records its own files.
         let is_accepted_link = plan.is_linked && !plan.options.submitter.is_link();
@@ -219,6 +221,11 @@ impl PublishGuard {
 
         self.blocking(move |this| {
             let state = this.own_files.states.read(dataset);
+            for (name, contract) in &other_contracts {
+                if let Some(file) = state.file(name) {
+                    this.review.save_contract(dataset, file.key, contract)?;
+                }
+            }
             let Some(file) = state.file(&name) else { return Ok(()) };
             this.review.save_contract(dataset, file.key, &contract)?;
             this.redactor.end_loss(dataset)?;

@@ -99,7 +99,7 @@ pub(in crate::publish) fn with_mapping(
 }
 
 /// Returns a confirmed schema whole, and of any other only the name of its table.
-fn stated_part(table: &TableSchema) -> TableSchema {
+pub(super) fn stated_part(table: &TableSchema) -> TableSchema {
     if table.status == Status::Confirmed {
         return table.clone();
     }

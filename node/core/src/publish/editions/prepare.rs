@@ -15,7 +15,6 @@ use dela_tables::schema::{Status, TableSchema};
 
 use crate::publish::community::specifications::Joining;
 use crate::publish::grouping::Membership;
-use crate::query::calendar::period_label;
 use crate::publish::periods::PeriodAnswer;
 use crate::publish::review::concerns::{self, Shape};
 use crate::publish::review::content_kind::ContentKind;
@@ -27,6 +26,7 @@ use crate::publish::{
     Concern, FileOptions, Precondition, PublishError, Publisher, ReadFile, RedactionChange, Review,
     refused,
 };
+use crate::query::calendar::period_label;
 
 /// The bytes of an edition.
 #[derive(Debug)]
@@ -178,6 +178,8 @@ pub struct EditionPlan {
     pub(crate) is_submitted: bool,
     /// Whether the bytes were fetched from a link.
     pub(crate) is_linked: bool,
+    /// The other parts of its table, whose corrected schemas are signed in the same publication.
+    pub(crate) other_parts: Vec<Self>,
 }
 
 impl EditionPlan {
@@ -314,15 +316,7 @@ impl Publisher {
         let joining = self.plan_joining(options.dataset, names, options.language).await?;
 
         self.blocking(move |this| {
-            let content = match ContentKind::from_file(file.submitted().draft.path())? {
-                // The node has written these rows itself, so none of them is an error message.
-                ContentKind::BrokenOff | ContentKind::ErrorDocument
-                    if options.declared.is_some() =>
-                {
-                    ContentKind::Other
-                }
-                content => content,
-            };
+            let content = content_kind(&file, &options)?;
             let hash = file.edition.file;
             let mut is_linked = options.submitter.is_link();
             if is_submitted && this.is_removed_as_personal_data(&hash) {
@@ -380,6 +374,7 @@ impl Publisher {
                 interruption: None,
                 is_submitted,
                 is_linked,
+                other_parts: Vec::new(),
             };
             plan.check(&this.review, dataset)?;
             Ok(plan)
@@ -414,6 +409,17 @@ impl Publisher {
         let kind = (name, Some(media_type.as_str()));
         self.read_for(received, kind, Some(dataset), &options).await
     }
+}
+
+/// Recognises a submission that is an error message or was cut off. Reads the disk.
+fn content_kind(file: &ReadFile, options: &EditionOptions) -> Result<ContentKind, PublishError> {
+    Ok(match ContentKind::from_file(file.submitted().draft.path())? {
+        // The node has written these rows itself, so none of them is an error message.
+        ContentKind::BrokenOff | ContentKind::ErrorDocument if options.declared.is_some() => {
+            ContentKind::Other
+        }
+        content => content,
+    })
 }
 
 /// The warning for a table from a paged API, in a format that does not show whether more rows

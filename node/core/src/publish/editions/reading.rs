@@ -21,6 +21,7 @@ use dela_tables::schema::{Dialect, Status, TableSchema};
 use dela_tables::{Kind, Sentence, Table, TableFile, Warning, WarningCode};
 
 use super::file_warnings;
+use super::inheritance::with_kept_types;
 use crate::files::cache::DatasetRef;
 use crate::files::tables::{file_schemas, instructions};
 use crate::publish::redaction::PlannedRules;
@@ -271,6 +272,13 @@ impl Publisher {
         }
 
         let mut file = self.read_by(received, kind, how).await?;
+        if options.file.schemas.is_none()
+            && !is_same
+            && let Some(Instructions::Signed(signed)) = previous.as_ref().map(|it| &it.how)
+            && let Some(schemas) = with_kept_types(file.schemas(), signed)
+        {
+            file = self.read_by(file.received, kind, &Instructions::Supplied(schemas)).await?;
+        }
         if options.file.schemas.is_none()
             && file.has_new_schema
             && let Some(dataset) = options.dataset

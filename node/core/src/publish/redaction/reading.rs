@@ -51,7 +51,7 @@ impl Publisher {
             return self.read_under(received, rules, options).await;
         };
         let Some(public) = self.shared_hashes(options).await?.first().copied() else {
-            return Box::pin(self.read_addition(dataset, received, rules, options)).await;
+            return Box::pin(self.read_new_file(dataset, received, rules, options)).await;
         };
 
         if options.series.is_some() {
@@ -91,7 +91,7 @@ impl Publisher {
 
     /// Reads a file that is new in its dataset. It takes over the rules of its series, so that next
     /// month's file is redacted like this month's.
-    async fn read_addition(
+    pub(in crate::publish) async fn read_addition(
         &self,
         dataset: EntityId,
         received: Received,

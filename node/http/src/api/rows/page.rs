@@ -72,6 +72,9 @@ struct ResultColumn<'a> {
     /// The unit of its numbers.
     #[serde(skip_serializing_if = "Option::is_none")]
     unit: Option<&'a str>,
+    /// What it contains, as its publisher has described it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    description: Option<&'a str>,
     /// The number of cells that are not of its type. They are returned as text, or with `_typed` as
     /// `NAME__text`.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -134,6 +137,20 @@ struct FileOrigin<'a> {
     /// For a multi-file table: the files whose rows it lacks.
     #[serde(skip_serializing_if = "Option::is_none")]
     missing: Option<Vec<MissingPart<'a>>>,
+    /// For one file of a multi-file table: that table.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    part_of: Option<ContainingTable<'a>>,
+}
+
+/// The multi-file table that a file is a part of.
+#[derive(Debug, Serialize, ToSchema)]
+struct ContainingTable<'a> {
+    /// Its name.
+    name: &'a str,
+    /// Its lasting address. As `_file`, it selects all its rows.
+    address: &'a str,
+    /// The number of its files.
+    files: usize,
 }
 
 /// A file or sheet whose rows are in a multi-file table.
@@ -160,7 +177,16 @@ struct MissingPart<'a> {
 
 impl<'a> FileOrigin<'a> {
     const fn new(file: &'a str, edition: FileId, table: usize, version: String) -> Self {
-        Self { file, edition, table, version, partial: None, parts: None, missing: None }
+        Self {
+            file,
+            edition,
+            table,
+            version,
+            partial: None,
+            parts: None,
+            missing: None,
+            part_of: None,
+        }
     }
 
     fn of_files(merged: &'a MergedFiles) -> Self {
@@ -261,8 +287,14 @@ fn origin_json(table: &OpenTable, is_short: bool) -> ApiResult<Cow<'_, str>> {
             to_json(&QueryOrigin { partial: table.is_partial(), sources: &sources })?.into()
         }
         Origin::Edition(shared, index) => {
-            to_json(&FileOrigin::new(&shared.name, shared.edition.file, *index, table.version()))?
-                .into()
+            let mut origin =
+                FileOrigin::new(&shared.name, shared.edition.file, *index, table.version());
+            origin.part_of = table.notices().part_of.as_ref().map(|whole| ContainingTable {
+                name: &whole.name,
+                address: &whole.address,
+                files: whole.files,
+            });
+            to_json(&origin)?.into()
         }
         Origin::MultiFile(merged) => to_json(&FileOrigin::of_files(merged))?.into(),
     })
@@ -295,6 +327,7 @@ pub(super) fn body(
         name: field.key(),
         kind: field.column().kind(),
         unit: field.column().unit(),
+        description: field.column().description(),
         odd_cells: Some(field.odd_cells()).filter(|count| *count > 0),
     });
     let head = to_json(&ResultHead {

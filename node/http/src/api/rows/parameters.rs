@@ -6,7 +6,7 @@
 #[into_params(parameter_in = Query)]
 #[expect(dead_code, reason = "the fields exist only for the OpenAPI document")]
 pub(crate) struct TableParameters {
-    /// The name of a file or of a multi-file table; `*` reads the first file and all like it together
+    /// A table's address, or the name of a file or of a multi-file table; `*` reads the first file and all like it together
     #[param(rename = "_file", required = false)]
     file: String,
     /// The index of the table in the file (the sheet of a workbook), starting at 0

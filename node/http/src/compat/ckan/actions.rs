@@ -269,17 +269,29 @@ impl Context<'_> {
         let files = self.files(entry).unwrap_or_default();
         // The entry was just read with the same marks, which are cached.
         let owner = self.index.owner_of(entry).unwrap_or_else(|_| entry.agency.clone());
+        let named = (&entry.agency.id, &entry.id);
+        let changed =
+            self.index.dataset_changed_at(named, entry.signed_at, &entry.resource, &files);
+        let changed =
+            changed.unwrap_or_else(|_| changed_at(entry.signed_at, &entry.resource, &files));
         if files.is_empty() {
-            return Package::new(entry, &owner, self.address);
+            let mut package = Package::new(entry, &owner, self.address);
+            package.metadata_modified = moment(changed);
+            return package;
         }
         let url_of = |file: &DataFile| distributions::address(self.address, &entry.id, file);
         let resource = with_files_at(&entry.resource, &files, url_of).into_owned();
         let mut package = Package::new(&Entry { resource, ..entry.clone() }, &owner, self.address);
-        package.metadata_modified = moment(changed_at(entry.signed_at, &entry.resource, &files));
+        package.metadata_modified = moment(changed);
         let by_url = self.files_by_url(entry, &files);
         for resource in &mut package.resources {
-            resource.datastore_active =
-                by_url.get(&resource.url).is_some_and(|file| file.has_table());
+            let Some(file) = by_url.get(&resource.url) else { continue };
+            resource.datastore_active = file.has_table();
+            let is_upload = resource.url == url_of(file);
+            if is_upload && let Ok(Some(changed)) = self.index.file_changed_at(named, file) {
+                resource.last_modified = Some(moment(changed));
+                resource.metadata_modified = moment(changed.max(entry.signed_at));
+            }
         }
         package
     }

@@ -64,6 +64,12 @@ impl Alignment {
         &self.definition
     }
 
+    /// Returns the name of each column in the multi-file table, and its name in the file.
+    pub fn names(&self) -> impl Iterator<Item = (&str, &str)> {
+        let terms = self.definition.columns.iter();
+        terms.zip(&self.sources).map(|(term, source)| (term.name.as_str(), source.as_str()))
+    }
+
     /// Rewrites the table. The part ends with an empty column, which stands in for those it lacks.
     pub fn apply(&self, table: &TableFile) -> Result<Conformed, QueryError> {
         let scan = table.scan();

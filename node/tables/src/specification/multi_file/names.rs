@@ -210,7 +210,6 @@ impl<'a> Matcher<'a> {
             chosen.only =
                 chosen.only.iter().map(|(name, value)| (renamed(name), value.clone())).collect();
         }
-        // The title of a file's chart often names its month, so it is not taken over.
         TableSchema { status: table.schema.status, chart, ..TableSchema::default() }
     }
 }

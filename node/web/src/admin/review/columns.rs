@@ -1,5 +1,5 @@
-//! The settings of a column: its name, type and unit above it, and in its panel the summing, the
-//! totals, the conventions and the periods.
+//! The settings of a column: its name, type and unit above it, and in its panel the description, the
+//! summing, the totals, the conventions and the periods.
 //!
 //! Invariant: the fields refer to columns and values by position, so the form stays within the
 //! limits of a request however long they are.
@@ -21,6 +21,7 @@ use crate::admin::field::Line;
 use crate::components::text::one_line;
 use crate::i18n::admin::form::NOT_STATED;
 use crate::i18n::review as msg;
+use crate::public::dataset::files::DESCRIPTION_CHARS_MAX;
 use crate::public::table::{cut, kind_name};
 
 /// The outcome of a correction that would give two columns one name.
@@ -280,7 +281,9 @@ pub(super) fn panel(form: &Form<'_>, place: usize) -> Markup {
     let shown = shown.with_totals();
     let meaning = &shown.schema.meaning;
     let summings = SUMMINGS.map(|(value, _, label, hint)| (value, label, Some(hint)));
+    let description = description_line(shown.schema.description.as_deref().unwrap_or_default());
     form.panel(&format!("{} {}", form.text(msg::MORE_ABOUT), cut(&shown.schema.name)), "show", &html! {
+        (form.fields().area(Line::new(&shown.field("description"), msg::COLUMN_DESCRIPTION, &description).hint(msg::COLUMN_DESCRIPTION_HINT), 2))
         @if shown.schema.kind == Some(Kind::Number) || shown.is_ambiguous {
             (form.fields().radios(&shown.field("summing"), msg::SUMMING, None, shown.summing(read), &summings))
         }
@@ -372,6 +375,7 @@ pub(super) fn apply(
         }
         effect.needs_look |= *column != unchanged;
 
+        set_description(column, fields.sent(&shown.field("description")));
         let stated = shortened(column.unit.as_deref().unwrap_or_default());
         let unit = fields.sent(&shown.field("unit")).map(shortened);
         if let Some(unit) = unit.filter(|unit| *unit != stated) {
@@ -391,6 +395,19 @@ pub(super) fn apply(
     if schema.columns != before {
         // Summing has an effect only in a confirmed schema, and the result must show it.
         schema.status = Status::Confirmed;
+    }
+}
+
+/// Returns a description on one line, and no longer than readers see it.
+fn description_line(text: &str) -> String {
+    one_line(text).chars().take(DESCRIPTION_CHARS_MAX).collect()
+}
+
+/// Sets a description that was changed. An empty one overrides that of the file.
+fn set_description(column: &mut ColumnSchema, sent: Option<&str>) {
+    let shown = description_line(column.description.as_deref().unwrap_or_default());
+    if let Some(typed) = sent.map(description_line).filter(|typed| *typed != shown.trim_end()) {
+        column.description = Some(typed);
     }
 }
 

@@ -136,10 +136,12 @@ fn update(
     let job_notice = replaced.and_then(|name| {
         updating::job_notice(app.jobs().ok().as_ref(), file, view.summary.id, &name)
     });
+    let others = index.comparable_files(view.summary.id, &file.listed())?;
     let above = html! {
         div.placement {
             p { strong lang=[lang] { (title) } }
-            (placement::question(ui, &view.files, file, asked.done == "unanswered"))
+            (placement::question(ui, &others, file, asked.done == "unanswered"))
+            (super::scope::question(ui, &index.file_groups(&view)?, file))
             @if let Some(notice) = job_notice { p { strong { (ui.text(notice)) } } }
         }
         @for (column, files) in notices::still_public(file, &view.files) {

@@ -93,6 +93,7 @@ pub(super) async fn save(
     if saved.file.has_only_findings_of(&before) {
         saved.effect.keep(&["anyway"]);
     }
+    super::scope::apply(&mut saved.file, fields);
     saved.file.unapplied = fields.only(&saved.effect.unapplied);
     store(app, signed, target, saved.file.clone());
 

@@ -20,7 +20,7 @@ use dela_protocol::api::DatasetView;
 use dela_protocol::edition::{ColumnOutline, DataFile, Edition, TableOutline};
 use dela_tables::Warning;
 use dela_tables::schema::{ChartChoice, Status, TableSchema};
-use dela_tables::{Chart, Table};
+use dela_tables::{Chart, Field, Table};
 use maud::{Markup, html};
 
 use super::code_samples::{examples, row_examples};
@@ -31,6 +31,7 @@ use super::{changes, multi_file, reading, url};
 use crate::components::data_table::{Cell, Column, DataTable, Flow};
 use crate::components::file_pages::{self, FilePage};
 use crate::components::layout::Frame;
+use crate::components::text::shorten;
 use crate::components::time;
 use crate::components::{external_link, map, visualisation};
 use crate::i18n::dataset::ISSUED;
@@ -52,6 +53,9 @@ const ROWS_SHOWN: usize = 10;
 
 /// How many columns of one file are listed.
 const LISTED: usize = 40;
+
+/// The most characters of a column's description that are shown or typed: a paragraph.
+pub(crate) const DESCRIPTION_CHARS_MAX: usize = 500;
 
 /// Returns the path of a file, which is the same for all its editions.
 pub(crate) fn address(view: &DatasetView, file: &DataFile) -> String {
@@ -78,6 +82,8 @@ pub(crate) struct Tables {
     leading_file: Option<LeadingFile>,
     /// The page of the list of files, and the names of the files on it.
     page: (FilePage, BTreeSet<String>),
+    /// The lasting addresses of the files that are whole tables, by their names.
+    addresses: BTreeMap<String, String>,
 }
 
 impl Tables {
@@ -147,8 +153,9 @@ impl Tables {
             self.parts.extend(table.files);
         }
 
+        let whole = view.files.iter().filter(|file| !self.parts.contains(&file.name));
+        self.addresses = whole.map(|it| (it.name.clone(), groups.address_of(&it.name))).collect();
         self.leading_file = leading.map(|name| LeadingFile {
-            link_name: groups.grouping().table_of(&name).map_or(&name, |table| &table.name).clone(),
             note: table::files::about_others(frame, &groups, &name, |table| {
                 table_page(frame, view, table, 0)
             }),
@@ -199,8 +206,6 @@ impl Tables {
 #[derive(Debug)]
 struct LeadingFile {
     name: String,
-    /// The name of its multi-file table, if it has one, so that links will include later files.
-    link_name: String,
     /// The note on the files like it.
     note: Markup,
 }
@@ -319,6 +324,7 @@ pub(super) fn files(frame: &Frame, view: &DatasetView, tables: &Tables) -> Shown
         let (schema, origin) = (tables.schemas.get(&file.name), origins.of_file(&file.name));
         let leading = tables.leading(file);
         let is_part = tables.parts.contains(&file.name);
+        let link_name = tables.addresses.get(&file.name).unwrap_or(&file.name);
         let glance = Glance {
             name: &file.name,
             outline: edition.tables.first().filter(|_| has_rows),
@@ -331,7 +337,7 @@ pub(super) fn files(frame: &Frame, view: &DatasetView, tables: &Tables) -> Shown
             (reading::doubts(frame, glance.warnings()))
         };
         let masking = reading::masking(frame, glance.warnings());
-        let content = if let Some(LeadingFile { link_name, note, .. }) = leading {
+        let content = if let Some(LeadingFile { note, .. }) = leading {
             let link = |form: &str| {
                 frame
                     .url(&format!("/dataset/{}/{form}", view.summary.id), [("_file", &**link_name)])
@@ -350,7 +356,7 @@ pub(super) fn files(frame: &Frame, view: &DatasetView, tables: &Tables) -> Shown
             rest
         } else {
             let label = if is_part { SHOW_FILE } else { msg::SHOW_ALL };
-            html! { (actions(frame, view, file, (&file.name, label), None)) (warnings) (glance.rows(frame)) (masking) }
+            html! { (actions(frame, view, file, (link_name, label), None)) (warnings) (glance.rows(frame)) (masking) }
         };
         let status = glance.schema.map(|schema| schema.status).or(glance.table.map(Table::status));
         shown.technical = html! {
@@ -358,7 +364,7 @@ pub(super) fn files(frame: &Frame, view: &DatasetView, tables: &Tables) -> Shown
             h3 { (file.name) }
             @if glance.outline.is_some() { (reading::status(frame, status.unwrap_or(Status::Inferred))) }
             (checksums(edition))
-            @if !is_part { (for_programs(frame, view, file, edition)) }
+            @if !is_part { (for_programs(frame, view, (file, edition), link_name)) }
         };
         let article = shared(frame, view, (file, edition), (origin, schema), &glance, &content);
         if is_part { &mut parts } else { &mut articles }.push(article);
@@ -516,18 +522,33 @@ pub(crate) fn kind(name: &str) -> Words {
     }
 }
 
-/// Lists the columns that have a description.
+/// Lists the columns of an outline that have a description.
 fn meanings(frame: &Frame, columns: &[ColumnOutline]) -> Markup {
-    let explained: Vec<_> =
-        columns.iter().filter(|one| !one.description.is_empty()).take(LISTED).collect();
+    descriptions(frame, columns.iter().map(|it| (&*it.name, &*it.kind, &*it.description)))
+}
+
+/// Lists the columns of a stored table that have a description.
+pub(crate) fn described_columns(frame: &Frame, fields: &[Field]) -> Markup {
+    let columns = fields.iter().filter_map(|field| {
+        Some((field.key(), table::kind_name(field.column().kind()), field.column().description()?))
+    });
+    descriptions(frame, columns)
+}
+
+/// Lists columns by their names, types and descriptions.
+fn descriptions<'a>(
+    frame: &Frame,
+    columns: impl Iterator<Item = (&'a str, &'a str, &'a str)>,
+) -> Markup {
+    let explained: Vec<_> = columns.filter(|(.., text)| !text.is_empty()).take(LISTED).collect();
     html! {
         @if !explained.is_empty() {
             details {
                 summary { (frame.text(msg::COLUMNS)) }
                 dl {
-                    @for column in explained {
-                        dt { (column.name) ", " (frame.text(kind(&column.kind))) }
-                        dd { (column.description) }
+                    @for (name, kind_name, text) in explained {
+                        dt { (cut(name)) ", " (frame.text(kind(kind_name))) }
+                        dd { (shorten(text, DESCRIPTION_CHARS_MAX)) }
                     }
                 }
             }
@@ -536,9 +557,14 @@ fn meanings(frame: &Frame, columns: &[ColumnOutline]) -> Markup {
 }
 
 /// Shows code samples that load the file or its rows.
-fn for_programs(frame: &Frame, view: &DatasetView, file: &DataFile, edition: &Edition) -> Markup {
+fn for_programs(
+    frame: &Frame,
+    view: &DatasetView,
+    (file, edition): (&DataFile, &Edition),
+    link_name: &str,
+) -> Markup {
     let rows = format!("/api/v1/datasets/{}/rows", view.summary.id);
-    let rows = download(&rows, "csv", &[("_file", &file.name), ("_typed", "true")], Extent::Whole);
+    let rows = download(&rows, "csv", &[("_file", link_name), ("_typed", "true")], Extent::Whole);
     let Some(table) = edition.tables.first() else {
         let format = dela_catalogue::shared_files::format(&file.name, &edition.media_type).key;
         let address = frame.absolute(&address(view, file));

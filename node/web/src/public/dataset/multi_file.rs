@@ -14,7 +14,7 @@ use dela_tables::Warning;
 use maud::{Markup, html};
 
 use super::code_samples::row_examples;
-use super::files::{Glance, Shown, rows};
+use super::files::{Glance, Shown, described_columns, rows};
 use super::reading;
 use crate::components::layout::Frame;
 use crate::i18n::files::{PARTIAL_DOWNLOAD, SHOW_ALL};
@@ -46,7 +46,7 @@ pub(super) fn show(
     is_leading: bool,
 ) -> Result<Shown, ApiError> {
     let id = view.summary.id;
-    let named = ("_file", table.name.as_str());
+    let named = ("_file", table.address.as_str());
     let link = |form: &str| frame.url(&format!("/dataset/{id}/{form}"), [named]);
     let api =
         |format, extent| download(&format!("/api/v1/datasets/{id}/rows"), format, &[named], extent);
@@ -76,6 +76,7 @@ pub(super) fn show(
             (Glance { name: &file.name, outline, schema: None, chart: None, table: None }.show(frame))
         }
         (reading::masking(frame, &warnings))
+        @if let Some(merged) = &merged { (described_columns(frame, merged.table.fields())) }
     };
     let actions = html! {
         div.toolbar {

@@ -11,7 +11,7 @@ use maud::{Markup, html};
 
 use crate::components::layout::Frame;
 use crate::i18n::language::Localised as _;
-use crate::i18n::{general, search as msg};
+use crate::i18n::{general, multi_file, search as msg};
 use crate::public::specification;
 
 /// How many of the best hits contribute the specifications that they follow.
@@ -76,11 +76,14 @@ impl Leads {
         html! {
             @if !values.is_empty() {
                 ul.cells {
-                    @for ValueHit { found, combined, .. } in values {
+                    @for value in values {
+                        @let ValueHit { found, combined, .. } = value;
                         li {
-                            a.value href={ "/dataset/" (hit.id) "/table?" (rows_query(found)) "&lang=" (lang) } rel="nofollow" {
+                            a.value href={ "/dataset/" (hit.id) "/table?" (rows_query(value)) "&lang=" (lang) } rel="nofollow" {
                                 mark { (found.value) } " " (frame.text(msg::IN_COLUMN)) " "
-                                (found.column) ": " (frame.language.number(found.rows.into())) " "
+                                (found.column) ": "
+                                @if value.may_have_more_rows { (frame.text(multi_file::AT_LEAST)) " " }
+                                (frame.language.number(found.rows.into())) " "
                                 (frame.text(if found.rows == 1 { general::ROW } else { general::ROWS }))
                                 @if has_many_files { " (" (found.file) ")" }
                             }

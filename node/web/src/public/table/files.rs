@@ -23,17 +23,7 @@ const LINKED_MAX: usize = 64;
 pub(crate) fn switch(frame: &Frame, groups: &FileGroups<'_>, sheet: &TableView) -> Markup {
     match sheet.table.origin() {
         Origin::Edition(shared, _) => {
-            // The whole table has all the columns of a part, so the reader's query still applies.
-            let query =
-                || sheet.non_empty_pairs().filter(|(name, _)| ![EDITION, "_after"].contains(name));
-            let link = |name: &str| {
-                let mut pairs = vec![("_file", name)];
-                for pair in query() {
-                    pairs.push(pair);
-                }
-                frame.url(sheet.path(), pairs)
-            };
-            about_others(frame, groups, &shared.name, link)
+            about_others(frame, groups, &shared.name, |name| other_table(frame, sheet, name))
         }
         Origin::MultiFile(merged) => html! {
             details #parts {
@@ -51,6 +41,17 @@ pub(crate) fn switch(frame: &Frame, groups: &FileGroups<'_>, sheet: &TableView) 
         },
         Origin::Combined(_) | Origin::Sql(_) => html! {},
     }
+}
+
+/// Returns the URL of the same query on another table. A whole table has all the columns of its parts.
+pub(crate) fn other_table(frame: &Frame, sheet: &TableView, name: &str) -> String {
+    let mut pairs = vec![("_file", name)];
+    for pair in sheet.non_empty_pairs().chain(sheet.chart.pairs()) {
+        if ![EDITION, "_after"].contains(&pair.0) {
+            pairs.push(pair);
+        }
+    }
+    frame.url(sheet.path(), pairs)
 }
 
 /// Removes the warning about other files, since [`switch`] has the same with links to them.
@@ -85,10 +86,10 @@ pub(crate) fn about_others(
     name: &str,
     link: impl Fn(&str) -> String,
 ) -> Markup {
-    if let Some(table) = groups.table_of(name).filter(|table| table.lone_file().is_none()) {
+    if let Some(table) = groups.larger_table(name) {
         return html! { p.warning role="note" {
             (frame.text(msg::ONLY)) " " (name) ". "
-            a href=(link(&table.name)) {
+            a href=(link(&table.address)) {
                 (frame.text(msg::WHOLE_TABLE)) " (" (frame.counted(table.files.len() as u64, msg::FILES)) ")"
             }
         } };

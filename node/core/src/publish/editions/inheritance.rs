@@ -1,0 +1,160 @@
+//! Gives a new part the schema of its table, and a new edition the types of the previous one.
+//!
+//! Invariant: a part's columns are matched by their original headings, whoever submits it.
+
+use dela_files::Received;
+use dela_protocol::id::EntityId;
+use dela_tables::redaction::is_notice;
+use dela_tables::schema::{ColumnSchema, Dialect, Status, TableSchema};
+use dela_tables::specification::multi_file::column_key;
+use dela_tables::{Kind, WarningCode};
+
+use super::column_settings::{inherit, renamed_chart};
+use super::mappings::stated_part;
+use crate::publish::redaction::PlannedRules;
+use crate::publish::series::Candidate;
+use crate::publish::{EditionOptions, PublishError, Publisher, ReadFile};
+use crate::query::listings::columns::header;
+use crate::query::specifications::DatasetKey;
+
+impl Publisher {
+    /// Reads a file that is new in its dataset, by the schema of the table that it joins.
+    pub(in crate::publish) async fn read_new_file(
+        &self,
+        dataset: EntityId,
+        received: Received,
+        rules: PlannedRules,
+        options: &EditionOptions,
+    ) -> Result<ReadFile, PublishError> {
+        let read = |received, options: EditionOptions| {
+            let rules = rules.clone();
+            Box::pin(async move { self.read_addition(dataset, received, rules, &options).await })
+        };
+        let mut options = options.clone();
+        let candidate = Candidate::new(&options, None);
+        let model = match options.file.schemas {
+            Some(_) => None,
+            None => self.blocking(move |this| this.last_confirmed(dataset, &candidate)).await?,
+        };
+        let Some((name, model)) = model else { return read(received, options).await };
+
+        options.schema_from = Some(name);
+        let file = read(received, options.clone()).await?;
+        // A job's source is expected to stay the same, so its misfit is held for review.
+        let is_from_source = options.series.is_some() || options.declared.is_some();
+        if is_from_source || !file.schemas().iter().any(is_misfit) {
+            return Ok(file);
+        }
+
+        // The file has other columns, or is written in another way. It inherits what still applies.
+        options.schema_from = None;
+        let file = read(file.into_submitted(), options.clone()).await?;
+        let Some(schemas) = with_settings(file.schemas(), &model) else { return Ok(file) };
+        options.file.schemas = Some(schemas);
+        read(file.into_submitted(), options).await
+    }
+
+    /// Returns the last part of a candidate's table that has a confirmed schema, and that schema. Reads
+    /// the disk.
+    fn last_confirmed(
+        &self,
+        dataset: EntityId,
+        candidate: &Candidate,
+    ) -> Result<Option<(String, TableSchema)>, PublishError> {
+        let files = self.own_files.signed(&dataset)?;
+        let named = DatasetKey { agency: self.index.own(), dataset };
+        let parts = candidate.stated_table(&self.index.groups_among(named, &files)?);
+
+        for file in files.iter().rev().filter(|file| parts.contains(&file.name)) {
+            let Some(edition) = file.newest() else { continue };
+            let schemas = self.own_files.signed_schemas(dataset, &file.name, &edition.file)?;
+            let main = schemas.into_iter().next();
+            if let Some(main) = main.filter(|main| main.status == Status::Confirmed) {
+                return Ok(Some((file.name.clone(), main)));
+            }
+        }
+        Ok(None)
+    }
+}
+
+fn is_misfit(table: &TableSchema) -> bool {
+    table.warnings.iter().any(|warning| warning.is(WarningCode::SchemaMisfit))
+}
+
+/// Returns the schemas that read a file again with another schema for its main table.
+fn with_main(mut main: TableSchema, read: &[TableSchema]) -> Vec<TableSchema> {
+    // Stating the dialect would hide the warnings about guessing it.
+    let was_guessed = main.warnings.iter().any(|warning| !is_notice(warning));
+    if was_guessed && !main.warnings.iter().any(is_notice) {
+        main.dialect = Dialect::default();
+    }
+    [main].into_iter().chain(read.iter().skip(1).map(stated_part)).collect()
+}
+
+/// Returns the inferred schemas of a file with the settings of its table's `model`, unless they have no
+/// column in common. The result is confirmed only if it has the model's columns, types and units.
+fn with_settings(read: &[TableSchema], model: &TableSchema) -> Option<Vec<TableSchema>> {
+    let mut main = read.first()?.clone();
+    let mut unused: Vec<&ColumnSchema> = model.columns.iter().collect();
+    let mut is_same_table = main.columns.len() == model.columns.len();
+
+    for column in &mut main.columns {
+        let key = column_key(header(column));
+        let place = unused.iter().position(|it| column_key(header(it)) == key);
+        let place = place.or_else(|| unused.iter().position(|it| column_key(&it.name) == key));
+        let Some(place) = place else { continue };
+        let stated = unused.remove(place);
+
+        let old_name = column.name.clone();
+        inherit(column, stated);
+        for key in main.primary_key.iter_mut().filter(|key| **key == old_name) {
+            key.clone_from(&column.name);
+        }
+        let has_same_type = column.kind.zip(stated.kind).is_none_or(|(own, other)| own == other);
+        is_same_table &= has_same_type && column.unit == stated.unit;
+    }
+    if unused.len() == model.columns.len() {
+        return None;
+    }
+
+    let is_present = |name: &str| unused.iter().all(|column| column.name != name);
+    main.chart = renamed_chart(&model.chart, |name| is_present(name).then(|| name.to_owned()));
+    if main.chart == model.chart && !model.has_dated_title() {
+        main.chart_title.clone_from(&model.chart_title);
+    }
+    if is_same_table && unused.is_empty() {
+        main.status = Status::Confirmed;
+    }
+    Some(with_main(main, read))
+}
+
+/// Returns the schemas by which a new edition keeps the inferred types of the `previous` one, or `None`
+/// if it has them already.
+///
+/// Codes look like whole numbers when none begins with a zero, and an empty column shows no type. Text
+/// that becomes numbers is not kept as text, because that is how a faulty export is corrected.
+pub(super) fn with_kept_types(
+    read: &[TableSchema],
+    previous: &[TableSchema],
+) -> Option<Vec<TableSchema>> {
+    let inferred = read.first().filter(|main| main.status == Status::Inferred)?;
+    let previous = previous.first().filter(|_| !read.iter().any(is_misfit))?;
+
+    let mut main = inferred.clone();
+    for column in &mut main.columns {
+        let old = previous.columns.iter().find(|old| header(old) == header(column));
+        let old_kind = old.and_then(|old| old.kind);
+        let is_in_doubt =
+            inferred.warnings.iter().any(|it| it.column.as_ref() == Some(&column.name));
+        let still_fits = match (old_kind, column.kind) {
+            (Some(Kind::Code), Some(Kind::Number)) => column.decimal_comma.is_none(),
+            (Some(Kind::Code | Kind::Number | Kind::Date | Kind::Boolean), None) => !is_in_doubt,
+            _ => false,
+        };
+        if still_fits {
+            column.kind = old_kind;
+            column.meaning.forbids_sums = None;
+        }
+    }
+    (main != *inferred).then(|| with_main(main, read))
+}

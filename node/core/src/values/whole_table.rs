@@ -1,0 +1,95 @@
+//! Turns a value that was found in one file into the same value in that file's whole table.
+//!
+//! Invariant: a count that leaves out a file of the table is marked as a minimum.
+
+use std::collections::BTreeSet;
+
+use dela_protocol::edition::DataFile;
+use dela_search::ValueMatch;
+use dela_tables::specification::multi_file::column_key;
+
+use crate::files::cache::DatasetRef;
+use crate::files::table_columns::{included_sheets, layout_of};
+use crate::query::file_groups::{FileGroups, MultiFileTable};
+use crate::query::{Index, IndexError};
+
+/// A value in a whole table. The fields are those of [`super::ValueHit`].
+pub(super) struct TableValue {
+    pub(super) found: ValueMatch,
+    pub(super) link_name: String,
+    pub(super) may_have_more_rows: bool,
+}
+
+/// Returns a match in the table that its file is, or is a part of. Reads the disk.
+pub(super) fn in_table(
+    index: &Index,
+    named: DatasetRef,
+    groups: &FileGroups<'_>,
+    found: &ValueMatch,
+) -> Result<TableValue, IndexError> {
+    let link_name = match groups.larger_table(&found.file) {
+        Some(table) => match in_parts(index, named, groups, &table, found)? {
+            Some(whole) => return Ok(whole),
+            None => found.file.clone(),
+        },
+        None if found.table > 0 => found.file.clone(),
+        None => groups.address_of(&found.file),
+    };
+    Ok(TableValue { found: found.clone(), link_name, may_have_more_rows: false })
+}
+
+/// Returns `None` if the table leaves out the sheet or the column of the match.
+fn in_parts(
+    index: &Index,
+    named: DatasetRef,
+    groups: &FileGroups<'_>,
+    table: &MultiFileTable,
+    found: &ValueMatch,
+) -> Result<Option<TableValue>, IndexError> {
+    let parts: Vec<&DataFile> = table.files.iter().filter_map(|name| groups.file(name)).collect();
+
+    // The first file spells a column, and the last has any new name. Reading every schema would make
+    // a search slow.
+    let is_sampled = |(place, file): &(usize, &&DataFile)| {
+        *place == 0 || place + 1 == parts.len() || file.name == found.file
+    };
+    let sample: Vec<&DataFile> =
+        parts.iter().enumerate().filter(is_sampled).map(|(_, file)| *file).collect();
+    let layout = layout_of(index, named, &sample, &table.renamed)?;
+
+    let own = sample.iter().position(|file| file.name == found.file);
+    let sheets: Vec<_> = own.into_iter().flat_map(|own| included_sheets(&layout, own)).collect();
+    let sheet = sheets.iter().filter(|(index, _)| *index == found.table);
+    let mut names = sheet.flat_map(|(_, sheet)| sheet.names());
+    let Some((column, _)) = names.find(|(_, in_file)| *in_file == found.column) else {
+        return Ok(None);
+    };
+
+    let sampled = (0..sample.len()).flat_map(|file| included_sheets(&layout, file));
+    let joined = table.renamed.iter().map(|(old, new)| (new.as_str(), old.as_str()));
+    let spellings = sampled.flat_map(|(_, sheet)| sheet.names()).chain(joined);
+    let keys: BTreeSet<String> = spellings
+        .filter(|(in_table, _)| *in_table == column)
+        .map(|(_, in_file)| column_key(in_file))
+        .collect();
+    let is_column = |sheet: usize, name: &str| {
+        (sheet == found.table || sheets.len() > 1) && keys.contains(&column_key(name))
+    };
+
+    let values = index.search_index().values();
+    let counts = parts.iter().map(|file| {
+        let edition = file.newest()?;
+        let rows = |sheet: usize| edition.tables.get(sheet).map_or(u64::MAX, |sheet| sheet.rows);
+        values.count_rows(named.dataset, (&file.name, edition.file), is_column, rows, &found.value)
+    });
+    let counts: Vec<Option<u32>> = counts.collect();
+
+    let mut whole = found.clone();
+    whole.file.clone_from(&table.name);
+    whole.edition = table.edition;
+    whole.table = 0;
+    column.clone_into(&mut whole.column);
+    whole.rows = counts.iter().flatten().copied().fold(0, u32::saturating_add).max(found.rows);
+    let may_have_more_rows = counts.contains(&None);
+    Ok(Some(TableValue { found: whole, link_name: table.address.clone(), may_have_more_rows }))
+}

@@ -1,0 +1,47 @@
+//! Asks whether the corrections of one shared file apply to its whole multi-file table.
+
+use dela_catalogue::language::{Words, words};
+use dela_core::query::file_groups::FileGroups;
+use maud::{Markup, html};
+
+use crate::admin::AdminUi;
+use crate::admin::auth::Fields;
+use crate::admin::waiting::WaitingFile;
+use crate::i18n::multi_file::FILES;
+
+const FIELD: &str = "scope";
+const ONE_FILE: &str = "file";
+
+const QUESTION: Words = words(
+    "Ändringar av kolumner och diagram gäller",
+    "Changes to the columns and the chart apply to",
+);
+const WHOLE_TABLE: Words = words("hela tabellen", "the whole table");
+const THIS_FILE: Words = words("bara den här filen", "only this file");
+
+/// Shows the question, if the file is a shared part of a table.
+pub(super) fn question(ui: &AdminUi<'_>, groups: &FileGroups<'_>, file: &WaitingFile) -> Markup {
+    let parts = groups.table_of(file.name()).map_or(0, |table| table.files.len());
+    html! {
+        @if file.upload().is_none() && parts > 1 {
+            fieldset.field {
+                legend { (ui.text(QUESTION)) }
+                div.choice {
+                    input #scope-table type="radio" name=(FIELD) value="table" checked[!file.is_corrected_alone];
+                    label for="scope-table" { (ui.text(WHOLE_TABLE)) " (" (ui.frame.counted(parts as u64, FILES)) ")" }
+                }
+                div.choice {
+                    input #scope-file type="radio" name=(FIELD) value=(ONE_FILE) checked[file.is_corrected_alone];
+                    label for="scope-file" { (ui.text(THIS_FILE)) }
+                }
+            }
+        }
+    }
+}
+
+/// Stores the answer, if the form has one.
+pub(super) fn apply(file: &mut WaitingFile, fields: &Fields) {
+    if let Some(answer) = fields.sent(FIELD) {
+        file.is_corrected_alone = answer == ONE_FILE;
+    }
+}
