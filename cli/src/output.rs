@@ -26,7 +26,8 @@ pub(crate) use table::Column::{Cut, Left, Right};
 pub(crate) use table::Table;
 pub(crate) use terminal::Terminal;
 pub(crate) use text::{
-    bytes, clean, count, localised, moment, number, position, quota, shorten, title, width, wrap,
+    bytes, clean, count, localised, moment, number, position, quota, shell_word, shorten, title,
+    width, wrap,
 };
 
 use crate::args::{Color, Global};

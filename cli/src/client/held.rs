@@ -28,6 +28,20 @@ pub(crate) struct WaitingEdition {
     pub(crate) findings: Vec<Finding>,
     #[serde(default)]
     pub(crate) broken_rules: Vec<String>,
+    #[serde(default)]
+    pub(crate) closed_file: Option<String>,
+    #[serde(default)]
+    pub(crate) questions: Vec<HeldQuestion>,
+}
+
+/// A question that a parameter of `accept` answers.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct HeldQuestion {
+    pub(crate) parameter: String,
+    #[serde(default)]
+    pub(crate) about: String,
+    #[serde(default)]
+    pub(crate) columns: Vec<String>,
 }
 
 /// The editions of a dataset that do not expire.
@@ -47,6 +61,8 @@ pub(crate) struct KeptEdition {
 pub(crate) struct GuardChange {
     pub(crate) hold_uploads: Option<bool>,
     pub(crate) allow_shrink: Option<bool>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) closed_periods: Option<String>,
 }
 
 impl Client {
@@ -76,12 +92,9 @@ impl Client {
     pub(crate) fn accept_held(
         &self,
         id: &str,
-        redact: Option<&str>,
-        anyway: bool,
+        query: &[(&str, &str)],
     ) -> ApiResult<WaitingEdition> {
-        let mut query = Vec::from_iter(flag("anyway", anyway));
-        query.extend(redact.map(|change| ("redact", change)));
-        self.call(Method::POST, &["held", id, "accept"], &query)
+        self.call(Method::POST, &["held", id, "accept"], query)
     }
 
     /// `DELETE /api/v1/held/{id}`: deletes or undoes an edition.

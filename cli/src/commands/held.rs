@@ -9,10 +9,13 @@ use super::redact::{self, RuleArgs};
 use super::tables;
 use super::trash::save_new;
 use crate::args::{Global, TokenArgs};
-use crate::client::{Answer, Client, GuardChange, TableNotices, WaitingEdition, WaitingEditions};
+use crate::client::{
+    Answer, Client, GuardChange, HeldQuestion, TableNotices, WaitingEdition, WaitingEditions,
+    present,
+};
 use crate::error::Error;
 use crate::lookup::DatasetName;
-use crate::output::{Output, clean, moment};
+use crate::output::{Output, clean, moment, shell_word};
 
 /// Review the editions that the node has held back
 ///
@@ -52,15 +55,7 @@ enum HeldSubcommand {
         path: PathBuf,
     },
     /// Publish a held edition, or keep a sharp change that is already published
-    Accept {
-        #[command(flatten)]
-        edition: EditionArgs,
-        /// Publish it even if it has a privacy finding or looks like a failed export
-        #[arg(long)]
-        force: bool,
-        #[command(flatten)]
-        rules: RuleArgs,
-    },
+    Accept(Box<AcceptArgs>),
     /// Delete a held edition, or undo a sharp change that is already published
     Discard(EditionArgs),
     /// Show or change how a dataset's sharp changes are treated
@@ -77,6 +72,29 @@ struct EditionArgs {
 }
 
 #[derive(Debug, Args)]
+struct AcceptArgs {
+    #[command(flatten)]
+    edition: EditionArgs,
+    /// Publish it even if it has a privacy finding or looks like a failed export
+    #[arg(long)]
+    force: bool,
+    /// Publish it as a new edition of this file, such as the month that it corrects
+    #[arg(long, value_name = "FILE")]
+    replaces: Option<String>,
+    /// Its period, such as 2025-03, in place of the proposed one
+    #[arg(long, value_name = "PERIOD")]
+    period: Option<String>,
+    /// It has all rows of its period, or adds to the part that has the others
+    #[arg(long)]
+    whole: bool,
+    /// Leave out its row of totals, and those of the table's other and later files
+    #[arg(long)]
+    last_row_is_total: bool,
+    #[command(flatten)]
+    rules: RuleArgs,
+}
+
+#[derive(Debug, Args)]
 struct GuardArgs {
     /// The dataset: its id, id prefix, IRI, exact title or page URL
     #[arg(value_name = "DATASET")]
@@ -89,6 +107,9 @@ struct GuardArgs {
     #[arg(long, value_name = "YES|NO", value_parser = BoolishValueParser::new())]
     #[arg(hide_possible_values = true)]
     allow_shrink: Option<bool>,
+    /// What happens to the last edition of a period when a file starts again
+    #[arg(long, value_name = "ANSWER", value_parser = ["ask", "publish", "discard"])]
+    closed_periods: Option<String>,
     #[command(flatten)]
     token: TokenArgs,
 }
@@ -103,9 +124,9 @@ impl HeldArgs {
             Some(
                 HeldSubcommand::Show { edition, .. }
                 | HeldSubcommand::Discard(edition)
-                | HeldSubcommand::Save { edition, .. }
-                | HeldSubcommand::Accept { edition, .. },
+                | HeldSubcommand::Save { edition, .. },
             ) => &edition.token,
+            Some(HeldSubcommand::Accept(args)) => &args.edition.token,
         };
         let client = global.writing_client(token, output);
         match &self.subcommand {
@@ -118,11 +139,7 @@ impl HeldArgs {
             Some(HeldSubcommand::Save { edition, path }) => {
                 save_new(path, || client.held_file(&edition.id), output)
             }
-            Some(HeldSubcommand::Accept { edition, force, rules }) => {
-                let answer =
-                    client.accept_held(&edition.id, rules.parameter()?.as_deref(), *force)?;
-                decided(&answer, ["Published the held edition", "Kept the new edition"], output)
-            }
+            Some(HeldSubcommand::Accept(args)) => args.run(&client, output),
             Some(HeldSubcommand::Discard(edition)) => {
                 let done = ["Deleted the held edition", "Went back to the earlier edition"];
                 decided(&client.discard_held(&edition.id)?, done, output)
@@ -147,9 +164,52 @@ fn list(held: &WaitingEditions, output: &mut Output) -> Result<(), Error> {
         if !edition.broken_rules.is_empty() {
             output.field("broken rules", &clean(&edition.broken_rules.join(", ")))?;
         }
+        for answer in edition.questions.iter().flat_map(possible_answers) {
+            output.field("accept with", &clean(&answer))?;
+        }
     }
     output.suggest("`dela held show ID` compares an edition; then `accept ID` or `discard ID`");
     Ok(())
+}
+
+/// Returns the flags that can answer a question, each with its meaning.
+fn possible_answers(question: &HeldQuestion) -> Vec<String> {
+    let about = &question.about;
+    match question.parameter.as_str() {
+        "replaces" => vec![
+            format!("--replaces {}, if it corrects that file", shell_word(about)),
+            "--whole, if it has other rows for the same period".to_owned(),
+        ],
+        "whole" => {
+            vec![format!("--whole, if it has all of {about}; otherwise it is marked partial")]
+        }
+        "period" => vec!["--period PERIOD, such as 2025-03".to_owned()],
+        "last_row_is_total" => vec!["--last-row-is-total, to leave that row out".to_owned()],
+        _ => {
+            let rename = |known: &String| {
+                let names = shell_word(&format!("{known}={about}"));
+                format!("--rename-column {names}, if they are the same column")
+            };
+            question.columns.iter().map(rename).collect()
+        }
+    }
+}
+
+impl AcceptArgs {
+    fn run(&self, client: &Client, output: &mut Output) -> Result<(), Error> {
+        let rules = self.rules.parameter()?;
+        let set = |is_set: bool| is_set.then_some("true");
+        let query = present(&[
+            ("anyway", set(self.force)),
+            ("redact", rules.as_deref()),
+            ("replaces", self.replaces.as_deref()),
+            ("period", self.period.as_deref()),
+            ("whole", set(self.whole)),
+            ("last_row_is_total", set(self.last_row_is_total)),
+        ]);
+        let answer = client.accept_held(&self.edition.id, &query)?;
+        decided(&answer, ["Published the held edition", "Kept the new edition"], output)
+    }
 }
 
 fn show(client: &Client, id: &str, rules: &RuleArgs, output: &mut Output) -> Result<(), Error> {
@@ -175,19 +235,33 @@ fn decided(
     output: &mut Output,
 ) -> Result<(), Error> {
     let done = if answer.value.is_published { published } else { held };
-    Ok(output.json_or_done(&answer.json, &format!("{done} of {}", clean(&answer.value.name)))?)
+    output.json_or_done(&answer.json, &format!("{done} of {}", clean(&answer.value.name)))?;
+    if answer.value.closed_file.is_some() {
+        let dataset = answer.value.dataset.short();
+        output.suggest(&format!(
+            "`dela held guard {dataset} --closed-periods publish` or `discard` answers for later periods"
+        ));
+    }
+    Ok(())
 }
 
 impl GuardArgs {
     fn run(&self, client: &Client, output: &mut Output) -> Result<(), Error> {
-        let change =
-            GuardChange { hold_uploads: self.hold_uploads, allow_shrink: self.allow_shrink };
+        let change = GuardChange {
+            hold_uploads: self.hold_uploads,
+            allow_shrink: self.allow_shrink,
+            closed_periods: self.closed_periods.clone(),
+        };
         let answer = client.guard(&self.dataset.resolve_own(client)?, &change)?;
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
         }
         let word = |setting| if setting == Some(true) { "yes" } else { "no" };
         output.field("hold uploads", word(answer.value.hold_uploads))?;
-        Ok(output.field("allow shrink", word(answer.value.allow_shrink))?)
+        output.field("allow shrink", word(answer.value.allow_shrink))?;
+        if let Some(answer) = &answer.value.closed_periods {
+            output.field("closed periods", &clean(answer))?;
+        }
+        Ok(())
     }
 }

@@ -28,7 +28,7 @@ use crate::args::{Global, TokenArgs};
 use crate::client::{Answer, Client, ClientError, PutOptions, TableNotices, UploadedFile};
 use crate::error::Error;
 use crate::lookup::DatasetName;
-use crate::output::{Output, clean, number};
+use crate::output::{Output, clean, number, shell_word};
 
 /// The hint after a dry run.
 const DRY_RUN_HINT: &str = "nothing was shared; repeat the command without --dry-run to share the \
@@ -378,9 +378,9 @@ impl PutArgs {
                 continue;
             }
             output.line(&fact)?;
-            let name = name.replace('\'', r"'\''");
+            let name = shell_word(&name);
             output.line(&format!(
-                "  to delete it: dela put --remove='{name}' --edition {edition} --dataset {dataset}"
+                "  to delete it: dela put --remove={name} --edition {edition} --dataset {dataset}"
             ))?;
         }
         Ok(())

@@ -84,7 +84,7 @@ pub(super) struct RuleArgs {
     /// Read rules from a JSON file, as `dela redact --json` prints them
     #[arg(long, value_name = "FILE", help_heading = HEADING)]
     rules: Option<String>,
-    /// Make the existing rules accept a column under its new name too; can be repeated
+    /// A column has a new heading: the rules accept both, and a held edition joins the two; can be repeated
     #[arg(long, value_name = "OLD=NEW", conflicts_with = "replace_rules", help_heading = HEADING)]
     rename_column: Vec<String>,
     /// Replace all the file's rules with these, instead of adding to them

@@ -37,10 +37,13 @@ pub(crate) struct SchemaArgs {
     #[arg(long, value_name = "N")]
     table: Option<u64>,
     /// Sign the schema in this Table Schema or CSVW file as confirmed
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", group = "change")]
     set: Option<String>,
-    /// With --set, show the result without signing it
-    #[arg(long, requires = "set")]
+    /// Leave out the row of totals at the end of each of the table's files
+    #[arg(long, group = "change")]
+    last_row_is_total: bool,
+    /// Show the result of a change without signing it
+    #[arg(long, requires = "change")]
     dry_run: bool,
     #[command(flatten)]
     token: TokenArgs,
@@ -51,12 +54,15 @@ impl SchemaArgs {
         let table = self.table.map(|table| table.to_string());
         let name = self.name.as_deref().or(self.file.as_deref());
         let mut query = present(&[("_file", name), ("_table", table.as_deref())]);
-        let Some(path) = &self.set else {
+        let present_schema = || {
             let client = global.client();
-            let answer = client.schema(&self.dataset.resolve(&client)?, &query)?;
-            return Ok(output.json(&format!("{:#}", answer.value))?);
+            Ok::<_, Error>(client.schema(&self.dataset.resolve(&client)?, &query)?.value)
         };
-        let schema = read(path)?;
+        let schema = match &self.set {
+            Some(path) => read(path)?,
+            None if self.last_row_is_total => without_total(present_schema()?),
+            None => return Ok(output.json(&format!("{:#}", present_schema()?))?),
+        };
         query.extend(self.dry_run.then_some(("dry_run", "true")));
         query.extend(output.request_language().map(|language| ("language", language)));
         let client = global.writing_client(&self.token, output);
@@ -80,6 +86,13 @@ impl SchemaArgs {
         tables::warn(&answer.extension::<UploadNotices>().warnings, output);
         Ok(())
     }
+}
+
+/// Returns a schema whose table ends one row earlier.
+fn without_total(mut schema: Value) -> Vec<u8> {
+    let footer = &mut schema["dela:dialect"]["footerRows"];
+    *footer = (footer.as_u64().unwrap_or_default() + 1).into();
+    schema.to_string().into_bytes()
 }
 
 /// Reads a schema file, and checks it before anything is sent.

@@ -9,7 +9,9 @@ use crate::args::Global;
 use crate::client::{Client, SearchQuery};
 use crate::error::Error;
 use crate::lookup;
-use crate::output::{Cut, Left, Output, Right, Table, clean, count, number, pages, title};
+use crate::output::{
+    Cut, Left, Output, Right, Table, clean, count, number, pages, shell_word, title,
+};
 
 /// The API's maximum page size.
 const PAGE_HITS_MAX: usize = 100;
@@ -229,12 +231,10 @@ struct MatchingValue {
 impl MatchingValue {
     /// Returns the command that shows its rows.
     fn command(&self) -> String {
-        // A publisher wrote these texts, and the user may paste them into a shell.
-        let quoted = |text: &str| format!("'{}'", text.replace('\'', "'\\''"));
-        let (id, file) = (self.dataset.short(), quoted(&self.file));
+        let (id, file) = (self.dataset.short(), shell_word(&self.file));
         let table = if self.table > 0 { format!(" --table={}", self.table) } else { String::new() };
         let mark = if self.column.contains(['=', '<', '>', '~', '!']) { "\"" } else { "" };
-        let condition = quoted(&format!("{mark}{}{mark}={}", self.column, self.value));
+        let condition = shell_word(&format!("{mark}{}{mark}={}", self.column, self.value));
         format!("dela rows {id} --file={file}{table} --where={condition}")
     }
 }

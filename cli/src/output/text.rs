@@ -18,6 +18,11 @@ pub(crate) fn is_terminal_control(character: char) -> bool {
     character.is_control() || is_bidi_control(character)
 }
 
+/// Quotes a text for a command that the user may paste into a shell.
+pub(crate) fn shell_word(text: &str) -> String {
+    format!("'{}'", text.replace('\'', r"'\''"))
+}
+
 /// Sanitises text for the terminal: collapses white space onto one line, and replaces control
 /// characters with U+FFFD.
 pub(crate) fn clean(text: &str) -> Cow<'_, str> {

@@ -71,6 +71,8 @@ mod transaction;
 
 pub use community::notes::NoteError;
 pub use community::notes::NoteOutcome;
+#[doc(hidden)]
+pub use dela_dataset::ClosedPeriods;
 pub use dela_dataset::GuardSettings;
 #[doc(hidden)]
 pub use dela_dataset::KEPT_EDITIONS_MAX;
@@ -100,6 +102,8 @@ pub use released::NewEdition;
 pub use review::Review;
 pub use review::concerns::{Concern, ConcernKind};
 pub use review::contracts::ContractTerm;
+#[doc(hidden)]
+pub use review::held::{Answers, Question};
 pub use review::held::{HeldEdition, PendingEdition, UnreviewedChange};
 pub use review::verdict::Verdict;
 pub(crate) use state::DatasetState;

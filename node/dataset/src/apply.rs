@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::effect::cleanup_between;
 use crate::{Context, Effect, Event, File, FileKey, FileRules, Refusal, State};
 
+mod closing;
 mod editions;
 pub(crate) mod keeping;
 mod names;
@@ -41,6 +42,10 @@ pub fn apply(state: &mut State, event: Event, context: &Context) -> Result<Vec<E
         Event::Hold { name, hold, origin } => change.hold(&name, *hold, &origin)?,
         Event::Accept(submission) => change.accept(submission)?,
         Event::MoveHold { from, to, name } => change.move_hold(&from, &to, name)?,
+        Event::ClosePeriod { name, hash, hold } => {
+            change.close_period(&name, hash, hold.map(|hold| *hold))?;
+        }
+        Event::AnswerClosedPeriods(answer) => change.state.guard.closed_periods = answer,
         Event::Discard { name, hash } => change.discard(&name, hash),
         Event::Rename { from, to, is_undone } => change.rename(&from, &to, is_undone)?,
         Event::Revert(submission) => change.revert(submission)?,
@@ -82,6 +87,7 @@ pub fn apply(state: &mut State, event: Event, context: &Context) -> Result<Vec<E
         change.date_new_editions(state);
     }
     change.release_kept();
+    change.forget_examined();
     change.forget_unneeded();
 
     let mut effects = change.effects;
@@ -97,6 +103,7 @@ const fn adds_files(event: &Event) -> bool {
         Event::Submit { .. }
             | Event::Hold { .. }
             | Event::MoveHold { .. }
+            | Event::ClosePeriod { .. }
             | Event::Accept(_)
             | Event::Revert(_)
             | Event::Keep { .. }

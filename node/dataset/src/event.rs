@@ -8,7 +8,8 @@ use dela_protocol::time::Timestamp;
 use dela_tables::redaction::{Redaction, Rule};
 
 use crate::{
-    DoubtfulFile, Hold, Interruption, KEPT_EDITIONS_MAX, OwnEdition, Removals, Target, TrashReason,
+    ClosedPeriods, DoubtfulFile, Hold, Interruption, KEPT_EDITIONS_MAX, OwnEdition, Removals,
+    Target, TrashReason,
 };
 
 /// An input to [`apply`](crate::apply).
@@ -24,6 +25,9 @@ pub enum Event {
     /// The held edition of `from`, which is not public, is meant for the public file `to`. That gets
     /// its rules and its job too, and is called `name` once the edition is accepted.
     MoveHold { from: String, to: String, name: String },
+    /// The public edition `hash` of the file `name` has been examined. If it is the last of a period that
+    /// must be kept, `hold` makes it the held edition of a new file.
+    ClosePeriod { name: String, hash: FileId, hold: Option<Box<Hold>> },
     /// The held edition with these bytes is deleted, if the file `name` still has it.
     Discard { name: String, hash: FileId },
     /// A file gets another name. If a person chose it, going back to an edition `is_undone` with it.
@@ -66,6 +70,8 @@ pub enum Event {
     Job { job: String, event: JobEvent },
     /// A person changes the given settings of the guard.
     SetGuard { holds_uploads: Option<bool>, may_shrink: Option<bool> },
+    /// A person answers for the dataset's future closed periods.
+    AnswerClosedPeriods(ClosedPeriods),
     /// The description has got values from the files, or fields together with a file.
     NoteFields { last_fields: Option<String>, filled_in: BTreeSet<String> },
     /// These are the agency's signed records now. They may have returned from peers.

@@ -61,6 +61,9 @@ pub struct File {
     /// The editions that a person keeps from expiring.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub kept: BTreeSet<FileId>,
+    /// The editions that are known to close a period, or not to.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub examined: BTreeSet<FileId>,
     /// The edition that waits for a person.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hold: Option<Hold>,
@@ -131,8 +134,20 @@ pub struct Hold {
     pub is_stored: bool,
     /// Whether it was read under redaction rules.
     pub is_original: bool,
+    /// Present if it was public, as the last edition of a period in another file.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub closed_from: Option<ClosedFrom>,
     /// Its findings and the options that it came with. Only the review reads them. They may quote cells.
     pub review: serde_json::Value,
+}
+
+/// The origin of a closed period.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ClosedFrom {
+    /// The file that has started again.
+    pub file: FileKey,
+    /// When the edition was published there.
+    pub issued_at: Timestamp,
 }
 
 /// A file whose newest edition was published despite a concern.
@@ -166,6 +181,7 @@ impl File {
             former_names: Vec::new(),
             editions: Vec::new(),
             kept: BTreeSet::new(),
+            examined: BTreeSet::new(),
             hold: None,
             doubtful: None,
             job: None,

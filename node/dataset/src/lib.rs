@@ -31,9 +31,9 @@ pub use event::{
     Submission,
 };
 pub use feeds::{Delivery, Interruption, JobFeed, JobFile, LinkFeed};
-pub use file::{Baseline, DoubtfulFile, File, FileKey, Hold, OwnEdition, Supplier};
+pub use file::{Baseline, ClosedFrom, DoubtfulFile, File, FileKey, Hold, OwnEdition, Supplier};
 pub use journal::{Journal, Proposal};
 pub use removals::{Fate, Removals};
 pub use rules::{FileRules, RuleList};
-pub use state::{ExpiredEdition, GuardSettings, State};
+pub use state::{ClosedPeriods, ExpiredEdition, GuardSettings, State};
 pub use trash::{TrashEntry, TrashReason};

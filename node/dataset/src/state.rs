@@ -54,6 +54,33 @@ pub struct GuardSettings {
     pub holds_uploads: bool,
     /// Whether the tables may lose most of their rows without a concern.
     pub may_shrink: bool,
+    /// What happens to the last edition of a period, when its source starts again.
+    #[serde(default)]
+    pub closed_periods: ClosedPeriods,
+}
+
+/// Staff's answer for a dataset's closed periods.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ClosedPeriods {
+    /// Each is held for a decision.
+    #[default]
+    Ask,
+    /// Each becomes a part of its file's table.
+    Publish,
+    /// Each expires like any other edition.
+    Discard,
+}
+
+impl ClosedPeriods {
+    /// All answers, with their names.
+    pub const NAMED: [(&str, Self); 3] =
+        [("ask", Self::Ask), ("publish", Self::Publish), ("discard", Self::Discard)];
+
+    /// Returns its name in the API.
+    pub const fn name(self) -> &'static str {
+        Self::NAMED[self as usize].0
+    }
 }
 
 impl GuardSettings {
@@ -80,7 +107,7 @@ pub struct ExpiredEdition {
 impl State {
     /// Returns the most cautious state, in place of one that was damaged.
     pub fn after_damage() -> Self {
-        let guard = GuardSettings { holds_uploads: true, may_shrink: false };
+        let guard = GuardSettings { holds_uploads: true, ..GuardSettings::default() };
         Self { guard, may_be_restricted: true, ..Self::default() }
     }
 
@@ -121,6 +148,13 @@ impl State {
 
     /// Returns whether a held edition must be redacted before anybody but staff can have it.
     pub fn is_original(&self, file: &File, hold: &Hold) -> bool {
+        if hold.closed_from.is_some() {
+            // It was public under the rules of its time.
+            let files = [Some(file), self.closed_file(hold)].into_iter().flatten();
+            let mut rules = files.flat_map(|file| self.rules.rules_of(file.key));
+            let public_at = hold.closed_from.map(|from| from.issued_at);
+            return rules.any(|(_, since)| Some(since) > public_at);
+        }
         let has_rules = |file: &File| self.rules.rules_of(file.key).next().is_some();
         // A hold that renames its file also follows the rules of the new name.
         hold.is_original || has_rules(file) || self.file(&hold.name).is_some_and(has_rules)

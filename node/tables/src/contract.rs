@@ -31,6 +31,8 @@ use self::history::{Habits, TableHistory};
 #[doc(hidden)]
 pub use self::patterns::has_contact_details;
 pub use self::profile::{Profile, ends_with_total};
+#[doc(hidden)]
+pub use self::rows::TOTAL_ROW;
 pub use self::rule::Rule;
 use crate::limits::{ACCEPTED_FINDINGS_MAX, NOTES_MAX};
 use crate::text::sentence::{Sentence, say};
@@ -67,9 +69,6 @@ pub enum Approval {
 pub struct Contract {
     /// The rules that a person has turned off.
     pub relaxed: BTreeSet<Rule>,
-    /// Whether a person has stated that a last row which looks like a total is no part of the table.
-    #[serde(skip_serializing_if = "core::ops::Not::not")]
-    pub leaves_out_total: bool,
     tables: Vec<TableHistory>,
     habits: Habits,
     /// The hashes of the privacy findings that were published.

@@ -37,7 +37,7 @@ use crate::privacy::has_identity_number;
 use crate::read::input::Input;
 use crate::read::layout::{ABOVE, BELOW, lines_around, range_misfit};
 use crate::read::{Hint, read_input};
-use crate::schema::TableSchema;
+use crate::schema::{Dialect, TableSchema};
 pub use crate::text::kind::MASK;
 use crate::text::sentence::{Sentence, say};
 use crate::text::warning::WarningCode;
@@ -146,6 +146,15 @@ impl Redaction {
     /// Reads originals as an earlier reading of the same file did.
     pub fn take_layouts(&mut self, earlier: &Self) {
         self.layouts.clone_from(&earlier.layouts);
+    }
+
+    /// Makes the main table of later originals end where that of a dialect does.
+    #[doc(hidden)]
+    pub fn take_footer(&mut self, dialect: &Dialect) {
+        if let Some(main) = self.layouts.first_mut() {
+            main.dialect.footer_rows = dialect.footer_rows;
+            main.dialect.footer_label.clone_from(&dialect.footer_label);
+        }
     }
 }
 

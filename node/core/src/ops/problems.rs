@@ -46,12 +46,13 @@ pub(crate) mod redaction;
 pub(crate) mod sign_in;
 pub(crate) mod sources;
 pub mod state;
+pub(crate) mod tables;
 pub(crate) mod tasks;
 pub mod went_back;
 pub(crate) mod withdrawals;
 
 /// The kinds whose metrics are exported even at zero.
-pub const KINDS: [&str; 23] = [
+pub const KINDS: [&str; 24] = [
     backup::KIND,
     health::KIND,
     council::KIND,
@@ -72,6 +73,7 @@ pub const KINDS: [&str; 23] = [
     sign_in::KIND,
     sources::KIND,
     state::KIND,
+    tables::KIND,
     tasks::KIND,
     went_back::KIND,
     withdrawals::KIND,
@@ -267,6 +269,7 @@ pub struct ProblemTracker {
     pub(crate) export: Arc<export::LastCheck>,
     pub(crate) undecided: Arc<like_files::Undecided>,
     pub(crate) periods: Arc<periods::Faults>,
+    pub(crate) tables: Arc<tables::Faults>,
     /// The check for damaged files.
     pub damage: state::DamageCheck,
 }

@@ -14,13 +14,14 @@ use super::{PublishError, PublishGuard, Publisher, description_of};
 use crate::files::uploads::Uploads;
 use crate::query::{DatasetName, Index};
 
+mod closed_periods;
 mod column_settings;
 pub(super) mod commit;
 mod events;
 pub(super) mod file_warnings;
 mod going_back;
 mod holding;
-mod inheritance;
+pub(super) mod inheritance;
 mod keeping;
 pub(super) mod linked;
 pub(super) mod mappings;

@@ -46,6 +46,16 @@ pub enum RedactionChange {
         /// The rules to add.
         added: Vec<Rule>,
     },
+    /// Makes any rules follow a reviewer's answers, and then adds rules.
+    #[doc(hidden)]
+    Answered {
+        /// Each known column with its new heading.
+        columns: Vec<(String, String)>,
+        /// The dialect that ends the main table before its row of totals.
+        footer: Option<dela_tables::schema::Dialect>,
+        /// The rules to add.
+        added: Vec<Rule>,
+    },
     /// Adds the rules of another file, with the facts about its originals.
     Copy(Box<Redaction>),
     /// Replaces the rules during a review. Rules that somebody else has stored meanwhile are kept.

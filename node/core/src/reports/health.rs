@@ -216,6 +216,8 @@ impl HealthReporter<'_> {
         let periods =
             problems::periods::find(self.index, self.publisher, &self.tracker.periods, now, say);
         survey.add(problems::periods::KIND, periods, self.tasks);
+        let tables = problems::tables::find(self.index, self.publisher, &self.tracker.tables, say);
+        survey.add(problems::tables::KIND, tables, self.tasks);
         let overdue =
             problems::overdue::find(self.index, self.jobs, &self.tracker.deadlines, now, say);
         survey.add(problems::overdue::KIND, overdue, self.tasks);

@@ -47,6 +47,7 @@ impl Change<'_> {
         // Held bytes keep their origin, however they are submitted again.
         let same =
             earlier.filter(|earlier| earlier.hash == hold.hash && supplier == Supplier::Upload);
+        hold.closed_from = same.as_ref().and_then(|earlier| earlier.closed_from);
         hold.supplier = same.map_or(supplier, |earlier| earlier.supplier);
 
         if let Origin::Job { interruption, .. } = origin
@@ -66,6 +67,10 @@ impl Change<'_> {
         let position = self.place_for_new_file(&new.name)?;
         let hold = self.state.files[position].hold.take().filter(|hold| hold.hash == new.submitted);
         let hold = hold.ok_or_else(|| Refusal::Outdated(new.name.clone()))?;
+
+        if hold.closed_from.is_some_and(|from| !self.state.rules.allow(from.file, &new.rules)) {
+            return Err(Refusal::NotRedacted(new.name));
+        }
 
         // A redacted file no longer has its link's bytes.
         let is_redacted = new.submitted != new.edition.hash;
@@ -225,6 +230,7 @@ impl Change<'_> {
         file.editions[0].supplier = supplier;
         file.doubtful = doubtful;
 
+        self.reopen_period(position, hash);
         self.supersede(position, &superseded);
         self.expire(position, editions_max);
         self.effects.push(Effect::Store { hash, place: Place::Shared });

@@ -87,6 +87,9 @@ impl Change<'_> {
 
         self.sign_removals(removals, retractions);
         if let Some(name) = whole_file {
+            if let Some(file) = self.state.file(name).filter(|_| disposal != Disposal::Trash) {
+                self.erase_closed(file.key);
+            }
             self.end_file(name);
         }
     }
@@ -237,6 +240,7 @@ impl Change<'_> {
 
     /// Gives each file the consequences of the removals that are new to it, and purges the trash.
     pub(super) fn follow_removals(&mut self, removals: &Removals) {
+        self.drop_removed_closed(removals);
         let mut by_file = self.state.removals_by_file(removals);
         for file in &mut self.state.files {
             let mut new = by_file.remove(&file.key).unwrap_or_default();

@@ -291,6 +291,7 @@ impl World {
                 since: edition.issued_at,
                 is_stored: true,
                 is_original: false,
+                closed_from: None,
                 review: serde_json::Value::Null,
             });
             self.run("hold", vec![Event::Hold { name: name.to_owned(), hold, origin }]);

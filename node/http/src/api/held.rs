@@ -9,8 +9,10 @@ use axum::Json;
 use axum::extract::{Extension, Request};
 use axum::response::Response;
 use dela_catalogue::language::Language;
+use dela_core::publish::grouping::read_period;
 use dela_core::publish::{
-    Concern, EditionOptions, GuardSettings, PendingEdition, Publisher, Submitter, UploadReport,
+    Answers, ClosedPeriods, Concern, EditionOptions, GuardSettings, HeldEdition, PendingEdition,
+    Publisher, Question, Submitter, UploadReport,
 };
 use dela_core::query::DatasetName;
 use dela_protocol::api::{EditionReport, Finding};
@@ -28,7 +30,9 @@ use crate::app::App;
 use crate::error::{ApiError, ApiResult};
 use crate::middleware::auth::About;
 use crate::request::openapi::{DatasetPath, LanguageParameter};
-use crate::request::{JsonBody, NoParameters, Parameters, Segment, blocking, run_to_completion};
+use crate::request::{
+    JsonBody, NoParameters, Parameters, Segment, blocking, run_to_completion, word,
+};
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new()
@@ -70,6 +74,39 @@ struct WaitingEdition {
     findings: Vec<Finding>,
     /// The rules of the file's contract that it breaks.
     broken_rules: BTreeSet<&'static str>,
+    /// If it is the last edition of a closed period, the file that has started again.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    closed_file: Option<String>,
+    /// The questions that the parameters of `accept` can answer.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    questions: Vec<HeldQuestion>,
+}
+
+/// A question about a held edition.
+#[derive(Debug, Serialize, ToSchema)]
+struct HeldQuestion {
+    /// The parameter that answers it: `replaces`, `whole`, `period`, `redact` or `last_row_is_total`.
+    parameter: &'static str,
+    /// The file that it may replace, the period that may be whole, or a column's new heading.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    about: Option<String>,
+    /// The missing columns, of which the one with that heading may be one.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    columns: Vec<String>,
+}
+
+impl HeldQuestion {
+    fn new(question: Question) -> Option<Self> {
+        let (parameter, about, columns) = match question {
+            Question::Replaces(file) => ("replaces", Some(file), Vec::new()),
+            Question::IsWhole(period) => ("whole", Some(period), Vec::new()),
+            Question::Period => ("period", None, Vec::new()),
+            Question::SameColumn { heading, known } => ("redact", Some(heading), known),
+            Question::Total => ("last_row_is_total", None, Vec::new()),
+            Question::ClosedPeriod => return None,
+        };
+        Some(Self { parameter, about, columns })
+    }
 }
 
 impl WaitingEdition {
@@ -77,7 +114,14 @@ impl WaitingEdition {
     fn new(publisher: &Publisher, pending: &PendingEdition, language: Language) -> Self {
         let (dataset, name) = pending.file();
         let finding = |concern: &Concern| concern.finding(name, language);
+        let held = match pending {
+            PendingEdition::Held(held) => Some(held),
+            PendingEdition::Published(_) => None,
+        };
+        let questions = held.map(HeldEdition::questions).unwrap_or_default();
         Self {
+            closed_file: held.and_then(|held| held.closed_file.clone()),
+            questions: questions.into_iter().filter_map(HeldQuestion::new).collect(),
             id: pending.id(),
             dataset,
             title: publisher.dataset_title(dataset),
@@ -191,6 +235,8 @@ async fn download_held(
 ///
 /// Publishes a held edition. One that is already published stays so, and leaves the list. If corrected
 /// rules reveal findings that the hold did not have, the edition is held again for those.
+///
+/// A column in `renamed_columns` of `redact` keeps its known name in the table, also in a file without rules.
 #[utoipa::path(
     post,
     path = "/api/v1/held/{id}/accept",
@@ -201,6 +247,13 @@ async fn download_held(
         ("id" = String, Path, description = "The id of the edition"),
         ("anyway" = Option<bool>, Query,
             description = "Publish it despite privacy findings or a failed export"),
+        ("replaces" = Option<String>, Query,
+            description = "Publish it as a new edition of the file with this name"),
+        ("period" = Option<String>, Query, description = "Its period, such as `2025-03`"),
+        ("whole" = Option<bool>, Query,
+            description = "It has all rows of its period, or adds to the part that has the others"),
+        ("last_row_is_total" = Option<bool>, Query,
+            description = "Leave out the row of totals, in all files of its table"),
         RedactParameter,
         LanguageParameter,
     ),
@@ -216,12 +269,18 @@ async fn accept_held(
     Segment(id): Segment,
     mut parameters: Parameters,
 ) -> ApiResult<Json<WaitingEdition>> {
-    let (anyway, language) = (parameters.flag("anyway")?, parameters.language()?);
-    let redaction = RedactParameter::read(&mut parameters)?;
+    let language = parameters.language()?;
+    let mut answers = Answers::default();
+    answers.anyway = parameters.flag("anyway")?;
+    answers.redaction = RedactParameter::read(&mut parameters)?;
+    answers.replaces = parameters.one("replaces")?;
+    answers.period.period = parameters.one("period")?.as_deref().map(read_period).transpose()?;
+    answers.period.is_whole = parameters.flag("whole")?;
+    answers.ends_with_total = parameters.flag("last_row_is_total")?;
     parameters.finish()?;
+
     let publisher = app.publisher.clone();
-    let accept =
-        async move { publisher.accept_edition_with(&id, anyway, redaction, language).await };
+    let accept = async move { publisher.accept_answered(&id, answers, language).await };
     decided(app, &about, run_to_completion(Box::pin(accept)).await?, language).await
 }
 
@@ -293,6 +352,8 @@ struct GuardChange {
     hold_uploads: Option<bool>,
     /// Whether a table may lose any number of rows without a finding.
     allow_shrink: Option<bool>,
+    /// What happens to the last edition of a period when a file starts again: `ask`, `publish` or `discard`.
+    closed_periods: Option<String>,
 }
 
 /// How the node treats a sharp change in a dataset's files.
@@ -302,11 +363,17 @@ struct DatasetGuard {
     hold_uploads: bool,
     /// Whether a table may lose any number of rows without a finding.
     allow_shrink: bool,
+    /// What happens to the last edition of a period when a file starts again: `ask`, `publish` or `discard`.
+    closed_periods: &'static str,
 }
 
 impl From<GuardSettings> for DatasetGuard {
     fn from(settings: GuardSettings) -> Self {
-        Self { hold_uploads: settings.holds_uploads, allow_shrink: settings.may_shrink }
+        Self {
+            hold_uploads: settings.holds_uploads,
+            allow_shrink: settings.may_shrink,
+            closed_periods: settings.closed_periods.name(),
+        }
     }
 }
 
@@ -348,6 +415,10 @@ async fn set_guard(
     JsonBody(change): JsonBody<GuardChange>,
 ) -> ApiResult<Json<DatasetGuard>> {
     let dataset = app.publisher.own_dataset(id.parse::<DatasetName>()?).await?;
+    if let Some(answer) = &change.closed_periods {
+        let answer = word("closed_periods", answer, &ClosedPeriods::NAMED)?;
+        app.publisher.answer_closed_periods(dataset, answer).await?;
+    }
     let settings = app.publisher.set_guard(dataset, change.hold_uploads, change.allow_shrink);
     Ok(Json(settings.await?.into()))
 }

@@ -16,8 +16,10 @@ const YEAR_DAYS_MIN: i64 = 250;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Closing {
-    /// The month, quarter or year that its dates fill, if they fill one.
-    pub period: Option<DayRange>,
+    /// The month, quarter or year that its dates fill.
+    pub period: DayRange,
+    /// Whether the next edition starts again with few rows. Otherwise it has the whole next period.
+    pub is_restart: bool,
     /// Whether the next edition is known to have some of its rows.
     pub shares_rows: bool,
 }
@@ -31,26 +33,18 @@ impl Contract {
         let table = next.tables.first()?;
         let last = known.editions.first()?;
 
-        let is_restart = periods::restart(known, table).is_some();
-        let is_closed = is_restart
-            || periods::check_replacement(known, table).is_some()
-            || is_emptied_for_next_period(known, table);
-        if !is_closed {
+        let is_restart =
+            periods::restart(known, table).is_some() || is_emptied_for_next_period(known, table);
+        if !is_restart && periods::check_replacement(known, table).is_none() {
             return None;
         }
 
         let period = match &last.period {
-            Some(old) => period_of(old, table, is_restart),
+            Some(old) => period_of(old, table, is_restart)?,
             // Without dates, only a restart in January is recognised.
-            None => Some(months_around(table.day - MONTH_DAYS_MAX, 12)),
+            None => months_around(table.day - MONTH_DAYS_MAX, 12),
         };
-        Some(Closing { period, shares_rows: table.sketch.intersects(&last.sketch) })
-    }
-
-    /// Returns whether a person has accepted that each period replaces the one before.
-    #[doc(hidden)]
-    pub const fn has_replaced_periods(&self) -> bool {
-        self.habits.replaces_periods
+        Some(Closing { period, is_restart, shares_rows: table.sketch.intersects(&last.sketch) })
     }
 }
 

@@ -34,9 +34,13 @@ const REPEATED_ROWS_MIN: usize = 10;
 /// A return to one of this many last editions is an ordinary correction.
 const CORRECTED_EDITIONS: usize = 3;
 
+/// The English message about a row of totals. Stored holds have no other sign of that finding.
+#[doc(hidden)]
+pub const TOTAL_ROW: &str = "A row is a total of the others.";
+
 /// The reader's warnings that indicate damage. Their own messages may quote cells.
 const DAMAGE: [(WarningCode, &str, &str); 8] = [
-    (WarningCode::TotalRow, "En rad är en summa av de andra.", "A row is a total of the others."),
+    (WarningCode::TotalRow, "En rad är en summa av de andra.", TOTAL_ROW),
     (
         WarningCode::RowsUneven,
         "Raderna har olika många celler.",

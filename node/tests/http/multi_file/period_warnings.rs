@@ -221,7 +221,7 @@ async fn pages_open_on_the_latest_snapshot_and_add_no_periods_up() {
     assert!(by_year.contains("3 groups") && !by_year.contains("id=\"total\""));
 
     let line = table.points("").await;
-    assert_eq!(Vec::from_iter(line.iter().map(|point| &point[..4])), ["2021", "2022", "2023"]);
+    assert_eq!(line.iter().map(|point| &point[..4]).collect::<Vec<_>>(), ["2021", "2022", "2023"]);
     let bars = table.points("_period=all&_along=Område&_measure=Elever__sum").await;
     assert_eq!(bars, ["Söder,706", "Norr,306"]);
 }

@@ -5,7 +5,7 @@ use axum::extract::Request;
 use axum::response::Response;
 use axum::routing::{get, post};
 use dela_catalogue::language::{Words, words};
-use dela_core::publish::{CommitError, PendingEdition, Publisher, in_language};
+use dela_core::publish::{ClosedPeriods, CommitError, PendingEdition, Publisher, in_language};
 use dela_http::App;
 use dela_http::error::ApiError;
 use dela_http::request::run_to_completion;
@@ -13,7 +13,7 @@ use dela_protocol::api::DatasetView;
 use maud::{Markup, html};
 
 use super::AdminUi;
-use super::auth::{SignedIn, Submitted};
+use super::auth::{Fields, SignedIn, Submitted};
 use super::contract;
 use super::files::{self, begin_review, own_dataset};
 use super::layout::redirect;
@@ -21,6 +21,8 @@ use super::waiting::{Arrival, Placement, WaitingFile};
 use crate::components::time::moment;
 use crate::i18n::general;
 use crate::page::PageResult;
+
+mod answers;
 
 pub(super) const PATH: &str = "/share/held";
 
@@ -41,6 +43,20 @@ const IS_HELD: Words = words(
     "Den nya utgåvan är inte publicerad. Besökare ser samma sak som förut.",
     "The new edition is not published. Visitors see the same as before.",
 );
+const IS_CLOSED: Words = words(
+    "Perioden är avslutad. Dess rader är inte med i tabellen förrän de publiceras.",
+    "The period has ended. Its rows are not in the table until they are published.",
+);
+const DISCARD_CLOSED: Words = words("Radera perioden", "Delete the period");
+const CLOSED_PERIODS: Words = words(
+    "När en fil börjar om för en ny period ska den förra",
+    "When a file starts again for a new period, the last one is",
+);
+const CLOSED_ANSWERS: [Words; 3] = [
+    words("vänta på beslut", "held for a decision"),
+    words("publiceras som en del av tabellen", "published as a part of the table"),
+    words("inte sparas", "not kept"),
+];
 const IS_PUBLISHED: Words = words(
     "Den nya utgåvan är publicerad, men ingen har granskat ändringen.",
     "The new edition is published, but nobody has reviewed the change.",
@@ -61,6 +77,10 @@ pub(super) const IS_CURRENT: Words =
 const SUPERSEDED: Words = words(
     "Ingenting ändrades. Utgåvan är redan hanterad, eller så har en nyare kommit.",
     "Nothing was changed. The edition has already been dealt with, or a newer one has arrived.",
+);
+const HELD_AGAIN: Words = words(
+    "Utgåvan är inte publicerad. Svaren visade något mer som behöver granskas.",
+    "The edition is not published. The answers have revealed something else that needs a review.",
 );
 const GUARD: Words = words("Kontroll av nya utgåvor", "Checks on new editions");
 const GUARD_TEXT: Words = words(
@@ -102,6 +122,7 @@ async fn list(app: App, signed: SignedIn) -> Response {
             h1 { (ui.text(NAME)) }
             @if let Some(text) = result { (ui.success(text)) }
             @if done == "too-late" { p.warning role="alert" { (ui.text(SUPERSEDED)) } }
+            @if done == "held-again" { p.warning role="alert" { (ui.text(HELD_AGAIN)) } }
             @if pending.is_empty() { p { (ui.text(NONE)) } }
             @for one in pending.iter().take(LISTED) {
                 (entry(ui, one, Some(&publisher.dataset_title(one.file().0))))
@@ -119,9 +140,16 @@ fn entry(ui: &AdminUi<'_>, pending: &PendingEdition, title: Option<&str>) -> Mar
         PendingEdition::Held(held) => Some(held),
         PendingEdition::Published(_) => None,
     };
+    let is_closed = held.is_some_and(|held| held.closed_file.is_some());
+    let state = match held {
+        Some(_) if is_closed => IS_CLOSED,
+        Some(_) => IS_HELD,
+        None => IS_PUBLISHED,
+    };
+    let has_questions = held.is_some_and(|held| !held.questions().is_empty());
     let button = |action: &str, class: &str, label: Words| {
         html! {
-            button class=(class) type="submit" formaction=(ui.path(&format!("{PATH}/{action}"))) {
+            button class=(class) type="submit" formnovalidate formaction=(ui.path(&format!("{PATH}/{action}"))) {
                 (ui.text(label)) span.hidden { " " (name) }
             } " "
         }
@@ -139,19 +167,20 @@ fn entry(ui: &AdminUi<'_>, pending: &PendingEdition, title: Option<&str>) -> Mar
                 (ui.text(if held.is_some_and(|held| held.is_linked) { FETCHED } else { UPLOADED }))
                 " · " (ui.text(SINCE)) " " (moment(pending.since()))
             }
-            p { strong { (ui.text(if held.is_some() { IS_HELD } else { IS_PUBLISHED })) } }
+            p { strong { (ui.text(state)) } }
             ul { @for concern in pending.concerns() {
                 li { (in_language(&concern.message, ui.language())) }
             } }
             @if held.is_some_and(|held| !held.is_stored) { p.warning { (ui.text(NOT_STORED)) } }
             (ui.form("/share/held/review", &[("id", &id)], &html! {
+                @if let Some(held) = held { (answers::form(ui, held)) }
                 p.buttons {
                     @if let Some(held) = held {
                         @if held.is_stored {
-                            (button("review", "button", REVIEW))
+                            (button("review", if has_questions { "button second" } else { "button" }, REVIEW))
                             (link(ui.path_with("/share/held/file", [("id", id.as_str())]), general::DOWNLOAD))
                         }
-                        (button("discard", "button second", DISCARD))
+                        (button("discard", "button second", if is_closed { DISCARD_CLOSED } else { DISCARD }))
                     } @else {
                         (link(ui.path_with(&format!("/dataset/{dataset}/changes"), [("_file", name)]), SHOW_CHANGES))
                         (button("accept", "button second", KEEP))
@@ -195,6 +224,14 @@ pub(super) fn of_dataset(
                 @for (name, label, is_on) in choices {
                     (ui.checkbox(&format!("guard-{name}"), name, label, is_on))
                 }
+                div.field {
+                    label for="guard-closed" { (ui.text(CLOSED_PERIODS)) }
+                    select #guard-closed name="closed" {
+                        @for ((name, answer), label) in ClosedPeriods::NAMED.into_iter().zip(CLOSED_ANSWERS) {
+                            option value=(name) selected[answer == settings.closed_periods] { (ui.text(label)) }
+                        }
+                    }
+                }
                 p { button.button.second type="submit" { (ui.text(SAVE)) } }
             }))
         } }
@@ -207,6 +244,10 @@ async fn set_guard(app: App, Submitted { signed, fields }: Submitted) -> PageRes
     let id = own_dataset(&app, dataset, language).await?;
     let [hold, shrink] = ["hold", "shrink"].map(|name| Some(fields.one(name) == "yes"));
     app.publisher.set_guard(id, hold, shrink).await?;
+    let mut answers = ClosedPeriods::NAMED.into_iter();
+    if let Some((_, answer)) = answers.find(|(name, _)| *name == fields.one("closed")) {
+        app.publisher.answer_closed_periods(id, answer).await?;
+    }
     redirect(language, files::PATH, [("dataset", dataset), ("done", "guard")], "")
 }
 
@@ -251,18 +292,39 @@ async fn review(app: App, Submitted { signed, fields }: Submitted) -> PageResult
 
 async fn accept(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let (id, language) = (fields.one("id").to_owned(), signed.language());
-    let work =
-        async move { Ok::<_, ApiError>(app.publisher.accept_edition(&id, false, language).await) };
+    let answers = answers::read(&fields)?;
+    let work = async move {
+        let outcome = app.publisher.accept_answered(&id, answers, language).await;
+        remember(&app, &fields, outcome, ClosedPeriods::Publish).await
+    };
     decided(&signed, run_to_completion(Box::pin(work)).await?, |_| "kept")
 }
 
 async fn discard(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let id = fields.one("id").to_owned();
-    let work = async move { Ok::<_, ApiError>(app.publisher.discard_edition(&id).await) };
+    let work = async move {
+        let outcome = app.publisher.discard_edition(&id).await;
+        remember(&app, &fields, outcome, ClosedPeriods::Discard).await
+    };
     decided(&signed, run_to_completion(Box::pin(work)).await?, |pending| match pending {
         PendingEdition::Held(_) => "discarded",
         PendingEdition::Published(_) => "current",
     })
+}
+
+/// Makes a decision on a closed period hold for later ones, if the form asks for that.
+async fn remember(
+    app: &App,
+    fields: &Fields,
+    outcome: Result<PendingEdition, CommitError>,
+    answer: ClosedPeriods,
+) -> Result<Result<PendingEdition, CommitError>, ApiError> {
+    if let Ok(pending) = &outcome
+        && fields.one(answers::ALWAYS_FIELD) == "yes"
+    {
+        app.publisher.answer_closed_periods(pending.file().0, answer).await?;
+    }
+    Ok(outcome)
 }
 
 fn decided(
@@ -282,6 +344,7 @@ fn decided(
 fn failed(signed: &SignedIn, error: CommitError) -> PageResult {
     match error {
         CommitError::NotPending(_) => redirect(signed.language(), PATH, [("done", "too-late")], ""),
+        CommitError::Held { .. } => redirect(signed.language(), PATH, [("done", "held-again")], ""),
         error => Err(error.into()),
     }
 }

@@ -5,7 +5,7 @@ use dela_protocol::id::EntityId;
 
 use super::{Problem, id_of, quoted};
 use crate::ops::health::Localiser;
-use crate::publish::{PendingEdition, PublishError, Publisher};
+use crate::publish::{HeldEdition, PendingEdition, PublishError, Publisher};
 
 pub(crate) const KIND: &str = "edition";
 
@@ -51,7 +51,27 @@ fn topics(pending: &PendingEdition, language: Language) -> String {
     topics.join("; ")
 }
 
+fn closed_period(publisher: &Publisher, held: &HeldEdition, say: Localiser) -> Problem {
+    let name = quoted(&held.name);
+    let title = quoted(&publisher.dataset_title(held.dataset));
+    let cause = say.of(
+        format!("”{title}” har börjat på en ny period. Den förra sparas som {name}, som inte är publicerad."),
+        format!("\"{title}\" has started a new period. The last one is kept as {name}, which is not published."),
+    );
+    let remedy = say.of(
+        "Publicera den som en del av tabellen, eller radera den. Kommandot är `dela held`.",
+        "Publish it as a part of the table, or discard it. The command is `dela held`.",
+    );
+    let problem = Problem::new(KIND, &subject(true, held.dataset, &held.name), cause, remedy);
+    problem.since(held.since).about(held.dataset)
+}
+
 fn waiting(publisher: &Publisher, pending: &PendingEdition, say: Localiser) -> Problem {
+    if let PendingEdition::Held(held) = pending
+        && held.closed_file.is_some()
+    {
+        return closed_period(publisher, held, say);
+    }
     let ((dataset, file), is_held) = (pending.file(), matches!(pending, PendingEdition::Held(_)));
     let (name, title) = (quoted(file), quoted(&publisher.dataset_title(dataset)));
     let cause = if is_held {

@@ -16,6 +16,7 @@ use dela_protocol::edition::Editions;
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::record::{Position, Statement};
 
+use super::closed_periods::{Closings, HeldPeriod};
 use super::file_warnings;
 use crate::files::uploads::UploadId;
 use crate::publish::grouping::{self, Placed};
@@ -149,14 +150,27 @@ impl PublishGuard {
         &self,
         entry: Option<Statement>,
         dataset: EntityId,
-        mut plan: EditionPlan,
+        plan: EditionPlan,
     ) -> Result<(UploadReport, Option<Position>), CommitError> {
+        let language = plan.options.language;
+        let (mut report, closed) = Box::pin(self.commit_edition(entry, dataset, plan)).await?;
+        report.more.warnings.extend(Box::pin(self.settle_closed(dataset, closed, language)).await);
+        Ok((report, self.position().await?))
+    }
+
+    /// Returns the report, and the closed periods that the edition has caused to be held.
+    pub(super) async fn commit_edition(
+        &self,
+        entry: Option<Statement>,
+        dataset: EntityId,
+        mut plan: EditionPlan,
+    ) -> Result<(UploadReport, Vec<HeldPeriod>), CommitError> {
         self.refuse_restricted(entry.as_ref(), dataset).await?;
         if entry.is_none()
             && let Some(edition) = self.missing_earlier(dataset, &plan).await?
         {
             let report = Box::pin(self.repair_earlier(dataset, edition, plan)).await?;
-            return Ok((report, self.position().await?));
+            return Ok((report, Vec::new()));
         }
         let checked = self.blocking(move |this| {
             // The dataset may have been marked since the plan was made.
@@ -187,13 +201,23 @@ impl PublishGuard {
         }
 
         let Preview { report, grouping, superseded } = preview.ok_or_else(|| plan.refusal())?;
-        if !plan.options.dry_run {
-            let mut change = Change::new(dataset, plan.events(&state, superseded.clone()));
-            change.statements = entry.into_iter().chain(attachment).chain(grouping).collect();
-            change.is_placed = true;
-            Box::pin(self.publish(change, plan, &superseded)).await?;
+        if plan.options.dry_run {
+            return Ok((report, Vec::new()));
         }
-        Ok((report, self.position().await?))
+
+        let found = self.blocking(move |this| {
+            let mut closings = this.closings(dataset, &state, &plan)?;
+            closings.events.extend(plan.events(&state, superseded.clone()));
+            Ok((closings, superseded, plan))
+        });
+        let (Closings { events, bytes, held }, superseded, plan) = found.await?;
+
+        let mut change = Change::new(dataset, events);
+        change.statements = entry.into_iter().chain(attachment).chain(grouping).collect();
+        change.is_placed = true;
+        change.closed = bytes;
+        Box::pin(self.publish(change, plan, &superseded)).await?;
+        Ok((report, held))
     }
 
     /// Signs a plan's events, and stores what its file's checks have learnt.

@@ -24,6 +24,21 @@ impl EditionPlan {
         }
     }
 
+    /// Returns the event that gives its file the hold that has its bytes, if a person says that this
+    /// held edition of a new file replaces a public one.
+    pub(super) fn moved_hold(&self, state: &State) -> Option<Event> {
+        let target = state.public_file(self.present_name())?;
+        if self.origin() != Origin::Upload || !self.is_submitted {
+            return None;
+        }
+        let hash = self.file.submitted().file;
+        let (file, _) = state.holds().find(|(file, hold)| {
+            hold.hash == hash && hold.closed_from.is_none() && !file.is_public()
+        })?;
+        let name = self.file.name.clone();
+        Some(Event::MoveHold { from: file.name.clone(), to: target.name.clone(), name })
+    }
+
     /// Returns the events that publish it. The `superseded` editions move to the trash.
     pub(super) fn events(&self, state: &State, superseded: BTreeSet<FileId>) -> Vec<Event> {
         let file = &self.file;
@@ -33,11 +48,16 @@ impl EditionPlan {
         let is_seen = !is_script && !is_same;
 
         let mut events = Vec::new();
+        let mut moved = self.moved_hold(state);
+        let is_moved = moved.is_some();
         if let Some(from) = file.replaces.clone() {
+            events.extend(moved.take());
             // A script goes on using the new name, so only a person's renaming is undone later.
             events.push(Event::Rename { from, to: file.name.clone(), is_undone: is_seen });
         }
         events.extend(rule_events(&[(&file.name, &file.rules.after)]));
+        // Under its present name the file has not seen the hold's own rules, so they are added last.
+        events.extend(moved);
 
         let mut doubtful = self.next_doubtful();
         // A script's change keeps its baseline until somebody reviews it.
@@ -58,7 +78,8 @@ impl EditionPlan {
         let hold = state.file(self.present_name()).and_then(|file| file.hold.as_ref());
         let is_held =
             hold.is_some_and(|hold| hold.hash == submission.submitted && hold.name == file.name);
-        let is_accepted = origin == Origin::Upload && (is_held || self.options.accepted.is_some());
+        let is_accepted =
+            origin == Origin::Upload && (is_held || is_moved || self.options.accepted.is_some());
         let is_only_renamed = is_same && file.replaces.is_some() && origin == Origin::Upload;
 
         events.push(if let Some(source) = file.rules.rewrites {

@@ -10,7 +10,7 @@ use crate::publish::redaction::rules::rule_events;
 use crate::publish::review::held::HoldDetails;
 use crate::publish::state::Change;
 use crate::publish::storage::own_files::OwnFiles;
-use crate::publish::{EditionPlan, HeldEdition, PublishError, PublishGuard};
+use crate::publish::{EditionPlan, HeldEdition, PublishError, PublishGuard, refused};
 
 /// The maximum number of held editions. Each needs a person's attention, and the list is read for
 /// every metrics request.
@@ -30,7 +30,7 @@ impl PublishGuard {
             .blocking(move |this| {
                 let state = this.own_files.follow(dataset)?;
                 let is_stored = this.own_files.has_room_to_hold(&state, &plan)?;
-                Ok((hold_events(&plan, is_stored)?, plan))
+                Ok((hold_events(&plan, &state, is_stored)?, plan))
             })
             .await?;
 
@@ -49,11 +49,27 @@ impl PublishGuard {
 }
 
 impl OwnFiles {
+    /// Returns the number of held editions, and the size of those that are stored.
+    fn held_totals(&self) -> io::Result<(usize, u64)> {
+        let all = self.states.collect(|_, summary| [summary.held])?;
+        Ok((all.iter().map(|(count, _)| count).sum(), all.iter().map(|(_, bytes)| bytes).sum()))
+    }
+
+    /// Fails unless a closed period of this size can be held. Its successor must wait until it can.
+    pub(super) fn require_room_for_closed(&self, size: u64) -> Result<(), PublishError> {
+        let (count, bytes) = self.held_totals()?;
+        if count < HELD_MAX && bytes + size <= HELD_BYTES_MAX {
+            return Ok(());
+        }
+        Err(refused(
+            "the file starts a new period, and there is no room to keep the last one",
+            "nothing was changed; accept or discard some editions with `dela held`",
+        ))
+    }
+
     /// Returns whether there is room for a plan's bytes. Fails if too many editions are held.
     fn has_room_to_hold(&self, state: &State, plan: &EditionPlan) -> io::Result<bool> {
-        let all = self.states.collect(|_, summary| [summary.held])?;
-        let mut count: usize = all.iter().map(|(count, _)| count).sum();
-        let mut bytes: u64 = all.iter().map(|(_, bytes)| bytes).sum();
+        let (mut count, mut bytes) = self.held_totals()?;
         if let Some(replaced) = state.file(plan.present_name()).and_then(|file| file.hold.as_ref())
         {
             count = count.saturating_sub(1);
@@ -69,7 +85,7 @@ impl OwnFiles {
     }
 }
 
-fn hold_events(plan: &EditionPlan, is_stored: bool) -> io::Result<Vec<Event>> {
+fn hold_events(plan: &EditionPlan, state: &State, is_stored: bool) -> io::Result<Vec<Event>> {
     let EditionPlan { file, options, .. } = plan;
     let details = HoldDetails {
         media_type: file.edition.media_type.clone(),
@@ -91,6 +107,7 @@ fn hold_events(plan: &EditionPlan, is_stored: bool) -> io::Result<Vec<Event>> {
         since: file.edition.issued_at,
         is_stored,
         is_original: file.redacted.is_some(),
+        closed_from: None,
         review: serde_json::to_value(details)?,
     });
 
@@ -99,6 +116,7 @@ fn hold_events(plan: &EditionPlan, is_stored: bool) -> io::Result<Vec<Event>> {
     if file.rules.is_changed {
         events = rule_events(&[(name, &file.rules.after)]);
     }
+    events.extend(plan.moved_hold(state));
     events.push(Event::Hold { name: name.to_owned(), hold, origin: plan.origin() });
     Ok(events)
 }

@@ -56,7 +56,7 @@ impl Publisher {
 
     /// Returns the last part of a candidate's table that has a confirmed schema, and that schema. Reads
     /// the disk.
-    fn last_confirmed(
+    pub(in crate::publish) fn last_confirmed(
         &self,
         dataset: EntityId,
         candidate: &Candidate,
@@ -82,7 +82,10 @@ fn is_misfit(table: &TableSchema) -> bool {
 }
 
 /// Returns the schemas that read a file again with another schema for its main table.
-fn with_main(mut main: TableSchema, read: &[TableSchema]) -> Vec<TableSchema> {
+pub(in crate::publish) fn with_main(
+    mut main: TableSchema,
+    read: &[TableSchema],
+) -> Vec<TableSchema> {
     // Stating the dialect would hide the warnings about guessing it.
     let was_guessed = main.warnings.iter().any(|warning| !is_notice(warning));
     if was_guessed && !main.warnings.iter().any(is_notice) {

@@ -160,6 +160,7 @@ impl EditionOptions {
 
 /// An edition that is ready to be committed.
 #[derive(Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub struct EditionPlan {
     /// The file, as it was read.
     pub file: ReadFile,
@@ -174,6 +175,8 @@ pub struct EditionPlan {
     pub(crate) interruption: Option<Concern>,
     /// Whether the bytes are those of the file's held edition.
     pub(crate) is_held: bool,
+    /// Whether that is the last edition of a closed period.
+    pub(crate) is_closed_period: bool,
     /// Whether the bytes are not already public as an edition of the file.
     pub(crate) is_submitted: bool,
     /// Whether the bytes were fetched from a link.
@@ -329,6 +332,7 @@ impl Publisher {
                 }
             }
             let mut is_held = false;
+            let mut is_closed_period = false;
             let mut signed = Vec::new();
             if let Some(dataset) = options.dataset {
                 // Held bytes keep their origin, however they are submitted again.
@@ -340,7 +344,16 @@ impl Publisher {
                     is_linked |= hold.supplier == Supplier::Link;
                     options.is_paged |= held.is_paged;
                     options.membership = options.membership.or(held.membership);
-                    options.period.period = options.period.period.or(held.period);
+                    is_closed_period = hold.closed_from.is_some();
+                    if let Some(source) = state.closed_file(hold).filter(|it| it.is_public()) {
+                        options.membership.get_or_insert(Membership::PartOf(source.name.clone()));
+                    }
+                    // A closed period whose file is gone is a part of no table.
+                    if !is_closed_period
+                        || matches!(options.membership, Some(Membership::PartOf(_)))
+                    {
+                        options.period.period = options.period.period.or(held.period);
+                    }
                     if matches!(options.submitter, Submitter::Person | Submitter::Reviewer) {
                         options.review = held.review;
                     }
@@ -365,6 +378,7 @@ impl Publisher {
             let mut plan = EditionPlan {
                 profile: file.profile()?,
                 is_held,
+                is_closed_period,
                 file,
                 joining,
                 options,

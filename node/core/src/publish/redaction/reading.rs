@@ -2,6 +2,7 @@
 
 use std::io;
 
+use dela_dataset::Hold;
 use dela_files::{Files, Instructions, Received, contents_beside};
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::{EntityId, FileId};
@@ -12,6 +13,7 @@ use dela_tables::{Refusal, Sentence};
 use super::rules::StoredRules;
 use super::{PlannedRules, Redacted, RedactionChange, lost_rules};
 use crate::publish::review::concerns;
+use crate::publish::review::held::HoldDetails;
 use crate::publish::series::Candidate;
 use crate::publish::{EditionOptions, PublishError, Publisher, ReadFile, blocking, refused};
 use crate::query::similar_files::Appearance;
@@ -51,7 +53,13 @@ impl Publisher {
             return self.read_under(received, rules, options).await;
         };
         let Some(public) = self.shared_hashes(options).await?.first().copied() else {
-            return Box::pin(self.read_new_file(dataset, received, rules, options)).await;
+            let hash = received.file;
+            let find =
+                move |this: &Self| Ok(this.own_files.state(dataset)?.closed_period(hash).cloned());
+            return match self.blocking(find).await? {
+                Some(hold) => Box::pin(self.read_closed(received, &hold, rules, options)).await,
+                None => Box::pin(self.read_new_file(dataset, received, rules, options)).await,
+            };
         };
 
         if options.series.is_some() {
@@ -139,6 +147,42 @@ impl Publisher {
         let Some((received, schemas)) = found else { return Ok(None) };
 
         let rules = self.planned_rules(options).await?;
+        let mut file = Box::pin(self.read_once_public(received, schemas, rules, options)).await?;
+        file.contents.findings.insert(0, concerns::hidden_since());
+        Ok(Some(file))
+    }
+
+    /// Reads a closed period as it was read in its file, under the rules that this has today.
+    async fn read_closed(
+        &self,
+        received: Received,
+        hold: &Hold,
+        mut rules: PlannedRules,
+        options: &EditionOptions,
+    ) -> Result<ReadFile, PublishError> {
+        if let Some(dataset) = options.dataset {
+            let own = rules.before.clone();
+            let source = hold.closed_from.map(|from| from.file);
+            let base =
+                self.blocking(move |this| this.redactor.rules_of_closed(dataset, own, source));
+            rules.start_from(&base.await?, options)?;
+        }
+        let signed = HoldDetails::of(hold)?.schemas.unwrap_or_default();
+        let mut schemas = options.file.schemas.clone().unwrap_or_else(|| signed.clone());
+        for (schema, signed) in schemas.iter_mut().zip(&signed) {
+            schema.warnings.clone_from(&signed.warnings);
+        }
+        Box::pin(self.read_once_public(received, schemas, rules, options)).await
+    }
+
+    /// Reads an edition that has been public with these schemas, under today's rules.
+    async fn read_once_public(
+        &self,
+        received: Received,
+        schemas: Vec<TableSchema>,
+        rules: PlannedRules,
+        options: &EditionOptions,
+    ) -> Result<ReadFile, PublishError> {
         let mut file = if rules.after.are_in_force() {
             let mut task = Task::default();
             if redaction::is_redacted(&schemas) {
@@ -157,8 +201,7 @@ impl Publisher {
 
         // It is no original, so the rules learn nothing from it.
         *file.rules = rules;
-        file.contents.findings.insert(0, concerns::hidden_since());
-        Ok(Some(file))
+        Ok(file)
     }
 
     /// Returns the bytes and schemas of such an edition. An earlier release has left it public, or else

@@ -99,6 +99,17 @@ impl StoredRules {
                 }
                 (added, true)
             }
+            Some(RedactionChange::Answered { columns, footer, added }) => {
+                for (old, new) in columns {
+                    if next.redaction.rules.iter().any(|rule| rule.names_column(old)) {
+                        next.redaction.rename_column(old, new).map_err(invalid)?;
+                    }
+                }
+                if let Some(footer) = footer {
+                    next.redaction.take_footer(footer);
+                }
+                (added, true)
+            }
             Some(RedactionChange::Copy(other)) => {
                 next.redaction.learn_from(other);
                 (&other.rules, true)
@@ -465,6 +476,20 @@ impl Redactor {
             ),
             format!("nothing was shared; upload the file to the dataset {dataset}"),
         ))
+    }
+
+    /// Returns the rules for a closed period: its own, and those of the file that it came from.
+    pub(super) fn rules_of_closed(
+        &self,
+        dataset: EntityId,
+        mut own: StoredRules,
+        source: Option<FileKey>,
+    ) -> Result<StoredRules, PublishError> {
+        let list = &self.own_files.state(dataset)?.rules;
+        if let Some(source) = source.and_then(|key| list.file(key)) {
+            own.add_all(&StoredRules::listed(list, Some(source)))?;
+        }
+        Ok(own)
     }
 
     /// Returns the rules for a file that may replace one with another name.

@@ -8,7 +8,8 @@ use std::sync::Arc;
 use dela_catalogue::language::{Language, Words, words};
 use dela_protocol::api::Finding;
 use dela_protocol::edition::TableOutline;
-use dela_tables::contract::{Deviation, Rule};
+use dela_tables::basis::DayRange;
+use dela_tables::contract::{Deviation, Rule, TOTAL_ROW};
 use dela_tables::schema::TableSchema;
 use dela_tables::{PARTIAL_TABLE, Sentence, WarningCode};
 use serde::{Deserialize, Serialize};
@@ -50,9 +51,9 @@ pub struct Concern {
     /// The rule of the file's contract that it concerns, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rule: Option<Rule>,
-    /// The new columns that it is about.
+    /// The new or missing columns that it is about.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    columns: Vec<String>,
+    pub(crate) columns: Vec<String>,
     /// The file's period, if it is about that.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub period: Option<String>,
@@ -91,6 +92,14 @@ impl Concern {
         let has_its_columns = !other.columns.is_empty()
             && other.columns.iter().all(|column| self.columns.contains(column));
         !is_specific || has_its_columns || self.message == other.message
+    }
+
+    pub(crate) fn is_unknown_period(&self) -> bool {
+        *self == unknown_period()
+    }
+
+    pub(crate) fn is_total_row(&self) -> bool {
+        self.rule == Some(Rule::Damage) && self.message.english.ends_with(TOTAL_ROW)
     }
 
     /// Returns a few words for it that name no column or value, for mail and webhooks.
@@ -428,6 +437,39 @@ pub(super) fn doubled_period(part: &DatedPart, others: &[String]) -> Concern {
     );
     let other_part = others.first().cloned();
     Concern { rule: Some(Rule::Repeats), period: Some(period), other_part, ..concern }
+}
+
+/// Returns the reason that the last edition of a period in `file` is held.
+pub(crate) fn closed_period(file: &str, period: DayRange, shares_rows: bool) -> Concern {
+    let period = period_label(period);
+    let (swedish, english) = if shares_rows {
+        (
+            " Några av raderna finns också i den nya perioden.",
+            " Some of its rows are in the new period too.",
+        )
+    } else {
+        ("", "")
+    };
+    let concern = Concern::new(
+        ConcernKind::SharpChange,
+        format!(
+            "{file} har inte längre {period}. Periodens sista utgåva sparas tills den publiceras som en del av tabellen eller raderas.{swedish}"
+        ),
+        format!(
+            "{file} no longer has {period}. The last edition of that period is kept until it is published as a part of the table, or discarded.{english}"
+        ),
+    );
+    Concern { rule: Some(Rule::Period), period: Some(period), ..concern }
+}
+
+/// Returns the concern that follows from leaving out a row of totals.
+pub(crate) fn text_below_table() -> Concern {
+    let concern = Concern::new(
+        ConcernKind::SharpChange,
+        "Tabellen slutar före sin summarad.",
+        "The table ends before its row of totals.",
+    );
+    Concern { rule: Some(Rule::Wording), ..concern }
 }
 
 /// Returns the concern about a part whose dates and name show no period.

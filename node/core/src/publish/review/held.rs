@@ -6,7 +6,7 @@
 use std::path::PathBuf;
 
 use dela_catalogue::language::Language;
-use dela_dataset::{Event, File, GuardSettings, State};
+use dela_dataset::{ClosedPeriods, Event, File, GuardSettings, State};
 use dela_files::Draft;
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::time::Timestamp;
@@ -15,15 +15,19 @@ use super::concerns;
 use crate::links::entry::LinkEntry;
 use crate::publish::review::Review;
 use crate::publish::{
-    CommitError, Concern, EditionOptions, EditionPlan, EditionSource, FileOptions, PublishError,
-    Publisher, RedactionChange, Submitter, blocking, refused, title_of,
+    CommitError, Concern, EditionOptions, EditionPlan, FileOptions, PublishError, Publisher,
+    RedactionChange, Submitter, blocking, refused, title_of,
 };
 use crate::query::DatasetName;
 
-mod edition;
+mod answers;
+pub(crate) mod edition;
+mod questions;
 
+pub use answers::Answers;
 pub use edition::HeldEdition;
 pub(crate) use edition::HoldDetails;
+pub use questions::Question;
 
 /// A file whose public edition has a sharp change that no person has seen.
 #[derive(Debug, Clone)]
@@ -157,6 +161,7 @@ impl Publisher {
             conforms_to: held.details.conforms_to,
             declared: held.details.declared,
             series: held.details.series,
+            membership: held.details.membership,
             accepted: Some(held.concerns),
             ..EditionOptions::new(Some(held.dataset), &held.name, Submitter::Reviewer, language)
         };
@@ -172,10 +177,8 @@ impl Publisher {
         redaction: Option<RedactionChange>,
         language: Language,
     ) -> Result<EditionPlan, CommitError> {
-        let (received, options) = self.reopen_held(id, language).await?;
-        Ok(self
-            .prepare(EditionSource::New(received), EditionOptions { anyway, redaction, ..options })
-            .await?)
+        let answers = Answers { anyway, redaction, ..Answers::default() };
+        Box::pin(self.prepare_answered(id, answers, language)).await
     }
 
     /// Publishes a held edition, or keeps a published change. `anyway` is needed for a privacy
@@ -188,14 +191,27 @@ impl Publisher {
         redaction: Option<RedactionChange>,
         language: Language,
     ) -> Result<PendingEdition, CommitError> {
+        let answers = Answers { anyway, redaction, ..Answers::default() };
+        Box::pin(self.accept_answered(id, answers, language)).await
+    }
+
+    /// Like [`Self::accept_edition_with`], with all of a reviewer's answers.
+    #[doc(hidden)]
+    pub async fn accept_answered(
+        &self,
+        id: &str,
+        answers: Answers,
+        language: Language,
+    ) -> Result<PendingEdition, CommitError> {
         let pending = self.pending_edition(id).await?;
         match &pending {
             PendingEdition::Held(_) => {
-                self.commit(self.prepare_held_with(id, anyway, redaction, language).await?).await?;
+                self.commit(Box::pin(self.prepare_answered(id, answers, language)).await?).await?;
             }
-            PendingEdition::Published(change) if redaction.is_some() => {
+            PendingEdition::Published(change) if answers.are_given() => {
                 let message = format!("this edition of \"{}\" is public, not held", change.name);
-                return Err(refused(message, "`dela redact` redacts a public edition").into());
+                let hint = "`dela redact`, `dela schema` and `dela table` correct a public edition";
+                return Err(refused(message, hint).into());
             }
             PendingEdition::Published(change) => {
                 let change = change.clone();
@@ -270,6 +286,17 @@ impl Publisher {
             this.guard_settings(&dataset)
         })
         .await
+    }
+
+    /// States what happens to a dataset's future closed periods.
+    #[doc(hidden)]
+    pub async fn answer_closed_periods(
+        &self,
+        dataset: EntityId,
+        answer: ClosedPeriods,
+    ) -> Result<(), PublishError> {
+        self.blocking(move |this| this.own_files.note(dataset, Event::AnswerClosedPeriods(answer)))
+            .await
     }
 }
 

@@ -13,6 +13,7 @@ use crate::publish::grouping::{self, Dating};
 use crate::publish::series::{Candidate, series_of};
 use crate::publish::{EditionPlan, PublishError};
 use crate::query::similar_files::{Appearance, Period, period_of};
+use crate::query::specifications::DatasetKey;
 
 /// The accepted past of a file and its series.
 #[derive(Debug, Clone, Default)]
@@ -110,8 +111,11 @@ impl Review {
             if !history.contract.contract.has_table() {
                 history.contract.contract = predecessor.contract.clone();
                 history.is_next_file = true;
+                let key = DatasetKey { agency: self.index.own(), dataset };
+                let table = self.index.groups_among(key, &files)?.table_of(&predecessor.name);
+                let renamed = table.map(|table| table.renamed).unwrap_or_default();
                 let others: Vec<_> = history.series.iter().map(|other| &other.contract).collect();
-                history.contract.contract.follow_headings(&plan.profile, &[]);
+                history.contract.contract.follow_headings(&plan.profile, &renamed);
                 history.contract.contract.follow_series(&plan.profile, &others);
             }
         }

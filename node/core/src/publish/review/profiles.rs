@@ -52,7 +52,7 @@ impl Review {
 
     /// Returns `None` if the edition or its tables are missing, outdated or damaged. The check of the
     /// agency's files reports and repairs those.
-    pub(super) fn shared_profile(&self, edition: &Edition) -> Option<Profile> {
+    pub(in crate::publish) fn shared_profile(&self, edition: &Edition) -> Option<Profile> {
         let contents =
             self.files.contents(&edition.file).ok().filter(|read| !read.is_interrupted)?;
         let table = |index| match self.files.peek_table(&edition.file, &contents.key, index)? {

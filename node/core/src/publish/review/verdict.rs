@@ -172,7 +172,15 @@ impl EditionPlan {
             );
             // Corrected rules usually follow a renaming, after which the old name is missing.
             let is_renaming = self.file.redacted.is_some() && concern.rule == Some(Rule::Columns);
-            !is_harmless && !is_renaming && listed.contains(concern) && !was_shown(concern)
+            // A closed period has been public, so only its place in the calendar is new.
+            let was_public = self.is_closed_period
+                && *doubt >= Doubt::MissedRows
+                && !matches!(concern.rule, Some(Rule::Rows | Rule::Repeats));
+            !is_harmless
+                && !is_renaming
+                && !was_public
+                && listed.contains(concern)
+                && !was_shown(concern)
         })
     }
 

@@ -10,6 +10,7 @@ use std::io;
 use std::path::PathBuf;
 
 use dela_dataset::{Effect, Event, Place, Proposal, State};
+use dela_files::Received;
 use dela_os::clock::now;
 use dela_os::data_folder::restore_point::RestorePoint;
 use dela_os::data_folder::went_back::WentBack;
@@ -33,6 +34,8 @@ pub(crate) struct Change {
     pub(crate) files: Vec<ReadFile>,
     /// The path of the bytes to hold.
     pub(crate) held: Option<PathBuf>,
+    /// The bytes of the closed periods to hold.
+    pub(crate) closed: Vec<Received>,
     /// Other statements about the dataset, which are signed before its list.
     pub(crate) statements: Vec<Statement>,
     /// In a handover, the list that is copied. Its schemas are among the `statements`.
@@ -48,6 +51,7 @@ impl Change {
             events,
             files: Vec::new(),
             held: None,
+            closed: Vec::new(),
             statements: Vec::new(),
             copied: None,
             is_placed: false,
@@ -235,8 +239,9 @@ impl OwnFiles {
         }
 
         for effect in &effects {
-            if let (Effect::Store { hash, place: Place::Held }, Some(from)) = (effect, &change.held)
-            {
+            let Effect::Store { hash, place: Place::Held } = effect else { continue };
+            let closed = change.closed.iter().find(|received| received.file == *hash);
+            if let Some(from) = closed.map(|it| it.draft.path()).or(change.held.as_deref()) {
                 self.store_held(dataset, *hash, from)?;
             }
         }

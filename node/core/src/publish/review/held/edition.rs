@@ -33,6 +33,8 @@ pub struct HeldEdition {
     pub media_type: String,
     /// The name of the file that it replaces, if that is another name.
     pub replaces: Option<String>,
+    /// If it is the last edition of a closed period, the name of the file that it was in.
+    pub closed_file: Option<String>,
     /// Whether it was fetched from a link. Otherwise a program uploaded it.
     pub is_linked: bool,
     /// Whether its bytes are kept.
@@ -98,6 +100,9 @@ impl HeldEdition {
             bytes: hold.bytes,
             media_type: details.media_type.clone(),
             replaces: (file.name != hold.name).then(|| file.name.clone()),
+            closed_file: hold.closed_from.map(|_| {
+                state.closed_file(hold).map(|source| source.name.clone()).unwrap_or_default()
+            }),
             is_linked: hold.supplier == Supplier::Link,
             is_stored: hold.is_stored,
             concerns: details.concerns.clone(),
@@ -131,7 +136,7 @@ impl HeldEdition {
     }
 }
 
-pub(super) fn id_of(dataset: &EntityId, name: &str, edition: &FileId) -> String {
+pub(crate) fn id_of(dataset: &EntityId, name: &str, edition: &FileId) -> String {
     let hash = blake3::hash(format!("{dataset}/{name}/{edition}").as_bytes()).to_hex();
     hash.chars().take(ID_DIGITS).collect()
 }

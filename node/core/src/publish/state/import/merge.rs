@@ -284,6 +284,7 @@ impl Import<'_> {
         let name = old.replaces.as_ref().filter(|name| self.state.public_file(name).is_some());
         let position = self.file_or_successor(name.unwrap_or(&old.name), &old.known_editions);
         let hold = Hold {
+            closed_from: None,
             name: old.name.clone(),
             hash: old.edition,
             bytes: old.bytes,

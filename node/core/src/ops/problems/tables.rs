@@ -1,0 +1,198 @@
+//! Faults in the agency's tables that every reader of a sum would be warned of.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use dela_protocol::edition::{DataFile, Editions};
+use dela_protocol::id::{Digest, EntityId};
+use dela_protocol::record::RecordKind;
+use dela_tables::schema::{Status, TableSchema};
+use dela_tables::specification::multi_file::{Layout, column_key};
+use dela_tables::{Kind, WarningCode};
+
+use super::{Problem, quoted};
+use crate::files::cache::DatasetRef;
+use crate::files::table_columns::{included_sheets, layout_of};
+use crate::files::tables::edition_schema;
+use crate::ops::health::Localiser;
+use crate::publish::Publisher;
+use crate::query::file_groups::MultiFileTable;
+use crate::query::specifications::DatasetKey;
+use crate::query::{Index, IndexError, VersionedCache};
+
+pub(crate) const KIND: &str = "table";
+
+/// The most files that a problem names.
+const NAMED_MAX: usize = 3;
+
+/// The faults, for the last version of the agency's catalogue.
+pub(crate) type Faults = VersionedCache<Digest, (), Vec<(EntityId, Fault)>>;
+
+#[derive(Debug, Clone)]
+pub(crate) enum Fault {
+    /// The last rows of these files are totals. The address is that of their table.
+    TotalRows { address: String, files: Vec<String> },
+    /// These parts have no table.
+    Unreadable(Vec<String>),
+    /// A column of numbers ends where another begins.
+    SplitColumn { table: String, earlier: String, later: String },
+}
+
+pub(crate) fn find(
+    index: &Index,
+    publisher: &Publisher,
+    cache: &Faults,
+    say: Localiser,
+) -> Result<Vec<Problem>, IndexError> {
+    let Some(catalogue) = index.reader().catalogue(&index.own()) else { return Ok(Vec::new()) };
+    let faults = cache.get(catalogue.set.digest(), (), || faults(index))?;
+    let problem = |(dataset, fault): &(EntityId, Fault)| {
+        fault.problem(*dataset, &quoted(&publisher.dataset_title(*dataset)), say)
+    };
+    Ok(faults.iter().map(problem).collect())
+}
+
+fn faults(index: &Index) -> Result<Vec<(EntityId, Fault)>, IndexError> {
+    let agency = index.own();
+    let marks = index.own_marks()?;
+    let mut found = Vec::new();
+    for record in index.reader().records_of_kind(&agency, RecordKind::Editions) {
+        let Ok(Editions { dataset, .. }) = Editions::decode(record?.body()) else { continue };
+        if marks.is_listed(&dataset) {
+            continue;
+        }
+        let named = DatasetRef { agency, dataset };
+        let files = index.public_files(&agency, &dataset)?;
+        let groups = index.groups_among(DatasetKey { agency, dataset }, &files)?;
+        let tables: Vec<_> = groups.tables().filter(|table| table.files.len() > 1).collect();
+
+        let mut with_totals = BTreeMap::<String, Vec<String>>::new();
+        let mut unreadable = Vec::new();
+        for file in &files {
+            let is_part = tables.iter().any(|table| table.has(&file.name));
+            if is_part && !file.has_table() {
+                unreadable.push(file.name.clone());
+            }
+            // Whoever has confirmed a lone file has seen the warning, and can see the row.
+            let is_unseen = |main: &TableSchema| is_part || main.status != Status::Confirmed;
+            if main_schema(index, named, file)?.filter(is_unseen).is_some_and(|it| has_total(&it)) {
+                let table = tables.iter().find(|table| table.has(&file.name));
+                let address =
+                    table.map_or_else(|| groups.address_of(&file.name), |it| it.address.clone());
+                with_totals.entry(address).or_default().push(file.name.clone());
+            }
+        }
+        for (address, files) in with_totals {
+            found.push((dataset, Fault::TotalRows { address, files }));
+        }
+        if !unreadable.is_empty() {
+            found.push((dataset, Fault::Unreadable(unreadable)));
+        }
+
+        for table in &tables {
+            let parts: Vec<&DataFile> = files.iter().filter(|file| table.has(&file.name)).collect();
+            let layout = layout_of(index, named, &parts, &table.renamed)?;
+            found.extend(split_column(table, &layout).map(|fault| (dataset, fault)));
+        }
+    }
+    Ok(found)
+}
+
+fn main_schema(
+    index: &Index,
+    named: DatasetRef,
+    file: &DataFile,
+) -> Result<Option<TableSchema>, IndexError> {
+    let Some(edition) = file.newest() else { return Ok(None) };
+    let schema = edition_schema(index, named, &file.name, &edition.file)?;
+    Ok(schema.and_then(|schema| schema.tables.into_iter().next()))
+}
+
+fn has_total(schema: &TableSchema) -> bool {
+    schema.warnings.iter().any(|warning| warning.is(WarningCode::TotalRow))
+}
+
+/// Finds two columns of numbers of which every part has exactly one.
+fn split_column(table: &MultiFileTable, layout: &Layout) -> Option<Fault> {
+    let mut holders = BTreeMap::<&str, BTreeSet<usize>>::new();
+    let mut readable = BTreeSet::new();
+    for place in 0..layout.files.len() {
+        for (_, sheet) in included_sheets(layout, place) {
+            readable.insert(place);
+            for (name, _) in sheet.names() {
+                holders.entry(name).or_default().insert(place);
+            }
+        }
+    }
+
+    // Staff keep a column apart by giving it its own name.
+    let is_stated =
+        |name: &str| table.renamed.iter().any(|(from, _)| column_key(from) == column_key(name));
+    let numbers = layout.definition.columns.iter().filter(|term| term.kind == Kind::Number);
+    let partial: Vec<(&str, &BTreeSet<usize>)> = numbers
+        .filter_map(|term| Some((term.name.as_str(), holders.get(term.name.as_str())?)))
+        .filter(|(name, files)| files.len() < readable.len() && !is_stated(name))
+        .collect();
+
+    partial.iter().enumerate().find_map(|(place, (earlier, own))| {
+        let complements = |other: &BTreeSet<usize>| {
+            own.is_disjoint(other) && own.len() + other.len() == readable.len()
+        };
+        let (later, _) = partial[place + 1..].iter().find(|(_, other)| complements(other))?;
+        Some(Fault::SplitColumn {
+            table: table.name.clone(),
+            earlier: (*earlier).to_owned(),
+            later: (*later).to_owned(),
+        })
+    })
+}
+
+fn listed(files: &[String]) -> String {
+    let names = quoted(&files[..files.len().min(NAMED_MAX)].join(", "));
+    if files.len() > NAMED_MAX { format!("{names} … ({})", files.len()) } else { names }
+}
+
+impl Fault {
+    fn problem(&self, dataset: EntityId, title: &str, say: Localiser) -> Problem {
+        let (subject, cause, remedy) = match self {
+            Self::TotalRows { address, files } => {
+                let files = listed(files);
+                let cause = say.of(
+                    format!("I ”{title}” slutar {files} med en summarad, så summor blir för höga."),
+                    format!(
+                        "In \"{title}\", {files} ends with a row of totals, so sums are too high."
+                    ),
+                );
+                let remedy = say.of(
+                    format!("Granska en av filerna på datamängdens sida, och utelämna raden. Det gäller då hela tabellen. Du kan också köra `dela schema {dataset} {address} --last-row-is-total`."),
+                    format!("Review one of the files on the dataset's page, and leave the row out. That applies to the whole table. You can also run `dela schema {dataset} {address} --last-row-is-total`."),
+                );
+                (format!("{address} totals"), cause, remedy)
+            }
+            Self::Unreadable(files) => {
+                let files = listed(files);
+                let cause = say.of(
+                    format!("I ”{title}” går {files} inte att läsa som en tabell, så summor blir för låga."),
+                    format!("In \"{title}\", {files} cannot be read as a table, so sums are too low."),
+                );
+                let remedy = say.of(
+                    format!("Ladda upp filen igen, eller ta ut den ur tabellen på datamängdens sida. Du kan också köra `dela table {dataset}`."),
+                    format!("Upload the file again, or take it out of the table on the dataset's page. You can also run `dela table {dataset}`."),
+                );
+                ("unreadable".to_owned(), cause, remedy)
+            }
+            Self::SplitColumn { table, earlier, later } => {
+                let (earlier, later) = (quoted(earlier), quoted(later));
+                let cause = say.of(
+                    format!("I ”{title}” har vissa filer kolumnen {earlier} och de andra {later}, så en summa får inte med alla."),
+                    format!("In \"{title}\", some files have the column {earlier} and the others {later}, so a sum leaves some out."),
+                );
+                let remedy = say.of(
+                    format!("Ange på datamängdens sida att de är samma kolumn. Om de är olika, ange att den ena är samma som sig själv. Du kan också köra `dela table {dataset} --rename NY=GAMMAL`."),
+                    format!("State on the dataset's page that they are the same column. If they differ, state that one is the same as itself. You can also run `dela table {dataset} --rename NEW=OLD`."),
+                );
+                (format!("{table} columns"), cause, remedy)
+            }
+        };
+        Problem::new(KIND, &format!("{dataset} {subject}"), cause, remedy).about(dataset)
+    }
+}

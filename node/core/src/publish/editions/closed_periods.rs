@@ -1,0 +1,234 @@
+//! Keeps the last edition of a period when its source starts again, as a year-to-date export does.
+//!
+//! That edition is held under a new name, in the transaction that publishes its successor. Accepting
+//! the hold makes it a part of the same table as its file.
+//!
+//! Invariant: no habit or relaxed check prevents this. Only staff's answer discards a closed period.
+
+use dela_catalogue::language::Language;
+use dela_dataset::{ClosedPeriods, Event, Hold, State, Supplier};
+use dela_files::Received;
+use dela_os::clock::now;
+use dela_protocol::api::Finding;
+use dela_protocol::edition::{DataFile, Edition};
+use dela_protocol::id::{EntityId, FileId};
+use dela_tables::basis::DayRange;
+use dela_tables::contract::{Approval, Closing, Contract, Rule};
+
+use crate::publish::review::held::HoldDetails;
+use crate::publish::review::held::edition::id_of;
+use crate::publish::review::{Review, concerns};
+use crate::publish::{
+    CommitError, Concern, EditionPlan, PublishError, PublishGuard, Publisher, Submitter,
+};
+use crate::query::calendar::period_label;
+
+/// The periods that a new edition closes.
+#[derive(Default)]
+pub(super) struct Closings {
+    /// The events that come before those of the new edition.
+    pub(super) events: Vec<Event>,
+    /// The bytes to hold.
+    pub(super) bytes: Vec<Received>,
+    pub(super) held: Vec<HeldPeriod>,
+}
+
+/// A closed period that is about to be held.
+pub(super) struct HeldPeriod {
+    name: String,
+    hash: FileId,
+    concern: Concern,
+    /// Whether staff have said that such periods are to be published.
+    is_wanted: bool,
+}
+
+impl Publisher {
+    /// Finds the periods that a plan closes, and reads their bytes. Reads the disk.
+    pub(super) fn closings(
+        &self,
+        dataset: EntityId,
+        state: &State,
+        plan: &EditionPlan,
+    ) -> Result<Closings, PublishError> {
+        let mut found = Closings::default();
+        let is_new = plan.is_submitted && !plan.history.is_same_as(&plan.file.edition);
+        if !is_new || plan.options.submitter == Submitter::ListedLink {
+            return Ok(found);
+        }
+        let name = plan.present_name();
+        let signed = self.own_files.signed(&dataset)?;
+        let Some(file) = signed.iter().find(|file| file.name == name) else { return Ok(found) };
+        let is_examined =
+            |hash: FileId| state.file(name).is_some_and(|file| file.examined.contains(&hash));
+
+        let mut closed = Vec::new();
+        for (earlier, later) in file.editions.iter().skip(1).zip(&file.editions) {
+            // An earlier release may have published a restart, whose closing edition is still here.
+            if later.bytes * 2 < earlier.bytes && !is_examined(earlier.file) {
+                closed.push((earlier, self.review.restart(dataset, name, earlier, later)?));
+            }
+        }
+        if let Some((edition, closing)) = plan.closed_edition(file)
+            && !is_examined(edition.file)
+        {
+            closed.retain(|(other, _)| other.file != edition.file);
+            closed.push((edition, Some(closing)));
+        }
+
+        for (edition, closing) in closed {
+            let is_elsewhere = |other: &DataFile| {
+                other.name != name && other.newest().is_some_and(|it| it.file == edition.file)
+            };
+            let is_needed = state.guard.closed_periods != ClosedPeriods::Discard
+                && edition.file != plan.file.edition.file
+                && !signed.iter().any(is_elsewhere);
+
+            let mut hold = None;
+            if let Some(closing) = closing.filter(|_| is_needed) {
+                hold = Some(Box::new(self.hold_period(
+                    dataset,
+                    state,
+                    (name, edition),
+                    closing,
+                    &mut found,
+                )?));
+            }
+            found.events.push(Event::ClosePeriod {
+                name: name.to_owned(),
+                hash: edition.file,
+                hold,
+            });
+        }
+        Ok(found)
+    }
+
+    fn hold_period(
+        &self,
+        dataset: EntityId,
+        state: &State,
+        (file, edition): (&str, &Edition),
+        closing: Closing,
+        found: &mut Closings,
+    ) -> Result<Hold, PublishError> {
+        self.own_files.require_room_for_closed(edition.bytes)?;
+        let is_free = |name: &String| {
+            state.is_free(name) && found.held.iter().all(|other| other.name != *name)
+        };
+        let name = part_names(file, closing.period).find(is_free);
+        let name = name.expect("there are more names than files");
+        let concern = concerns::closed_period(file, closing.period, closing.shares_rows);
+
+        let schemas = self.own_files.signed_schemas(dataset, file, &edition.file)?;
+        let details = HoldDetails {
+            media_type: edition.media_type.clone(),
+            concerns: vec![concern.clone()],
+            review: Some(concern.clone()),
+            series: None,
+            membership: None,
+            period: Some(closing.period),
+            is_paged: false,
+            schemas: (!schemas.is_empty()).then_some(schemas),
+            declared: None,
+            conforms_to: Vec::new(),
+        };
+
+        // Damaged bytes must not stop the file's updates. The hold tells staff that they are missing.
+        let path = self.files.find(&edition.file);
+        let received = path.map(|path| self.files.receive_from(&path)).transpose()?;
+        let received = received.filter(|received| received.file == edition.file);
+        let is_stored = received.is_some();
+        found.bytes.extend(received);
+
+        let is_wanted =
+            state.guard.closed_periods == ClosedPeriods::Publish && !closing.shares_rows;
+        found.held.push(HeldPeriod { name: name.clone(), hash: edition.file, concern, is_wanted });
+        Ok(Hold {
+            name,
+            hash: edition.file,
+            bytes: edition.bytes,
+            supplier: Supplier::Upload,
+            since: now(),
+            is_stored,
+            is_original: false,
+            closed_from: None,
+            review: serde_json::to_value(details).map_err(std::io::Error::from)?,
+        })
+    }
+}
+
+/// Returns the names to try for the part that has a period of a file.
+fn part_names(file: &str, period: DayRange) -> impl Iterator<Item = String> {
+    let (stem, extension) = file.split_at(file.rfind('.').unwrap_or(file.len()));
+    let label = period_label(period).replace('/', "--");
+    let first = format!("{stem}-{label}{extension}");
+    let numbered = (2_u32..).map(move |number| format!("{stem}-{label} ({number}){extension}"));
+    core::iter::once(first).chain(numbered)
+}
+
+impl EditionPlan {
+    /// Returns the edition whose period it closes. That is the last one that awaits no review.
+    fn closed_edition<'a>(&self, file: &'a DataFile) -> Option<(&'a Edition, Closing)> {
+        let known = &self.history.contract;
+        let closing = known.contract.closing(&self.profile)?;
+
+        // A list of what is current, or a person's replacement, is meant to lose its earlier rows.
+        let is_meant = self.history.settings.relaxes(Rule::Rows)
+            || self.options.submitter == Submitter::Person && !self.is_held;
+        if is_meant && !closing.is_restart {
+            return None;
+        }
+        let edition = file.editions.iter().find(|edition| Some(edition.file) == known.approved)?;
+        Some((edition, closing))
+    }
+}
+
+impl Review {
+    /// Finds that the `later` of two stored editions has started again. Reads the disk.
+    fn restart(
+        &self,
+        dataset: EntityId,
+        name: &str,
+        earlier: &Edition,
+        later: &Edition,
+    ) -> Result<Option<Closing>, PublishError> {
+        self.restore_tables(dataset, name, earlier)?;
+        let Some(old) = self.shared_profile(earlier) else { return Ok(None) };
+        self.restore_tables(dataset, name, later)?;
+        let Some(new) = self.shared_profile(later) else { return Ok(None) };
+
+        let mut contract = Contract::default();
+        contract.learn(&old, Approval::Automatic);
+        Ok(contract.closing(&new).filter(|closing| closing.is_restart))
+    }
+}
+
+impl PublishGuard {
+    /// Publishes the closed periods that staff have answered for in advance. Returns a warning about
+    /// each one that stays held.
+    pub(super) async fn settle_closed(
+        &self,
+        dataset: EntityId,
+        periods: Vec<HeldPeriod>,
+        language: Language,
+    ) -> Vec<Finding> {
+        let mut warnings = Vec::new();
+        for HeldPeriod { name, hash, concern, is_wanted } in periods {
+            let mut warning = concern.finding(&name, language);
+            if is_wanted {
+                match Box::pin(self.publish_closed(dataset, &id_of(&dataset, &name, &hash))).await {
+                    Ok(()) => continue,
+                    Err(error) => warning.message = format!("{} ({error})", warning.message),
+                }
+            }
+            warnings.push(warning);
+        }
+        warnings
+    }
+
+    async fn publish_closed(&self, dataset: EntityId, id: &str) -> Result<(), CommitError> {
+        let reading = self.publisher.prepare_held_with(id, false, None, Language::English);
+        let plan = Box::pin(reading).await?;
+        Box::pin(self.commit_edition(None, dataset, plan)).await?;
+        Ok(())
+    }
+}

@@ -1,0 +1,267 @@
+//! A reviewer's answers about a held edition, each of which settles a question for its whole table.
+//!
+//! Another heading and a row of totals become a part of the edition's confirmed schema, which later
+//! files inherit.
+
+use dela_catalogue::language::Language;
+use dela_files::{Instructions, Received};
+use dela_tables::contract::ends_with_total;
+use dela_tables::redaction::is_redacted;
+use dela_tables::schema::{Dialect, Status, TableSchema};
+use dela_tables::specification::multi_file::column_key;
+use dela_tables::{Kind, WarningCode};
+
+use crate::publish::editions::inheritance::with_main;
+use crate::publish::periods::PeriodAnswer;
+use crate::publish::review::concerns;
+use crate::publish::series::Candidate;
+use crate::publish::{
+    CommitError, EditionOptions, EditionPlan, EditionSource, PublishError, Publisher, ReadFile,
+    RedactionChange, SchemaCorrection, blocking, refused,
+};
+use crate::query::listings::columns::header;
+use crate::query::upload_names::name_of_replacement;
+
+/// What a reviewer states when accepting a held edition.
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct Answers {
+    /// Whether to publish it despite a privacy finding or a failed export.
+    pub anyway: bool,
+    /// A change to its redaction rules. Columns that it renames are `same_columns` too.
+    pub redaction: Option<RedactionChange>,
+    /// The public file that it is a new edition of.
+    pub replaces: Option<String>,
+    /// Its period, and whether it is whole.
+    pub period: PeriodAnswer,
+    /// Each known column that has a new heading in it, with that heading.
+    pub same_columns: Vec<(String, String)>,
+    /// Whether its last row is a total, and so no part of the table.
+    pub ends_with_total: bool,
+}
+
+impl Answers {
+    /// Returns whether they say more than that the edition is accepted.
+    pub(super) fn are_given(&self) -> bool {
+        self.redaction.is_some()
+            || self.replaces.is_some()
+            || self.period != PeriodAnswer::default()
+            || !self.same_columns.is_empty()
+            || self.ends_with_total
+    }
+}
+
+impl Publisher {
+    /// Reads a held edition as the answers describe it, and compares it with the public one.
+    #[doc(hidden)]
+    pub async fn prepare_answered(
+        &self,
+        id: &str,
+        mut answers: Answers,
+        language: Language,
+    ) -> Result<EditionPlan, CommitError> {
+        let (mut received, mut options) = self.reopen_held(id, language).await?;
+        options.anyway = answers.anyway;
+        options.period = answers.period;
+        if let Some(target) = answers.replaces.take() {
+            self.redirect_hold(&mut options, target).await?;
+        }
+
+        let mut added = Vec::new();
+        match answers.redaction.take() {
+            Some(RedactionChange::Rename { columns, added: rules }) => {
+                answers.same_columns.extend(columns);
+                added = rules;
+            }
+            Some(RedactionChange::Add(rules)) if answers.are_given() => added = rules,
+            other => options.redaction = other,
+        }
+
+        let mut correction = None;
+        let mut footer = None;
+        if !answers.same_columns.is_empty() || answers.ends_with_total {
+            let mut file = Box::pin(self.read_with_headings(received, &options, &answers)).await?;
+            if answers.ends_with_total {
+                let before = main_of(&file)?;
+                file = Box::pin(self.read_without_total(file)).await?;
+                let after = main_of(&file)?;
+                footer = Some(after.dialect.clone());
+                correction = Some(SchemaCorrection::between(before, after));
+                options.accepted.get_or_insert_default().push(concerns::text_below_table());
+            }
+            options.file.schemas = Some(with_main(main_of(&file)?, file.schemas()));
+            received = file.received;
+        }
+        if options.redaction.is_none() && (options.file.schemas.is_some() || !added.is_empty()) {
+            let columns = answers.same_columns;
+            options.redaction = Some(RedactionChange::Answered { columns, footer, added });
+        }
+
+        let plan = Box::pin(self.prepare(EditionSource::New(received), options)).await?;
+        let sibling = plan.history.series.first().map(|other| other.name.clone());
+        Ok(match sibling.zip(correction) {
+            Some((sibling, correction)) => {
+                Box::pin(self.with_corrected_parts(plan, &sibling, &correction)).await?
+            }
+            None => plan,
+        })
+    }
+
+    /// Makes a held edition of a new file one of the public file `target`.
+    async fn redirect_hold(
+        &self,
+        options: &mut EditionOptions,
+        target: String,
+    ) -> Result<(), PublishError> {
+        let dataset = options.dataset.ok_or_else(|| PublishError::NoFile(target.clone()))?;
+        let files = self.blocking(move |this| Ok(this.own_files.signed(&dataset)?)).await?;
+        let is_public = |name: &str| files.iter().any(|file| file.name == name);
+        if !is_public(&target) {
+            return Err(PublishError::NoFile(target));
+        }
+
+        let own = options.file.replaces.as_ref().unwrap_or(&options.name);
+        if *own == target {
+            return Ok(());
+        } else if is_public(own) {
+            return Err(refused(
+                format!("the held edition is one of \"{own}\", so it cannot replace \"{target}\""),
+                "save it with `dela held save`, and upload it under the other name",
+            ));
+        }
+
+        // Links to the replaced file go on working if it keeps its name.
+        options.name = name_of_replacement(&options.name, &target, true, &files);
+        options.file.replaces = (options.name != target).then_some(target);
+        Ok(())
+    }
+
+    /// Reads an original by the schema that it would inherit, with the new headings.
+    async fn read_with_headings(
+        &self,
+        received: Received,
+        options: &EditionOptions,
+        answers: &Answers,
+    ) -> Result<ReadFile, PublishError> {
+        let mut schemas = match options.file.schemas.clone() {
+            Some(supplied) => supplied,
+            None => Box::pin(self.inherited_schemas(options)).await?,
+        };
+        if let Some(main) = schemas.first_mut() {
+            for (known, heading) in &answers.same_columns {
+                let mut columns = main.columns.iter_mut();
+                let is_known = |name: &str| column_key(name) == column_key(known);
+                if let Some(column) = columns.find(|it| is_known(header(it)) || is_known(&it.name))
+                {
+                    column.header = Some(heading.clone());
+                }
+            }
+        }
+
+        let kind = (options.name.as_str(), options.media_type.as_deref());
+        let file = self.read_by(received, kind, &Instructions::Carried(schemas)).await?;
+        let mut main = main_of(&file)?;
+        for (known, heading) in &answers.same_columns {
+            give_known_name(&mut main, known, heading)?;
+        }
+        self.read_again_by(file, main).await
+    }
+
+    /// Returns the confirmed schemas of a submission's file, or else of its table.
+    async fn inherited_schemas(
+        &self,
+        options: &EditionOptions,
+    ) -> Result<Vec<TableSchema>, PublishError> {
+        let mut options = options.clone();
+        if let Some(dataset) = options.dataset {
+            let candidate = Candidate::new(&options, None);
+            let model = self.blocking(move |this| this.last_confirmed(dataset, &candidate)).await?;
+            options.schema_from = model.map(|(name, _)| name);
+        }
+        let previous = self.previous(&options).await?;
+        let mut schemas = self.carried_schemas(previous.as_ref(), &options).await?;
+
+        // Those dialects describe a file that the node wrote.
+        if is_redacted(&schemas) && options.declared.is_none() {
+            for schema in &mut schemas {
+                schema.dialect = Dialect::default();
+            }
+        }
+        for schema in &mut schemas {
+            schema.warnings.clear();
+        }
+        Ok(schemas)
+    }
+
+    async fn read_without_total(&self, file: ReadFile) -> Result<ReadFile, PublishError> {
+        let (has_total, file) = blocking(move || {
+            let table = file.table_file(0)?;
+            Ok((table.as_ref().is_some_and(ends_with_total), file))
+        })
+        .await?;
+        if !has_total {
+            return Err(refused(
+                format!("the last row of \"{}\" does not look like a total", file.name),
+                "nothing was changed; to leave it out, review the file on the page",
+            ));
+        }
+
+        let mut main = main_of(&file)?;
+        main.dialect.footer_rows = Some(main.dialect.footer_rows.unwrap_or_default() + 1);
+        main.dialect.footer_label = None;
+        // The label of the total may have made a column of dates or numbers look like text.
+        for column in &mut main.columns {
+            column.kind.take_if(|kind| *kind == Kind::Text);
+            column.file_mark = None;
+        }
+        self.read_again_by(file, main).await
+    }
+
+    async fn read_again_by(
+        &self,
+        file: ReadFile,
+        main: TableSchema,
+    ) -> Result<ReadFile, PublishError> {
+        let how = Instructions::Supplied(with_main(main, file.schemas()));
+        self.read_stored(file.received, &file.name, file.edition.media_type, &how).await
+    }
+}
+
+/// Returns the schema that confirms a file's main table as it was read.
+fn main_of(file: &ReadFile) -> Result<TableSchema, PublishError> {
+    let mut main = file.schemas().first().cloned().ok_or_else(|| {
+        refused(format!("\"{}\" has no table", file.name), "accept it without these answers")
+    })?;
+    main.status = Status::Confirmed;
+    main.warnings.retain(|warning| !warning.is(WarningCode::SchemaMisfit));
+    Ok(main)
+}
+
+/// Gives the column with a new heading the name that it has in the table.
+fn give_known_name(main: &mut TableSchema, known: &str, heading: &str) -> Result<(), PublishError> {
+    let has_heading = |name: &str| {
+        main.columns.iter().position(|column| column_key(header(column)) == column_key(name))
+    };
+    let Some(place) = has_heading(heading) else {
+        return Err(refused(
+            format!("the held edition has no column \"{}\"", heading.escape_debug()),
+            "give the known name first, and then the new heading",
+        ));
+    };
+    if has_heading(known).is_some_and(|other| other != place) {
+        return Err(refused(
+            format!("the held edition has both \"{known}\" and \"{heading}\""),
+            "two columns of one file cannot be the same",
+        ));
+    }
+
+    let column = &mut main.columns[place];
+    if column.header.is_none() {
+        let heading = core::mem::replace(&mut column.name, known.to_owned());
+        for key in main.primary_key.iter_mut().filter(|key| **key == heading) {
+            known.clone_into(key);
+        }
+        column.header = Some(heading);
+    }
+    Ok(())
+}

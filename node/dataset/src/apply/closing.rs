@@ -1,0 +1,104 @@
+//! The last edition of a period, after its source has started again.
+//!
+//! It waits as the held edition of a new file, so the limit on editions cannot reach it.
+//!
+//! Invariant: it follows the masks and the removals of the file that it came from.
+
+use std::collections::BTreeSet;
+
+use dela_protocol::id::FileId;
+
+use super::Change;
+use crate::{ClosedFrom, Effect, File, FileKey, Hold, Place, Refusal, Removals, State};
+
+impl Change<'_> {
+    pub(super) fn close_period(
+        &mut self,
+        name: &str,
+        hash: FileId,
+        hold: Option<Hold>,
+    ) -> Result<(), Refusal> {
+        let position = self.public_position(name)?;
+        let source = &mut self.state.files[position];
+        let edition = source.edition(hash).ok_or_else(|| Refusal::Outdated(name.to_owned()))?;
+        let closed_from = ClosedFrom { file: source.key, issued_at: edition.issued_at };
+        source.examined.insert(hash);
+        let Some(hold) = hold else { return Ok(()) };
+
+        if !self.state.is_free(&hold.name) {
+            return Err(Refusal::NameTaken(hold.name));
+        }
+        if hold.is_stored {
+            self.effects.push(Effect::Store { hash, place: Place::Held });
+        }
+        let position = self.file_named(&hold.name);
+        let file = &mut self.state.files[position];
+        file.hold = Some(Hold { hash, closed_from: Some(closed_from), ..hold });
+
+        let key = file.key;
+        let rules = self.state.rules.clone();
+        self.state.rules.merge(key, &rules, closed_from.file);
+        Ok(())
+    }
+
+    /// Ends the closing of an edition that is its file's newest again.
+    pub(super) fn reopen_period(&mut self, position: usize, hash: FileId) {
+        let file = &mut self.state.files[position];
+        file.examined.remove(&hash);
+        let key = file.key;
+        self.drop_closed(|from, hold| from.file == key && hold.hash == hash);
+    }
+
+    /// Deletes the closed periods of a file that is erased.
+    pub(super) fn erase_closed(&mut self, key: FileKey) {
+        self.drop_closed(|from, _| from.file == key);
+    }
+
+    /// Deletes the closed periods whose editions are removed, or whose files are erased as personal data.
+    pub(super) fn drop_removed_closed(&mut self, removals: &Removals) {
+        let has_personal_data = |file: &&File| {
+            let mut own = removals.of_dataset().filter(|removal| removal.name == file.name_hash);
+            own.any(|it| it.is_personal_data && Some(it.removed_at) > file.known_removal)
+        };
+        let gone = self.state.files.iter().filter(|file| !file.is_public());
+        let erased: BTreeSet<FileKey> = gone.filter(has_personal_data).map(|it| it.key).collect();
+
+        self.drop_closed(|from, hold| {
+            let mut own = removals.of_dataset().filter(|removal| removal.file == hold.hash);
+            erased.contains(&from.file) || own.any(|removal| removal.through >= from.issued_at)
+        });
+    }
+
+    fn drop_closed(&mut self, is_unwanted: impl Fn(ClosedFrom, &Hold) -> bool) {
+        for file in &mut self.state.files {
+            file.hold.take_if(|hold| hold.closed_from.is_some_and(|from| is_unwanted(from, hold)));
+        }
+    }
+
+    /// Forgets the examined editions that have left their files.
+    pub(super) fn forget_examined(&mut self) {
+        for file in self.state.files.iter_mut().filter(|file| file.is_public()) {
+            let File { examined, editions, .. } = file;
+            examined.retain(|hash| editions.iter().any(|edition| edition.hash == *hash));
+        }
+    }
+}
+
+impl State {
+    /// Returns whether no public file and no held edition has a name.
+    pub fn is_free(&self, name: &str) -> bool {
+        self.hold_named(name).is_none()
+            && self.file(name).is_none_or(|file| !file.is_public() && file.hold.is_none())
+    }
+
+    /// Returns the file whose period a held edition closes.
+    pub fn closed_file(&self, hold: &Hold) -> Option<&File> {
+        self.file_by_key(hold.closed_from?.file)
+    }
+
+    /// Returns the closed period that has these bytes.
+    pub fn closed_period(&self, hash: FileId) -> Option<&Hold> {
+        let mut holds = self.holds().map(|(_, hold)| hold);
+        holds.find(|hold| hold.hash == hash && hold.closed_from.is_some())
+    }
+}
