@@ -181,6 +181,8 @@ enum Measurement {
     WideTables,
     /// CPU time of a query on a table of 36 files, beside one file with the same rows
     MultiFile,
+    /// A sum, a citation and a new month in a table of 240 months, beside DuckDB
+    LongTable,
     /// CPU time that a contract and a redaction add to an upload
     Safeguards,
     /// Time of an upload to a dataset with 64 files; with --binaries, beside that node's
@@ -249,6 +251,7 @@ impl Measurement {
             Self::Analysis => tables::analysis::measure(settings),
             Self::WideTables => tables::wide::measure(settings),
             Self::MultiFile => tables::multi_file::measure(settings),
+            Self::LongTable => tables::long_table::measure(settings),
             Self::Safeguards => tables::safeguards::measure(settings),
             Self::Upload => tables::upload::measure(settings),
             Self::TableVisitors => tables::visitors::measure(settings),
@@ -265,7 +268,7 @@ impl Measurement {
     }
 
     const fn needs_duckdb(self) -> bool {
-        matches!(self, Self::Tables | Self::Analysis | Self::TimeSeries)
+        matches!(self, Self::Tables | Self::LongTable | Self::Analysis | Self::TimeSeries)
     }
 
     fn name(self) -> &'static str {
@@ -287,6 +290,7 @@ impl Measurement {
             Self::Analysis => tables::analysis::NAME,
             Self::WideTables => tables::wide::NAME,
             Self::MultiFile => tables::multi_file::NAME,
+            Self::LongTable => tables::long_table::NAME,
             Self::Safeguards => tables::safeguards::NAME,
             Self::Upload => tables::upload::NAME,
             Self::TableVisitors => tables::visitors::NAME,

@@ -8,6 +8,7 @@ pub(super) mod combined;
 pub(super) mod crowd;
 mod duckdb;
 mod ledger;
+pub(super) mod long_table;
 pub(super) mod multi_file;
 pub(super) mod night;
 mod node;

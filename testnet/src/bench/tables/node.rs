@@ -184,6 +184,14 @@ impl Node {
         Ok(self.member().client.change_tables(dataset, &change).map(drop)?)
     }
 
+    /// Like [`Self::join_files`], for files that have one month each.
+    pub(super) fn join_months(&self, dataset: &str) -> anyhow::Result<()> {
+        let mut change = TableChange::default();
+        change.add.push("*".to_owned());
+        change.periods = Some("month".to_owned());
+        Ok(self.member().client.change_tables(dataset, &change).map(drop)?)
+    }
+
     /// Like [`Self::put`], under another name.
     pub(super) fn put_as(&self, dataset: &str, name: &str, path: &Path) -> anyhow::Result<()> {
         let mut file = File::open(path)?;
