@@ -200,14 +200,14 @@ def test_masking_personal_data(trial):
     (folder := Path("finance").resolve()).mkdir()
     reader = Reader(trial, f'{SETTINGS}[jobs]\nsettle_seconds = 0\nfolders.finance = "{folder}"')
     shutil.copy("ledger-2026-02.csv", folder)
-    shutil.copy("ledger-2026-01.csv", folder / "ledger-2027-01.csv")
+    shutil.copy("ledger-2026-01.csv", folder / "harbour-2026-01.csv")
     reader.create("Purchases")
-    reader.create("Purchases 2027")
+    reader.create("Harbour purchases")
     reader.words["7c1e40b2a9d3"] = lambda: reader.first_id("dela job list")
     reader.follow(*read_guide("redact-a-file").values())
 
-    trial.wait_for("the copied job", lambda: reader.has_rows("'Purchases 2027'"))
-    for title in ("Purchases", "Purchases 2027"):
+    trial.wait_for("the copied job", lambda: reader.has_rows("'Harbour purchases'"))
+    for title in ("Purchases", "Harbour purchases"):
         public = require(reader.type(f"dela rows '{title}' --file '*' --csv")).stdout
         assert "Provby Bygg AB" in public
         assert "Tolvan" not in public and "Note" not in public

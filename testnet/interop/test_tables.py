@@ -50,5 +50,5 @@ def test_the_benchmark_runs_beside_duckdb(trial, pytestconfig):
     if not pytestconfig.getoption("full"):
         pytest.skip("benchmarks run with scripts/interop --full")
     bench = [trial.binaries / "dela-testnet", "bench", "--quick", "--python", sys.executable]
-    only = ["--only=tables", "--only=analysis", "--only=time-series"]
+    only = ["--only=tables", "--only=analysis", "--only=time-series", "--only=long-table"]
     subprocess.run([*bench, *only], check=True)

@@ -328,7 +328,7 @@ pub const COMBINED_ROWS_MAX: u64 = 200_000_000;
 pub(crate) const COMBINED_CELLS_MAX: u64 = 32 * COMBINED_ROWS_MAX;
 
 /// The most rows of one publisher in a combined table. Merging takes up to 20 bytes of memory for each.
-pub(crate) const COMBINED_PUBLISHER_ROWS_MAX: u64 = 10_000_000;
+pub(crate) const COMBINED_PUBLISHER_ROWS_MAX: u64 = 20_000_000;
 
 /// The most bytes in the longest cell of each file of a combined table, added up over the files.
 /// Merging holds at least one cell of every file.
