@@ -54,7 +54,7 @@ pub use error::ClientError;
 pub use events::{Events, ServerEvent};
 use from_message::{REDIRECTS_TO, RETURNED};
 pub(crate) use gaps::GapLog;
-pub(crate) use held::{GuardChange, WaitingEdition, WaitingEditions};
+pub(crate) use held::{GuardChange, HeldQuestion, WaitingEdition, WaitingEditions};
 pub(crate) use own_agency::Suggestion;
 pub use publishing::{CheckOptions, ImportOptions, PublishOptions, Withdrawing};
 pub(crate) use redaction::{FileRedaction, RedactedFile};

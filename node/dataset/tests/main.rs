@@ -2,5 +2,6 @@
 
 #![expect(clippy::unwrap_used, reason = "a failure ends the test")]
 
+mod closing;
 mod model;
 mod rules;

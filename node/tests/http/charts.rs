@@ -65,8 +65,9 @@ async fn a_caption_names_the_operation_the_filters_and_the_omissions() {
     );
 
     let page = get(&node, &format!("{table}&_how=sum&Omr%C3%A5de__differs=Del+0")).await.text();
+    let address = crate::http::requests::address_of("antal.csv");
     let link =
-        format!("/dataset/{id}/chart.png?lang=en&amp;_file=antal.csv&amp;Omr%C3%A5de__differs=Del");
+        format!("/dataset/{id}/chart.png?lang=en&amp;_file={address}&amp;Omr%C3%A5de__differs=Del");
     assert_has(&page, &["Sum of Antal by År", "Selection: Område ≠ Del 0.", ">728<", &link]);
     assert_has(&page, &["missing values: 1.", "Incomplete sums: 2023.", ">621<"]);
     let numbers = format!("/dataset/{id}/chart.csv?lang=en&_how=sum&Omr%C3%A5de__differs=Del+0");

@@ -55,7 +55,8 @@ async fn the_form_sums_by_supplier_with_the_largest_first() {
     let sent = get(&node, &format!("{table}?lang=sv&_sort=Datum&_after=2&{form}")).await;
     assert_eq!(sent.status, StatusCode::SEE_OTHER);
     let query = "Leverant%C3%B6r__groupby=&Belopp__sum=&__count=&_sort_desc=Belopp__sum";
-    let location = format!("{table}?lang=sv&_file=reskontra.csv&{query}#result");
+    let address = crate::http::requests::address_of("reskontra.csv");
+    let location = format!("{table}?lang=sv&_file={address}&{query}#result");
     assert_eq!(sent.header("location"), location);
 
     let swedish = page(&node, &location).await;

@@ -16,7 +16,7 @@ use super::{Answer, get, write};
 pub(super) async fn add_copies(node: &Node, dataset: EntityId, count: usize) {
     let mut files =
         get(node, &format!("/api/v1/datasets/{dataset}")).await.json::<DatasetView>().files;
-    let model = files.last().unwrap().clone();
+    let model = without_rows(files.last().unwrap().clone());
     let named = dela_core::files::cache::DatasetRef { agency: node.own, dataset };
     let schemas = dela_core::files::tables::file_schemas(&node.index, named, &model.name);
     let mut schemas: FileSchemas = schemas.unwrap().unwrap();
@@ -29,6 +29,11 @@ pub(super) async fn add_copies(node: &Node, dataset: EntityId, count: usize) {
     }
     statements.push(Editions { dataset, files }.statement());
     node.world.lock().unwrap().publish(true, &statements);
+}
+
+fn without_rows(mut file: DataFile) -> DataFile {
+    file.editions[0].tables[0].first_rows.clear();
+    file
 }
 
 struct Ledger {
@@ -49,9 +54,13 @@ impl Ledger {
     async fn with_wide_files() -> Self {
         let ledger = Self::new().await;
         ok(&ledger.put("name=a.csv", &wide_table(1)).await);
-        let files = ledger.files().await;
-        let bytes = Editions { dataset: ledger.id, files }.encode().len();
-        add_copies(&ledger.node, ledger.id, DESCRIPTION_BYTES_MAX / bytes - 1).await;
+        let mut copy = without_rows(ledger.files().await.remove(0));
+        copy.name = "kopia-100.csv".to_owned();
+        let size = |count| {
+            Editions { dataset: ledger.id, files: vec![copy.clone(); count] }.encode().len()
+        };
+        let count = (DESCRIPTION_BYTES_MAX - size(0)) / (size(2) - size(1));
+        add_copies(&ledger.node, ledger.id, count - 1).await;
         ledger
     }
 

@@ -11,8 +11,10 @@ use super::requests::{assert_has, call, ok};
 use super::{Answer, get, send, write};
 
 mod addresses;
+mod answers;
 mod building;
 mod citing;
+mod closed_periods;
 mod columns;
 mod pages;
 mod period_warnings;
@@ -100,6 +102,14 @@ impl<'a> Dataset<'a> {
 
     async fn change(self, change: Value) -> Value {
         ok(&self.try_change(change).await)
+    }
+
+    /// Masks a supplier's name in a file or a table.
+    async fn mask_supplier(self, name: &str, supplier: &str) {
+        let rule = json!({ "action": "mask", "columns": ["Leverantör"], "filter": { "Leverantör": supplier } });
+        let path = self.path(&format!("/redaction?name={name}"));
+        let change = json!({ "rules": [rule] }).to_string();
+        ok(&write(self.node, "PATCH", &path, "application/json", &change).await);
     }
 
     async fn get(self, rest: &str) -> Answer {

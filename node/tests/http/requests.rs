@@ -55,3 +55,9 @@ pub(super) fn between<'a>(text: &'a str, start: &str, end: &str) -> &'a str {
     let (_, rest) = text.split_once(start).unwrap_or_else(|| panic!("no {start} in {text}"));
     rest.split_once(end).unwrap().0
 }
+
+/// Returns the lasting address of a file that has had this name from the start.
+pub(super) fn address_of(name: &str) -> String {
+    let hash = dela_protocol::removal::name_hash(name);
+    format!("t-{}", data_encoding::HEXLOWER.encode(&hash.as_bytes()[..5]))
+}

@@ -75,7 +75,8 @@ async fn the_page_is_headed_by_the_dataset_and_offers_the_latest_rows_first() {
     let (node, dataset) = node_with_rates().await;
     let page = get(&node, &format!("{dataset}/table?lang=sv&_sort=Ort")).await.text();
     assert!(page.contains(">prover</h1>"), "{page}");
-    let sorted = format!("{dataset}/table?lang=sv&_file=tal.csv&_sort_desc=%C3%85r");
+    let address = crate::http::requests::address_of("tal.csv");
+    let sorted = format!("{dataset}/table?lang=sv&_file={address}&_sort_desc=%C3%85r");
     let link = format!("{}#rows\">Visa de senaste raderna först", sorted.replace('&', "&amp;"));
     assert!(page.contains(&link), "{page}");
 

@@ -230,7 +230,13 @@ mod tests {
 
     #[test]
     fn the_text_and_the_hash_are_fixed() {
-        assert_eq!(cite(SCHEMA), ["GOLDEN1", "GOLDEN2"]);
+        assert_eq!(
+            cite(SCHEMA),
+            [
+                "20240501T100000.25Z-5ed16b621f8900717a36682a19f609e97fc33f0345549945",
+                "20240501T100000.25Z-0c1873d140fb007581c864ae874ae30a1393623f0f8bc7e4"
+            ]
+        );
     }
 
     #[test]

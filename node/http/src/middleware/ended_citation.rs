@@ -6,8 +6,8 @@ use axum::middleware::Next;
 use axum::response::Response;
 
 use crate::error::{ApiError, Cause};
+use crate::request::table::latest_version;
 use crate::response::set_header;
-use crate::tables::urls::latest_version;
 
 /// Middleware that adds the link. It is relative, which RFC 8288 allows.
 pub(crate) async fn link_to_latest(request: Request, next: Next) -> Response {

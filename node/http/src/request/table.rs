@@ -163,6 +163,16 @@ impl TableRequest {
     }
 }
 
+/// Returns the URL of today's figure, if a query names one state of a dataset's table.
+pub fn latest_version(path: &str, query: &str) -> Option<String> {
+    let mut pairs: Vec<_> = form_urlencoded::parse(query.as_bytes()).collect();
+    if pairs.iter().all(|(name, _)| name != EDITION) {
+        return None;
+    }
+    pairs.retain(|(name, _)| ![EDITION, VERSION, "_after"].contains(&&**name));
+    Some(crate::url::with_query(path, pairs.iter().map(|(name, value)| (&**name, &**value))))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -10,7 +10,7 @@ use dela_protocol::edition::DataFile;
 use dela_protocol::id::EntityId;
 
 use crate::public_url::PublicAddress;
-use crate::request::table::{COMPLETE, EDITION, VERSION};
+use crate::request::table::COMPLETE;
 use crate::url;
 
 /// The parameter by which the URL of a file follows the table with an address.
@@ -54,16 +54,6 @@ pub fn download(rows: &str, format: &str, parameters: &[(&str, &str)], extent: E
         pairs.push((COMPLETE, "true"));
     }
     url::with_query(&path, pairs)
-}
-
-/// Returns the URL of today's figure, if a query names one state of a dataset's table.
-pub fn latest_version(path: &str, query: &str) -> Option<String> {
-    let mut pairs: Vec<_> = form_urlencoded::parse(query.as_bytes()).collect();
-    if pairs.iter().all(|(name, _)| name != EDITION) {
-        return None;
-    }
-    pairs.retain(|(name, _)| ![EDITION, VERSION, "_after"].contains(&&**name));
-    Some(url::with_query(path, pairs.iter().map(|(name, value)| (&**name, &**value))))
 }
 
 /// Builds the URLs of one dataset.

@@ -279,6 +279,24 @@ async fn the_month_after_a_restore_needs_one_approval() {
 }
 
 #[tokio::test]
+async fn a_correction_that_replaces_a_month_is_followed_and_the_original_stays_out() {
+    let ledger = Ledger::with_two_months().await;
+    let correction = ledger.folder.path().join("m-02-ny.csv");
+    fs::write(&correction, table(21, 2)).unwrap();
+    assert!(ledger.run().await.contains(&"held".to_owned()));
+    let (held, _) = only_waiting(&ledger.node).await;
+    let accepted = call(&ledger.node, "POST", &format!("{held}/accept?replaces=m-02.csv")).await;
+    assert_eq!(accepted.status, 200, "{}", accepted.text());
+
+    assert_eq!(ledger.run().await, ["unchanged"; 3]);
+    assert_eq!(ledger.public(2).await, Some(table(21, 2)));
+    fs::write(&correction, table(22, 2)).unwrap();
+    ledger.run().await;
+    assert_eq!(ledger.public(2).await, Some(table(22, 2)));
+    assert_eq!(ledger.problems(), []);
+}
+
+#[tokio::test]
 async fn a_full_dataset_is_one_problem_and_its_files_are_still_updated() {
     let ledger = Ledger::with_two_months().await;
     ledger.send("POST", "name=annan.csv", "kod;namn\n1;Åby\n").await;

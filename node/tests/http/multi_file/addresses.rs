@@ -62,7 +62,10 @@ async fn a_result_from_one_part_names_its_table() {
 
     let embed = format!("/dataset/{}/embed?_file=01.csv&Datum__groupby&Belopp__sum", ledger.id);
     let embed = page(&node, &format!("{embed}&lang=en")).await;
-    assert_has(&embed, &["a table of 2 files", "/table?_file=year", "Show the whole table"]);
+    assert_has(
+        &embed,
+        &["a table of 2 files", "/table?lang=en&amp;_file=year", "Show the whole table"],
+    );
 
     let answer = mcp::call(&node, "query_rows", json!({ "dataset": ledger.id, "file": "01.csv" }));
     assert!(mcp::has_note(&answer.await, "only one file"));

@@ -292,7 +292,7 @@ async fn an_assistant_gets_a_citation_with_its_query() {
     ledger.put("feb.csv&replaces=02.csv", corrected(2)).await;
     assert_has(&page(&node, &format!("{}&lang=en", link(&source))).await, &["403.5"]);
     assert_eq!(ok(&get(&node, &local(&source["api_url"])).await)["rows"][0]["Belopp__sum"], 403.5);
-    assert_has(&page(&node, &link(&described["untrusted_data"]["source"])).await, &["202.25"]);
+    assert_has(&page(&node, &link(&described["untrusted_data"]["source"])).await, &["202,25"]);
 }
 
 /// Keeps the newest edition of `night.csv`, and returns the response with the path that it was sent to.

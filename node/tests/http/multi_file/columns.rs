@@ -95,6 +95,7 @@ async fn a_correction_that_does_not_fit_every_part_changes_none() {
     let ledger = Dataset::new(&node, "ledger").await;
     ledger.add("01.csv", month(1).replace("Inköp", "4010")).await;
     ledger.add("02.csv", month(2)).await;
+    ledger.add("03.csv", month(3)).await;
     let before = ledger.schema("01.csv").await;
 
     let schema = json!({ "fields": [{ "name": "Konto", "type": "number" }] });
@@ -195,10 +196,17 @@ async fn ckan_dates_a_corrected_schema_and_a_removed_edition_as_changes() {
     };
     let is_later = |new: &[String; 2], old: &[String; 2]| new[0] > old[0] && new[1] > old[1];
 
+    let sign_in_hours = |hours: u64| {
+        let later = dela_os::clock::now().after(std::time::Duration::from_secs(hours * 3_600));
+        node.world.lock().unwrap().now = later;
+    };
+
     let uploaded = times().await;
+    sign_in_hours(1);
     ledger.correct("01.csv").await;
     let corrected = times().await;
     assert!(is_later(&corrected, &uploaded), "{corrected:?} {uploaded:?}");
+    sign_in_hours(2);
     ledger.remove(&format!("01.csv&edition={}", newest.as_str().unwrap())).await;
     let removed = times().await;
     assert!(is_later(&removed, &corrected), "{removed:?} {corrected:?}");

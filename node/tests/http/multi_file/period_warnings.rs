@@ -132,7 +132,7 @@ async fn a_doubled_month_warns_only_the_queries_that_have_both_files() {
     let node = empty_node();
     let table = Dataset::new(&node, "doubled").await;
     for (name, month) in [("2025-01.csv", 1), ("2025-02.csv", 2), ("2025-02-ny.csv", 2)] {
-        let content = ledger(month, 28).replace("Inköp", name).replace("\n2025", "0\n2025");
+        let content = ledger(month, 28).replace("Inköp", name);
         table.add(name, content).await;
     }
     table.change(json!({ "periods": "month" })).await;
@@ -214,8 +214,8 @@ async fn pages_open_on_the_latest_snapshot_and_add_no_periods_up() {
     assert_has(&table.web("table", "_period=all").await, &["12 rows", "from all periods"]);
 
     let by_area = "Område__groupby&Elever__sum";
-    assert_eq!(table.points(by_area).await, ["Söder,706", "Norr,306"]);
-    assert_eq!(table.points(&format!("{by_area}&_period=2021")).await, ["Söder,702", "Norr,302"]);
+    assert_eq!(table.points(by_area).await, ["Norr,306", "Söder,706"]);
+    assert_eq!(table.points(&format!("{by_area}&_period=2021")).await, ["Norr,302", "Söder,702"]);
     assert_has(&table.web("embed", by_area).await, &["from the latest period", "All periods"]);
     let by_year = table.web("table", "source_period__groupby&Elever__sum").await;
     assert!(by_year.contains("3 groups") && !by_year.contains("id=\"total\""));
@@ -223,7 +223,7 @@ async fn pages_open_on_the_latest_snapshot_and_add_no_periods_up() {
     let line = table.points("").await;
     assert_eq!(line.iter().map(|point| &point[..4]).collect::<Vec<_>>(), ["2021", "2022", "2023"]);
     let bars = table.points("_period=all&_along=Område&_measure=Elever__sum").await;
-    assert_eq!(bars, ["Söder,706", "Norr,306"]);
+    assert_eq!(bars, ["Norr,306", "Söder,706"]);
 }
 
 #[tokio::test]

@@ -3,7 +3,7 @@
 use super::*;
 
 /// Returns two payments for each day of a month of 2025, up to a day.
-fn ledger(month: u32, last_day: u32) -> String {
+pub(super) fn ledger(month: u32, last_day: u32) -> String {
     let row = |number: u32| {
         let (day, amount) = (number / 2 + 1, month * 1000 + number);
         format!("2025-{month:02}-{day:02};Bolag {} AB;Inköp;{amount},25\n", number % 7)
@@ -11,7 +11,7 @@ fn ledger(month: u32, last_day: u32) -> String {
     format!("{HEADER}{}", (0..last_day * 2).map(row).collect::<String>())
 }
 
-async fn with_ledgers<'a>(node: &'a Node, months: &[u32]) -> Dataset<'a> {
+pub(super) async fn with_ledgers<'a>(node: &'a Node, months: &[u32]) -> Dataset<'a> {
     let dataset = Dataset::new(node, "ledger").await;
     for month in months {
         dataset.add(&format!("export-{month}.csv"), ledger(*month, 28)).await;
@@ -20,7 +20,7 @@ async fn with_ledgers<'a>(node: &'a Node, months: &[u32]) -> Dataset<'a> {
 }
 
 /// Returns each period of the first table with its state. `field` names the calendar.
-async fn strip(dataset: Dataset<'_>, field: &str) -> String {
+pub(super) async fn strip(dataset: Dataset<'_>, field: &str) -> String {
     let tables = ok(&dataset.get("/tables").await);
     let periods = tables["tables"][0][field]["periods"].as_array().cloned().unwrap_or_default();
     let text = |value: &Value| value.as_str().unwrap().to_owned();
@@ -30,8 +30,13 @@ async fn strip(dataset: Dataset<'_>, field: &str) -> String {
 }
 
 async fn problems(node: &Node) -> Vec<String> {
+    problems_of(node, "periods").await
+}
+
+/// Returns the causes of the problems of a kind.
+pub(super) async fn problems_of(node: &Node, kind: &str) -> Vec<String> {
     let all = ok(&call(node, "GET", "/api/v1/problems?language=en").await);
-    let own = all["problems"].as_array().unwrap().iter().filter(|it| it["kind"] == "periods");
+    let own = all["problems"].as_array().unwrap().iter().filter(|it| it["kind"] == kind);
     own.map(|problem| problem["cause"].as_str().unwrap().to_owned()).collect()
 }
 
@@ -56,6 +61,21 @@ async fn periods_are_proposed_until_staff_answer() {
     let report = dataset.put("april.csv&part_of=year", ledger(4, 28)).await;
     assert_eq!(report["period"], "2025-04");
     assert!(problems(&node).await.is_empty());
+}
+
+#[tokio::test]
+async fn the_page_asks_once_and_then_shows_the_calendar() {
+    let node = empty_node();
+    let dataset = with_ledgers(&node, &[1, 2, 4]).await;
+    let clerk = crate::http::share::Browser::sign_in(&node).await;
+    let id = dataset.id.to_string();
+    let asked = clerk.get(&format!("/share/files?dataset={id}&lang=en")).await.text();
+    assert_has(&asked, &["Yes, and they add up", "missing"]);
+
+    let fields = [("dataset", &*id), ("table", "year"), ("length", "month"), ("do", "adds-up")];
+    let answer = clerk.post("/share/files/tables?lang=en", &fields).await;
+    assert!(!clerk.follow(&answer).await.text().contains("Yes, and they add up"));
+    assert_has(&strip(dataset, "calendar").await, &["2025-03 missing"]);
 }
 
 #[tokio::test]

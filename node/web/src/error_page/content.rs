@@ -9,7 +9,7 @@ use dela_core::publish::{HINT_CLOCK, HINT_DISK, in_language};
 use dela_http::error::{ApiError, Cause, Kind, ParameterFault, Situation};
 use dela_http::paths::is_admin_path;
 use dela_http::request::shown;
-use dela_http::tables::urls::latest_version;
+use dela_http::request::table::latest_version;
 use dela_http::url;
 use dela_protocol::id::AgencyId;
 use dela_protocol::time::Timestamp;

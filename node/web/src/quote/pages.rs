@@ -3,7 +3,7 @@
 use dela_catalogue::language::Words;
 use dela_http::error::{ApiError, Cause, Kind};
 use dela_http::request::table::EDITION;
-use dela_http::tables::urls::latest_version;
+use dela_http::request::table::latest_version;
 use maud::{DOCTYPE, Markup, html};
 
 use super::Quoted;

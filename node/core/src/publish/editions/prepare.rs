@@ -4,7 +4,7 @@
 //! differ only in their [`Submitter`], which determines how findings are handled.
 
 use dela_catalogue::language::Language;
-use dela_dataset::{Origin, Supplier};
+use dela_dataset::{Hold, Origin, State, Supplier};
 use dela_files::Received;
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::{EntityId, FileId};
@@ -155,6 +155,24 @@ impl EditionOptions {
             dry_run: false,
             language,
         }
+    }
+
+    /// Takes over the options that a held edition came with, unless they are stated anew.
+    fn continue_hold(&mut self, state: &State, hold: &Hold) -> Result<(), PublishError> {
+        let held = HoldDetails::of(hold)?;
+        self.is_paged |= held.is_paged;
+        if matches!(self.submitter, Submitter::Person | Submitter::Reviewer) {
+            self.review = held.review;
+        }
+
+        let source = state.closed_file(hold).filter(|file| file.is_public());
+        let with_source = source.map(|file| Membership::PartOf(file.name.clone()));
+        self.membership = self.membership.take().or(with_source).or(held.membership);
+        // A closed period whose file is gone is a part of no table.
+        if hold.closed_from.is_none() || source.is_some() {
+            self.period.period = self.period.period.or(held.period);
+        }
+        Ok(())
     }
 }
 
@@ -339,24 +357,10 @@ impl Publisher {
                 let state = this.own_files.state(dataset)?;
                 let hold = state.hold_named(&file.name).map(|(_, hold)| hold);
                 if let Some(hold) = hold.filter(|hold| hold.hash == file.submitted().file) {
-                    let held = HoldDetails::of(hold)?;
                     is_held = true;
                     is_linked |= hold.supplier == Supplier::Link;
-                    options.is_paged |= held.is_paged;
-                    options.membership = options.membership.or(held.membership);
                     is_closed_period = hold.closed_from.is_some();
-                    if let Some(source) = state.closed_file(hold).filter(|it| it.is_public()) {
-                        options.membership.get_or_insert(Membership::PartOf(source.name.clone()));
-                    }
-                    // A closed period whose file is gone is a part of no table.
-                    if !is_closed_period
-                        || matches!(options.membership, Some(Membership::PartOf(_)))
-                    {
-                        options.period.period = options.period.period.or(held.period);
-                    }
-                    if matches!(options.submitter, Submitter::Person | Submitter::Reviewer) {
-                        options.review = held.review;
-                    }
+                    options.continue_hold(&state, hold)?;
                 }
                 // A new reading of a page is still a page.
                 signed = this.own_files.signed_schemas(

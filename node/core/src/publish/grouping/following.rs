@@ -16,7 +16,12 @@ impl Publisher {
         change: &Change,
     ) -> Result<Vec<Statement>, PublishError> {
         let dataset = change.dataset;
-        if change.is_placed || change.copied.is_some() || change.held.is_some() {
+        // A removal signs its list later, with [`Self::calendars_after_removal`].
+        if change.is_placed
+            || change.copied.is_some()
+            || change.held.is_some()
+            || change.takes_away()
+        {
             return Ok(Vec::new());
         }
         let before = self.own_files.follow(dataset)?;
@@ -61,6 +66,34 @@ impl Publisher {
                 editor.follow_renaming(former, &arrival.name);
             }
         }
+        for arrival in &arrivals {
+            if editor.groups.has_calendar_for(&arrival.name) {
+                editor.date(arrival)?;
+            }
+        }
+        editor.statements()
+    }
+
+    /// Returns the statements that date the parts whose newest editions a removal has taken. `listed` has
+    /// the files before it. Reads the disk.
+    pub(in crate::publish) fn calendars_after_removal(
+        &self,
+        listed: &[DataFile],
+        remaining: &Editions,
+    ) -> Result<Vec<Statement>, PublishError> {
+        let mut arrivals = Vec::new();
+        for file in &remaining.files {
+            let old = listed.iter().find(|old| old.name == file.name).and_then(DataFile::newest);
+            if let Some(old) = old.filter(|old| file.newest().is_some_and(|it| it.file != old.file))
+            {
+                arrivals.push(Arrival { previous: Some(old.clone()), ..Arrival::new(&file.name) });
+            }
+        }
+        if arrivals.is_empty() {
+            return Ok(Vec::new());
+        }
+
+        let mut editor = Editor::new(&self.review, remaining)?;
         for arrival in &arrivals {
             if editor.groups.has_calendar_for(&arrival.name) {
                 editor.date(arrival)?;

@@ -161,7 +161,7 @@ impl Publisher {
             conforms_to: held.details.conforms_to,
             declared: held.details.declared,
             series: held.details.series,
-            membership: held.details.membership,
+            membership: held.details.membership.filter(|_| held.closed_file.is_none()),
             accepted: Some(held.concerns),
             ..EditionOptions::new(Some(held.dataset), &held.name, Submitter::Reviewer, language)
         };

@@ -59,7 +59,7 @@ impl Change {
     }
 
     /// Returns whether it only takes data down.
-    fn takes_away(&self) -> bool {
+    pub(in crate::publish) fn takes_away(&self) -> bool {
         let takes_away = |event: &Event| {
             matches!(event, Event::Remove { .. } | Event::EmptyTrash { .. } | Event::Unlink { .. })
         };

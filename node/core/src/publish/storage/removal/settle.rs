@@ -8,7 +8,9 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use dela_catalogue::language::words;
+use dela_protocol::edition::Editions;
 use dela_protocol::id::{EntityId, FileId};
+use dela_protocol::record::RecordKind;
 use tokio::time::{Instant, sleep};
 
 use crate::publish::editions::without_files;
@@ -104,10 +106,19 @@ impl PublishGuard {
                     newest.tables = this.files.contents(&newest.file).unwrap_or_default().tables;
                 }
             }
+            let mut statements = Vec::new();
             for covered in &mut all {
                 this.own_files.trim_list(&mut covered.remaining, &[])?;
+                let mut lists =
+                    covered.records.iter().filter(|it| it.kind() == RecordKind::Editions);
+                if let Some(listed) = lists.find_map(|record| Editions::decode(record.body()).ok())
+                {
+                    statements
+                        .extend(this.calendars_after_removal(&listed.files, &covered.remaining)?);
+                }
+                statements.push(without_files(&covered.remaining));
             }
-            Ok(all.iter().map(|covered| without_files(&covered.remaining)).collect())
+            Ok(statements)
         });
         let statements = statements.await?;
         if statements.is_empty() {

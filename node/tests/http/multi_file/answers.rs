@@ -1,0 +1,189 @@
+//! A reviewer's answers about a held part, and the problems that published faults cause.
+
+use super::periods::{ledger, problems_of, strip, with_ledgers};
+use super::*;
+use crate::http::held::{only_waiting, waiting};
+use crate::http::share::Browser;
+
+/// Submits a part that the node must hold, and returns the questions about it.
+async fn hold(dataset: Dataset<'_>, name: &str, content: String) -> Value {
+    let response = dataset.try_put(&format!("{name}&part_of=year&guard=true"), content).await;
+    assert_eq!(response.status, StatusCode::CONFLICT, "{}", response.text());
+    waiting(dataset.node).await[0]["questions"].take()
+}
+
+async fn try_accept(node: &Node, answers: &str) -> Answer {
+    let (held, _) = only_waiting(node).await;
+    call(node, "POST", &format!("{held}/accept?{answers}")).await
+}
+
+async fn accept(node: &Node, answers: &str) {
+    ok(&try_accept(node, answers).await);
+    assert_eq!(waiting(node).await, [] as [Value; 0]);
+}
+
+fn renaming(known: &str, heading: &str) -> String {
+    let change = json!({ "rules": [], "renamed_columns": { known: heading } });
+    dela_http::url::query([("redact", change.to_string().as_str())])
+}
+
+/// Returns the sum of [`ledger`] for some whole months.
+fn sum_of(months: &[u32]) -> f64 {
+    months.iter().map(|month| f64::from(56_000 * month) + 1_554.0).sum()
+}
+
+fn with_total(month: u32) -> String {
+    let total = sum_of(&[month]).to_string().replace('.', ",");
+    format!("{};Summa;;{total}\n", ledger(month, 28))
+}
+
+#[tokio::test]
+async fn a_correction_replaces_its_month_and_so_does_the_next() {
+    let node = empty_node();
+    let dataset = with_ledgers(&node, &[1, 2, 3]).await;
+    for month in [2, 3] {
+        let original = format!("export-{month}.csv");
+        let corrected = ledger(month, 28).replace("Bolag 1", "Firma 1");
+        let questions = hold(dataset, &format!("ny-{month}.csv"), corrected).await;
+        assert_eq!(questions, json!([{ "parameter": "replaces", "about": original }]));
+        accept(&node, &format!("replaces={original}")).await;
+    }
+
+    assert_eq!(dataset.sum().await, sum_of(&[1, 2, 3]));
+    assert_eq!(dataset.rows("Leverantör=Firma+1+AB").await["total"], 16);
+    let files = ok(&dataset.get("/tables").await)["tables"][0]["files"].take();
+    assert_eq!(files, json!(["export-1.csv", "export-2.csv", "export-3.csv"]));
+}
+
+#[tokio::test]
+async fn a_wrong_answer_changes_nothing() {
+    let node = empty_node();
+    let dataset = with_ledgers(&node, &[1, 2]).await;
+    hold(dataset, "march.csv", ledger(3, 28).replace("Belopp", "Summa")).await;
+    for (answer, error) in [
+        ("replaces=other.csv".to_owned(), "other.csv"),
+        ("last_row_is_total=true".to_owned(), "does not look like a total"),
+        (renaming("Belopp", "Okänd"), "has no column"),
+        (renaming("Konto", "Summa"), "has both"),
+        ("period=mars".to_owned(), "is not a period"),
+    ] {
+        let refused = try_accept(&node, &answer).await;
+        assert!(refused.status.is_client_error(), "{answer}");
+        assert_has(&refused.text(), &[error]);
+    }
+    assert_eq!(dataset.count().await, 112);
+    assert_eq!(waiting(&node).await.len(), 1);
+}
+
+#[tokio::test]
+async fn a_short_month_can_be_called_whole() {
+    let node = empty_node();
+    let dataset = with_ledgers(&node, &[1, 2]).await;
+    let questions = hold(dataset, "march.csv", ledger(3, 12)).await;
+    assert_eq!(questions, json!([{ "parameter": "whole", "about": "2025-03" }]));
+    accept(&node, "whole=true").await;
+    assert_eq!(strip(dataset, "calendar").await, "2025-01 whole, 2025-02 whole, 2025-03 whole");
+}
+
+#[tokio::test]
+async fn a_renamed_column_is_answered_once_and_either_heading_may_follow() {
+    let node = empty_node();
+    let dataset = with_ledgers(&node, &[1, 2]).await;
+    let renamed = |month| ledger(month, 28).replace("Belopp", "Netto");
+    let questions = hold(dataset, "3.csv", renamed(3)).await;
+    assert_eq!(
+        questions,
+        json!([{ "parameter": "redact", "about": "Netto", "columns": ["Belopp"] }])
+    );
+    accept(&node, &renaming("Belopp", "Netto")).await;
+
+    dataset.put("4.csv&part_of=year&guard=true", renamed(4)).await;
+    dataset.put("5.csv&part_of=year&guard=true", ledger(5, 28)).await;
+    dataset.put("6.csv&part_of=year&guard=true", renamed(6)).await;
+    assert_eq!(dataset.sum().await, sum_of(&[1, 2, 3, 4, 5, 6]));
+    assert!(problems_of(&node, "table").await.is_empty());
+}
+
+#[tokio::test]
+async fn a_mask_follows_its_column_to_a_new_heading() {
+    let node = empty_node();
+    let dataset = with_ledgers(&node, &[1, 2]).await;
+    dataset.mask_supplier("year", "Bolag 1 AB").await;
+    let renamed = |month| ledger(month, 28).replace("Leverantör", "Mottagare");
+    hold(dataset, "3.csv", renamed(3)).await;
+    accept(&node, &renaming("Leverantör", "Mottagare")).await;
+    dataset.put("4.csv&part_of=year&guard=true", renamed(4)).await;
+
+    assert_eq!(dataset.rows("Leverantör=Bolag+2+AB").await["total"], 32);
+    assert!(!dataset.get("/rows.csv").await.text().contains("Bolag 1"));
+}
+
+#[tokio::test]
+async fn a_row_of_totals_is_answered_once_for_earlier_and_later_months() {
+    let node = empty_node();
+    let dataset = with_ledgers(&node, &[1]).await;
+    hold(dataset, "3.csv", with_total(3)).await;
+    let earlier = dataset.try_put("export-1.csv", with_total(1)).await;
+    assert!(earlier.status.is_success());
+    assert_has(&problems_of(&node, "table").await.concat(), &["export-1.csv ends with a row"]);
+
+    let held = waiting(&node).await.remove(0);
+    assert_eq!(held["questions"], json!([{ "parameter": "last_row_is_total" }]));
+    let path =
+        format!("/api/v1/held/{}/accept?last_row_is_total=true", held["id"].as_str().unwrap());
+    ok(&call(&node, "POST", &path).await);
+    dataset.put("4.csv&part_of=year&guard=true", with_total(4)).await;
+
+    assert_eq!(dataset.sum().await, sum_of(&[1, 3, 4]));
+    assert!(problems_of(&node, "table").await.is_empty());
+}
+
+#[tokio::test]
+async fn a_row_of_totals_is_left_out_of_a_masked_table() {
+    let node = empty_node();
+    let dataset = with_ledgers(&node, &[1, 2]).await;
+    dataset.mask_supplier("year", "Bolag 1 AB").await;
+    hold(dataset, "3.csv", with_total(3)).await;
+    accept(&node, "last_row_is_total=true").await;
+    dataset.put("4.csv&part_of=year&guard=true", with_total(4)).await;
+
+    assert_eq!(dataset.sum().await, sum_of(&[1, 2, 3, 4]));
+    assert!(!dataset.get("/rows.csv").await.text().contains("Bolag 1"));
+}
+
+#[tokio::test]
+async fn an_amount_that_is_split_by_its_headings_is_a_problem_until_staff_answer() {
+    let node = empty_node();
+    let dataset = with_ledgers(&node, &[1, 2]).await;
+    dataset.add("3.csv", ledger(3, 28).replace("Belopp", "Netto")).await;
+    assert_has(
+        &problems_of(&node, "table").await.concat(),
+        &["column Belopp and the others Netto"],
+    );
+
+    for answer in [json!({ "Netto": "Netto" }), json!({ "Netto": "Belopp" })] {
+        dataset.change(json!({ "rename": answer })).await;
+        assert!(problems_of(&node, "table").await.is_empty());
+    }
+}
+
+#[tokio::test]
+async fn the_page_asks_all_questions_at_once() {
+    let node = empty_node();
+    let dataset = with_ledgers(&node, &[1, 2]).await;
+    let correction = ledger(2, 28).replace("Belopp", "Netto").replace("Bolag 1", "Firma 1");
+    hold(dataset, "ny.csv", correction).await;
+
+    let clerk = Browser::sign_in(&node).await;
+    let asked = clerk.get("/share/held?lang=en").await.text();
+    assert_has(&asked, &["It replaces export-2.csv", "the same as “Belopp”"]);
+    assert!(!asked.contains(" checked") && !asked.contains(" selected"));
+
+    let id = waiting(&node).await[0]["id"].as_str().unwrap().to_owned();
+    let fields =
+        [("id", &*id), ("place", "replaces:export-2.csv"), ("column:Netto", "same:Belopp")];
+    let done = clerk.follow(&clerk.post("/share/held/accept?lang=en", &fields).await).await.text();
+    assert_has(&done, &["has been accepted", "No edition is waiting"]);
+    assert_eq!(dataset.sum().await, sum_of(&[1, 2]));
+    assert_eq!(dataset.rows("Leverantör=Firma+1+AB").await["total"], 8);
+}

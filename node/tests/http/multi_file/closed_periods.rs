@@ -1,0 +1,163 @@
+//! The last edition of a year, after a year-to-date file has started again.
+
+use super::periods::{ledger, problems_of, strip};
+use super::*;
+use crate::http::held::{only_waiting, waiting};
+use crate::http::share::Browser;
+
+const MONTH_ROWS: u32 = 56;
+const YEAR_ROWS: u32 = 12 * MONTH_ROWS;
+
+fn year_to_date(year: u32, months: u32) -> String {
+    let rows = (1..=months).map(|month| ledger(month, 28).replace(HEADER, ""));
+    HEADER.to_owned() + &rows.collect::<String>().replace("2025-", &format!("{year}-"))
+}
+
+/// Shares a whole year, and then the first month of the next.
+async fn start_again(dataset: Dataset<'_>, year: u32) -> Value {
+    dataset.put("ytd.csv", year_to_date(year, 12)).await;
+    let report = dataset.put("ytd.csv", year_to_date(year + 1, 1)).await;
+    for change in waiting(dataset.node).await.iter().filter(|it| it["is_published"] == true) {
+        let path = format!("/api/v1/held/{}/accept", change["id"].as_str().unwrap());
+        ok(&call(dataset.node, "POST", &path).await);
+    }
+    report
+}
+
+async fn with_closed_year(node: &Node) -> Dataset<'_> {
+    let dataset = Dataset::new(node, "ledger").await;
+    start_again(dataset, 2022).await;
+    dataset
+}
+
+async fn accept(node: &Node) {
+    let (held, _) = only_waiting(node).await;
+    ok(&call(node, "POST", &format!("{held}/accept")).await);
+}
+
+async fn answer_for_later(dataset: Dataset<'_>, answer: &str) {
+    let change = json!({ "closed_periods": answer }).to_string();
+    ok(&write(dataset.node, "PATCH", &dataset.path("/guard"), "application/json", &change).await);
+}
+
+#[tokio::test]
+async fn a_closed_year_outlasts_its_edition_and_joins_the_table_at_the_same_address() {
+    let node = empty_node();
+    let dataset = with_closed_year(&node).await;
+    let address = dataset.rows("").await["address"].as_str().unwrap().to_owned();
+    for months in 2..=13 {
+        let content = year_to_date(2023, 2).replace("Inköp", &format!("Inköp {months}"));
+        dataset.put("ytd.csv", content).await;
+    }
+    assert_has(&problems_of(&node, "edition").await.concat(), &["kept as ytd-2022.csv"]);
+    assert_eq!(waiting(&node).await[0]["closed_file"], "ytd.csv");
+    assert_eq!(dataset.count().await, 2 * MONTH_ROWS);
+
+    accept(&node).await;
+    let rows = dataset.rows(&format!("_file={address}")).await;
+    assert_eq!(rows["total"], YEAR_ROWS + 2 * MONTH_ROWS);
+    assert_has(&strip(dataset, "calendar").await, &["2022 whole"]);
+    assert!(waiting(&node).await.is_empty());
+}
+
+#[tokio::test]
+async fn every_later_year_is_kept_although_the_checks_have_learnt_the_restart() {
+    let node = empty_node();
+    let dataset = with_closed_year(&node).await;
+    accept(&node).await;
+    let report = start_again(dataset, 2023).await;
+    assert_has(&report["warnings"].to_string(), &["no longer has 2023"]);
+    assert_eq!(waiting(&node).await[0]["name"], "ytd-2023.csv");
+}
+
+#[tokio::test]
+async fn the_answer_on_the_page_can_hold_for_later_years() {
+    let node = empty_node();
+    let dataset = with_closed_year(&node).await;
+    let clerk = Browser::sign_in(&node).await;
+    assert_has(&clerk.get("/share/held?lang=en").await.text(), &["Publish as a part of the table"]);
+    let id = waiting(&node).await[0]["id"].as_str().unwrap().to_owned();
+    clerk.post("/share/held/accept", &[("id", &id), ("always", "yes")]).await;
+
+    start_again(dataset, 2023).await;
+    assert!(waiting(&node).await.is_empty());
+    assert_eq!(dataset.count().await, 2 * YEAR_ROWS + MONTH_ROWS);
+
+    answer_for_later(dataset, "discard").await;
+    start_again(dataset, 2024).await;
+    assert!(waiting(&node).await.is_empty());
+    assert_eq!(dataset.count().await, 2 * YEAR_ROWS + MONTH_ROWS);
+}
+
+#[tokio::test]
+async fn a_restart_that_was_published_unexamined_is_found_at_the_next_edition() {
+    let node = empty_node();
+    let dataset = Dataset::new(&node, "ledger").await;
+    dataset.put("ytd.csv", year_to_date(2022, 12)).await;
+    let other = Dataset::new(&node, "other").await;
+    other.put("ytd.csv", year_to_date(2023, 1)).await;
+
+    // An earlier release has signed both editions, and has noted nothing.
+    let view = async |it: Dataset<'_>| it.get("").await.json::<dela_protocol::api::DatasetView>();
+    let mut files = view(other).await.files;
+    files[0].editions.extend(view(dataset).await.files.remove(0).editions);
+    let list = dela_protocol::edition::Editions { dataset: dataset.id, files };
+    node.world.lock().unwrap().publish(true, &[list.statement()]);
+
+    dataset.put("ytd.csv", year_to_date(2023, 2)).await;
+    assert_eq!(waiting(&node).await[0]["name"], "ytd-2022.csv");
+}
+
+#[tokio::test]
+async fn a_discarded_year_is_not_asked_about_again() {
+    let node = empty_node();
+    let dataset = with_closed_year(&node).await;
+    let (held, _) = only_waiting(&node).await;
+    ok(&call(&node, "DELETE", &held).await);
+    dataset.put("ytd.csv", year_to_date(2023, 2)).await;
+    assert!(waiting(&node).await.is_empty());
+}
+
+#[tokio::test]
+async fn undoing_the_restart_opens_the_year_again() {
+    let node = empty_node();
+    let dataset = Dataset::new(&node, "ledger").await;
+    dataset.put("ytd.csv", year_to_date(2022, 12)).await;
+    dataset.put("ytd.csv", year_to_date(2023, 1)).await;
+    let change = waiting(&node).await.pop().unwrap();
+    ok(&call(&node, "DELETE", &format!("/api/v1/held/{}", change["id"].as_str().unwrap())).await);
+
+    assert!(waiting(&node).await.is_empty());
+    assert_eq!(dataset.count().await, YEAR_ROWS);
+}
+
+#[tokio::test]
+async fn a_closed_year_has_its_masks_and_those_that_its_file_gets_later() {
+    let node = empty_node();
+    let dataset = Dataset::new(&node, "ledger").await;
+    dataset.put("ytd.csv", year_to_date(2022, 11)).await;
+    dataset.mask_supplier("ytd.csv", "Bolag 1 AB").await;
+    start_again(dataset, 2022).await;
+    dataset.mask_supplier("ytd.csv", "Bolag 2 AB").await;
+
+    let (held, _) = only_waiting(&node).await;
+    let download = call(&node, "GET", &format!("{held}/file")).await.text();
+    assert!(download.contains("Bolag 3") && !download.contains("Bolag 2"), "{download}");
+
+    accept(&node).await;
+    assert_eq!(dataset.count().await, YEAR_ROWS + MONTH_ROWS);
+    let public = dataset.get("/rows.csv").await.text();
+    assert!(!public.contains("Bolag 1") && !public.contains("Bolag 2"));
+}
+
+#[tokio::test]
+async fn a_closed_year_is_erased_with_its_edition_or_its_file() {
+    for is_whole_file in [false, true] {
+        let node = empty_node();
+        let dataset = with_closed_year(&node).await;
+        let edition = waiting(&node).await[0]["edition"].as_str().unwrap().to_owned();
+        let which = if is_whole_file { String::new() } else { format!("&edition={edition}") };
+        dataset.remove(&format!("ytd.csv{which}")).await;
+        assert!(waiting(&node).await.is_empty(), "{which}");
+    }
+}
