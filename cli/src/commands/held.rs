@@ -260,7 +260,7 @@ impl GuardArgs {
         output.field("hold uploads", word(answer.value.hold_uploads))?;
         output.field("allow shrink", word(answer.value.allow_shrink))?;
         if let Some(answer) = &answer.value.closed_periods {
-            output.field("closed periods", &clean(answer))?;
+            output.field("when closed", &clean(answer))?;
         }
         Ok(())
     }

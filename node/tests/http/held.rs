@@ -190,7 +190,7 @@ async fn the_guard_of_a_dataset_holds_uploads_and_can_allow_fewer_rows() {
     nightly.send("PATCH", "/guard", r#"{"hold_uploads":true}"#).await;
     assert_eq!(nightly.put(&table(0, 0), "").await.status, 409);
     let guard = nightly.send("PATCH", "/guard", r#"{"allow_shrink":true}"#).await;
-    assert_eq!(guard.text(), r#"{"hold_uploads":true,"allow_shrink":true}"#);
+    assert_eq!(guard.text(), r#"{"hold_uploads":true,"allow_shrink":true,"closed_periods":"ask"}"#);
     assert_eq!(nightly.put(&table(0, 0), "").await.status, 200);
     assert!(waiting(&nightly.node).await.is_empty());
     assert_eq!(nightly.put("ort;antal\nA;1\n", "").await.status, 409);

@@ -65,6 +65,7 @@ async fn a_wrong_answer_changes_nothing() {
         ("last_row_is_total=true".to_owned(), "does not look like a total"),
         (renaming("Belopp", "Okänd"), "has no column"),
         (renaming("Konto", "Summa"), "has both"),
+        (renaming("Belop", "Summa"), "no file of the dataset has it"),
         ("period=mars".to_owned(), "is not a period"),
     ] {
         let refused = try_accept(&node, &answer).await;

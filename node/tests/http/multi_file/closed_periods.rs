@@ -44,7 +44,7 @@ async fn answer_for_later(dataset: Dataset<'_>, answer: &str) {
 async fn a_closed_year_outlasts_its_edition_and_joins_the_table_at_the_same_address() {
     let node = empty_node();
     let dataset = with_closed_year(&node).await;
-    let address = dataset.rows("").await["address"].as_str().unwrap().to_owned();
+    let address = crate::http::requests::address_of("ytd.csv");
     for months in 2..=13 {
         let content = year_to_date(2023, 2).replace("Inköp", &format!("Inköp {months}"));
         dataset.put("ytd.csv", content).await;

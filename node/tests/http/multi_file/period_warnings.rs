@@ -223,7 +223,7 @@ async fn pages_open_on_the_latest_snapshot_and_add_no_periods_up() {
     let line = table.points("").await;
     assert_eq!(line.iter().map(|point| &point[..4]).collect::<Vec<_>>(), ["2021", "2022", "2023"]);
     let bars = table.points("_period=all&_along=Område&_measure=Elever__sum").await;
-    assert_eq!(bars, ["Norr,306", "Söder,706"]);
+    assert_eq!(bars, ["Söder,706", "Norr,306"]);
 }
 
 #[tokio::test]

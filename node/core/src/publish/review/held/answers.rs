@@ -3,9 +3,12 @@
 //! Another heading and a row of totals become a part of the edition's confirmed schema, which later
 //! files inherit.
 
+use std::collections::BTreeSet;
+
 use dela_catalogue::language::Language;
 use dela_files::{Instructions, Received};
-use dela_tables::contract::ends_with_total;
+use dela_protocol::edition::DataFile;
+use dela_tables::contract::{Contract, ends_with_total};
 use dela_tables::redaction::is_redacted;
 use dela_tables::schema::{Dialect, Status, TableSchema};
 use dela_tables::specification::multi_file::column_key;
@@ -89,15 +92,18 @@ impl Publisher {
                 correction = Some(SchemaCorrection::between(before, after));
                 options.accepted.get_or_insert_default().push(concerns::text_below_table());
             }
-            options.file.schemas = Some(with_main(main_of(&file)?, file.schemas()));
+            options.file.schemas = Some(with_main_and_footer(main_of(&file)?, file.schemas()));
             received = file.received;
         }
         if options.redaction.is_none() && (options.file.schemas.is_some() || !added.is_empty()) {
-            let columns = answers.same_columns;
+            let columns = answers.same_columns.clone();
             options.redaction = Some(RedactionChange::Answered { columns, footer, added });
         }
 
         let plan = Box::pin(self.prepare(EditionSource::New(received), options)).await?;
+        let plan = self
+            .blocking(move |this| this.require_known(&plan, &answers.same_columns).map(|()| plan))
+            .await?;
         let sibling = plan.history.series.first().map(|other| other.name.clone());
         Ok(match sibling.zip(correction) {
             Some((sibling, correction)) => {
@@ -105,6 +111,36 @@ impl Publisher {
             }
             None => plan,
         })
+    }
+
+    /// Refuses a mistyped name, which would otherwise become a column of its own. Reads the disk.
+    fn require_known(
+        &self,
+        plan: &EditionPlan,
+        same_columns: &[(String, String)],
+    ) -> Result<(), PublishError> {
+        let Some(dataset) = plan.options.dataset else { return Ok(()) };
+        let files = self.own_files.signed(&dataset)?;
+        let outlines = files.iter().filter_map(DataFile::newest).flat_map(|it| &it.tables);
+        let names = outlines.flat_map(|table| &table.columns).map(|column| column.name.as_str());
+        let headings = plan.history.series.iter().map(|other| &other.contract);
+        let headings = headings.chain([&plan.history.contract.contract]);
+        let known: BTreeSet<String> =
+            names.chain(headings.flat_map(Contract::column_names)).map(column_key).collect();
+
+        // A column that is left out is known only to its rule.
+        let rules = &plan.file.rules.after.redaction.rules;
+        for (name, _) in same_columns {
+            if !known.contains(&column_key(name)) && !rules.iter().any(|it| it.names_column(name)) {
+                return Err(refused(
+                    format!(
+                        "No rule names the column “{name}”, and no file of the dataset has it."
+                    ),
+                    "nothing was changed; give the known name first, and then the new heading",
+                ));
+            }
+        }
+        Ok(())
     }
 
     /// Makes a held edition of a new file one of the public file `target`.
@@ -222,9 +258,19 @@ impl Publisher {
         file: ReadFile,
         main: TableSchema,
     ) -> Result<ReadFile, PublishError> {
-        let how = Instructions::Supplied(with_main(main, file.schemas()));
+        let how = Instructions::Supplied(with_main_and_footer(main, file.schemas()));
         self.read_stored(file.received, &file.name, file.edition.media_type, &how).await
     }
+}
+
+/// Like [`with_main`], but the table ends where `main` says.
+fn with_main_and_footer(main: TableSchema, read: &[TableSchema]) -> Vec<TableSchema> {
+    let footer_rows = main.dialect.footer_rows.filter(|rows| *rows > 0);
+    let footer_label = main.dialect.footer_label.clone();
+    let mut schemas = with_main(main, read);
+    schemas[0].dialect.footer_rows = footer_rows;
+    schemas[0].dialect.footer_label = footer_label;
+    schemas
 }
 
 /// Returns the schema that confirms a file's main table as it was read.
