@@ -21,7 +21,7 @@ use dela_protocol::record::Statement;
 use dela_protocol::removal::name_hash;
 use dela_protocol::table_details::TableDetails;
 use dela_tables::basis::DayRange;
-use dela_tables::specification::multi_file::column_key;
+use dela_tables::specification::multi_file::{column_key, is_same_column, name_in_table};
 use glob::{MatchOptions, Pattern};
 use serde::{Deserialize, Serialize};
 
@@ -281,7 +281,10 @@ impl<'a> Editor<'a> {
         self.new_file = file.is_new_file.then(|| file.name.clone());
         self.place(&file)?;
 
-        if self.index_of_file(&file.name).is_some() {
+        if let Some(table) = self.index_of_file(&file.name) {
+            for (known, heading) in &plan.options.same_columns {
+                self.add_heading(table, known, heading);
+            }
             self.arriving.push((file.name.clone(), plan.file.row_dates()?));
         }
         self.date(&file)
@@ -548,6 +551,16 @@ impl<'a> Editor<'a> {
             renamed.push((old.to_owned(), new.to_owned()));
         }
         Ok(())
+    }
+
+    /// Makes a heading stand for the column that has, or is known by, another name.
+    fn add_heading(&mut self, table: usize, known: &str, heading: &str) {
+        let renamed = &mut self.groups.grouping.tables[table].renamed;
+        let name = name_in_table(known, renamed).to_owned();
+        if !is_same_column(heading, &name, renamed) {
+            renamed.retain(|(from, _)| column_key(from) != column_key(heading));
+            renamed.push((heading.to_owned(), name));
+        }
     }
 
     /// Returns the names of the columns in all of a table's files.

@@ -297,6 +297,38 @@ async fn a_correction_that_replaces_a_month_is_followed_and_the_original_stays_o
 }
 
 #[tokio::test]
+async fn a_confirmed_table_takes_a_known_heading_and_another_layout_but_no_other_type() {
+    let ledger = Ledger::without_job().await;
+    let month = |number: usize, top: &str| {
+        let rows =
+            (1..=28).map(|day| format!("2025-{number:02}-{day:02};Firma {day};{}\n", 90 + day));
+        top.to_owned() + &rows.collect::<String>()
+    };
+    let api = |rest: &str| format!("/api/v1/datasets/{}/{rest}", ledger.dataset);
+    ledger.export(1, &month(1, "Datum;Namn;Belopp\n"));
+    ledger.add("*", "m-*.csv").await.unwrap();
+    ledger.run().await;
+    let table = json!({ "add": ["m-*.csv"] }).to_string();
+    write(&ledger.node, "PATCH", &api("tables"), "application/json", &table).await;
+    let schema = get(&ledger.node, &api("schema?_file=m-01.csv")).await.text();
+    write(&ledger.node, "PUT", &api("schema?_file=m-01.csv"), "application/json", &schema).await;
+
+    ledger.export(2, &month(2, "Datum;Namn;Netto\n"));
+    assert_eq!(ledger.run().await[1], "held");
+    let change = json!({ "rules": [], "renamed_columns": { "Belopp": "Netto" } }).to_string();
+    let query = dela_http::url::query([("redact", change.as_str())]);
+    let (held, _) = only_waiting(&ledger.node).await;
+    assert_eq!(call(&ledger.node, "POST", &format!("{held}/accept?{query}")).await.status, 200);
+
+    ledger.export(3, &month(3, "Datum;Namn;Belopp\n"));
+    ledger.export(4, &month(4, "DATUM;Namn;Netto\n").replace(';', ","));
+    ledger.export(5, &month(5, "Datum;Namn;Netto\n").replace(";1", ";cirka 1"));
+    assert_eq!(ledger.run().await[2..], ["published", "published", "held"]);
+    let sum = get(&ledger.node, &api("rows?Belopp__sum")).await.json::<Value>();
+    assert_eq!(sum["rows"][0]["Belopp__sum"], 4 * (90 * 28 + 406));
+}
+
+#[tokio::test]
 async fn a_full_dataset_is_one_problem_and_its_files_are_still_updated() {
     let ledger = Ledger::with_two_months().await;
     ledger.send("POST", "name=annan.csv", "kod;namn\n1;Åby\n").await;

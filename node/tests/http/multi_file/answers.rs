@@ -106,6 +106,27 @@ async fn a_renamed_column_is_answered_once_and_either_heading_may_follow() {
 }
 
 #[tokio::test]
+async fn a_lone_file_keeps_the_name_of_a_renamed_column() {
+    let node = empty_node();
+    let dataset = Dataset::new(&node, "ledger").await;
+    dataset.put("a.csv", ledger(1, 27)).await;
+    let renamed = |last_day| ledger(1, last_day).replace("Belopp", "Netto");
+    assert_eq!(dataset.try_put("a.csv&guard=true", renamed(27)).await.status, 409);
+    accept(&node, &renaming("Belopp", "Netto")).await;
+
+    dataset.put("a.csv&guard=true", renamed(28)).await;
+    assert_eq!(dataset.sum().await, sum_of(&[1]));
+}
+
+#[tokio::test]
+async fn a_garbled_byte_order_mark_is_no_new_heading() {
+    let node = empty_node();
+    let dataset = with_ledgers(&node, &[1, 2]).await;
+    dataset.put("3.csv&part_of=year&guard=true", format!("ï»¿{}", ledger(3, 28))).await;
+    assert_eq!(dataset.rows("Datum=2025-03").await["total"], 56);
+}
+
+#[tokio::test]
 async fn a_mask_follows_its_column_to_a_new_heading() {
     let node = empty_node();
     let dataset = with_ledgers(&node, &[1, 2]).await;

@@ -126,6 +126,7 @@ impl Publisher {
             series: None,
             membership: None,
             period: Some(closing.period),
+            same_columns: Vec::new(),
             is_paged: false,
             schemas: (!schemas.is_empty()).then_some(schemas),
             declared: None,

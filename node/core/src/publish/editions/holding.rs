@@ -94,6 +94,7 @@ fn hold_events(plan: &EditionPlan, state: &State, is_stored: bool) -> io::Result
         series: options.series.clone(),
         membership: options.membership.clone(),
         period: options.period.period,
+        same_columns: options.same_columns.clone(),
         is_paged: options.is_paged,
         schemas: options.file.schemas.clone(),
         declared: options.declared.clone(),

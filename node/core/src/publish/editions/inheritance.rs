@@ -5,8 +5,8 @@
 use dela_files::Received;
 use dela_protocol::id::EntityId;
 use dela_tables::redaction::is_notice;
-use dela_tables::schema::{ColumnSchema, Dialect, Status, TableSchema};
-use dela_tables::specification::multi_file::column_key;
+use dela_tables::schema::{ColumnSchema, Status, TableSchema};
+use dela_tables::specification::multi_file::{column_key, is_same_column};
 use dela_tables::{Kind, WarningCode};
 
 use super::column_settings::{inherit, renamed_chart};
@@ -40,18 +40,45 @@ impl Publisher {
 
         options.schema_from = Some(name);
         let file = read(received, options.clone()).await?;
-        // A job's source is expected to stay the same, so its misfit is held for review.
-        let is_from_source = options.series.is_some() || options.declared.is_some();
-        if is_from_source || !file.schemas().iter().any(is_misfit) {
+        if options.declared.is_some() || !file.schemas().iter().any(is_misfit) {
             return Ok(file);
         }
 
         // The file has other columns, or is written in another way. It inherits what still applies.
-        options.schema_from = None;
-        let file = read(file.into_submitted(), options.clone()).await?;
-        let Some(schemas) = with_settings(file.schemas(), &model) else { return Ok(file) };
-        options.file.schemas = Some(schemas);
-        read(file.into_submitted(), options).await
+        let by = |schemas| {
+            let mut options = options.clone();
+            options.file.schemas = Some(schemas);
+            options
+        };
+        let inferred = read(file.into_submitted(), by(Vec::new())).await?;
+        let candidate = Candidate::new(&options, None);
+        let headings = self.blocking(move |this| this.headings(dataset, &candidate)).await?;
+        let is_from_source = options.series.is_some();
+        let schemas = with_settings(inferred.schemas(), &model, &headings, is_from_source);
+
+        let file = match schemas {
+            Some(schemas) => read(inferred.into_submitted(), by(schemas)).await?,
+            None if is_from_source => return read(inferred.into_submitted(), options).await,
+            None => inferred,
+        };
+        // A job's source is expected to keep its types and units, so such a misfit is held for review.
+        if is_from_source && file.schemas().iter().any(is_misfit) {
+            return read(file.into_submitted(), options).await;
+        }
+        Ok(file)
+    }
+
+    /// Returns each alternative heading in a candidate's table, with its name there. Reads the disk.
+    fn headings(
+        &self,
+        dataset: EntityId,
+        candidate: &Candidate,
+    ) -> Result<Vec<(String, String)>, PublishError> {
+        let files = self.own_files.signed(&dataset)?;
+        let named = DatasetKey { agency: self.index.own(), dataset };
+        let groups = self.index.groups_among(named, &files)?;
+        let table = candidate.stated_table(&groups).first().and_then(|part| groups.table_of(part));
+        Ok(table.map(|table| table.renamed).unwrap_or_default())
     }
 
     /// Returns the last part of a candidate's table that has a confirmed schema, and that schema. Reads
@@ -86,38 +113,63 @@ pub(in crate::publish) fn with_main(
     mut main: TableSchema,
     read: &[TableSchema],
 ) -> Vec<TableSchema> {
-    // Stating the dialect would hide the warnings about guessing it.
+    // Stating the dialect would hide the warnings about guessing it. A row of totals is never guessed.
     let was_guessed = main.warnings.iter().any(|warning| !is_notice(warning));
     if was_guessed && !main.warnings.iter().any(is_notice) {
-        main.dialect = Dialect::default();
+        let guessed = core::mem::take(&mut main.dialect);
+        if guessed.footer_label.is_some() {
+            main.dialect.footer_rows = guessed.footer_rows;
+            main.dialect.footer_label = guessed.footer_label;
+        }
     }
     [main].into_iter().chain(read.iter().skip(1).map(stated_part)).collect()
 }
 
 /// Returns the inferred schemas of a file with the settings of its table's `model`, unless they have no
 /// column in common. The result is confirmed only if it has the model's columns, types and units.
-fn with_settings(read: &[TableSchema], model: &TableSchema) -> Option<Vec<TableSchema>> {
+///
+/// A file `is_from_source` if the same program has written the model. Its cells are then read like the
+/// model's, and it must have most of those columns.
+fn with_settings(
+    read: &[TableSchema],
+    model: &TableSchema,
+    headings: &[(String, String)],
+    is_from_source: bool,
+) -> Option<Vec<TableSchema>> {
     let mut main = read.first()?.clone();
     let mut unused: Vec<&ColumnSchema> = model.columns.iter().collect();
     let mut is_same_table = main.columns.len() == model.columns.len();
 
     for column in &mut main.columns {
-        let key = column_key(header(column));
-        let place = unused.iter().position(|it| column_key(header(it)) == key);
-        let place = place.or_else(|| unused.iter().position(|it| column_key(&it.name) == key));
+        let heading = header(column).to_owned();
+        let is_named = |name: &str| is_same_column(name, &heading, headings);
+        let place = unused.iter().position(|it| column_key(header(it)) == column_key(&heading));
+        let place = place.or_else(|| unused.iter().position(|it| is_named(&it.name)));
+        let place = place.or_else(|| unused.iter().position(|it| is_named(header(it))));
         let Some(place) = place else { continue };
         let stated = unused.remove(place);
 
         let old_name = column.name.clone();
-        inherit(column, stated);
+        if is_from_source {
+            let header = (heading != stated.name).then_some(heading);
+            column.clone_from(stated);
+            column.header = header;
+        } else {
+            inherit(column, stated);
+        }
         for key in main.primary_key.iter_mut().filter(|key| **key == old_name) {
             key.clone_from(&column.name);
         }
         let has_same_type = column.kind.zip(stated.kind).is_none_or(|(own, other)| own == other);
         is_same_table &= has_same_type && column.unit == stated.unit;
     }
-    if unused.len() == model.columns.len() {
+    let has_too_few = is_from_source && unused.len() * 2 > model.columns.len();
+    if has_too_few || unused.len() == model.columns.len() {
         return None;
+    }
+    if is_from_source && model.dialect.footer_label.is_some() {
+        main.dialect.footer_rows = model.dialect.footer_rows;
+        main.dialect.footer_label.clone_from(&model.dialect.footer_label);
     }
 
     let is_present = |name: &str| unused.iter().all(|column| column.name != name);

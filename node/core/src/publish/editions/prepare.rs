@@ -114,6 +114,8 @@ pub struct EditionOptions {
     pub membership: Option<Membership>,
     /// Its period in that table. Without this, it gets the one that its dates or its name show.
     pub period: PeriodAnswer,
+    /// Each column of that table that has a new heading in it, with that heading.
+    pub same_columns: Vec<(String, String)>,
     /// The condition that the published file must meet.
     pub precondition: Precondition,
     /// Whether committing only reports the result.
@@ -151,6 +153,7 @@ impl EditionOptions {
             schema_from: None,
             membership: None,
             period: PeriodAnswer::default(),
+            same_columns: Vec::new(),
             precondition: Precondition::default(),
             dry_run: false,
             language,
@@ -161,6 +164,9 @@ impl EditionOptions {
     fn continue_hold(&mut self, state: &State, hold: &Hold) -> Result<(), PublishError> {
         let held = HoldDetails::of(hold)?;
         self.is_paged |= held.is_paged;
+        if self.same_columns.is_empty() {
+            self.same_columns = held.same_columns;
+        }
         if matches!(self.submitter, Submitter::Person | Submitter::Reviewer) {
             self.review = held.review;
         }

@@ -22,7 +22,13 @@ pub fn column_key(name: &str) -> String {
     let is_kept = |letter: &char| {
         !(letter.is_whitespace() || is_combining_mark(*letter) || "_-./:()[],".contains(*letter))
     };
-    name.nfkd().flat_map(char::to_lowercase).filter(is_kept).collect()
+    without_garbled_mark(name).nfkd().flat_map(char::to_lowercase).filter(is_kept).collect()
+}
+
+/// Removes a byte order mark that a program has decoded as text, once or twice, and saved again.
+fn without_garbled_mark(name: &str) -> &str {
+    let mut marks = ["ï»¿", "Ã¯Â»Â¿", "Ã¯»¿"].into_iter();
+    marks.find_map(|mark| name.strip_prefix(mark)).unwrap_or(name)
 }
 
 /// Returns the name that a heading has in a table. `renamed` has each alternative heading with the

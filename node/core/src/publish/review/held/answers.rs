@@ -1,7 +1,7 @@
 //! A reviewer's answers about a held edition, each of which settles a question for its whole table.
 //!
-//! Another heading and a row of totals become a part of the edition's confirmed schema, which later
-//! files inherit.
+//! Another heading joins the list of its table. It also goes into the edition's schema if that is confirmed,
+//! or if the file is in no table. A row of totals always does, and later files inherit it.
 
 use std::collections::BTreeSet;
 
@@ -23,6 +23,7 @@ use crate::publish::{
     RedactionChange, SchemaCorrection, blocking, refused,
 };
 use crate::query::listings::columns::header;
+use crate::query::specifications::DatasetKey;
 use crate::query::upload_names::name_of_replacement;
 
 /// What a reviewer states when accepting a held edition.
@@ -82,7 +83,10 @@ impl Publisher {
 
         let mut correction = None;
         let mut footer = None;
-        if !answers.same_columns.is_empty() || answers.ends_with_total {
+        require_distinct(&answers.same_columns)?;
+        options.same_columns.clone_from(&answers.same_columns);
+        let is_renamed = !answers.same_columns.is_empty();
+        if answers.ends_with_total || is_renamed && self.needs_schema(&options).await? {
             let mut file = Box::pin(self.read_with_headings(received, &options, &answers)).await?;
             if answers.ends_with_total {
                 let before = main_of(&file)?;
@@ -95,7 +99,7 @@ impl Publisher {
             options.file.schemas = Some(with_main_and_footer(main_of(&file)?, file.schemas()));
             received = file.received;
         }
-        if options.redaction.is_none() && (options.file.schemas.is_some() || !added.is_empty()) {
+        if options.redaction.is_none() && (is_renamed || footer.is_some() || !added.is_empty()) {
             let columns = answers.same_columns.clone();
             options.redaction = Some(RedactionChange::Answered { columns, footer, added });
         }
@@ -111,6 +115,23 @@ impl Publisher {
             }
             None => plan,
         })
+    }
+
+    /// Returns whether the list of a table's headings would not be enough to rename a column.
+    async fn needs_schema(&self, options: &EditionOptions) -> Result<bool, PublishError> {
+        let Some(dataset) = options.dataset else { return Ok(true) };
+        let candidate = Candidate::new(options, None);
+        let is_alone = self.blocking(move |this| {
+            let files = this.own_files.signed(&dataset)?;
+            let named = DatasetKey { agency: this.index.own(), dataset };
+            let parts = candidate.stated_table(&this.index.groups_among(named, &files)?);
+            Ok(parts.iter().all(|part| part == candidate.name()))
+        });
+        if is_alone.await? || options.file.schemas.is_some() {
+            return Ok(true);
+        }
+        let inherited = Box::pin(self.inherited_schemas(options)).await?;
+        Ok(inherited.first().is_some_and(|main| main.status == Status::Confirmed))
     }
 
     /// Refuses a mistyped name, which would otherwise become a column of its own. Reads the disk.
@@ -130,8 +151,17 @@ impl Publisher {
 
         // A column that is left out is known only to its rule.
         let rules = &plan.file.rules.after.redaction.rules;
-        for (name, _) in same_columns {
-            if !known.contains(&column_key(name)) && !rules.iter().any(|it| it.names_column(name)) {
+        let own: Vec<String> =
+            plan.file.source_tables().into_iter().flat_map(|table| table.columns).collect();
+        let has = |name: &str| own.iter().any(|own| column_key(own) == column_key(name));
+        for (name, heading) in same_columns {
+            if !own.is_empty() && !has(heading) {
+                return Err(no_heading(heading));
+            } else if has(name) && column_key(name) != column_key(heading) {
+                return Err(has_both(name, heading));
+            } else if !known.contains(&column_key(name))
+                && !rules.iter().any(|it| it.names_column(name))
+            {
                 return Err(refused(
                     format!(
                         "No rule names the column “{name}”, and no file of the dataset has it."
@@ -283,22 +313,44 @@ fn main_of(file: &ReadFile) -> Result<TableSchema, PublishError> {
     Ok(main)
 }
 
+fn no_heading(heading: &str) -> PublishError {
+    refused(
+        format!("the held edition has no column \"{}\"", heading.escape_debug()),
+        "give the known name first, and then the new heading",
+    )
+}
+
+fn has_both(one: &str, other: &str) -> PublishError {
+    refused(
+        format!("the held edition has both \"{one}\" and \"{other}\""),
+        "two columns of one file cannot be the same",
+    )
+}
+
+fn require_distinct(same_columns: &[(String, String)]) -> Result<(), PublishError> {
+    for (place, (known, heading)) in same_columns.iter().enumerate() {
+        for (other_known, other) in &same_columns[..place] {
+            if column_key(known) == column_key(other_known) {
+                return Err(has_both(other, heading));
+            } else if column_key(heading) == column_key(other) {
+                return Err(refused(
+                    format!("\"{heading}\" cannot be both \"{other_known}\" and \"{known}\""),
+                    "give each heading one name",
+                ));
+            }
+        }
+    }
+    Ok(())
+}
+
 /// Gives the column with a new heading the name that it has in the table.
 fn give_known_name(main: &mut TableSchema, known: &str, heading: &str) -> Result<(), PublishError> {
     let has_heading = |name: &str| {
         main.columns.iter().position(|column| column_key(header(column)) == column_key(name))
     };
-    let Some(place) = has_heading(heading) else {
-        return Err(refused(
-            format!("the held edition has no column \"{}\"", heading.escape_debug()),
-            "give the known name first, and then the new heading",
-        ));
-    };
+    let place = has_heading(heading).ok_or_else(|| no_heading(heading))?;
     if has_heading(known).is_some_and(|other| other != place) {
-        return Err(refused(
-            format!("the held edition has both \"{known}\" and \"{heading}\""),
-            "two columns of one file cannot be the same",
-        ));
+        return Err(has_both(known, heading));
     }
 
     let column = &mut main.columns[place];

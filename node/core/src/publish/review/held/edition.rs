@@ -65,6 +65,9 @@ pub(crate) struct HoldDetails {
     /// The period that its submitter has stated.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) period: Option<dela_tables::basis::DayRange>,
+    /// The new headings that a reviewer has stated, before it was held again.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) same_columns: Vec<(String, String)>,
     /// Whether its URL is that of a paged API.
     pub(crate) is_paged: bool,
     /// The schemas that were supplied with it.
