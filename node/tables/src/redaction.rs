@@ -151,6 +151,7 @@ impl Redaction {
     /// Makes the main table of later originals end where that of a dialect does.
     #[doc(hidden)]
     pub fn take_footer(&mut self, dialect: &Dialect) {
+        self.evidence.expect_total();
         if let Some(main) = self.layouts.first_mut() {
             main.dialect.footer_rows = dialect.footer_rows;
             main.dialect.footer_label.clone_from(&dialect.footer_label);

@@ -226,6 +226,10 @@ impl Evidence {
         }
     }
 
+    pub(super) const fn expect_total(&mut self) {
+        self.original.expects_total = true;
+    }
+
     /// Keeps the facts about a rule that is written in another way.
     pub(super) fn rewrite(&mut self, old: &Rule, new: &Rule) {
         if let Some(effect) = self.effects.remove(&key(old)) {

@@ -21,6 +21,9 @@ pub(super) struct Original {
     is_known: bool,
     /// The hashes of the lines around the tables that are not copied.
     omitted_lines: BTreeSet<u64>,
+    /// Whether a person has stated that the next original has one more such line, which is a total.
+    #[serde(skip_serializing_if = "core::ops::Not::not")]
+    pub(super) expects_total: bool,
     has_hidden_rows: bool,
     hidden_columns: usize,
     /// The hashes of the public cells of rows that had the wrong number of cells.
@@ -37,7 +40,8 @@ impl Original {
         let lines = originals().flat_map(output::omitted_lines);
         let lines: BTreeSet<_> =
             lines.map(|line| lasting_words(line).into_iter().fold(0, hash)).collect();
-        if self.is_known && !lines.is_subset(&self.omitted_lines) {
+        let expected = usize::from(core::mem::take(&mut self.expects_total));
+        if self.is_known && lines.difference(&self.omitted_lines).count() > expected {
             doubts.push(say(
                 "Originalet har ny text utanför tabellen, som inte publiceras. Kontrollera att den inte \
                  är en rad med data eller en ny enhet.",

@@ -147,7 +147,10 @@ async fn a_row_of_totals_is_answered_once_for_earlier_and_later_months() {
     hold(dataset, "3.csv", with_total(3)).await;
     let earlier = dataset.try_put("export-1.csv", with_total(1)).await;
     assert!(earlier.status.is_success());
-    assert_has(&problems_of(&node, "table").await.concat(), &["export-1.csv ends with a row"]);
+    assert_has(
+        &problems_of(&node, "table").await.concat(),
+        &["last row of export-1.csv is a total"],
+    );
 
     let held = waiting(&node).await.remove(0);
     assert_eq!(held["questions"], json!([{ "parameter": "last_row_is_total" }]));
@@ -187,6 +190,16 @@ async fn an_amount_that_is_split_by_its_headings_is_a_problem_until_staff_answer
         dataset.change(json!({ "rename": answer })).await;
         assert!(problems_of(&node, "table").await.is_empty());
     }
+}
+
+#[tokio::test]
+async fn a_part_that_may_be_misread_is_a_problem_until_it_is_corrected() {
+    let node = empty_node();
+    let dataset = with_ledgers(&node, &[1]).await;
+    dataset.add("2.csv", ledger(2, 28).replacen("Inköp", "Inköp;varor", 1)).await;
+    assert_has(&problems_of(&node, "table").await.concat(), &["rows of 2.csv may be misread"]);
+    dataset.add("2.csv", ledger(2, 28)).await;
+    assert!(problems_of(&node, "table").await.is_empty());
 }
 
 #[tokio::test]

@@ -24,6 +24,17 @@ pub(crate) const KIND: &str = "table";
 /// The most files that a problem names.
 const NAMED_MAX: usize = 3;
 
+/// The reader's warnings after which any figure may be wrong.
+const MISREADINGS: [WarningCode; 7] = [
+    WarningCode::HeaderGuessed,
+    WarningCode::NumbersSplit,
+    WarningCode::PartialTable,
+    WarningCode::QuoteUnclosed,
+    WarningCode::RowsLeftOut,
+    WarningCode::RowsUneven,
+    WarningCode::SheetCutOff,
+];
+
 /// The faults, for the last version of the agency's catalogue.
 pub(crate) type Faults = VersionedCache<Digest, (), Vec<(EntityId, Fault)>>;
 
@@ -31,6 +42,8 @@ pub(crate) type Faults = VersionedCache<Digest, (), Vec<(EntityId, Fault)>>;
 pub(crate) enum Fault {
     /// The last rows of these files are totals. The address is that of their table.
     TotalRows { address: String, files: Vec<String> },
+    /// These parts may be misread, and nobody has confirmed how they are read.
+    Misread(Vec<String>),
     /// These parts have no table.
     Unreadable(Vec<String>),
     /// A column of numbers ends where another begins.
@@ -67,14 +80,20 @@ fn faults(index: &Index) -> Result<Vec<(EntityId, Fault)>, IndexError> {
 
         let mut with_totals = BTreeMap::<String, Vec<String>>::new();
         let mut unreadable = Vec::new();
+        let mut misread = Vec::new();
         for file in &files {
             let is_part = tables.iter().any(|table| table.has(&file.name));
             if is_part && !file.has_table() {
                 unreadable.push(file.name.clone());
             }
+            let Some(main) = main_schema(index, named, file)? else { continue };
+            let is_confirmed = main.status == Status::Confirmed;
+            if is_part && !is_confirmed && main.warnings.iter().any(|it| it.is_any_of(&MISREADINGS))
+            {
+                misread.push(file.name.clone());
+            }
             // Whoever has confirmed a lone file has seen the warning, and can see the row.
-            let is_unseen = |main: &TableSchema| is_part || main.status != Status::Confirmed;
-            if main_schema(index, named, file)?.filter(is_unseen).is_some_and(|it| has_total(&it)) {
+            if has_total(&main) && (is_part || !is_confirmed) {
                 let table = tables.iter().find(|table| table.has(&file.name));
                 let address =
                     table.map_or_else(|| groups.address_of(&file.name), |it| it.address.clone());
@@ -83,6 +102,9 @@ fn faults(index: &Index) -> Result<Vec<(EntityId, Fault)>, IndexError> {
         }
         for (address, files) in with_totals {
             found.push((dataset, Fault::TotalRows { address, files }));
+        }
+        if !misread.is_empty() {
+            found.push((dataset, Fault::Misread(misread)));
         }
         if !unreadable.is_empty() {
             found.push((dataset, Fault::Unreadable(unreadable)));
@@ -159,7 +181,7 @@ impl Fault {
                 let cause = say.of(
                     format!("I ”{title}” slutar {files} med en summarad, så summor blir för höga."),
                     format!(
-                        "In \"{title}\", {files} ends with a row of totals, so sums are too high."
+                        "In \"{title}\", the last row of {files} is a total, so sums are too high."
                     ),
                 );
                 let remedy = say.of(
@@ -167,6 +189,18 @@ impl Fault {
                     format!("Review one of the files on the dataset's page, and leave the row out. That applies to the whole table. You can also run `dela schema {dataset} {address} --last-row-is-total`."),
                 );
                 (format!("{address} totals"), cause, remedy)
+            }
+            Self::Misread(files) => {
+                let files = listed(files);
+                let cause = say.of(
+                    format!("I ”{title}” kan rader i {files} vara fel lästa, vilket alla summor varnar för."),
+                    format!("In \"{title}\", rows of {files} may be misread, and every sum warns of that."),
+                );
+                let remedy = say.of(
+                    format!("Ladda upp en rättad fil, eller granska och bekräfta filen på datamängdens sida. Du kan också köra `dela rows {dataset}` för att se varningarna."),
+                    format!("Upload a corrected file, or review and confirm the file on the dataset's page. You can also run `dela rows {dataset}` to see the warnings."),
+                );
+                ("misread".to_owned(), cause, remedy)
             }
             Self::Unreadable(files) => {
                 let files = listed(files);
