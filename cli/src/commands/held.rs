@@ -190,7 +190,7 @@ fn possible_answers(question: &HeldQuestion) -> Vec<String> {
                 let names = shell_word(&format!("{known}={about}"));
                 format!("--rename-column {names}, if they are the same column")
             };
-            question.columns.iter().map(rename).collect()
+            question.columns.iter().take(1).map(rename).collect()
         }
     }
 }

@@ -415,6 +415,8 @@ fn a_file_is_too_small_only_if_its_series_has_had_no_such_size() {
     for (earlier, rows, is_held) in [
         (&steady[..], 125, false),
         (&steady, 100, true),
+        (&[150, 160, 200, 200, 210, 220], 110, true),
+        (&[120, 160, 200, 200, 210, 220], 110, false),
         (&steady, 0, true),
         (&[200], 60, false),
         (&[200], 40, true),

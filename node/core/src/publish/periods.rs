@@ -150,6 +150,11 @@ impl Review {
         if table.named.agency != self.index.own() || groups.has_decided_periods(&table.name) {
             return Ok(None);
         }
-        Dater::of(self, groups).propose(&table.files)
+        let dater = Dater::of(self, groups);
+        let Some(mut calendar) = dater.propose(&table.files)? else { return Ok(None) };
+        if let Some(last) = calendar.parts.last() {
+            calendar.has_snapshots = !dater.evidence(&last.file)?.has_events(last.period);
+        }
+        Ok(Some(calendar))
     }
 }

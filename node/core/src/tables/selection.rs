@@ -89,7 +89,10 @@ impl Notices {
         let mut notices = Self::default();
         if wanted.name.is_none() && wanted.edition.is_none() {
             notices.files = about_file(groups, &shared.name);
-        } else if wanted.edition.is_none() && wanted.name == Some(groups.address_of(&shared.name)) {
+        } else if wanted.edition.is_none()
+            && wanted.citation.is_none()
+            && wanted.name == Some(groups.address_of(&shared.name))
+        {
             // An address promises the whole table, which undecided files may belong to.
             let about = about_file(groups, &shared.name);
             notices.files = about.filter(|warning| warning.is(WarningCode::OneOfSeveral));

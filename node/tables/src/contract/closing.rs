@@ -12,12 +12,15 @@ const MONTH_DAYS_MAX: i64 = 45;
 /// The fewest such days of a financial year.
 const YEAR_DAYS_MIN: i64 = 250;
 
+/// A shorter list is often replaced whole.
+const COLLECTED_ROWS_MIN: usize = 50;
+
 /// The facts about an edition that a later period has replaced.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Closing {
-    /// The month, quarter or year that its dates fill.
-    pub period: DayRange,
+    /// The month, quarter or year that it fills, if that is known.
+    pub period: Option<DayRange>,
     /// Whether the next edition starts again with few rows. Otherwise it has the whole next period.
     pub is_restart: bool,
     /// Whether the next edition is known to have some of its rows.
@@ -33,17 +36,24 @@ impl Contract {
         let table = next.tables.first()?;
         let last = known.editions.first()?;
 
-        let is_restart =
+        let is_dated_restart =
             periods::restart(known, table).is_some() || is_emptied_for_next_period(known, table);
+        let is_restart = is_dated_restart || has_lost_its_rows(known, table);
         if !is_restart && periods::check_replacement(known, table).is_none() {
             return None;
         }
 
         let period = match &last.period {
-            Some(old) => period_of(old, table, is_restart)?,
-            // Without dates, only a restart in January is recognised.
-            None => months_around(table.day - MONTH_DAYS_MAX, 12),
+            Some(old) if is_restart && !is_dated_restart => period_of(old, table, false),
+            Some(old) => period_of(old, table, is_restart),
+            // Without dates, only the clock tells that a year has ended.
+            None if is_dated_restart => Some(months_around(table.day - MONTH_DAYS_MAX, 12)),
+            None => None,
         };
+        // A window that moves on has no periods to keep.
+        if period.is_none() && !is_restart {
+            return None;
+        }
         Some(Closing { period, is_restart, shares_rows: table.sketch.intersects(&last.sketch) })
     }
 }
@@ -51,6 +61,18 @@ impl Contract {
 /// Returns the calendar month, quarter or year that has a day.
 fn months_around(day: i64, months: i64) -> DayRange {
     DayRange::new(day, day).widened(months)
+}
+
+/// Returns whether a table that has been collecting rows has few now, and none of the old ones.
+fn has_lost_its_rows(known: &TableHistory, table: &TableProfile) -> bool {
+    let Some((last, earlier)) = known.editions.split_first() else { return false };
+    let was_collecting = earlier
+        .first()
+        .is_none_or(|before| before.rows <= last.rows && before.sketch.intersects(&last.sketch));
+    was_collecting
+        && last.rows >= COLLECTED_ROWS_MIN
+        && (1..last.rows / 2).contains(&table.rows)
+        && !table.sketch.intersects(&last.sketch)
 }
 
 /// Returns whether a table has lost all its rows just after the end of their month or year.

@@ -17,9 +17,16 @@ use crate::text::sentence::sentence;
 /// that holds fewer than one healthy month in a hundred.
 const SIZE_PERCENT_MIN: usize = 60;
 
-/// The same in a series with fewer than [`SETTLED_FILES`], whose first file often has several months.
+/// A file with less than this share of the median is held, if it is also well below the smallest.
+const USUAL_PERCENT_MIN: usize = 62;
+const SMALLEST_PERCENT_MIN: usize = 85;
+
+/// Like [`SIZE_PERCENT_MIN`], in a series with fewer than [`SETTLED_FILES`], whose first file often has several months.
 const YOUNG_SIZE_PERCENT_MIN: usize = 28;
 const SETTLED_FILES: usize = 3;
+
+/// A smaller difference in rows may be chance.
+const STEADY_ROWS_MIN: usize = 20;
 
 /// How many of a table's first columns are looked for in the other files, which bounds the work.
 const RETURNING_COLUMNS_MAX: usize = 100;
@@ -177,6 +184,7 @@ impl TableHistory {
 /// A single short file that was accepted therefore lets only files of its own size pass.
 fn check_size(rows: usize, mut sizes: Vec<usize>) -> Option<Deviation> {
     sizes.sort_unstable();
+    let smallest = *sizes.first()?;
     let small = *sizes.get(sizes.len() / 10)?;
     let usual = *sizes.get(sizes.len() / 2)?;
     let percent_min =
@@ -185,7 +193,13 @@ fn check_size(rows: usize, mut sizes: Vec<usize>) -> Option<Deviation> {
         |size: usize| rows * 100 < size * percent_min && (rows == 0 || rows + FEW_ROWS < size);
     let is_known = sizes.iter().any(|size| !is_far_below(*size) && rows * 2 <= size * 3);
 
-    (is_far_below(small) && !is_known).then(|| {
+    // Half a month that is not sorted by date has rows on all its days.
+    let is_new_low = sizes.len() >= SETTLED_FILES
+        && rows * 100 < usual * USUAL_PERCENT_MIN
+        && rows * 100 < smallest * SMALLEST_PERCENT_MIN
+        && rows + STEADY_ROWS_MIN < smallest;
+
+    (is_far_below(small) && !is_known || is_new_low).then(|| {
         Rule::Rows.broken(sentence!(
             "Antalet rader har minskat till {rows}, från omkring {usual} i seriens andra filer.",
             "The number of rows has dropped to {rows}, from about {usual} in the other files of its series."

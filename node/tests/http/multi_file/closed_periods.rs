@@ -161,3 +161,49 @@ async fn a_closed_year_is_erased_with_its_edition_or_its_file() {
         assert!(waiting(&node).await.is_empty(), "{which}");
     }
 }
+
+#[tokio::test]
+async fn a_ledger_without_dates_is_kept_when_it_loses_all_its_rows() {
+    let node = empty_node();
+    let dataset = Dataset::new(&node, "ledger").await;
+    let rows = |year: u32, count: u32| {
+        let row =
+            |number: u32| format!("V{year}-{number};Bolag {} AB;{}\n", number % 7, 100 + number);
+        "Nummer;Leverantör;Belopp\n".to_owned() + &(0..count).map(row).collect::<String>()
+    };
+    dataset.put("ytd.csv", rows(2025, 300)).await;
+    let report = dataset.put("ytd.csv", rows(2026, 30)).await;
+    assert_has(&report["warnings"].to_string(), &["no longer has its earlier rows"]);
+
+    let closed = waiting(&node).await[0]["id"].as_str().unwrap().to_owned();
+    ok(&call(&node, "POST", &format!("/api/v1/held/{closed}/accept")).await);
+    assert_eq!(dataset.count().await, 330);
+}
+
+#[tokio::test]
+async fn a_restart_waits_for_the_decision_on_the_last_export_of_the_year() {
+    let node = empty_node();
+    let dataset = Dataset::new(&node, "ledger").await;
+    dataset.put("ytd.csv", year_to_date(2022, 11)).await;
+    let renamed = |year, months| year_to_date(year, months).replace("Konto", "Slag");
+    assert_eq!(dataset.try_put("ytd.csv&guard=true", renamed(2022, 12)).await.status, 409);
+    let refused = dataset.try_put("ytd.csv&guard=true", renamed(2023, 1)).await;
+    assert_has(&refused.text(), &["its last period has a held edition"]);
+
+    accept(&node).await;
+    assert_eq!(dataset.count().await, YEAR_ROWS);
+}
+
+#[tokio::test]
+async fn late_invoices_in_the_new_year_do_not_double_the_closed_one() {
+    let node = empty_node();
+    let dataset = Dataset::new(&node, "ledger").await;
+    answer_for_later(dataset, "publish").await;
+    dataset.put("ytd.csv", year_to_date(2022, 12)).await;
+    let late =
+        (1..=30).map(|number| format!("2022-12-2{};Sen {number} AB;Inköp;5,25\n", number % 9));
+    dataset.put("ytd.csv", year_to_date(2023, 1) + &late.collect::<String>()).await;
+
+    assert_eq!(dataset.count().await, YEAR_ROWS + MONTH_ROWS + 30);
+    assert_eq!(strip(dataset, "calendar").await, "2022 whole, 2023 partial");
+}

@@ -168,3 +168,40 @@ async fn snapshots_are_separate_files_for_earlier_releases() {
     let signed = dela_protocol::file_grouping::FileGrouping::of(&record).unwrap();
     assert!(signed.is_separate("elever-2023.csv") && signed.table_of("elever-2024.csv").is_none());
 }
+
+#[tokio::test]
+async fn months_whose_rows_are_mostly_older_go_by_their_names() {
+    let node = empty_node();
+    let dataset = Dataset::new(&node, "cards").await;
+    dataset.change(json!({ "table": "year", "add": ["*.csv"], "periods": "month" })).await;
+    for (month, own_days) in [(3, 3), (4, 20), (5, 2), (6, 12)] {
+        let own = ledger(month, own_days).replace(HEADER, "");
+        let content = (ledger(month - 1, 28) + &own).replace("Inköp", &format!("Kort {month}"));
+        dataset.put(&format!("2025-{month:02}.csv"), content).await;
+    }
+    let expected = "2025-03 whole, 2025-04 whole, 2025-05 whole, 2025-06 whole";
+    assert_eq!(strip(dataset, "calendar").await, expected);
+}
+
+#[tokio::test]
+async fn a_file_with_many_months_doubles_them_all() {
+    let node = empty_node();
+    let dataset = with_ledgers(&node, &[1, 2, 3, 4]).await;
+    dataset.change(json!({ "periods": "month" })).await;
+    let rows = [1, 2, 3, 4].map(|month| ledger(month, 28).replace(HEADER, "")).concat();
+    dataset.add("all.csv", HEADER.to_owned() + &rows.replace("Inköp", "Varor")).await;
+    assert_eq!(strip(dataset, "calendar").await.matches("doubled").count(), 4);
+}
+
+#[tokio::test]
+async fn years_without_dates_are_a_problem_until_staff_say_whether_they_add_up() {
+    let node = empty_node();
+    let dataset = Dataset::new(&node, "pupils").await;
+    for year in [2023, 2024] {
+        let pupils = format!("Skola;Elever\nÅskolan;{}\nÖskolan;80\n", year - 1900);
+        dataset.add(&format!("elever-{year}.csv"), pupils).await;
+    }
+    assert_has(&problems(&node).await.concat(), &["look like snapshots"]);
+    dataset.change(json!({ "periods": "year" })).await;
+    assert!(problems(&node).await.is_empty());
+}

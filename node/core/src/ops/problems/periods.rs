@@ -31,6 +31,8 @@ pub(crate) struct Fault {
     table: String,
     state: Option<PeriodState>,
     names: Vec<String>,
+    /// Whether the only fault is that nobody has said whether these periods may be added up.
+    may_be_snapshots: bool,
 }
 
 pub(crate) fn find(
@@ -67,8 +69,17 @@ fn faults(index: &Index, publisher: &Publisher, today: i64) -> Result<Vec<Fault>
                 by_state.push((None, calendar.undated.clone()));
             }
 
+            let fault = |(state, names)| Fault {
+                dataset,
+                table: table.name.clone(),
+                state,
+                names,
+                may_be_snapshots: false,
+            };
+            if proposed.as_ref().is_some_and(|it| it.has_snapshots) {
+                found.push(Fault { may_be_snapshots: true, ..fault((None, Vec::new())) });
+            }
             let faults = by_state.into_iter().filter(|(_, names)| !names.is_empty());
-            let fault = |(state, names)| Fault { dataset, table: table.name.clone(), state, names };
             found.extend(faults.map(fault));
         }
     }
@@ -104,6 +115,16 @@ impl Fault {
         }
 
         let (cause, remedy) = match self.state {
+            _ if self.may_be_snapshots => (
+                say.of(
+                    format!("Filerna i ”{title}” räknas ihop, men ser ut att visa läget för var sin period."),
+                    format!("The files of \"{title}\" are added up, but look like snapshots of one period each."),
+                ),
+                say.of(
+                    "Ange på datamängdens sida om perioderna får räknas ihop.",
+                    "State on the dataset's page whether the periods may be added up.",
+                ),
+            ),
             Some(PeriodState::Partial) => (
                 say.of(
                     format!("”{title}” har bara en del av {names}, så summor blir för låga."),
@@ -146,7 +167,8 @@ impl Fault {
             format!("Du kan också köra `dela table {dataset}`."),
             format!("You can also run `dela table {dataset}`."),
         );
-        let state = self.state.map_or("undated", PeriodState::name);
+        let other = if self.may_be_snapshots { "kind" } else { "undated" };
+        let state = self.state.map_or(other, PeriodState::name);
         let subject = format!("{dataset} {} {state}", self.table);
         Problem::new(KIND, &subject, cause, format!("{remedy} {command}")).about(dataset)
     }

@@ -12,14 +12,13 @@ use dela_os::clock::now;
 use dela_protocol::api::Finding;
 use dela_protocol::edition::{DataFile, Edition};
 use dela_protocol::id::{EntityId, FileId};
-use dela_tables::basis::DayRange;
 use dela_tables::contract::{Approval, Closing, Contract, Rule};
 
 use crate::publish::review::held::HoldDetails;
 use crate::publish::review::held::edition::id_of;
 use crate::publish::review::{Review, concerns};
 use crate::publish::{
-    CommitError, Concern, EditionPlan, PublishError, PublishGuard, Publisher, Submitter,
+    CommitError, Concern, EditionPlan, PublishError, PublishGuard, Publisher, Submitter, refused,
 };
 use crate::query::calendar::period_label;
 
@@ -114,7 +113,10 @@ impl Publisher {
         let is_free = |name: &String| {
             state.is_free(name) && found.held.iter().all(|other| other.name != *name)
         };
-        let name = part_names(file, closing.period).find(is_free);
+        let label = closing
+            .period
+            .map_or_else(|| format!("{:.10}", edition.issued_at.to_string()), period_label);
+        let name = part_names(file, &label.replace('/', "--")).find(is_free);
         let name = name.expect("there are more names than files");
         let concern = concerns::closed_period(file, closing.period, closing.shares_rows);
 
@@ -125,7 +127,7 @@ impl Publisher {
             review: Some(concern.clone()),
             series: None,
             membership: None,
-            period: Some(closing.period),
+            period: closing.period,
             same_columns: Vec::new(),
             is_paged: false,
             schemas: (!schemas.is_empty()).then_some(schemas),
@@ -140,8 +142,9 @@ impl Publisher {
         let is_stored = received.is_some();
         found.bytes.extend(received);
 
-        let is_wanted =
-            state.guard.closed_periods == ClosedPeriods::Publish && !closing.shares_rows;
+        let is_wanted = state.guard.closed_periods == ClosedPeriods::Publish
+            && closing.period.is_some()
+            && !closing.shares_rows;
         found.held.push(HeldPeriod { name: name.clone(), hash: edition.file, concern, is_wanted });
         Ok(Hold {
             name,
@@ -158,15 +161,39 @@ impl Publisher {
 }
 
 /// Returns the names to try for the part that has a period of a file.
-fn part_names(file: &str, period: DayRange) -> impl Iterator<Item = String> {
+fn part_names(file: &str, label: &str) -> impl Iterator<Item = String> {
     let (stem, extension) = file.split_at(file.rfind('.').unwrap_or(file.len()));
-    let label = period_label(period).replace('/', "--");
     let first = format!("{stem}-{label}{extension}");
     let numbered = (2_u32..).map(move |number| format!("{stem}-{label} ({number}){extension}"));
     core::iter::once(first).chain(numbered)
 }
 
 impl EditionPlan {
+    /// Refuses a restart that would supersede a held edition of the period that it closes. That may be
+    /// the only copy of the period's last rows, while the source still has the new ones.
+    pub(super) fn require_decided_period(&self, state: &State) -> Result<(), PublishError> {
+        let hold = state.file(self.present_name()).and_then(|file| file.hold.as_ref());
+        let Some((hold, public)) = hold.zip(self.history.public.as_ref()) else { return Ok(()) };
+        let is_of_old_period = hold.is_stored
+            && hold.hash != self.file.submitted().file
+            && hold.bytes * 2 >= public.edition.bytes
+            && self.file.submitted().bytes * 2 < hold.bytes;
+        let closing = || self.history.contract.contract.closing(&self.profile);
+
+        let is_kept = state.guard.closed_periods != ClosedPeriods::Discard;
+        if is_kept
+            && self.is_submitted
+            && is_of_old_period
+            && closing().is_some_and(|it| it.is_restart)
+        {
+            return Err(refused(
+                format!("\"{}\" starts again, while its last period has a held edition", hold.name),
+                "nothing was changed; accept or discard that edition with `dela held`, and try again",
+            ));
+        }
+        Ok(())
+    }
+
     /// Returns the edition whose period it closes. That is the last one that awaits no review.
     fn closed_edition<'a>(&self, file: &'a DataFile) -> Option<(&'a Edition, Closing)> {
         let known = &self.history.contract;

@@ -183,6 +183,7 @@ impl PublishGuard {
                 return Err(Refusal::Damaged.into());
             }
             plan.check(&this.review, Some(dataset))?;
+            plan.require_decided_period(&state)?;
             this.redactor.check_rules(dataset, &plan)?;
             Ok((this.attachment_after(dataset, &plan)?, state, plan))
         });

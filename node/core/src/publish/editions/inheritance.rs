@@ -167,9 +167,14 @@ fn with_settings(
     if has_too_few || unused.len() == model.columns.len() {
         return None;
     }
-    if is_from_source && model.dialect.footer_label.is_some() {
-        main.dialect.footer_rows = model.dialect.footer_rows;
-        main.dialect.footer_label.clone_from(&model.dialect.footer_label);
+    if model.dialect.footer_label.is_some() {
+        if main.warnings.iter().any(|warning| warning.is(WarningCode::TotalRow)) {
+            main.dialect.footer_rows = Some(main.dialect.footer_rows.unwrap_or_default() + 1);
+            main.dialect.footer_label.clone_from(&model.dialect.footer_label);
+        } else {
+            // A file that lacks the row of totals must not become the model for those that have it.
+            is_same_table = false;
+        }
     }
 
     let is_present = |name: &str| unused.iter().all(|column| column.name != name);

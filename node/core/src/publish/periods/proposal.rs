@@ -12,12 +12,22 @@ use dela_tables::basis::{DayRange, period_in_name};
 use super::dates::{DatedRows, RowDates};
 use crate::query::calendar::{Calendar, DatedPart, period_around};
 
-/// A period with this percentage of a file's rows is the file's period, whatever its name says.
+/// A period with this percentage of a file's rows is the file's period, unless its name gives another.
 const CLEAR_PERCENT: u64 = 80;
 
-/// A ledger that is dated by its invoices has only about half of its rows in the month of payment. Its
-/// name is believed if this percentage agrees.
-const NAMED_PERCENT: u64 = 20;
+/// With this percentage, it is so whatever the name says.
+const CERTAIN_PERCENT: u64 = 95;
+
+/// A ledger that is dated by its invoices or purchases has most of its rows before the month of payment.
+/// Its name is believed if this percentage is in that month, or within [`LATE_DAYS_MAX`] before it.
+const NAMED_PERCENT: u64 = 60;
+const LATE_DAYS_MAX: i64 = 92;
+
+/// A new year's ledger can begin with entries that are this many days old.
+const CARRIED_DAYS_MAX: i64 = 45;
+
+/// A file with this many full periods covers them all, even those that other parts have.
+const LONG_RUN_PERIODS: usize = 4;
 
 /// The rows at either end of a period that may be stray, as one in this many.
 const ROWS_PER_STRAY: u64 = 50;
@@ -62,6 +72,11 @@ impl Evidence {
     /// Returns whether a period had not ended when the edition was published.
     pub(crate) const fn is_running(&self, period: DayRange) -> bool {
         period.first <= self.day && self.day + EARLY_EXPORT_DAYS < period.last
+    }
+
+    /// Returns whether its rows happen on different days, as payments do and a register's rows do not.
+    pub(crate) fn has_events(&self, period: DayRange) -> bool {
+        self.columns().any(|rows| rows.len() > 1 && percent_in(rows, period) > 0)
     }
 
     /// Proposes its period among the other parts of a table.
@@ -111,15 +126,24 @@ impl Evidence {
         }
 
         let is_growing = self.is_updated && named.is_none();
-        let financial = || self.columns().find_map(|rows| financial_year(rows, others));
-        let clear = || {
-            let found = self.columns().find_map(|it| clear_period(it, others, CLEAR_PERCENT));
+        let clear = |percent| {
+            let found = self.columns().find_map(|it| clear_period(it, others, percent));
             found.filter(|_| !is_growing)
         };
-        financial()
-            .or_else(clear)
-            .or_else(|| named.filter(|named| percent_named(*named) >= NAMED_PERCENT))
-            .or_else(|| self.columns().find_map(|rows| self.run_of_periods(rows, others)))
+        let fits_name = |named: &DayRange| {
+            let with_late = DayRange::new(named.first - LATE_DAYS_MAX, named.last);
+            self.columns().any(|rows| percent_in(rows, with_late) >= NAMED_PERCENT)
+                && !self.columns().any(|rows| fills_evenly(rows, others, *named))
+        };
+        let first_found =
+            |find: &dyn Fn(&DatedRows) -> Option<DayRange>| self.columns().find_map(find);
+
+        first_found(&|rows| financial_year(rows, others))
+            .or_else(|| first_found(&|rows| young_year(rows, others)))
+            .or_else(|| clear(CERTAIN_PERCENT))
+            .or_else(|| named.filter(fits_name))
+            .or_else(|| clear(CLEAR_PERCENT))
+            .or_else(|| first_found(&|rows| self.run_of_periods(rows, others)))
     }
 
     /// Returns the consecutive periods that have most rows, such as three months or the year to date.
@@ -132,6 +156,7 @@ impl Evidence {
         };
         let mut full = periods.iter().rev().filter(|(period, count)| is_full(period, **count));
 
+        let is_long = full.clone().count() >= LONG_RUN_PERIODS;
         let mut run = *full.next()?.0;
         let mut with_late_rows = run;
         for (earlier, _) in full {
@@ -140,7 +165,7 @@ impl Evidence {
             }
             // Rows of a period that another part has are late entries.
             let is_taken = others.parts.iter().any(|it| it.period.overlap(*earlier).is_some());
-            if !is_taken && run == with_late_rows {
+            if (is_long || !is_taken) && run == with_late_rows {
                 run = run.hull(*earlier);
             }
             with_late_rows = with_late_rows.hull(*earlier);
@@ -150,7 +175,8 @@ impl Evidence {
 
     /// Returns the first and the last day with rows in a period, and the number of rows there.
     fn extent_in(&self, period: DayRange) -> Option<(DayRange, u64)> {
-        let rows = self.column_for(period)?.iter();
+        // The few rows that a late ledger has in its own month say nothing about its end.
+        let rows = self.column_for(period).filter(|rows| percent_in(rows, period) >= 50)?.iter();
         let within: DatedRows =
             rows.filter_map(|(it, n)| Some((it.overlap(period)?, *n))).collect();
         Some((without_strays(&within)?, within.iter().map(|(_, count)| count).sum()))
@@ -279,6 +305,21 @@ fn by_period(rows: &DatedRows, calendar: &Calendar) -> BTreeMap<DayRange, u64> {
 fn clear_period(rows: &DatedRows, calendar: &Calendar, percent: u64) -> Option<DayRange> {
     let (period, _) = by_period(rows, calendar).into_iter().max_by_key(|(_, count)| *count)?;
     (percent_in(rows, period) >= percent).then_some(period)
+}
+
+/// Returns whether a period and the two before it have about equally many rows, as in a file for a quarter
+/// that is named by its last month.
+fn fills_evenly(rows: &DatedRows, calendar: &Calendar, last: DayRange) -> bool {
+    let second = calendar.period_of(last.first - 1);
+    let periods = [calendar.period_of(second.first - 1), second, last];
+    periods.iter().all(|period| percent_in(rows, *period) >= 25)
+}
+
+/// Returns the year that has just begun, if the other rows are only late entries from the end of the last.
+fn young_year(rows: &DatedRows, calendar: &Calendar) -> Option<DayRange> {
+    let days = without_strays(rows).filter(|_| calendar.length == PeriodLength::Year)?;
+    let year = calendar.period_of(days.last);
+    (year.first - CARRIED_DAYS_MAX..year.first).contains(&days.first).then_some(year)
 }
 
 /// Returns the twelve months of the rows, for a table of years that has no part yet.

@@ -435,13 +435,16 @@ pub(super) fn doubled_period(part: &DatedPart, others: &[String]) -> Concern {
             "The table already has {period}, in {names}. With both files, rows may be counted twice."
         ),
     );
-    let other_part = others.first().cloned();
+    // It can take the place of only one part.
+    let other_part = others.first().filter(|_| others.len() == 1).cloned();
     Concern { rule: Some(Rule::Repeats), period: Some(period), other_part, ..concern }
 }
 
 /// Returns the reason that the last edition of a period in `file` is held.
-pub(crate) fn closed_period(file: &str, period: DayRange, shares_rows: bool) -> Concern {
-    let period = period_label(period);
+pub(crate) fn closed_period(file: &str, period: Option<DayRange>, shares_rows: bool) -> Concern {
+    let period = period.map(period_label);
+    let lost_in_swedish = period.as_deref().unwrap_or("sina tidigare rader");
+    let lost = period.as_deref().unwrap_or("its earlier rows");
     let (swedish, english) = if shares_rows {
         (
             " Några av raderna finns också i den nya perioden.",
@@ -453,13 +456,13 @@ pub(crate) fn closed_period(file: &str, period: DayRange, shares_rows: bool) -> 
     let concern = Concern::new(
         ConcernKind::SharpChange,
         format!(
-            "{file} har inte längre {period}. Periodens sista utgåva sparas tills den publiceras som en del av tabellen eller raderas.{swedish}"
+            "{file} har inte längre {lost_in_swedish}. Periodens sista utgåva sparas tills den publiceras som en del av tabellen eller raderas.{swedish}"
         ),
         format!(
-            "{file} no longer has {period}. The last edition of that period is kept until it is published as a part of the table, or discarded.{english}"
+            "{file} no longer has {lost}. The last edition of that period is kept until it is published as a part of the table, or discarded.{english}"
         ),
     );
-    Concern { rule: Some(Rule::Period), period: Some(period), ..concern }
+    Concern { rule: Some(Rule::Period), period, ..concern }
 }
 
 /// Returns the concern that follows from leaving out a row of totals.

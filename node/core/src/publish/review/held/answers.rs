@@ -68,6 +68,10 @@ impl Publisher {
         options.anyway = answers.anyway;
         options.period = answers.period;
         if let Some(target) = answers.replaces.take() {
+            if self.find_held(id).await?.0.closed_file.is_some() {
+                let hint = "accept it without --replaces, and then remove any file that it repeats";
+                return Err(refused("a closed period replaces no file", hint).into());
+            }
             self.redirect_hold(&mut options, target).await?;
         }
 

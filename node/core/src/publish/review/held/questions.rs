@@ -21,7 +21,7 @@ pub enum Question {
     SameColumn {
         /// The new heading.
         heading: String,
-        /// The names of the missing columns.
+        /// The names of the missing columns, the likeliest first.
         known: Vec<String>,
     },
     /// Is its last row a total?
@@ -47,6 +47,7 @@ impl HeldEdition {
         }
         for concern in &self.concerns {
             match (concern.rule, &concern.other_part, &concern.period) {
+                (_, Some(_), _) if self.closed_file.is_some() => {}
                 (_, Some(other), _) => questions.push(Question::Replaces(other.clone())),
                 (Some(Rule::Rows), _, Some(period)) => {
                     questions.push(Question::IsWhole(period.clone()));
@@ -67,8 +68,12 @@ impl HeldEdition {
         if new.len() > known.len().min(COLUMNS_MAX) {
             return Vec::new();
         }
-        let same_column = |heading| Question::SameColumn { heading, known: known.clone() };
-        questions.extend(new.into_iter().map(same_column));
+        for (place, heading) in new.into_iter().enumerate() {
+            // The missing column in the same order is the likeliest.
+            let mut known = known.clone();
+            known[..=place].rotate_right(1);
+            questions.push(Question::SameColumn { heading, known });
+        }
         questions
     }
 }
