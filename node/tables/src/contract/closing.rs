@@ -3,7 +3,7 @@
 use super::history::TableHistory;
 use super::periods::{self, Period};
 use super::profile::TableProfile;
-use super::{Contract, Profile};
+use super::{Contract, Profile, structure};
 use crate::text::days::DayRange;
 
 /// The most days between the first and the last decile of one month's dates, with its late entries.
@@ -70,6 +70,7 @@ fn has_lost_its_rows(known: &TableHistory, table: &TableProfile) -> bool {
         .first()
         .is_none_or(|before| before.rows <= last.rows && before.sketch.intersects(&last.sketch));
     was_collecting
+        && structure::check_columns(known, table).is_empty()
         && last.rows >= COLLECTED_ROWS_MIN
         && (1..last.rows / 2).contains(&table.rows)
         && !table.sketch.intersects(&last.sketch)

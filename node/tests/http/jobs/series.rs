@@ -332,6 +332,8 @@ async fn a_confirmed_table_takes_a_known_heading_and_another_layout_but_no_other
 async fn a_full_dataset_is_one_problem_and_its_files_are_still_updated() {
     let ledger = Ledger::with_two_months().await;
     ledger.send("POST", "name=annan.csv", "kod;namn\n1;Åby\n").await;
+    // Indexing so many files would take most of the test's time.
+    ledger.node.world.lock().unwrap().stop_notifying_indexer();
     add_copies(&ledger.node, ledger.dataset, DATASET_FILES_MAX - 4).await;
     for month in 2..=5_u8 {
         ledger.export(month.into(), &table(21, month.into()));

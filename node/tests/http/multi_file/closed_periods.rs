@@ -172,12 +172,13 @@ async fn a_ledger_without_dates_is_kept_when_it_loses_all_its_rows() {
         "Nummer;Leverantör;Belopp\n".to_owned() + &(0..count).map(row).collect::<String>()
     };
     dataset.put("ytd.csv", rows(2025, 300)).await;
-    let report = dataset.put("ytd.csv", rows(2026, 30)).await;
+    dataset.put("ytd.csv", rows(2026, 30)).await;
+    accept(&node).await;
+    let report = dataset.put("ytd.csv", rows(2026, 40)).await;
     assert_has(&report["warnings"].to_string(), &["no longer has its earlier rows"]);
 
-    let closed = waiting(&node).await[0]["id"].as_str().unwrap().to_owned();
-    ok(&call(&node, "POST", &format!("/api/v1/held/{closed}/accept")).await);
-    assert_eq!(dataset.count().await, 330);
+    accept(&node).await;
+    assert_eq!(dataset.count().await, 340);
 }
 
 #[tokio::test]

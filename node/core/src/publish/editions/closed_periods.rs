@@ -6,13 +6,13 @@
 //! Invariant: no habit or relaxed check prevents this. Only staff's answer discards a closed period.
 
 use dela_catalogue::language::Language;
-use dela_dataset::{ClosedPeriods, Event, Hold, State, Supplier};
+use dela_dataset::{ClosedPeriods, Event, File, Hold, State, Supplier};
 use dela_files::Received;
 use dela_os::clock::now;
 use dela_protocol::api::Finding;
 use dela_protocol::edition::{DataFile, Edition};
 use dela_protocol::id::{EntityId, FileId};
-use dela_tables::contract::{Approval, Closing, Contract, Rule};
+use dela_tables::contract::{Approval, Closing, Contract, Profile, Rule};
 
 use crate::publish::review::held::HoldDetails;
 use crate::publish::review::held::edition::id_of;
@@ -60,11 +60,17 @@ impl Publisher {
         let is_examined =
             |hash: FileId| state.file(name).is_some_and(|file| file.examined.contains(&hash));
 
+        // The limit on editions spares the one before a change that nobody has reviewed.
+        let baseline = state.file(name).and_then(File::baseline).map(|baseline| baseline.edition);
+
         let mut closed = Vec::new();
         for (earlier, later) in file.editions.iter().skip(1).zip(&file.editions) {
-            // An earlier release may have published a restart, whose closing edition is still here.
-            if later.bytes * 2 < earlier.bytes && !is_examined(earlier.file) {
-                closed.push((earlier, self.review.restart(dataset, name, earlier, later)?));
+            // A script or an earlier release may have published a restart that is yet to be examined.
+            let is_due = !is_examined(earlier.file) && Some(earlier.file) != baseline;
+            if is_due && later.bytes * 2 < earlier.bytes {
+                let editions = [earlier, later];
+                closed
+                    .push((earlier, self.review.restart(dataset, name, editions, &plan.profile)?));
             }
         }
         if let Some((edition, closing)) = plan.closed_edition(file)
@@ -205,19 +211,24 @@ impl EditionPlan {
         if is_meant && !closing.is_restart {
             return None;
         }
+        // Without dates it may be a faulty export, so it is examined once somebody has kept it.
+        if closing.period.is_none() && matches!(self.options.submitter, Submitter::Program { .. }) {
+            return None;
+        }
         let edition = file.editions.iter().find(|edition| Some(edition.file) == known.approved)?;
         Some((edition, closing))
     }
 }
 
 impl Review {
-    /// Finds that the `later` of two stored editions has started again. Reads the disk.
+    /// Finds that the `later` of two stored editions has started again, unless the old rows are back in
+    /// the `newest`. Reads the disk.
     fn restart(
         &self,
         dataset: EntityId,
         name: &str,
-        earlier: &Edition,
-        later: &Edition,
+        [earlier, later]: [&Edition; 2],
+        newest: &Profile,
     ) -> Result<Option<Closing>, PublishError> {
         self.restore_tables(dataset, name, earlier)?;
         let Some(old) = self.shared_profile(earlier) else { return Ok(None) };
@@ -226,7 +237,8 @@ impl Review {
 
         let mut contract = Contract::default();
         contract.learn(&old, Approval::Automatic);
-        Ok(contract.closing(&new).filter(|closing| closing.is_restart))
+        let has_returned = contract.check_overlap(&contract, name, newest).is_some();
+        Ok(contract.closing(&new).filter(|closing| closing.is_restart && !has_returned))
     }
 }
 

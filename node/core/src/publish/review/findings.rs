@@ -180,7 +180,7 @@ impl Submission<'_> {
         let overlap = || {
             let is_known =
                 |other: &Sibling| history.public.is_some() && own.overlaps(&other.contract);
-            let mut new = others.iter().filter(|other| !is_known(other));
+            let mut new = others.iter().filter(|other| !is_known(other) && !other.has_moved_on);
             new.find_map(|other| own.check_overlap(&other.contract, &other.name, self.profile))
                 .map(Concern::from)
         };

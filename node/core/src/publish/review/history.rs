@@ -58,6 +58,8 @@ pub(crate) struct Sibling {
     pub(crate) name: String,
     pub(crate) period: Option<Period>,
     pub(crate) contract: Contract,
+    /// Whether that contract describes the new edition's own bytes, which the file no longer has.
+    pub(crate) has_moved_on: bool,
 }
 
 impl Review {
@@ -94,10 +96,14 @@ impl Review {
         let listed = DataFile { name: new.name.clone(), editions: vec![new.edition.clone()] };
         let candidate = Candidate::new(&plan.options, Appearance::of(&listed));
         for file in series_of(&self.index, dataset, &files, &candidate)? {
+            let known = self.current_contract(dataset, file, &state)?;
+            let submitted = Some(new.submitted().file);
             history.series.push(Sibling {
+                has_moved_on: known.approved == submitted
+                    && file.newest().map(|it| it.file) != submitted,
                 name: file.name.clone(),
                 period: period_of(file, &self.files),
-                contract: self.current_contract(dataset, file, &state)?.contract,
+                contract: known.contract,
             });
         }
 
