@@ -208,7 +208,21 @@ impl AcceptArgs {
             ("last_row_is_total", set(self.last_row_is_total)),
         ]);
         let answer = client.accept_held(&self.edition.id, &query)?;
-        decided(&answer, ["Published the held edition", "Kept the new edition"], output)
+        decided(&answer, ["Published the held edition", "Kept the new edition"], output)?;
+
+        // Accepting a restart holds the period that it closes.
+        let WaitingEdition { dataset, name, broken_rules, .. } = &answer.value;
+        if !output.is_json() && broken_rules.iter().any(|rule| rule == "rows" || rule == "period") {
+            for other in client.held(output.language())?.value.editions {
+                if other.dataset == *dataset && other.closed_file.as_ref() == Some(name) {
+                    let (id, name) = (clean(&other.id), clean(&other.name));
+                    output.suggest(&format!(
+                        "the closed period is kept as {name}; `dela held accept {id}` adds it to the table"
+                    ));
+                }
+            }
+        }
+        Ok(())
     }
 }
 

@@ -207,7 +207,7 @@ impl Visit<'_> {
                 figure: figure_in(path, &self.show(path)?.body),
                 shown_at: BTreeSet::from([node]),
             };
-            let has_filter = !cited.figure.contains("Plats 3") && path.contains("name__not=");
+            let has_filter = !cited.figure.contains("Plats 3") && path.contains("=Plats+3");
             ensure!(has_filter, "{path} has lost its filter");
             links.push((path.to_owned(), Promise::Citation(cited)));
         }

@@ -36,6 +36,11 @@ impl Contract {
         let table = next.tables.first()?;
         let last = known.editions.first()?;
 
+        let shares_rows = table.sketch.intersects(&last.sketch);
+        if shares_rows && has_dropped_a_year(known, table) {
+            return Some(Closing { period: None, is_restart: true, shares_rows });
+        }
+
         let is_dated_restart =
             periods::restart(known, table).is_some() || is_emptied_for_next_period(known, table);
         let is_restart = is_dated_restart || has_lost_its_rows(known, table);
@@ -54,13 +59,23 @@ impl Contract {
         if period.is_none() && !is_restart {
             return None;
         }
-        Some(Closing { period, is_restart, shares_rows: table.sketch.intersects(&last.sketch) })
+        Some(Closing { period, is_restart, shares_rows })
     }
 }
 
 /// Returns the calendar month, quarter or year that has a day.
 fn months_around(day: i64, months: i64) -> DayRange {
     DayRange::new(day, day).widened(months)
+}
+
+/// Returns whether a table of several years has lost its first, as one of "this year and last" does.
+fn has_dropped_a_year(known: &TableHistory, table: &TableProfile) -> bool {
+    let old = known.editions.first().and_then(|last| last.period.as_ref());
+    let Some((old, new)) = old.zip(table.period.as_ref()) else { return false };
+    new.early - old.early >= YEAR_DAYS_MIN
+        && new.early <= old.late
+        && old.late - old.early > 366
+        && table.rows < known.rows()
 }
 
 /// Returns whether a table that has been collecting rows has few now, and none of the old ones.

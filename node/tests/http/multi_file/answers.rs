@@ -222,3 +222,41 @@ async fn the_page_asks_all_questions_at_once() {
     assert_eq!(dataset.sum().await, sum_of(&[1, 2]));
     assert_eq!(dataset.rows("Leverantör=Firma+1+AB").await["total"], 8);
 }
+
+#[tokio::test]
+async fn naming_the_wrong_month_changes_nothing() {
+    let node = empty_node();
+    let dataset = with_ledgers(&node, &[1, 2, 3]).await;
+    hold(dataset, "ny.csv", ledger(3, 28).replace("Bolag 1", "Firma 1")).await;
+    let refused = try_accept(&node, "replaces=export-2.csv").await;
+    assert_eq!(refused.status, StatusCode::UNPROCESSABLE_ENTITY);
+
+    accept(&node, "replaces=export-3.csv").await;
+    assert_eq!(dataset.sum().await, sum_of(&[1, 2, 3]));
+}
+
+#[tokio::test]
+async fn a_held_edition_of_one_file_can_replace_another() {
+    let node = empty_node();
+    let dataset = with_ledgers(&node, &[1, 2, 3]).await;
+    hold(dataset, "export-3.csv", ledger(2, 28).replace("Bolag 1", "Firma 1")).await;
+    accept(&node, "replaces=export-2.csv").await;
+    assert_eq!(dataset.sum().await, sum_of(&[1, 2, 3]));
+    assert_eq!(dataset.rows("Leverantör=Firma+1+AB").await["total"], 8);
+}
+
+#[tokio::test]
+async fn a_month_is_held_if_its_usual_total_is_not_found() {
+    let node = empty_node();
+    let dataset = with_ledgers(&node, &[1]).await;
+    hold(dataset, "2.csv", with_total(2)).await;
+    accept(&node, "last_row_is_total=true").await;
+
+    let inexact = format!("{};;;170000,00\n", ledger(3, 28));
+    assert_eq!(
+        hold(dataset, "3.csv", inexact).await,
+        json!([{ "parameter": "last_row_is_total" }])
+    );
+    accept(&node, "last_row_is_total=true").await;
+    assert_eq!(dataset.sum().await, sum_of(&[1, 2, 3]));
+}

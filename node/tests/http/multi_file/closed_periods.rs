@@ -208,3 +208,15 @@ async fn late_invoices_in_the_new_year_do_not_double_the_closed_one() {
     assert_eq!(dataset.count().await, YEAR_ROWS + MONTH_ROWS + 30);
     assert_eq!(strip(dataset, "calendar").await, "2022 whole, 2023 partial");
 }
+
+#[tokio::test]
+async fn an_export_of_two_years_is_kept_when_it_drops_the_first() {
+    let node = empty_node();
+    let dataset = Dataset::new(&node, "ledger").await;
+    let two_years =
+        |year, months| year_to_date(year, 12) + &year_to_date(year + 1, months).replace(HEADER, "");
+    dataset.put("ytd.csv", two_years(2022, 12)).await;
+    dataset.try_put("ytd.csv&guard=true", two_years(2023, 1)).await;
+    accept(&node).await;
+    assert_eq!(waiting(&node).await[0]["closed_file"], "ytd.csv");
+}

@@ -205,3 +205,22 @@ async fn years_without_dates_are_a_problem_until_staff_say_whether_they_add_up()
     dataset.change(json!({ "periods": "year" })).await;
     assert!(problems(&node).await.is_empty());
 }
+
+#[tokio::test]
+async fn the_first_rows_of_a_running_period_are_published_as_partial() {
+    let node = empty_node();
+    let dataset = Dataset::new(&node, "ledger").await;
+    dataset.change(json!({ "table": "year", "add": ["*.csv"], "periods": "year" })).await;
+    let today = dela_os::clock::now().to_string();
+    let year: u32 = today[..4].parse().unwrap();
+    for earlier in year - 3..year {
+        let rows = (1..=12).map(|month| ledger(month, 28).replace(HEADER, "")).collect::<String>();
+        let content = HEADER.to_owned() + &rows.replace("2025-", &format!("{earlier}-"));
+        dataset.put(&format!("{earlier}.csv"), content).await;
+    }
+
+    // A period that is stated to last longer is running on any day of this year.
+    let first = ledger(1, 1).replace("2025-", &format!("{year}-"));
+    dataset.put(&format!("{year}.csv&guard=true&period={year}-01/{}-12", year + 1), first).await;
+    assert!(!strip(dataset, "calendar").await.ends_with("whole"));
+}

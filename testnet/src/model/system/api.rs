@@ -83,7 +83,7 @@ impl Api {
         let response = self.send("POST", "/mcp", &headers, call.to_string().as_bytes())?;
         let mut reply = response.json()?;
         ensure!(reply["result"]["isError"] != true, "{response}");
-        Ok(reply["result"]["structuredContent"].take())
+        Ok(reply["result"]["structuredContent"]["untrusted_data"].take())
     }
 
     /// Returns the JSON at a path, as staff see it.

@@ -26,7 +26,7 @@ impl EditionPlan {
 
     /// Returns the event that gives its file the hold that has its bytes, if a person says that this
     /// held edition of a new file replaces a public one.
-    pub(super) fn moved_hold(&self, state: &State) -> Option<Event> {
+    fn moved_hold(&self, state: &State) -> Option<Event> {
         let target = state.public_file(self.present_name())?;
         if self.origin() != Origin::Upload || !self.is_submitted {
             return None;

@@ -30,7 +30,7 @@ impl PublishGuard {
             .blocking(move |this| {
                 let state = this.own_files.follow(dataset)?;
                 let is_stored = this.own_files.has_room_to_hold(&state, &plan)?;
-                Ok((hold_events(&plan, &state, is_stored)?, plan))
+                Ok((hold_events(&plan, is_stored)?, plan))
             })
             .await?;
 
@@ -85,7 +85,7 @@ impl OwnFiles {
     }
 }
 
-fn hold_events(plan: &EditionPlan, state: &State, is_stored: bool) -> io::Result<Vec<Event>> {
+fn hold_events(plan: &EditionPlan, is_stored: bool) -> io::Result<Vec<Event>> {
     let EditionPlan { file, options, .. } = plan;
     let details = HoldDetails {
         media_type: file.edition.media_type.clone(),
@@ -117,7 +117,6 @@ fn hold_events(plan: &EditionPlan, state: &State, is_stored: bool) -> io::Result
     if file.rules.is_changed {
         events = rule_events(&[(name, &file.rules.after)]);
     }
-    events.extend(plan.moved_hold(state));
     events.push(Event::Hold { name: name.to_owned(), hold, origin: plan.origin() });
     Ok(events)
 }

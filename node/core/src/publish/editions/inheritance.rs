@@ -56,6 +56,9 @@ impl Publisher {
         let is_from_source = options.series.is_some();
         let schemas = with_settings(inferred.schemas(), &model, &headings, is_from_source);
 
+        let lacks_total = model.dialect.footer_label.is_some()
+            && inferred.schemas().first().is_some_and(|main| !has_total(main));
+
         let file = match schemas {
             Some(schemas) => read(inferred.into_submitted(), by(schemas)).await?,
             None if is_from_source => return read(inferred.into_submitted(), options).await,
@@ -65,7 +68,7 @@ impl Publisher {
         if is_from_source && file.schemas().iter().any(is_misfit) {
             return read(file.into_submitted(), options).await;
         }
-        Ok(file)
+        Ok(ReadFile { lacks_total, ..file })
     }
 
     /// Returns each alternative heading in a candidate's table, with its name there. Reads the disk.
@@ -102,6 +105,10 @@ impl Publisher {
         }
         Ok(None)
     }
+}
+
+fn has_total(table: &TableSchema) -> bool {
+    table.warnings.iter().any(|warning| warning.is(WarningCode::TotalRow))
 }
 
 fn is_misfit(table: &TableSchema) -> bool {
@@ -168,7 +175,7 @@ fn with_settings(
         return None;
     }
     if model.dialect.footer_label.is_some() {
-        if main.warnings.iter().any(|warning| warning.is(WarningCode::TotalRow)) {
+        if has_total(&main) {
             main.dialect.footer_rows = Some(main.dialect.footer_rows.unwrap_or_default() + 1);
             main.dialect.footer_label.clone_from(&model.dialect.footer_label);
         } else {

@@ -44,6 +44,7 @@ pub struct FileOptions {
 
 /// A file that was read, and can be shared.
 #[derive(Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub struct ReadFile {
     /// The uploaded bytes.
     pub received: Received,
@@ -63,6 +64,8 @@ pub struct ReadFile {
     pub(crate) editions_max: usize,
     /// Whether it was read from the newest edition, which must still be the newest.
     pub(crate) is_shared: bool,
+    /// Whether the files of its table end with a row of totals, and none was found in it.
+    pub(crate) lacks_total: bool,
     /// Whether its schema is to be signed.
     pub(crate) has_new_schema: bool,
     /// Its original, if `received` is a redacted file that the node has just written.
@@ -385,6 +388,7 @@ impl Publisher {
             replaces: None,
             editions_max: EDITIONS_PER_FILE_MAX,
             is_shared: false,
+            lacks_total: false,
             redacted: None,
             rules: Box::default(),
             has_new_schema: matches!(how, Instructions::Supplied(_) | Instructions::Carried(_)),

@@ -22,6 +22,7 @@ pub const NO_PERIODS: &str = "none";
 
 /// What the calendar of its table shows about an arriving file.
 #[derive(Debug, Clone, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub(crate) struct Dating {
     /// Whether the table has a stated or a proposed calendar.
     pub(crate) has_calendar: bool,
@@ -31,6 +32,8 @@ pub(crate) struct Dating {
     pub(crate) part: Option<DatedPart>,
     /// Whether it newly leaves a period that has ended without some of its days.
     pub(crate) is_short: bool,
+    /// Whether its period has not ended yet.
+    pub(crate) is_running: bool,
     /// The other parts whose days it newly has too.
     pub(crate) doubles: Vec<String>,
 }
@@ -247,7 +250,9 @@ impl Editor<'_> {
 
         // A correction with the same dates keeps what a person has said about the part.
         let days = |part: &Option<DatedPart>| part.as_ref().map(|it| (it.period, it.covered));
-        let is_unchanged = file.previous.is_none() || days(&former) == days(&proposed);
+        let may_have_grown = stated.as_ref().is_some_and(|it| it.is_short() && !it.is_confirmed);
+        let is_unchanged =
+            file.previous.is_none() || days(&former) == days(&proposed) && !may_have_grown;
         if stated.is_some() && is_unchanged && file.answer == PeriodAnswer::default() {
             return Ok(Dating { has_calendar: true, part: stated, ..Dating::default() });
         }
@@ -281,6 +286,7 @@ impl Editor<'_> {
         Ok(Dating {
             has_calendar: true,
             is_undated: false,
+            is_running: is_running && part.is_short(),
             is_short: part.is_short() && !is_running && !was_short,
             doubles: doubles.map(|other| other.file.clone()).collect(),
             part: Some(part),

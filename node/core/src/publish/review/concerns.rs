@@ -99,7 +99,8 @@ impl Concern {
     }
 
     pub(crate) fn is_total_row(&self) -> bool {
-        self.rule == Some(Rule::Damage) && self.message.english.ends_with(TOTAL_ROW)
+        *self == missing_total()
+            || self.rule == Some(Rule::Damage) && self.message.english.ends_with(TOTAL_ROW)
     }
 
     /// Returns a few words for it that name no column or value, for mail and webhooks.
@@ -463,6 +464,16 @@ pub(crate) fn closed_period(file: &str, period: Option<DayRange>, shares_rows: b
         ),
     );
     Concern { rule: Some(Rule::Period), period, ..concern }
+}
+
+/// Returns the concern about a file whose last row may be a total that is not recognised as one.
+pub(super) fn missing_total() -> Concern {
+    let concern = Concern::new(
+        ConcernKind::SharpChange,
+        "Tabellens filer slutar med en summarad, men ingen hittades i den här. Kontrollera den sista raden.",
+        "The table's files end with a row of totals, but none was found in this one. Check its last row.",
+    );
+    Concern { rule: Some(Rule::Damage), ..concern }
 }
 
 /// Returns the concern that follows from leaving out a row of totals.

@@ -159,9 +159,14 @@ impl Submission<'_> {
             let partial = concerns::partial(None, &self.shape());
             found.extend(partial.map(|concern| Doubt::Partial.because(concern)));
         }
+        if self.file.lacks_total {
+            found.push(Doubt::UnlikeSeries.because(concerns::missing_total()));
+        }
         found.extend(if history.is_next_file {
             let others: Vec<_> = history.series.iter().map(|other| &other.contract).collect();
-            let deviations = contract.check_next_file(self.profile, &others);
+            let mut deviations = contract.check_next_file(self.profile, &others);
+            // The first days of a period have few rows.
+            deviations.retain(|it| !(history.dating.is_running && it.rule == Rule::Rows));
             self.deviations(deviations, Doubt::UnlikeSeries, history)
         } else {
             self.deviations(contract.check(self.profile), Doubt::Change, history)

@@ -205,6 +205,10 @@ impl Publisher {
     ) -> Result<PendingEdition, CommitError> {
         let pending = self.pending_edition(id).await?;
         match &pending {
+            PendingEdition::Held(held) if answers.replaces.is_some() => {
+                let plan = Box::pin(self.prepare_answered(id, answers, language)).await?;
+                Box::pin(self.accept_as_replacement(held, plan)).await?;
+            }
             PendingEdition::Held(_) => {
                 self.commit(Box::pin(self.prepare_answered(id, answers, language)).await?).await?;
             }

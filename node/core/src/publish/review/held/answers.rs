@@ -19,8 +19,8 @@ use crate::publish::periods::PeriodAnswer;
 use crate::publish::review::concerns;
 use crate::publish::series::Candidate;
 use crate::publish::{
-    CommitError, EditionOptions, EditionPlan, EditionSource, PublishError, Publisher, ReadFile,
-    RedactionChange, SchemaCorrection, blocking, refused,
+    CommitError, Concern, EditionOptions, EditionPlan, EditionSource, HeldEdition, PublishError,
+    Publisher, ReadFile, RedactionChange, SchemaCorrection, Verdict, blocking, refused,
 };
 use crate::query::listings::columns::header;
 use crate::query::specifications::DatasetKey;
@@ -94,7 +94,8 @@ impl Publisher {
             let mut file = Box::pin(self.read_with_headings(received, &options, &answers)).await?;
             if answers.ends_with_total {
                 let before = main_of(&file)?;
-                file = Box::pin(self.read_without_total(file)).await?;
+                let was_asked = options.accepted.iter().flatten().any(Concern::is_total_row);
+                file = Box::pin(self.read_without_total(file, was_asked)).await?;
                 let after = main_of(&file)?;
                 footer = Some(after.dialect.clone());
                 correction = Some(SchemaCorrection::between(before, after));
@@ -119,6 +120,34 @@ impl Publisher {
             }
             None => plan,
         })
+    }
+
+    /// Publishes a held edition as one of another file. Further findings refuse it, because holding it
+    /// again would leave it with a file that may be the wrong one.
+    pub(super) async fn accept_as_replacement(
+        &self,
+        held: &HeldEdition,
+        mut plan: EditionPlan,
+    ) -> Result<(), CommitError> {
+        if plan.verdict()? == Verdict::Hold && !plan.options.anyway {
+            return Err(plan.refusal());
+        }
+        plan.options.accepted = None;
+        self.commit(plan).await?;
+
+        // Only the hold of a new file has moved with its bytes.
+        let (dataset, name, hash) = (held.dataset, held.name.clone(), held.edition);
+        let is_left = self.blocking(move |this| {
+            Ok(this
+                .own_files
+                .state(dataset)?
+                .hold_named(&name)
+                .is_some_and(|(_, it)| it.hash == hash))
+        });
+        if is_left.await? {
+            self.discard_held(dataset, &held.name, hash).await?;
+        }
+        Ok(())
     }
 
     /// Returns whether the list of a table's headings would not be enough to rename a column.
@@ -177,7 +206,7 @@ impl Publisher {
         Ok(())
     }
 
-    /// Makes a held edition of a new file one of the public file `target`.
+    /// Makes a held edition one of the public file `target`.
     async fn redirect_hold(
         &self,
         options: &mut EditionOptions,
@@ -193,15 +222,17 @@ impl Publisher {
         let own = options.file.replaces.as_ref().unwrap_or(&options.name);
         if *own == target {
             return Ok(());
-        } else if is_public(own) {
-            return Err(refused(
-                format!("the held edition is one of \"{own}\", so it cannot replace \"{target}\""),
-                "save it with `dela held save`, and upload it under the other name",
-            ));
         }
 
         // Links to the replaced file go on working if it keeps its name.
-        options.name = name_of_replacement(&options.name, &target, true, &files);
+        let name = name_of_replacement(&options.name, &target, true, &files);
+        if is_public(own) && name != target {
+            return Err(refused(
+                format!("the held edition has another format than \"{target}\""),
+                "save it with `dela held save`, and upload it with `dela put --replaces`",
+            ));
+        }
+        options.name = name;
         options.file.replaces = (options.name != target).then_some(target);
         Ok(())
     }
@@ -263,13 +294,17 @@ impl Publisher {
         Ok(schemas)
     }
 
-    async fn read_without_total(&self, file: ReadFile) -> Result<ReadFile, PublishError> {
+    async fn read_without_total(
+        &self,
+        file: ReadFile,
+        was_asked: bool,
+    ) -> Result<ReadFile, PublishError> {
         let (has_total, file) = blocking(move || {
             let table = file.table_file(0)?;
             Ok((table.as_ref().is_some_and(ends_with_total), file))
         })
         .await?;
-        if !has_total {
+        if !has_total && !was_asked {
             return Err(refused(
                 format!("the last row of \"{}\" does not look like a total", file.name),
                 "nothing was changed; to leave it out, review the file on the page",
