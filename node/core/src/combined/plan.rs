@@ -58,6 +58,8 @@ const PROVISIONAL_FOR: Duration = Duration::from_secs(2);
 #[derive(Debug, Clone)]
 pub(super) struct Revision {
     last_change: u64,
+    /// The revision of the removals, which decide what a list shows without being in the log of changes.
+    removals: u64,
     council: Arc<Federation>,
     policy: Arc<Policy>,
     /// The missing records that may concern a combined table.
@@ -75,11 +77,15 @@ impl Revision {
             gap.reason != GapReason::FileLists
                 && gap.agency.is_none_or(|agency| is_served(index, &agency))
         });
-        Ok(Self { last_change: index.last_change()?, council, policy, gaps, expires_at: None })
+        let last_change = index.last_change()?;
+        let removals = index.reader().removals().revision();
+        Ok(Self { last_change, removals, council, policy, gaps, expires_at: None })
     }
 
     fn has_same_rules(&self, other: &Self) -> bool {
-        Arc::ptr_eq(&self.council, &other.council) && Arc::ptr_eq(&self.policy, &other.policy)
+        self.removals == other.removals
+            && Arc::ptr_eq(&self.council, &other.council)
+            && Arc::ptr_eq(&self.policy, &other.policy)
     }
 
     fn has_expired(&self) -> bool {
