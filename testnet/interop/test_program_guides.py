@@ -36,7 +36,8 @@ def test_publishing_from_a_program(trial):
     with_curl, from_script = read_guide("use-the-api").values()
     server.words["$TOKEN"] = require(server.type("dela token add me --role publish")).stdout.strip()
     server.follow(with_curl[:1])
-    server.words["DATASET_ID"] = server.type(with_curl[0].command).json()["id"]
+    replacing = with_curl[0].command.replace("-H 'If-None-Match: *'", "")
+    server.words["DATASET_ID"] = server.type(replacing).json()["id"]
     server.follow(with_curl[1:], from_script)
     assert server.has_rows("DATASET_ID")
 
