@@ -3,7 +3,8 @@
 //! That edition is held under a new name, in the transaction that publishes its successor. Accepting
 //! the hold makes it a part of the same table as its file.
 //!
-//! Invariant: no habit or relaxed check prevents this. Only staff's answer discards a closed period.
+//! The hold is not a guarantee: a later edition under the same name supersedes it, and trashing
+//! its edition drops it.
 
 use dela_catalogue::language::Language;
 use dela_dataset::{ClosedPeriods, Event, File, Hold, State, Supplier};

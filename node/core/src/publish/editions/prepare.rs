@@ -160,7 +160,7 @@ impl EditionOptions {
         }
     }
 
-    /// Takes over the options that a held edition came with, unless they are stated anew.
+    /// Takes over the options that a held edition came with, unless new ones are given.
     fn continue_hold(&mut self, state: &State, hold: &Hold) -> Result<(), PublishError> {
         let held = HoldDetails::of(hold)?;
         self.is_paged |= held.is_paged;

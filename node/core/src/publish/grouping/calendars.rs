@@ -134,7 +134,7 @@ impl Editor<'_> {
         Ok(())
     }
 
-    /// States the length and the kind of a table's periods. If they change, all periods are proposed anew.
+    /// States the length and the kind of a table's periods. If they change, all periods are proposed again.
     pub(super) fn state_periods(
         &mut self,
         table: usize,
