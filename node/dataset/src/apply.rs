@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::effect::cleanup_between;
 use crate::{Context, Effect, Event, File, FileKey, FileRules, Refusal, State};
 
-mod closing;
+pub(crate) mod closing;
 mod editions;
 pub(crate) mod keeping;
 mod names;
@@ -37,6 +37,7 @@ pub fn apply(state: &mut State, event: Event, context: &Context) -> Result<Vec<E
     if state.is_damaged && adds_files(&event) {
         return Err(Refusal::Damaged);
     }
+    let at_risk = closing::periods_at_risk(state, &event);
     match event {
         Event::Submit { submission, origin } => change.submit(submission, &origin)?,
         Event::Hold { name, hold, origin } => change.hold(&name, *hold, &origin)?,
@@ -83,6 +84,7 @@ pub fn apply(state: &mut State, event: Event, context: &Context) -> Result<Vec<E
         }
     }
 
+    change.move_closed_aside(at_risk, &state.rules);
     if change.effects.contains(&Effect::SignList) {
         change.date_new_editions(state);
     }

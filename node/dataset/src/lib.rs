@@ -22,6 +22,7 @@ mod state;
 mod trash;
 
 pub use apply::apply;
+pub use apply::closing::numbered_names;
 pub use apply::keeping::KEPT_EDITIONS_MAX;
 pub use apply::removal::Target;
 pub use apply::restore::WayBack;

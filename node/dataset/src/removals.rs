@@ -228,7 +228,7 @@ impl Removals {
     }
 
     /// Returns whether a removal has left its edition in the trash.
-    fn is_marked(&self, removal: &Removal) -> bool {
+    pub(crate) fn is_marked(&self, removal: &Removal) -> bool {
         self.live_marks().any(|mark| mark.removed_at == removal.removed_at)
     }
 

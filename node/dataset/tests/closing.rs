@@ -43,12 +43,10 @@ fn upload(machine: &Machine, name: &str, number: u8) -> Event {
     Event::Submit { submission, origin: Origin::Upload }
 }
 
-fn with_closed_period() -> Machine {
-    let mut machine = Machine::new();
-    machine.run(vec![upload(&machine, "a.csv", 0)]).unwrap();
-    let hold = Hold {
-        name: PART.to_owned(),
-        hash: CLOSED,
+fn hold(machine: &Machine, name: &str, hash: FileId) -> Box<Hold> {
+    Box::new(Hold {
+        name: name.to_owned(),
+        hash,
         bytes: 1,
         supplier: Supplier::Upload,
         since: machine.now,
@@ -56,11 +54,35 @@ fn with_closed_period() -> Machine {
         is_original: false,
         closed_from: None,
         review: serde_json::Value::Null,
-    };
-    let close =
-        Event::ClosePeriod { name: "a.csv".to_owned(), hash: CLOSED, hold: Some(Box::new(hold)) };
+    })
+}
+
+fn with_closed_period() -> Machine {
+    let mut machine = Machine::new();
+    machine.run(vec![upload(&machine, "a.csv", 0)]).unwrap();
+    let hold = Some(hold(&machine, PART, CLOSED));
+    let close = Event::ClosePeriod { name: "a.csv".to_owned(), hash: CLOSED, hold };
     machine.run(vec![close, upload(&machine, "a.csv", 1)]).unwrap();
     machine
+}
+
+fn held_name(machine: &Machine) -> String {
+    machine.state().closed_period(CLOSED).map_or(PART, |hold| &hold.name).to_owned()
+}
+
+fn rename(machine: &mut Machine, name: &mut String, to: String) {
+    let rename = Event::Rename { from: name.clone(), to: to.clone(), is_undone: false };
+    if machine.run(vec![rename]) == Ok(true) {
+        *name = to;
+    }
+}
+
+fn trash_closed_edition(machine: &mut Machine, name: &str) {
+    let disposal = Disposal::Trash;
+    let targets = machine.state().targets(name, Some(CLOSED), disposal, &machine.removals);
+    if !targets.is_empty() {
+        drop(machine.run(vec![Event::Remove { targets, whole_file: None, disposal }]));
+    }
 }
 
 #[test]
@@ -75,15 +97,8 @@ fn a_closed_period_is_kept_until_it_is_erased_and_never_escapes_a_mask() {
 
         for step in 2..12 {
             machine.crash_after = (random.rand_range(0..3) == 0).then(|| random.rand_range(0..8));
-            match random.rand_range(0..12) {
-                0 => {
-                    let to = format!("{step}.csv");
-                    let rename =
-                        Event::Rename { from: name.clone(), to: to.clone(), is_undone: false };
-                    if machine.run(vec![rename]) == Ok(true) {
-                        name = to;
-                    }
-                }
+            match random.rand_range(0..16) {
+                0 => rename(&mut machine, &mut name, format!("{step}.csv")),
                 1 => {
                     let mut redaction = Box::new(Redaction::default());
                     redaction.rules = mask();
@@ -109,6 +124,17 @@ fn a_closed_period_is_kept_until_it_is_erased_and_never_escapes_a_mask() {
                     machine.close(Standing::Withdrawn, Event::Withdraw(TrashReason::Withdrawn));
                     machine.standing = Standing::Public { is_stated: true };
                 }
+                4 => drop(machine.run(vec![upload(&machine, &held_name(&machine), step)])),
+                5 => {
+                    let taken = held_name(&machine);
+                    rename(&mut machine, &mut name, taken);
+                }
+                6 => {
+                    let name = held_name(&machine);
+                    let hold = hold(&machine, &name, FileId::from_bytes([step; 32]));
+                    drop(machine.run(vec![Event::Hold { name, hold, origin: Origin::Upload }]));
+                }
+                7 => trash_closed_edition(&mut machine, &name),
                 _ => drop(machine.run(vec![upload(&machine, &name, step)])),
             }
             let is_held = machine.disk.bytes.contains(&(CLOSED, Place::Held));
@@ -116,7 +142,8 @@ fn a_closed_period_is_kept_until_it_is_erased_and_never_escapes_a_mask() {
         }
 
         machine.crash_after = None;
-        let unmasked = Event::Accept(submission(&machine, PART, CLOSED, Vec::new()));
+        let unmasked =
+            Event::Accept(submission(&machine, &held_name(&machine), CLOSED, Vec::new()));
         let is_published = machine.run(vec![unmasked]) == Ok(true);
         assert_eq!(is_published, !is_masked && !is_erased, "seed {seed}");
         endings.insert((is_masked, is_erased));

@@ -2,14 +2,41 @@
 //!
 //! It waits as the held edition of a new file, so the limit on editions cannot reach it.
 //!
-//! Invariant: it follows the masks and the removals of the file that it came from.
+//! Invariants:
+//! - It follows the masks and the erasures of the file that it came from.
+//! - Only those, and a person's answer, end it. It moves aside for a file that takes its name.
 
 use std::collections::BTreeSet;
 
 use dela_protocol::id::FileId;
 
 use super::Change;
-use crate::{ClosedFrom, Effect, File, FileKey, Hold, Place, Refusal, Removals, State};
+use crate::{
+    ClosedFrom, Effect, Event, File, FileKey, Hold, Place, Refusal, Removals, RuleList, State,
+};
+
+/// Returns a name, and then the same with the numbers from 2 on.
+pub fn numbered_names(name: &str) -> impl Iterator<Item = String> + use<'_> {
+    let (stem, extension) = name.split_at(name.rfind('.').unwrap_or(name.len()));
+    let numbered = (2_u32..).map(move |number| format!("{stem} ({number}){extension}"));
+    core::iter::once(name.to_owned()).chain(numbered)
+}
+
+/// Returns the closed periods that an event could displace without deciding on them.
+pub(super) fn periods_at_risk(state: &State, event: &Event) -> Vec<(FileKey, Hold)> {
+    let published = match event {
+        Event::Submit { submission, .. } => Some(submission.submitted),
+        Event::Hold { .. }
+        | Event::MoveHold { .. }
+        | Event::Rename { .. }
+        | Event::Restore(_)
+        | Event::HandOver(_) => None,
+        _ => return Vec::new(),
+    };
+    let closed = state.holds().filter(|(_, hold)| hold.closed_from.is_some());
+    let undecided = closed.filter(|(_, hold)| Some(hold.hash) != published);
+    undecided.map(|(file, hold)| (file.key, hold.clone())).collect()
+}
 
 impl Change<'_> {
     pub(super) fn close_period(
@@ -41,6 +68,24 @@ impl Change<'_> {
         Ok(())
     }
 
+    /// Holds under a free name each of these closed periods that the state has lost. `rules` are those
+    /// from before the event.
+    pub(super) fn move_closed_aside(&mut self, periods: Vec<(FileKey, Hold)>, rules: &RuleList) {
+        for (former_key, mut hold) in periods {
+            let is_public = self.state.files.iter().any(|file| file.newest() == Some(hold.hash));
+            if is_public || self.state.closed_period(hold.hash).is_some() {
+                continue;
+            }
+
+            let name = numbered_names(&hold.name).skip(1).find(|name| self.state.is_free(name));
+            hold.name = name.expect("there are more names than files");
+            let position = self.file_named(&hold.name);
+            let file = &mut self.state.files[position];
+            file.hold = Some(hold);
+            self.state.rules.merge(file.key, rules, former_key);
+        }
+    }
+
     /// Ends the closing of an edition that is its file's newest again.
     pub(super) fn reopen_period(&mut self, position: usize, hash: FileId) {
         let file = &mut self.state.files[position];
@@ -54,7 +99,7 @@ impl Change<'_> {
         self.drop_closed(|from, _| from.file == key);
     }
 
-    /// Deletes the closed periods whose editions are removed, or whose files are erased as personal data.
+    /// Deletes the closed periods whose editions are erased, or whose files are erased as personal data.
     pub(super) fn drop_removed_closed(&mut self, removals: &Removals) {
         let has_personal_data = |file: &&File| {
             let mut own = removals.of_dataset().filter(|removal| removal.name == file.name_hash);
@@ -65,7 +110,8 @@ impl Change<'_> {
 
         self.drop_closed(|from, hold| {
             let mut own = removals.of_dataset().filter(|removal| removal.file == hold.hash);
-            erased.contains(&from.file) || own.any(|removal| removal.through >= from.issued_at)
+            erased.contains(&from.file)
+                || own.any(|it| it.through >= from.issued_at && !removals.is_marked(it))
         });
     }
 

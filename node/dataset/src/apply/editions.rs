@@ -1,7 +1,7 @@
 //! New editions: publishing, holding, accepting and going back.
 //!
 //! Invariants:
-//! - A file has at most one hold, and any later edition supersedes it.
+//! - A file has at most one hold, and any later edition supersedes it. A closed period moves aside.
 //! - Bytes that are not public yet are published only under all their file's rules.
 //! - The limit on editions never deletes the last edition that had no concern, or one that a person keeps.
 

@@ -27,6 +27,11 @@ pub struct Closing {
     pub shares_rows: bool,
 }
 
+impl Closing {
+    /// A restart about which nothing more is known.
+    pub const UNDATED: Self = Self { period: None, is_restart: true, shares_rows: false };
+}
+
 impl Contract {
     /// Finds that an edition starts again, as a year-to-date export does, or covers a later period than
     /// the last one. Habits and relaxed rules do not matter, because the rows are gone either way.
@@ -38,7 +43,7 @@ impl Contract {
 
         let shares_rows = table.sketch.intersects(&last.sketch);
         if shares_rows && has_dropped_a_year(known, table) {
-            return Some(Closing { period: None, is_restart: true, shares_rows });
+            return Some(Closing { shares_rows, ..Closing::UNDATED });
         }
 
         let is_dated_restart =
@@ -51,8 +56,6 @@ impl Contract {
         let period = match &last.period {
             Some(old) if is_restart && !is_dated_restart => period_of(old, table, false),
             Some(old) => period_of(old, table, is_restart),
-            // Without dates, only the clock tells that a year has ended.
-            None if is_dated_restart => Some(months_around(table.day - MONTH_DAYS_MAX, 12)),
             None => None,
         };
         // A window that moves on has no periods to keep.

@@ -220,3 +220,27 @@ async fn an_export_of_two_years_is_kept_when_it_drops_the_first() {
     accept(&node).await;
     assert_eq!(waiting(&node).await[0]["closed_file"], "ytd.csv");
 }
+
+#[tokio::test]
+async fn a_closed_year_outlasts_the_trash_and_a_file_that_takes_its_name() {
+    let node = empty_node();
+    let dataset = with_closed_year(&node).await;
+    let edition = waiting(&node).await[0]["edition"].as_str().unwrap().to_owned();
+    dataset.remove(&format!("ytd.csv&edition={edition}&trash=true")).await;
+    dataset.put("ytd-2022.csv", "Notering\nÅret är stängt\n").await;
+    assert_eq!(waiting(&node).await[0]["name"], "ytd-2022 (2).csv");
+
+    accept(&node).await;
+    assert_eq!(dataset.count().await, YEAR_ROWS + MONTH_ROWS);
+}
+
+#[tokio::test]
+async fn a_month_that_the_next_replaces_is_kept_although_the_dataset_may_shrink() {
+    let node = empty_node();
+    let dataset = Dataset::new(&node, "ledger").await;
+    let change = json!({ "allow_shrink": true }).to_string();
+    ok(&write(&node, "PATCH", &dataset.path("/guard"), "application/json", &change).await);
+    dataset.put("month.csv", ledger(3, 28)).await;
+    dataset.put("month.csv", ledger(4, 28)).await;
+    assert!(waiting(&node).await.iter().any(|held| held["name"] == "month-2025-03.csv"));
+}

@@ -2,18 +2,15 @@
 //!
 //! That edition is held under a new name, in the transaction that publishes its successor. Accepting
 //! the hold makes it a part of the same table as its file.
-//!
-//! The hold is not a guarantee: a later edition under the same name supersedes it, and trashing
-//! its edition drops it.
 
 use dela_catalogue::language::Language;
-use dela_dataset::{ClosedPeriods, Event, File, Hold, State, Supplier};
+use dela_dataset::{ClosedPeriods, Event, File, Hold, State, Supplier, numbered_names};
 use dela_files::Received;
 use dela_os::clock::now;
 use dela_protocol::api::Finding;
 use dela_protocol::edition::{DataFile, Edition};
 use dela_protocol::id::{EntityId, FileId};
-use dela_tables::contract::{Approval, Closing, Contract, Profile, Rule};
+use dela_tables::contract::{Approval, Closing, Contract, Profile};
 
 use crate::publish::review::held::HoldDetails;
 use crate::publish::review::held::edition::id_of;
@@ -123,8 +120,9 @@ impl Publisher {
         let label = closing
             .period
             .map_or_else(|| format!("{:.10}", edition.issued_at.to_string()), period_label);
-        let name = part_names(file, &label.replace('/', "--")).find(is_free);
-        let name = name.expect("there are more names than files");
+        let (stem, extension) = file.split_at(file.rfind('.').unwrap_or(file.len()));
+        let plain = format!("{stem}-{}{extension}", label.replace('/', "--"));
+        let name = numbered_names(&plain).find(is_free).expect("there are more names than files");
         let concern = concerns::closed_period(file, closing.period, closing.shares_rows);
 
         let schemas = self.own_files.signed_schemas(dataset, file, &edition.file)?;
@@ -167,14 +165,6 @@ impl Publisher {
     }
 }
 
-/// Returns the names to try for the part that has a period of a file.
-fn part_names(file: &str, label: &str) -> impl Iterator<Item = String> {
-    let (stem, extension) = file.split_at(file.rfind('.').unwrap_or(file.len()));
-    let first = format!("{stem}-{label}{extension}");
-    let numbered = (2_u32..).map(move |number| format!("{stem}-{label} ({number}){extension}"));
-    core::iter::once(first).chain(numbered)
-}
-
 impl EditionPlan {
     /// Refuses a restart that would supersede a held edition of the period that it closes. That may be
     /// the only copy of the period's last rows, while the source still has the new ones.
@@ -206,9 +196,8 @@ impl EditionPlan {
         let known = &self.history.contract;
         let closing = known.contract.closing(&self.profile)?;
 
-        // A list of what is current, or a person's replacement, is meant to lose its earlier rows.
-        let is_meant = self.history.settings.relaxes(Rule::Rows)
-            || self.options.submitter == Submitter::Person && !self.is_held;
+        // A person who uploads a whole later period has been asked, and has chosen to replace the file.
+        let is_meant = self.options.submitter == Submitter::Person && !self.is_held;
         if is_meant && !closing.is_restart {
             return None;
         }
@@ -232,9 +221,13 @@ impl Review {
         newest: &Profile,
     ) -> Result<Option<Closing>, PublishError> {
         self.restore_tables(dataset, name, earlier)?;
-        let Some(old) = self.shared_profile(earlier) else { return Ok(None) };
         self.restore_tables(dataset, name, later)?;
-        let Some(new) = self.shared_profile(later) else { return Ok(None) };
+        let Some((old, new)) = self.shared_profile(earlier).zip(self.shared_profile(later)) else {
+            // Staff decide on a table that has lost most of its rows, if the two cannot be compared.
+            let rows = |edition: &Edition| edition.tables.first().map(|table| table.rows);
+            let has_shrunk = rows(earlier).zip(rows(later)).is_some_and(|(old, new)| new < old / 2);
+            return Ok(has_shrunk.then_some(Closing::UNDATED));
+        };
 
         let mut contract = Contract::default();
         contract.learn(&old, Approval::Automatic);

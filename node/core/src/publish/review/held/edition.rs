@@ -130,7 +130,8 @@ impl HeldEdition {
         };
 
         let is_harmless = |(file, hold): (&File, &Hold)| {
-            !state.is_original(file, hold)
+            // A closed period was public, like the editions that a new mask moves to the trash.
+            (hold.closed_from.is_some() || !state.is_original(file, hold))
                 && HoldDetails::of(hold).is_ok_and(|details| !details.has_privacy_finding())
         };
         let mut holds =
