@@ -77,13 +77,35 @@ impl<'a> Dater<'a> {
 
         let mut covered = period;
         if !others.has_snapshots && file.may_be_short(period) {
-            let mut whole: Vec<_> = others.parts.iter().filter(|part| !part.is_short()).collect();
-            whole.sort_by_key(|part| (part.period.first - period.first).abs());
-            let neighbours = whole.into_iter().take(NEIGHBOURS);
-            let neighbours = neighbours.map(|part| Ok((part.period, self.evidence(&part.file)?)));
-            covered = file.covered(period, &neighbours.collect::<Result<Vec<_>, PublishError>>()?);
+            covered = file.covered(period, &self.neighbours(others, period)?);
         }
         Ok(Some(DatedPart { file: file.name.clone(), period, covered, is_confirmed: false }))
+    }
+
+    /// Returns the days in the middle of its period that a file lacks, although the other parts do not.
+    pub(crate) fn gap(
+        self,
+        others: &Calendar,
+        file: &Evidence,
+        period: DayRange,
+    ) -> Result<Option<DayRange>, PublishError> {
+        let Some(gap) = file.longest_gap(period) else { return Ok(None) };
+        if others.has_snapshots {
+            return Ok(None);
+        }
+        Ok(file.is_unusual(gap, &self.neighbours(others, period)?).then_some(gap))
+    }
+
+    /// Returns the whole parts that are nearest to a period.
+    fn neighbours(
+        self,
+        others: &Calendar,
+        period: DayRange,
+    ) -> Result<Vec<(DayRange, Evidence)>, PublishError> {
+        let mut whole: Vec<_> = others.parts.iter().filter(|part| !part.is_short()).collect();
+        whole.sort_by_key(|part| (part.period.first - period.first).abs());
+        let nearest = whole.into_iter().take(NEIGHBOURS);
+        nearest.map(|part| Ok((part.period, self.evidence(&part.file)?))).collect()
     }
 
     /// Adds files to a calendar, each with its proposed period.

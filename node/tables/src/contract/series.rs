@@ -95,6 +95,23 @@ impl Contract {
         })
     }
 
+    /// Like [`Self::check_overlap`], for periods that add up, where even a few shared rows count twice.
+    #[doc(hidden)]
+    pub fn check_shared_rows(
+        &self,
+        other: &Self,
+        name: &str,
+        edition: &Profile,
+    ) -> Option<Deviation> {
+        let is_shared = other.last_rows()?.shares_several(&edition.tables.first()?.sketch);
+        (is_shared && !self.relaxed.contains(&Rule::Repeats)).then(|| {
+            Rule::Repeats.broken(sentence!(
+                "Några av raderna finns redan i {name}, och skulle räknas två gånger.",
+                "Some of the rows are already in {name}, and would be counted twice."
+            ))
+        })
+    }
+
     /// Returns whether the published editions of two files already share most of their rows.
     pub fn overlaps(&self, other: &Self) -> bool {
         self.last_rows().zip(other.last_rows()).is_some_and(|(own, other)| own.shares_most(other))

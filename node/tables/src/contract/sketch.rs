@@ -7,6 +7,9 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 use twox_hash::XxHash64;
 
+/// Fewer shared hashes than this may be a coincidence.
+const SHARED_MIN: usize = 4;
+
 pub(crate) fn hash(seed: u64, bytes: impl AsRef<[u8]>) -> u64 {
     XxHash64::oneshot(seed, bytes.as_ref())
 }
@@ -59,13 +62,20 @@ impl<const K: usize> Sketch<K> {
 
     /// Returns whether most of the smaller set is in the larger.
     pub(super) fn shares_most(&self, other: &Self) -> bool {
-        const SHARED_MIN: usize = 4;
         // Both samples are complete up to this hash.
         let bound =
             self.0.get(K - 1).into_iter().chain(other.0.get(K - 1)).min().unwrap_or(&u32::MAX);
         let sampled = |sketch: &Self| sketch.0.partition_point(|hash| hash <= bound);
-        let shared = self.0.iter().filter(|hash| other.0.binary_search(hash).is_ok()).count();
-        shared >= SHARED_MIN && shared * 2 > sampled(self).min(sampled(other))
+        self.shares_several(other) && self.shared(other) * 2 > sampled(self).min(sampled(other))
+    }
+
+    /// Returns whether the sets share more items than chance explains.
+    pub(super) fn shares_several(&self, other: &Self) -> bool {
+        self.shared(other) >= SHARED_MIN
+    }
+
+    fn shared(&self, other: &Self) -> usize {
+        self.0.iter().filter(|hash| other.0.binary_search(hash).is_ok()).count()
     }
 
     pub(crate) fn overlap(&self, other: &Self) -> Overlap {

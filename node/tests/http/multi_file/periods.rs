@@ -224,3 +224,38 @@ async fn the_first_rows_of_a_running_period_are_published_as_partial() {
     dataset.put(&format!("{year}.csv&guard=true&period={year}-01/{}-12", year + 1), first).await;
     assert!(!strip(dataset, "calendar").await.ends_with("whole"));
 }
+
+#[tokio::test]
+async fn a_month_or_a_year_with_a_gap_in_the_middle_is_held() {
+    let node = empty_node();
+    let dataset = with_ledgers(&node, &[1, 2, 3]).await;
+    let without = |content: String, days: &str| -> String {
+        content.split_inclusive('\n').filter(|row| !row.starts_with(days)).collect()
+    };
+    let april = without(without(ledger(4, 28), "2025-04-1"), "2025-04-20");
+    let held = dataset.try_put("april.csv&part_of=year&guard=true", april).await;
+    assert_has(&held.text(), &["no rows from 2025-04-10 to 2025-04-20"]);
+
+    let years = Dataset::new(&node, "years").await;
+    let year = |year: u32| {
+        let rows: String = (1..=12).map(|month| ledger(month, 28).replace(HEADER, "")).collect();
+        HEADER.to_owned() + &rows.replace("2025-", &format!("{year}-"))
+    };
+    years.add("2022.csv", year(2022)).await;
+    years.add("2023.csv", year(2023)).await;
+    let held =
+        years.try_put("2024.csv&part_of=year&guard=true", without(year(2024), "2024-06")).await;
+    assert_has(&held.text(), &["no rows from 2024-05-29 to 2024-06-30"]);
+    years.put("2024.csv&part_of=year&guard=true", year(2024)).await;
+}
+
+#[tokio::test]
+async fn a_month_that_repeats_the_last_days_of_the_one_before_is_held() {
+    let node = empty_node();
+    let dataset = with_ledgers(&node, &[1, 2, 3]).await;
+    dataset.change(json!({ "periods": "month" })).await;
+    let repeated = ledger(3, 28).replace(&ledger(3, 26), "");
+    let held =
+        dataset.try_put("april.csv&part_of=year&guard=true", ledger(4, 28) + &repeated).await;
+    assert_has(&held.text(), &["Some of the rows are already in export-3.csv"]);
+}

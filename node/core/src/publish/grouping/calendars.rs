@@ -20,7 +20,7 @@ use crate::query::calendar::{Calendar, DatedPart, parse_period};
 /// The value of [`TableChange::periods`] for a table whose files are not periods.
 pub const NO_PERIODS: &str = "none";
 
-/// What the calendar of its table shows about an arriving file.
+/// The place of an arriving file in its table's calendar.
 #[derive(Debug, Clone, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub(crate) struct Dating {
@@ -34,6 +34,10 @@ pub(crate) struct Dating {
     pub(crate) is_short: bool,
     /// Whether its period has not ended yet.
     pub(crate) is_running: bool,
+    /// Whether the table is stated to have periods that add up, so that no row belongs in two parts.
+    pub(crate) adds_up: bool,
+    /// The days in the middle of its period that it newly lacks.
+    pub(crate) gap: Option<DayRange>,
     /// The other parts whose days it newly has too.
     pub(crate) doubles: Vec<String>,
 }
@@ -226,6 +230,10 @@ impl Editor<'_> {
         let is_stated = self.stated_calendar(table).is_some();
         let mut dating = self.judge(&calendar, file)?;
         dating.is_undated = is_stated && dating.part.is_none();
+        dating.adds_up = is_stated && !calendar.has_snapshots;
+        if let Some(part) = &dating.part {
+            dating.gap = self.new_gap(&calendar, file, part.period)?;
+        }
 
         // Readers can be told that a part is partial only if the table has a calendar.
         let is_answered =
@@ -285,12 +293,32 @@ impl Editor<'_> {
         let doubles = shared.into_iter().filter(|other| !file.answer.is_whole && !had(other));
         Ok(Dating {
             has_calendar: true,
-            is_undated: false,
             is_running: is_running && part.is_short(),
             is_short: part.is_short() && !is_running && !was_short,
             doubles: doubles.map(|other| other.file.clone()).collect(),
             part: Some(part),
+            ..Dating::default()
         })
+    }
+
+    /// Returns a gap in a file's rows that its previous edition did not have.
+    fn new_gap(
+        &self,
+        others: &Calendar,
+        file: &Arrival,
+        period: DayRange,
+    ) -> Result<Option<DayRange>, PublishError> {
+        let dater = self.dater();
+        if file.answer.is_whole {
+            return Ok(None);
+        }
+        let Some(gap) = dater.gap(others, &dater.evidence(&file.name)?, period)? else {
+            return Ok(None);
+        };
+
+        let previous = file.previous.as_ref().map(|it| dater.stored_evidence(&file.name, it));
+        let known = previous.transpose()?.and_then(|previous| previous.longest_gap(period));
+        Ok((known != Some(gap)).then_some(gap))
     }
 
     /// Returns the period that would be proposed for the edition that a file had before.

@@ -38,6 +38,8 @@ const PAUSE_DAYS_MAX: i64 = 20;
 /// An export that is made this close to the end of its period counts as made after it.
 const EARLY_EXPORT_DAYS: i64 = 3;
 
+const MONTH_DAYS_MIN: i64 = 28;
+
 /// With fewer rows than this, some days may be empty by chance.
 const ROWS_MIN: u64 = 12;
 
@@ -217,6 +219,30 @@ impl Evidence {
             covered.last = rows.last;
         }
         covered
+    }
+
+    /// Returns the longest run of days between its rows in a period, if that is longer than a holiday.
+    pub(crate) fn longest_gap(&self, period: DayRange) -> Option<DayRange> {
+        self.longest_pause(period).filter(|days| days.length() > pause_max(period))
+    }
+
+    /// Returns whether a gap in its rows is unlike the whole parts in `neighbours`.
+    pub(crate) fn is_unusual(&self, gap: DayRange, neighbours: &[(DayRange, Self)]) -> bool {
+        let Some(usual) = Usual::of(neighbours) else { return false };
+        let pauses = neighbours.iter().filter_map(|(days, part)| part.longest_pause(*days));
+        let longest = pauses.map(DayRange::length).max().unwrap_or(0);
+
+        // A year that lacks a month has nearly its usual number of rows.
+        let lacks_rows = self.dates.rows * 5 < usual.rows * 4 || gap.length() >= MONTH_DAYS_MIN;
+        lacks_rows && gap.length() > longest * 2 && usual.rows >= ROWS_MIN
+    }
+
+    fn longest_pause(&self, period: DayRange) -> Option<DayRange> {
+        let rows = self.column_for(period).filter(|rows| percent_in(rows, period) >= 50)?;
+        let days: Vec<DayRange> =
+            rows.iter().filter_map(|(days, _)| days.overlap(period)).collect();
+        let pauses = days.windows(2).map(|pair| DayRange::new(pair[0].last + 1, pair[1].first - 1));
+        pauses.max_by_key(|pause| pause.length())
     }
 
     /// Returns what is usual by its own rows: a pause of twice its longest one, if it has several dates.

@@ -423,6 +423,21 @@ pub(super) fn short_period(part: &DatedPart) -> Concern {
     Concern { rule: Some(Rule::Rows), period: Some(period), ..concern }
 }
 
+/// Returns the concern about a part that has no rows for some days in the middle of its period.
+pub(super) fn gap_in_period(gap: DayRange) -> Concern {
+    let [first, last] = gap.iso_days();
+    let concern = Concern::new(
+        ConcernKind::SharpChange,
+        format!(
+            "Filen har inga rader från {first} till {last}. Tabellens andra filer har inget sådant uppehåll."
+        ),
+        format!(
+            "The file has no rows from {first} to {last}. The table's other files have no such gap."
+        ),
+    );
+    Concern { rule: Some(Rule::Rows), ..concern }
+}
+
 /// Returns the concern about a part whose period these others have.
 pub(super) fn doubled_period(part: &DatedPart, others: &[String]) -> Concern {
     let period = period_label(part.period);
@@ -448,8 +463,8 @@ pub(crate) fn closed_period(file: &str, period: Option<DayRange>, shares_rows: b
     let lost = period.as_deref().unwrap_or("its earlier rows");
     let (swedish, english) = if shares_rows {
         (
-            " Några av raderna finns också i den nya perioden.",
-            " Some of its rows are in the new period too.",
+            " Några av raderna finns också i den nya perioden. Ladda ner den och ladda upp den utan dem, annars räknas de två gånger.",
+            " Some of its rows are in the new period too. Download it and upload it without them, or they count twice.",
         )
     } else {
         ("", "")

@@ -77,7 +77,7 @@ pub(crate) fn find(new: Submission<'_>, history: &History) -> Vec<Finding> {
     found
 }
 
-/// Returns what the calendar of its table has against an edition.
+/// Returns the findings about an edition's place in its table's calendar.
 fn about_period(history: &History) -> Vec<Finding> {
     let dating = &history.dating;
     let mut found = Vec::new();
@@ -88,6 +88,7 @@ fn about_period(history: &History) -> Vec<Finding> {
         if dating.is_short {
             found.push(concerns::short_period(part));
         }
+        found.extend(dating.gap.map(concerns::gap_in_period));
     } else if dating.is_undated {
         found.push(concerns::unknown_period());
     }
@@ -186,8 +187,15 @@ impl Submission<'_> {
             let is_known =
                 |other: &Sibling| history.public.is_some() && own.overlaps(&other.contract);
             let mut new = others.iter().filter(|other| !is_known(other) && !other.has_moved_on);
-            new.find_map(|other| own.check_overlap(&other.contract, &other.name, self.profile))
-                .map(Concern::from)
+            let is_first_edition = history.public.is_none();
+            let check = |other: &&Sibling| {
+                let most = own.check_overlap(&other.contract, &other.name, self.profile);
+                if most.is_none() && history.dating.adds_up && is_first_edition {
+                    return own.check_shared_rows(&other.contract, &other.name, self.profile);
+                }
+                most
+            };
+            new.find_map(check).map(Concern::from)
         };
 
         let mut found = about_period(history);
