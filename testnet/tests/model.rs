@@ -23,7 +23,7 @@ const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
 
 /// The operations that the fixed seeds leave out because they are slow or need mounts. The
 /// handover, the renaming, the listings and the snapshots have sequences of their own.
-const UNSUITED: &str = "wrong-month,expire,low-disk,full-disk,free-disk,separate-store,hand-over,rename-agency,join,split,\
+const UNSUITED: &str = "wrong-month,expire,low-disk,full-disk,free-disk,separate-store,hand-over,rename-agency,join,date,split,\
                         list,unlist,owner-joins,owner-removes,confirm,claim,snapshot,snapshot-memory,roll-back";
 
 /// Parses a sequence whose lines are separated by commas.

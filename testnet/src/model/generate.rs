@@ -68,7 +68,7 @@ const fn companions(kind: Kind) -> &'static [Kind] {
         Kind::Restrict | Kind::Withdraw => &[Kind::Reopen, Kind::ReopenWhole],
         Kind::Rename => &[Kind::Run, Kind::Trash, Kind::Untrash],
         Kind::Nightly | Kind::Patch => &[Kind::Restrict, Kind::Reopen],
-        Kind::Join | Kind::Split => &[Kind::Join, Kind::Remove],
+        Kind::Join | Kind::Date | Kind::Split => &[Kind::Join, Kind::Date, Kind::Remove],
         Kind::Keep | Kind::StopKeeping => &[Kind::Keep, Kind::Expire, Kind::BackUp, Kind::Restore],
         Kind::UploadPage => &[Kind::Remove],
         Kind::HandOver => &[Kind::EmptyTrash, Kind::Revoke],

@@ -37,6 +37,8 @@ pub enum Kind {
     Patch,
     /// State that all of a dataset's present and future files are parts of one table
     Join,
+    /// State a month for each file of that table
+    Date,
     /// Dissolve that table
     Split,
     /// Run a nightly script that publishes a dataset as JSON, and then uploads an edition
@@ -197,6 +199,7 @@ impl Kind {
             | Self::Edit
             | Self::Patch
             | Self::Join
+            | Self::Date
             | Self::Split
             | Self::Restrict
             | Self::Withdraw

@@ -144,6 +144,10 @@ impl Model {
             Kind::Edit | Kind::Restrict => is_public,
             Kind::Join => is_public && !dataset.is_one_table,
             Kind::Split => is_public && dataset.is_one_table,
+            Kind::Date => {
+                let has_all_files = dataset.files.iter().all(|file| !file.editions.is_empty());
+                is_public && dataset.is_one_table && has_all_files
+            }
             Kind::Withdraw | Kind::Patch => dataset.is_listed(),
             Kind::Nightly => dataset.is_listed() && !is_job_busy,
             Kind::Reopen | Kind::ReopenWhole => dataset.is_closed(),

@@ -170,7 +170,7 @@ impl System {
             }
             Kind::Upload | Kind::Rename | Kind::Expire => return self.upload(step),
             Kind::Patch => self.patch(step)?,
-            Kind::Join | Kind::Split => self.group_files(step)?,
+            Kind::Join | Kind::Date | Kind::Split => self.group_files(step)?,
             Kind::HandOver => self.hand_over(step)?,
             Kind::Nightly => return self.run_script(step),
             Kind::UploadPage => self.upload_page(step)?,

@@ -61,13 +61,19 @@ impl System {
     }
 
     pub(super) fn group_files(&self, step: Step<'_>) -> anyhow::Result<()> {
-        let change = if step.operation.kind == Kind::Join {
-            r#"{"add": ["*"]}"#
-        } else {
-            r#"{"dissolve": true}"#
+        let target = step.operation;
+        let [first, second] =
+            &step.before.nodes[target.node].catalogue.datasets[target.dataset].files;
+        let change = match target.kind {
+            Kind::Join => json!({"add": ["*"]}),
+            Kind::Date => json!({
+                "periods": "month",
+                "period_of": {&first.name: "2025-01", &second.name: "2025-02"},
+            }),
+            _ => json!({"dissolve": true}),
         };
         let path = format!("{}/tables", self.dataset_path(step));
-        self.send(step, "PATCH", &path, "application/json", change)?.json().map(drop)
+        self.send(step, "PATCH", &path, "application/json", &change.to_string())?.json().map(drop)
     }
 
     pub(super) fn change_dataset(&mut self, step: Step<'_>) -> anyhow::Result<()> {
