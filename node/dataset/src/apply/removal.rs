@@ -254,6 +254,11 @@ impl Change<'_> {
             // The next edition is likely to have personal data too, and a link can deliver it again.
             let is_personal_data = new.iter().any(|removal| removal.is_personal_data);
             file.hold.take_if(|hold| is_personal_data || hold.supplier == Supplier::Link);
+            // A restore can bring back the hold of a file that has since been removed.
+            file.hold.take_if(|hold| {
+                let mut retractions = removals.retracting(&hold.name, hold.since);
+                hold.closed_from.is_none() && retractions.any(|it| it.stated_at >= hold.since)
+            });
             for feed in file.job.iter_mut().chain(&mut file.replaced_jobs) {
                 feed.note_removals(&new, &file.editions);
             }
