@@ -24,6 +24,7 @@ impl Model {
         self.apply_to_saved_state(operation);
         self.apply_to_federation(operation);
         self.apply_to_listing(operation);
+        self.forget_withdrawals(operation);
         for (index, before) in before.iter().enumerate() {
             self.note_changes(index, before, operation.kind);
         }
@@ -34,6 +35,20 @@ impl Model {
         if let Some(Job::Behind { export, .. }) = self.nodes[node].local.job {
             self.share(Operation::new(Kind::Run, [node, 0, 0]), export, false);
             self.nodes[node].local.job = Some(Job::Doubtful);
+        }
+    }
+
+    fn forget_withdrawals(&mut self, Operation { kind, node, .. }: Operation) {
+        for (index, agency) in self.nodes.iter().enumerate() {
+            let forgets = matches!(kind, Kind::WrongYear | Kind::BackUpAhead)
+                || (kind == Kind::Move && index == node);
+            for (dataset, data) in agency.catalogue.datasets.iter().enumerate() {
+                if data.is_listed() {
+                    self.forgotten.remove(&(index, dataset));
+                } else if forgets {
+                    self.forgotten.insert((index, dataset));
+                }
+            }
         }
     }
 

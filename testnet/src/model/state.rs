@@ -27,6 +27,8 @@ pub struct Model {
     /// The number of titles and submissions so far, which makes each unique.
     pub serial: usize,
     pub has_changed_month: bool,
+    /// The datasets, by node and index, whose withdrawal has expired or stayed in another federation.
+    pub forgotten: BTreeSet<(usize, usize)>,
     /// Whether a restored node may still be fetching editions that its backup lacks.
     pub is_fetching_back: bool,
     pub listing: Listing,
@@ -278,6 +280,7 @@ impl Model {
             editions: Vec::new(),
             serial: 0,
             has_changed_month: false,
+            forgotten: BTreeSet::new(),
             is_fetching_back: false,
             listing: Listing::default(),
         }

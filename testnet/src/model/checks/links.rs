@@ -84,7 +84,9 @@ impl Check<'_> {
         let is_known = self.knows_dataset(link);
         let is_right = if link.has_ended {
             // A restore without peers forgets the datasets that its backup lacks.
-            let is_forgotten = link.dataset(self.model).access == Access::Unpublished;
+            let is_forgotten = link.dataset(self.model).access == Access::Unpublished
+                || (response.status == 404
+                    && self.model.forgotten.contains(&(link.publisher, link.dataset)));
             response.status == 410 || !is_known || is_forgotten
         } else {
             !is_known && !has_shown
