@@ -19,3 +19,18 @@ install_venv() {
   "$venv/bin/pip" install --quiet --disable-pip-version-check --no-compile "${packages[@]}"
   printf '%s' "${packages[*]}" >"$venv/packages"
 }
+
+# install_npm FOLDER PACKAGE: installs the package, unless it is there already.
+install_npm() {
+  local folder=$1 package=$2
+  if ! command -v node >/dev/null || ! command -v npm >/dev/null; then
+    echo "error: Node.js and npm are needed (on Debian: apt install nodejs npm)" >&2
+    exit 2
+  fi
+  [ "$(cat "$folder/version" 2>/dev/null)" != "$package" ] || return 0
+  echo "installing $package in $folder" >&2
+  rm -rf "$folder"
+  mkdir -p "$folder"
+  npm install --loglevel=error --no-fund --no-audit --ignore-scripts --prefix "$folder" "$package"
+  printf '%s' "$package" >"$folder/version"
+}

@@ -41,6 +41,8 @@ pub(crate) struct RedactedFile {
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct JobPreview {
     pub(crate) would_publish: bool,
+    #[serde(default)]
+    pub(crate) ending: Option<String>,
     #[serde(flatten)]
     pub(crate) file: FilePreview,
 }

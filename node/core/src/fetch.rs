@@ -20,8 +20,8 @@ pub use networks::{Network, Networks, ParseNetworkError, is_public};
 pub(crate) use outbound::read_secret;
 pub use outbound::{CredentialSettings, Outbound, OutboundSettings, ProxyUrl};
 pub(crate) use robots::{Robots, RobotsCache};
-pub(crate) use web::PageLinks;
 pub use web::{Limits, Web};
+pub(crate) use web::{PageLinks, PageQuery};
 
 /// Rejects a URL that is not HTTP or HTTPS, or that contains credentials. Private addresses are
 /// detected only when a request is made.

@@ -139,6 +139,17 @@ impl Sandbox {
 
     /// Fetches and parses the catalogue at a URL. Returns `None` if it is unchanged.
     pub async fn address(&self, task: Task, web: Web) -> Result<Option<Reading>, ReadError> {
+        let reading = self.address_skipping(task, web).await?;
+        reading.iter().try_for_each(|reading| reading.account.require_all_entries())?;
+        Ok(reading)
+    }
+
+    /// Like [`Self::address`], but leaves out the entries that cannot be records.
+    pub(crate) async fn address_skipping(
+        &self,
+        task: Task,
+        web: Web,
+    ) -> Result<Option<Reading>, ReadError> {
         self.read(task, [], web).await
     }
 
@@ -149,7 +160,7 @@ impl Sandbox {
         web: Web,
     ) -> Result<Option<Reading>, ReadError> {
         let Some(program) = self.program else {
-            let read = on_thread(move || reading::read(&task, file.as_ref(), &*web));
+            let read = on_thread(move || reading::read_skipping(&task, file.as_ref(), &*web));
             return Ok(read.await.ok_or(ReadError::Stopped)??);
         };
         let command = program.command(Role::Reader).map_err(ReadError::NotStarted)?;

@@ -128,6 +128,26 @@ impl Contract {
         }
     }
 
+    /// Returns whether it is from a release that did not learn nested fields.
+    #[doc(hidden)]
+    pub fn lacks_nested_fields(&self) -> bool {
+        self.tables.iter().flat_map(|table| &table.columns).any(|column| column.nested.is_none())
+    }
+
+    /// Learns only the nested fields of an edition that it has otherwise learnt from.
+    #[doc(hidden)]
+    pub fn learn_nested_fields(&mut self, edition: &Profile) {
+        let pairs = structure::pair_tables(&self.tables, &edition.tables);
+        for (table, pair) in edition.tables.iter().zip(pairs) {
+            let Some(known) = pair.and_then(|index| self.tables.get_mut(index)) else { continue };
+            for old in &mut known.columns {
+                if let Some(new) = table.columns.iter().find(|new| new.name == old.name) {
+                    old.learn_nested(new);
+                }
+            }
+        }
+    }
+
     /// Returns whether all of an edition's privacy findings were in editions that were published.
     pub fn accepts_privacy_findings(&self, edition: &Profile) -> bool {
         let findings = edition.privacy_findings.as_ref();

@@ -93,6 +93,7 @@ pub fn table_pages(data: &[u8]) {
             .get(usize::from(first % 8))
             .or((first % 8 == 7).then_some(&Api::Linked))
             .map_or(pxweb, |it| Task::Pages(*it, url(), format));
+        let task = if first & 0x40 == 0 { task } else { Task::Flattened(Box::new(task)) };
         let (mut responses, mut spool, mut file) = (parts(data), Vec::new(), Vec::new());
         let mut server = |request: &PageRequest| {
             let host = url::Url::parse(&request.url).map(|it| it.origin().ascii_serialization());

@@ -4,6 +4,7 @@
 
 mod capabilities;
 mod fields;
+mod generated;
 mod ordinary;
 
 use dela_tables::collect::{
@@ -568,7 +569,8 @@ fn a_link_header_is_followed_for_json_and_csv() {
         ["nr;ort\n1;A\n", "nr;ort\n2;B\n"],
     ] {
         let dialogue = |last| [("/bad", json!([first, "?sida=2"])), ("/bad?sida=2", json!(last))];
-        assert_eq!(lines(Api::Linked, "/bad", &dialogue(second)), "nr,ort 1,A 2,B");
+        let whole = [&dialogue(second)[..], &[("/bad?sida=3", json!(404))]].concat();
+        assert_eq!(lines(Api::Linked, "/bad", &whole), "nr,ort 1,A 2,B");
         for failed in [
             "",
             "Fel, logga in\n",

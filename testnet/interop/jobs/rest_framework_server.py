@@ -1,5 +1,7 @@
 """Serves the table `bad` of an SQLite file with Django REST framework's three kinds of paging.
 
+The routes that begin with `bare-` return only the rows, without a total or a link.
+
 Usage: rest_framework_server.py DATABASE PORT
 """
 
@@ -26,6 +28,7 @@ from django.core.wsgi import get_wsgi_application
 from django.db import models
 from django.urls import path
 from rest_framework import generics, pagination, serializers
+from rest_framework.response import Response
 
 
 class Place(models.Model):
@@ -49,6 +52,18 @@ class Cursors(pagination.CursorPagination):
     ordering = "nr"
 
 
+class BareNumbers(pagination.PageNumberPagination):
+    def get_paginated_response(self, data: object) -> Response:
+        return Response(data)
+
+
+class BareOffsets(pagination.LimitOffsetPagination):
+    max_limit = 1000
+
+    def get_paginated_response(self, data: object) -> Response:
+        return Response(data)
+
+
 urlpatterns = [
     path(
         f"{name}/",
@@ -62,6 +77,8 @@ urlpatterns = [
         ("numbers", pagination.PageNumberPagination),
         ("offsets", pagination.LimitOffsetPagination),
         ("cursors", Cursors),
+        ("bare-numbers", BareNumbers),
+        ("bare-offsets", BareOffsets),
     ]
 ]
 

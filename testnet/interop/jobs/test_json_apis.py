@@ -1,11 +1,13 @@
-"""Jobs against Datasette, Django REST framework and another node."""
+"""Jobs against Datasette, Django REST framework, json-server, a PostgREST mock and another node."""
 
+import json
 import socket
 import sqlite3
 import sys
 from contextlib import closing
 from pathlib import Path
 
+import postgrest
 import pytest
 from publisher import ROWS, Job, Publisher, as_csv
 from trial import free_port, require
@@ -19,10 +21,10 @@ def node(module_trial):
     return Publisher(module_trial, "json-apis")
 
 
-def start(trial, name, *arguments):
-    """Starts a Python server, whose last argument is its port, and returns its URL."""
+def start(trial, name, *arguments, program=sys.executable):
+    """Starts a server, whose last argument is its port, and returns its URL."""
     port = free_port()
-    trial.start(name, sys.executable, *arguments, str(port))
+    trial.start(name, program, *arguments, str(port))
     trial.wait_for(name, lambda: socket.socket().connect_ex(("127.0.0.1", port)) == 0)
     return f"http://127.0.0.1:{port}"
 
@@ -39,6 +41,13 @@ def rest_framework(node):
     return start(node.trial, "rest-framework", server, "prov.db")
 
 
+@pytest.fixture(scope="module")
+def json_server(node):
+    Path("prov.json").write_text(json.dumps({"bad": ROWS}))
+    server = Path(__file__).with_name("json_server.cjs")
+    return start(node.trial, "json-server", server, "prov.json", program="node")
+
+
 @pytest.mark.parametrize("shape", ["arrays", "array"])
 def test_a_table_from_datasette(node, datasette, shape):
     Job(node, f"{datasette}/prov/bad.json?_size=1000&_shape={shape}&_nosuggest=1").check_whole()
@@ -51,6 +60,23 @@ def test_a_query_that_datasette_truncates_is_not_published(node, datasette):
 @pytest.mark.parametrize("paging", ["numbers", "offsets", "cursors"])
 def test_a_table_from_django_rest_framework(node, rest_framework, paging):
     Job(node, f"{rest_framework}/{paging}/").check_whole()
+
+
+@pytest.mark.parametrize(
+    "path", ["bare-numbers/?page=1", "bare-offsets/?offset=0", "bare-offsets/?limit=5000"]
+)
+def test_a_table_from_django_rest_framework_without_a_total_or_links(node, rest_framework, path):
+    Job(node, f"{rest_framework}/{path}").check_whole()
+
+
+@pytest.mark.parametrize("query", ["_page=1&_limit=1000", "_start=0&_end=1000"])
+def test_a_table_from_json_server_without_a_total_or_links(node, json_server, query):
+    Job(node, f"{json_server}/bad?{query}").check_whole()
+
+
+@pytest.mark.parametrize("query", ["", "?order=nr", "?limit=1000&offset=0"])
+def test_a_table_from_postgrest_with_a_cap(node, query):
+    Job(node, f"{postgrest.serve()}/bad{query}").check_whole()
 
 
 def test_a_table_from_another_node(node):

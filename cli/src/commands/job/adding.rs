@@ -206,6 +206,9 @@ fn preview(
     tables::outlines(&file.edition, file.no_table.as_deref(), output)?;
     redact::show(&notices.redaction, output)?;
     tables::first_rows(&file.edition, output)?;
+    if let Some(ending) = &answer.value.ending {
+        output.line(&clean(ending))?;
+    }
     tables::warn(&file.warnings, output);
     if job.is_every_file() {
         output.warning(

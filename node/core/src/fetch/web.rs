@@ -19,10 +19,11 @@ use std::io::{self, Read as _, Write};
 use std::sync::OnceLock;
 use std::time::{Instant, SystemTime};
 
-use dela_catalogue::cause::phrase::{CLOSED_EARLY, NOT_SAVED, RESPONSE_TIMED_OUT};
+use dela_catalogue::cause::phrase::{CLOSED_EARLY, NOT_PUBLIC, NOT_SAVED, RESPONSE_TIMED_OUT};
 use dela_catalogue::fetch::{Answer, Document, Fetch, FetchError, Request, Validators};
 use dela_catalogue::import::adjacent_pages;
 use dela_outbound::{ConnectError, Credential, Guard};
+use dela_tables::collect::PageHeaders;
 use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 use ureq::http::{HeaderMap, Response, StatusCode, header};
@@ -96,29 +97,23 @@ pub struct Web {
     explanation: Mutex<Option<String>>,
 }
 
-/// Returns the number of rows on all pages, if a header states it.
-fn stated_rows(headers: &HeaderMap) -> Option<u64> {
-    const TOTALS: [&str; 5] =
-        ["x-total-count", "x-total", "total-count", "x-pagination-total-count", "x-wp-total"];
-    let text = |name: &str| headers.get(name)?.to_str().ok();
-    // PostgREST sends `0-99/250`, and others `items 0-99/250`.
-    let range = text("content-range").filter(|range| !range.starts_with("bytes"));
-    let of_range = range.and_then(|range| range.rsplit('/').next());
-    TOTALS
-        .into_iter()
-        .filter_map(text)
-        .chain(of_range)
-        .filter_map(|total| total.trim().parse().ok())
-        .max()
-}
-
 /// The paging information in the headers of a response.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct PageLinks {
     pub(crate) next: Option<String>,
     pub(crate) has_previous: bool,
-    /// The number of rows on all pages.
-    pub(crate) total: Option<u64>,
+    pub(crate) headers: PageHeaders,
+}
+
+/// The parts of a request for a page other than its URL.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct PageQuery<'a> {
+    /// The JSON to post. Without it, the request is a GET.
+    pub(crate) json_body: Option<&'a str>,
+    /// Whether the caller can get further pages, so that a part of the rows is an answer.
+    pub(crate) is_page: bool,
+    /// The `Range` header, for a range of rows.
+    pub(crate) range: Option<&'a str>,
 }
 
 /// The kind of the requests, which decides the rules that apply to them.
@@ -201,26 +196,27 @@ impl Web {
         json_body: Option<&str>,
         to: &mut dyn Write,
     ) -> Result<Answer, FetchError> {
-        Ok(self.follow_patiently(request, json_body, to)?.0)
+        Ok(self.follow_patiently(request, PageQuery { json_body, ..PageQuery::default() }, to)?.0)
     }
 
     /// Like [`Self::save`], and also returns the response's place among pages.
     pub(crate) fn save_page(
         &self,
         request: &Request<'_>,
-        json_body: Option<&str>,
+        query: PageQuery<'_>,
         to: &mut dyn Write,
     ) -> Result<(Answer, PageLinks), FetchError> {
-        let (mut answer, headers) = self.follow_patiently(request, json_body, to)?;
+        let query = PageQuery { is_page: true, ..query };
+        let (mut answer, headers) = self.follow_patiently(request, query, to)?;
         let (next, has_previous) = adjacent_pages(&links(&headers));
-        let total = stated_rows(&headers);
+        let headers = PageHeaders::read(|name| headers.get(name)?.to_str().ok());
         // A first page and its validators may stay the same while the table grows.
-        if total.is_some()
+        if headers.is_paged()
             && let Answer::Found(document) = &mut answer
         {
             document.validators = Validators::default();
         }
-        Ok((answer, PageLinks { next, has_previous, total }))
+        Ok((answer, PageLinks { next, has_previous, headers }))
     }
 
     /// Returns the server's own words about the last response, if that was a source's error.
@@ -232,12 +228,12 @@ impl Web {
     fn follow_patiently(
         &self,
         request: &Request<'_>,
-        json_body: Option<&str>,
+        query: PageQuery<'_>,
         to: &mut dyn Write,
     ) -> Result<(Answer, HeaderMap), FetchError> {
         let mut retries = 0;
         loop {
-            let error = match self.follow(request, json_body, self.robots(), to) {
+            let error = match self.follow(request, query, self.robots(), to) {
                 Err(error) if matches!(self.purpose, Purpose::Source) => error,
                 result => return result,
             };
@@ -284,7 +280,7 @@ impl Web {
         let bytes_max = robots::FILE_BYTES_MAX;
         let request = Request { address: url, accept: "*/*", bytes_max, known: None };
         let mut body = Vec::new();
-        let fetched = self.follow(&request, None, None, &mut body);
+        let fetched = self.follow(&request, PageQuery::default(), None, &mut body);
         self.wait(pause);
         fetched.map(|_| body)
     }
@@ -314,7 +310,7 @@ impl Web {
     fn follow(
         &self,
         request: &Request<'_>,
-        json_body: Option<&str>,
+        mut query: PageQuery<'_>,
         robots: Option<&Robots>,
         to: &mut dyn Write,
     ) -> Result<(Answer, HeaderMap), FetchError> {
@@ -325,9 +321,13 @@ impl Web {
             if let Some(robots) = robots {
                 robots.check(&address, |url| self.fetch_robots(url, robots.pause))?;
             }
-            match self.fetch_once(&address, request, json_body, deadline, to)? {
+            match self.fetch_once(&address, request, query, deadline, to)? {
                 RequestOutcome::Answered(answer, headers) => return Ok((answer, headers)),
                 RequestOutcome::Redirect(next) => address = next,
+                RequestOutcome::SeeOther(next) => {
+                    address = next;
+                    query.json_body = None;
+                }
             }
         }
         Err(FetchError::Refused {
@@ -341,14 +341,14 @@ impl Web {
         &self,
         address: &CheckedUrl,
         request: &Request<'_>,
-        json_body: Option<&str>,
+        query: PageQuery<'_>,
         left: Duration,
     ) -> Result<Response<Body>, ureq::Error> {
         let source = self.named.as_ref().filter(|_| matches!(self.purpose, Purpose::Source));
         let credential = source.and_then(|source| {
             Credential::header_for(&self.outbound.credentials, source.as_str(), address.as_str())
         });
-        if let Some(json_body) = json_body {
+        if let Some(json_body) = query.json_body {
             let builder = self.agent().post(address.uri().clone()).content_type("application/json");
             let mut builder = builder.header(header::ACCEPT, request.accept);
             if let Some((name, value)) = credential {
@@ -360,6 +360,9 @@ impl Web {
             self.agent().get(address.uri().clone()).header(header::ACCEPT, request.accept);
         if let Some((name, value)) = credential {
             builder = builder.header(name, value);
+        }
+        if let Some(range) = query.range {
+            builder = builder.header(header::RANGE, range);
         }
         if let Some(known) = request.known {
             if let Some(etag) = &known.etag {
@@ -377,18 +380,20 @@ impl Web {
         &self,
         address: &CheckedUrl,
         request: &Request<'_>,
-        json_body: Option<&str>,
+        query: PageQuery<'_>,
         deadline: Instant,
         to: &mut dyn Write,
     ) -> Result<RequestOutcome, FetchError> {
         *self.explanation.lock() = None;
         let left = self.left(address, deadline)?;
         let mut response = self
-            .send(address, request, json_body, left)
+            .send(address, request, query, left)
             .map_err(|error| failure(address, request.bytes_max, error))?;
         let status = response.status();
         match status {
             StatusCode::OK => {}
+            StatusCode::PARTIAL_CONTENT
+                if query.is_page && has_range_of_rows(response.headers()) => {}
             StatusCode::NOT_MODIFIED if request.known.is_some() => {
                 return Ok(RequestOutcome::Answered(Answer::NotModified, HeaderMap::new()));
             }
@@ -396,7 +401,11 @@ impl Web {
                 let Some(location) = response.headers().get(header::LOCATION) else {
                     return Err(self.refusal(address, status, response.headers()));
                 };
-                return Ok(RequestOutcome::Redirect(address.redirect_to(location.as_bytes())?));
+                let next = address.redirect_to(location.as_bytes())?;
+                return Ok(match status {
+                    StatusCode::SEE_OTHER => RequestOutcome::SeeOther(next),
+                    _ => RequestOutcome::Redirect(next),
+                });
             }
             _ => {
                 if matches!(self.purpose, Purpose::Source) {
@@ -486,7 +495,7 @@ impl Fetch for Web {
 
     fn get_with_links(&self, request: &Request<'_>) -> Result<(Answer, Vec<String>), FetchError> {
         let mut body = Vec::new();
-        Ok(match self.follow_patiently(request, None, &mut body)? {
+        Ok(match self.follow_patiently(request, PageQuery::default(), &mut body)? {
             (Answer::Found(document), headers) => {
                 (Answer::Found(Document { body, ..document }), links(&headers))
             }
@@ -499,12 +508,18 @@ impl Fetch for Web {
 enum RequestOutcome {
     Answered(Answer, HeaderMap),
     Redirect(CheckedUrl),
+    /// A redirect that is followed with GET, whatever the request's method was.
+    SeeOther(CheckedUrl),
 }
 
 /// Returns whether a status is a redirect. The national portal does not follow 302, but many
 /// servers send it in place of 307, and following it is harmless.
 fn is_redirect(status: StatusCode) -> bool {
     matches!(status.as_u16(), 301 | 302 | 303 | 307 | 308)
+}
+
+fn has_range_of_rows(headers: &HeaderMap) -> bool {
+    PageHeaders::read(|name| headers.get(name)?.to_str().ok()).range_unit.is_some()
 }
 
 fn links(headers: &HeaderMap) -> Vec<String> {
@@ -579,7 +594,7 @@ fn guard(networks: Networks, named: String) -> Guard {
         } else {
             return Ok(());
         };
-        Err(format!("the host resolves to {address}, which is not a public address{objection}"))
+        Err(format!("the host resolves to {address}, {NOT_PUBLIC}{objection}"))
     })
 }
 

@@ -4,6 +4,7 @@ use dela_catalogue::language::Language;
 use dela_dataset::{Event, Interruption, JobEvent, JobFile, Origin};
 use dela_os::clock::now;
 use dela_protocol::api::{JobOutcome, JobRun, NewJob};
+use dela_tables::collect::Ending;
 
 use super::decision::{Baseline, Decision};
 use super::entry::JobEntry;
@@ -75,12 +76,12 @@ impl Jobs {
     }
 
     /// Fetches and reviews a job's file as a run would, without storing or signing anything. Of a folder
-    /// it takes the newest file.
+    /// it takes the newest file. Also returns how the end of a URL's rows was recognised.
     pub async fn dry_run(
         &self,
         job: NewJob,
         mut options: EditionOptions,
-    ) -> Result<EditionPlan, JobError> {
+    ) -> Result<(EditionPlan, Option<Ending>), JobError> {
         let handle = self.handle();
         let _cancel_on_drop = handle.stop.clone().drop_guard();
         let fetched = self.preview(job.clone(), handle.clone()).await?;
@@ -96,7 +97,7 @@ impl Jobs {
         options.dry_run = true;
         let source = EditionSource::New(fetched.received);
         let plan = Box::pin(self.0.publisher.prepare(source, options)).await?;
-        Box::pin(self.try_rules_on_folder(&job, plan, &handle)).await
+        Ok((Box::pin(self.try_rules_on_folder(&job, plan, &handle)).await?, fetched.ending))
     }
 
     /// Keeps the finding about a rule that hides nothing only if that is so in all files of a folder.
@@ -170,7 +171,8 @@ impl Jobs {
             self.fetch_named(&definition, target.name.clone(), known, handle).await?
         } else {
             let columns = self.column_names(target, file).await?;
-            self.fetch(definition, Previous { validators, columns }, handle).await?
+            let keeps_nesting = self.keeps_nesting(&definition);
+            self.fetch(definition, Previous { validators, columns, keeps_nesting }, handle).await?
         };
         let Some(fetched) = fetched else {
             target.source.confirm(now());
@@ -186,6 +188,7 @@ impl Jobs {
             modified_at: fetched.modified_at,
             name: fetched.name.clone(),
             rules_changed_at: baseline.rules_changed_at,
+            has_sought_end: true,
         };
         let outcome = if let Decision::SameAs(delivery) = baseline.decide(&fetch) {
             self.discard_held(target, file).await?;
@@ -282,6 +285,10 @@ impl Jobs {
         }
 
         let last = target.delivered_fetch(file)?;
+        if fetched.has_unannounced_rows && !last.has_sought_end {
+            return Some(concerns::more_pages());
+        }
+
         let period = |name: &Option<String>| NamedPeriod::of(name.as_ref()?);
         let is_older = match period(&fetched.name).zip(period(&last.name)) {
             Some((new, old)) if new.is_before(&old) => true,

@@ -30,6 +30,9 @@ pub(super) struct JobEntry {
     pub(super) dataset: EntityId,
     pub(super) title: String,
     pub(super) is_paused: bool,
+    /// Whether nested JSON objects become columns. A job from an earlier release keeps its columns.
+    #[serde(default)]
+    pub(super) flattens: bool,
     /// Whether it waits for a person, because the node has gone back in time.
     #[serde(skip)]
     pub(super) is_restored: bool,
@@ -80,6 +83,7 @@ impl JobEntry {
             dataset,
             title,
             is_paused: false,
+            flattens: true,
             is_restored: false,
             next_at: Timestamp::default(),
             requests: 0,

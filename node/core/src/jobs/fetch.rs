@@ -8,7 +8,7 @@ use dela_files::Received;
 use dela_protocol::api::{JobProgress, NewJob};
 use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
 use dela_protocol::time::Timestamp;
-use dela_tables::collect::{Collected, FileFormat};
+use dela_tables::collect::{Collected, Ending, FileFormat};
 use dela_tables::schema::TableSchema;
 use tokio_util::sync::CancellationToken;
 
@@ -17,9 +17,10 @@ use super::folder::{Folder, Listing};
 use super::source::{Source, not_a_folder, url_of};
 use super::{JobError, Jobs, Reason, command, postgres};
 use crate::fetch::spool::{Progress, Spool};
-use crate::fetch::{Limits, Web};
+use crate::fetch::{Limits, PageQuery, Web};
 use crate::links::paging::is_paged;
-use crate::sandbox::collect::{Download, require_only_page};
+use crate::publish::review::content_kind::ContentKind;
+use crate::sandbox::collect::{Download, flattened_if, require_only_page};
 use crate::sandbox::on_thread;
 
 /// Follows or stops a run. Clones share it.
@@ -48,6 +49,10 @@ pub struct Fetched {
     pub is_paged: bool,
     /// Its name in a folder.
     pub name: Option<String>,
+    /// How its end was recognised, if it comes from a URL.
+    pub(super) ending: Option<Ending>,
+    /// Whether it has pages that nothing announced, which releases up to 0.5.0 left out.
+    pub(super) has_unannounced_rows: bool,
     pub(super) validators: Validators,
     pub(super) digest: Option<u64>,
     /// When a folder's file was last modified.
@@ -61,6 +66,8 @@ impl Fetched {
             declared: None,
             is_paged: false,
             name: None,
+            ending: None,
+            has_unannounced_rows: false,
             validators: Validators::default(),
             digest: None,
             modified_at: None,
@@ -80,6 +87,9 @@ impl Fetched {
         Ok(Self {
             declared: Some(schema),
             digest: table.digest,
+            is_paged: table.ending == Some(Ending::Unknown),
+            ending: table.ending,
+            has_unannounced_rows: table.has_unannounced_rows,
             ..Self::new(spool.assemble(table)?)
         })
     }
@@ -90,6 +100,8 @@ impl Fetched {
 pub(super) struct Previous {
     pub(super) validators: Option<Validators>,
     pub(super) columns: Vec<String>,
+    /// Whether nested objects stay in one cell, as in a job from release 0.5.0 or earlier.
+    pub(super) keeps_nesting: bool,
 }
 
 pub(super) fn cancelled() -> JobError {
@@ -105,7 +117,16 @@ impl Jobs {
     /// Fetches the file of a job that is not yet added, for a review.
     pub async fn preview(&self, job: NewJob, run: RunHandle) -> Result<Fetched, JobError> {
         let _permit = run.stop.run_until_cancelled(self.0.previews.acquire()).await;
-        self.fetch(job, Previous::default(), run).await?.ok_or_else(cancelled)
+        let previous = Previous { keeps_nesting: self.keeps_nesting(&job), ..Previous::default() };
+        self.fetch(job, previous, run).await?.ok_or_else(cancelled)
+    }
+
+    /// Returns whether a definition is that of a job which leaves nested objects in one cell.
+    pub(super) fn keeps_nesting(&self, job: &NewJob) -> bool {
+        self.0.entries.lock().values().any(|entry| {
+            let known = &entry.definition;
+            !entry.flattens && known.dataset == job.dataset && known.file == job.file
+        })
     }
 
     fn timeout(&self) -> Duration {
@@ -204,6 +225,7 @@ impl Jobs {
         let mut spool = self.spool(run)?;
         let fetched = match Source::parse(job, access)? {
             Source::Pages(task) => {
+                let task = flattened_if(!previous.keeps_nesting, task);
                 let table =
                     self.0.publisher.readers().collect(&task, &web, Duration::ZERO, &mut spool);
                 Some(Fetched::from_pages(spool, explained(table, &web)?, previous)?)
@@ -247,10 +269,11 @@ impl Jobs {
         let known = if is_paged { None } else { previous.validators.as_ref() };
         let bytes_max = usize::try_from(SHARED_FILE_BYTES_MAX).unwrap_or(usize::MAX);
         let request = Request { address: url, accept: "*/*", bytes_max, known };
-        let answer = web.save_page(&request, None, &mut spool);
+        let answer = web.save_page(&request, PageQuery::default(), &mut spool);
         spool.flush()?;
         let (Answer::Found(document), links) = explained(answer, web)? else { return Ok(None) };
 
+        let mut ending = None;
         if let Some(name) = table_name {
             let download = Download {
                 url,
@@ -259,22 +282,32 @@ impl Jobs {
                 links: &links,
                 format: FileFormat::of_name(name),
                 converts: true,
+                flattens: !previous.keeps_nesting,
             };
             let publisher = &self.0.publisher;
             let mut rows =
                 Spool::new(publisher.files(), SHARED_FILE_BYTES_MAX, spool.progress.clone())?;
             let table = publisher.readers().complete(&download, web, Duration::ZERO, &mut rows);
-            if let Some(table) = explained(table, web)? {
-                return Fetched::from_pages(rows, table, previous).map(Some);
-            }
+            ending = match explained(table, web)? {
+                Some(table) if table.is_download => table.ending,
+                Some(table) => return Fetched::from_pages(rows, table, previous).map(Some),
+                None if is_paged || links.headers.range_unit.is_some() => Some(Ending::Unknown),
+                None => Some(Ending::Unpaged),
+            };
         }
-
         require_only_page(&links)?;
-        Ok(Some(Fetched {
-            is_paged,
-            validators: document.validators,
-            ..Fetched::new(spool.finish()?)
-        }))
+
+        // With `download:`, a person has chosen these rows. JSON shows by itself if there are more.
+        let is_paged = match ending {
+            Some(ending) => ending == Ending::Unknown,
+            None => is_paged && ContentKind::from_file(spool.draft.path())?.hides_other_pages(),
+        };
+        let mut fetched = Fetched { is_paged, ending, ..Fetched::new(spool.finish()?) };
+        // A first page may stay the same while the table grows.
+        if ending.is_none_or(|ending| ending == Ending::Unpaged) {
+            fetched.validators = document.validators;
+        }
+        Ok(Some(fetched))
     }
 }
 

@@ -52,6 +52,9 @@ pub(super) struct Fetch {
     /// When the redaction rules that it was published under were last changed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) rules_changed_at: Option<Timestamp>,
+    /// False if a release up to 0.5.0 made it, which took some first pages for the whole table.
+    #[serde(default)]
+    pub(super) has_sought_end: bool,
 }
 
 /// A dataset's files at one moment, as its jobs see them.
@@ -96,6 +99,7 @@ impl Fetch {
             modified_at: None,
             name: None,
             rules_changed_at: None,
+            has_sought_end: true,
         }
     }
 

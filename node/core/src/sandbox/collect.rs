@@ -12,14 +12,14 @@ use dela_catalogue::vocabulary::{TableAddresses, pxweb_config_address};
 use dela_os::atomic_file::read_prefix;
 use dela_os::subprocess::{Limits, Role, confine};
 use dela_tables::collect::{
-    Api, Collected, Failure, FileFormat, PAGE_BYTES_MAX, PageRequest, PageResponse, Server, Task,
-    collect,
+    Api, Collected, Failure, FileFormat, PAGE_BYTES_MAX, PageParameter, PageRequest, PageResponse,
+    Server, Task, collect,
 };
 
 use super::frame::{FrameKind, receive, send};
 use super::{ADDRESS_SECONDS, MEMORY_BYTES, PIPE_BYTES, Sandbox, unexpected, worker};
 use crate::fetch::spool::Spool;
-use crate::fetch::{PageLinks, Web};
+use crate::fetch::{PageLinks, PageQuery, Web};
 
 /// Why a table was not collected.
 #[derive(Debug, thiserror::Error)]
@@ -41,6 +41,10 @@ pub(crate) fn pxweb_task(url: &str, requests_max: usize, format: Option<FileForm
     }
 }
 
+pub(crate) fn flattened_if(flattens: bool, task: Task) -> Task {
+    if flattens { Task::Flattened(Box::new(task)) } else { task }
+}
+
 /// A response from a URL of no known API.
 pub(crate) struct Download<'a> {
     pub(crate) url: &'a str,
@@ -52,6 +56,8 @@ pub(crate) struct Download<'a> {
     pub(crate) format: Option<FileFormat>,
     /// Whether a whole table in another format is converted. A link's copy keeps its bytes.
     pub(crate) converts: bool,
+    /// Whether nested objects become columns.
+    pub(crate) flattens: bool,
 }
 
 impl Download<'_> {
@@ -79,11 +85,14 @@ impl Download<'_> {
         if bytes > PAGE_BYTES_MAX as u64 {
             return self.require_room_for_total(is_json).map(|()| None);
         }
-        let may_be_page =
-            first == Some('{') || self.links.next.is_some() || self.links.total.is_some();
+        let may_be_page = first == Some('{')
+            || self.links.next.is_some()
+            || self.links.headers.is_paged()
+            || PageParameter::is_in(&url);
+        let may_be_nested = self.flattens && is_json;
         let is_misnamed = self.converts
             && self.format.is_some_and(|format| (format == FileFormat::Csv) == is_json);
-        Ok((may_be_page || is_misnamed).then_some(Task::Download {
+        Ok((may_be_page || may_be_nested || is_misnamed).then_some(Task::Download {
             url,
             format: self.format,
             converts: self.converts,
@@ -92,7 +101,7 @@ impl Download<'_> {
 
     /// Checks a file that is too large for the pager: each stated row needs a line or a bracket.
     fn require_room_for_total(&self, is_json: bool) -> Result<(), CollectError> {
-        let Some(total) = self.links.total else { return Ok(()) };
+        let Some(total) = self.links.headers.total else { return Ok(()) };
         let marks: &[u8] = if is_json { b"{[" } else { b"\n" };
         let mut rows_max = 0;
         for byte in BufReader::new(File::open(self.path)?).bytes() {
@@ -130,7 +139,7 @@ impl Sandbox {
     }
 
     /// Like [`Self::collect`], for the table that a download begins. Returns `None` if the download is
-    /// the file.
+    /// a file without pages.
     pub(crate) fn complete(
         &self,
         download: &Download<'_>,
@@ -145,7 +154,7 @@ impl Sandbox {
             first =
                 Some(page_response(download.served_url.to_owned(), download.links.clone(), body));
         }
-        self.run_collector(&task, first, web, pause, spool)
+        self.run_collector(&flattened_if(download.flattens, task), first, web, pause, spool)
     }
 
     /// `first` is the response to the first request, if that has been made already.
@@ -175,7 +184,12 @@ impl Sandbox {
                 known: None,
             };
             let mut body = Vec::new();
-            match web.save_page(&request, page.body.as_deref(), &mut body) {
+            let query = PageQuery {
+                json_body: page.body.as_deref(),
+                range: page.range.as_deref(),
+                ..PageQuery::default()
+            };
+            match web.save_page(&request, query, &mut body) {
                 Ok((Answer::Found(document), links)) => {
                     Ok(page_response(document.address, links, body))
                 }
@@ -211,7 +225,8 @@ impl Sandbox {
 
 fn page_response(url: String, links: PageLinks, body: Vec<u8>) -> PageResponse {
     let mut response = PageResponse::new(url, links.next, body);
-    response.total = links.total;
+    response.total = links.headers.total;
+    response.headers = links.headers;
     response
 }
 

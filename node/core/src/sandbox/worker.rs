@@ -53,7 +53,7 @@ impl Pipes {
             Place::Address { .. } => Vec::new(),
         };
         let web = ProxiedWeb(RefCell::new(self));
-        let read = reading::read(&task, &file, &web);
+        let read = reading::read_skipping(&task, &file, &web);
         let ProxiedWeb(pipes) = web;
         let mut pipes = pipes.into_inner();
         match read {

@@ -7,7 +7,9 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::{Extension, Json};
 use dela_catalogue::language::Language;
 use dela_core::jobs::{JobError, without_parameters};
-use dela_core::publish::{EditionOptions, RedactionChange, Submitter, Verdict, grouping};
+use dela_core::publish::{
+    EditionOptions, RedactionChange, Submitter, Verdict, grouping, in_language,
+};
 use dela_protocol::api::{Job, JobChange, JobList, JobLog, NewJob, Role};
 use serde::Serialize;
 use utoipa::{IntoParams, ToSchema};
@@ -94,6 +96,9 @@ impl RulesOf {
 struct JobPreview {
     /// Whether a run would publish the file. Otherwise it would be held, for the `warnings`.
     would_publish: bool,
+    /// How the end of the rows was recognised, if they come from a URL.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    ending: Option<String>,
     #[serde(flatten)]
     file: FilePreview,
 }
@@ -121,17 +126,23 @@ async fn preview_job(
     let language = parameters.language()?;
     let stated = RedactParameter::read(&mut parameters)?;
     let copied = RulesOf::read(&app, &mut parameters).await?;
-    let job: NewJob = sent(parameters, &headers, body).await?;
+    let mut job: NewJob = sent(parameters, &headers, body).await?;
     about.file(job.label());
     about.set_target(&job.from);
 
     let dataset = app.publisher.own_dataset(job.dataset.parse()?).await?;
     let mut options = EditionOptions::new(Some(dataset), &job.file, Submitter::Job, language);
     options.redaction = stated.or(copied.map(|copied| copied.rules));
-    let plan = Box::pin(app.jobs()?.dry_run(job, options)).await?;
+    job.dataset = dataset.to_string();
+    let (plan, ending) = Box::pin(app.jobs()?.dry_run(job, options)).await?;
+    let ending = ending.map(|ending| in_language(&ending.description(), language));
     let would_publish = matches!(plan.verdict(), Ok(Verdict::Publish));
     let (plan, tables) = schemas::describe(plan).await?;
-    Ok(Json(JobPreview { would_publish, file: FilePreview::for_review(plan, tables, language) }))
+    Ok(Json(JobPreview {
+        would_publish,
+        ending,
+        file: FilePreview::for_review(plan, tables, language),
+    }))
 }
 
 /// Add a job

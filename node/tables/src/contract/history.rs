@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::patterns::Contact;
 use super::periods::{self, Period, Restart};
 use super::profile::{ColumnProfile, RowSketch, TableProfile, ValueSketch};
+use super::sketch::hash;
 use super::{Approval, cells, rows, share, structure};
 use crate::limits::{COLUMNS_MAX, REMEMBERED_EDITIONS_MAX};
 use crate::model::table::fold_name;
@@ -94,6 +95,8 @@ pub(super) struct ColumnHistory {
     pub(super) kind: Option<Kind>,
     pub(super) unit: String,
     pub(super) contacts: BTreeSet<Contact>,
+    /// The hashes of the paths of the fields in its cells. Releases up to 0.5.0 did not learn them.
+    pub(super) nested: Option<BTreeSet<u64>>,
     /// The number of garbled values in the last edition, and whether any edition had one.
     pub(super) garbled: usize,
     pub(super) was_garbled: bool,
@@ -181,6 +184,7 @@ impl ColumnHistory {
     fn learn(&mut self, new: &ColumnProfile, rows: usize, is_reviewed: bool) {
         self.name.clone_from(&new.name);
         self.contacts.extend(&new.contacts);
+        self.learn_nested(new);
         self.garbled = new.garbled;
         self.was_garbled |= new.garbled > 0;
         if new.kind.is_some() {
@@ -210,6 +214,22 @@ impl ColumnHistory {
             let (lowest, highest) = self.negatives.unwrap_or((1.0, 0.0));
             self.negatives = Some((lowest.min(new.negatives), highest.max(new.negatives)));
         }
+    }
+
+    /// Fields are often optional, so one that was accepted stays so.
+    pub(super) fn learn_nested(&mut self, new: &ColumnProfile) {
+        let known = self.nested.get_or_insert_default();
+        if known.len() > COLUMNS_MAX {
+            known.clear();
+        }
+        known.extend(new.nested.iter().map(|path| hash(0, path)));
+    }
+
+    /// Returns the paths of a column's nested fields that no accepted edition has had.
+    pub(super) fn new_nested<'a>(&self, new: &'a ColumnProfile) -> Vec<&'a String> {
+        let is_known =
+            |path: &String| self.nested.as_ref().is_some_and(|it| it.contains(&hash(0, path)));
+        new.nested.iter().filter(|path| !is_known(path)).collect()
     }
 
     /// Returns the lowest share of rows that had a value in a recent edition.

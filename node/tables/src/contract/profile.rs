@@ -14,6 +14,7 @@ use crate::model::number_kind::NumberKind;
 use crate::model::role::{Dictionary as _, Role};
 use crate::model::table::{Table, fold_name};
 use crate::privacy::{self, Finding, mask_identity_numbers};
+use crate::read::json::nested::NestedFields;
 use crate::read::layout::{ABOVE, BELOW};
 use crate::schema::{ColumnRole, ColumnSchema, Status};
 use crate::store::scan::{BLOCK, Cells, Scan};
@@ -73,6 +74,8 @@ pub(super) struct ColumnProfile {
     /// The unit that the file states.
     pub(super) unit: String,
     pub(super) contacts: BTreeSet<Contact>,
+    /// The paths of the fields that are nested in its cells.
+    pub(super) nested: BTreeSet<String>,
     /// How many distinct cells have garbled letters.
     pub(super) garbled: usize,
     /// How many rows have a value of its type.
@@ -94,6 +97,12 @@ pub(super) struct ColumnProfile {
 }
 
 impl Profile {
+    /// Returns whether a cell has nested JSON fields.
+    #[doc(hidden)]
+    pub fn has_nested_fields(&self) -> bool {
+        self.tables.iter().flat_map(|table| &table.columns).any(|column| !column.nested.is_empty())
+    }
+
     /// Measures the tables of an edition. `findings` are those of its privacy check, `ending` is the
     /// last bytes of its file, and `day` is its date in days since 1970.
     pub fn measure(
@@ -252,6 +261,7 @@ impl ColumnProfile {
         let factor = hash(0, fold_name(&self.name)) | 1;
         let mut hashes = ValueHashes { factor, by_code: Vec::new(), sum: 0 };
         let is_text = matches!(cells.column.kind, Kind::Text | Kind::Code);
+        let mut nested = NestedFields::default();
         cells.each(0..cells.column.odd_codes().end, |code, text| {
             let value = hash(0, text);
             hashes.sum = hashes.sum.wrapping_add(value);
@@ -264,8 +274,10 @@ impl ColumnProfile {
             if is_text || code >= cells.column.ranked || text.starts_with("+46") {
                 self.contacts.extend(patterns::contacts(text));
                 self.garbled += usize::from(patterns::is_garbled(text));
+                nested.add_cell(text);
             }
         });
+        self.nested = nested.paths().iter().map(|path| safe_name(path)).collect();
         hashes
     }
 

@@ -101,6 +101,7 @@ pub(super) fn check(known: &TableHistory, table: &TableProfile) -> Vec<Deviation
         let swedish = mask_identity_numbers(&message.swedish);
         Rule::Types.broken(say(swedish, mask_identity_numbers(&message.english)))
     }));
+    found.extend(check_nested(known, table));
     if known.wording != table.wording {
         found.push(Rule::Wording.broken(say(
             "Texten ovanför eller under tabellen har ändrats. Kontrollera enheten och de sista raderna.",
@@ -108,6 +109,22 @@ pub(super) fn check(known: &TableHistory, table: &TableProfile) -> Vec<Deviation
         )));
     }
     found
+}
+
+/// Finds the new fields inside the cells of known columns.
+fn check_nested(known: &TableHistory, table: &TableProfile) -> Option<Deviation> {
+    let mut paths = Vec::new();
+    for (old, new) in known.pair_columns(table) {
+        paths.extend(old.new_nested(new).into_iter().map(|path| format!("{}.{path}", new.name)));
+    }
+    if paths.is_empty() {
+        return None;
+    }
+    let names = list(paths.iter().map(String::as_str));
+    Some(Rule::NewColumns.broken(sentence!(
+        "Filen har nästlade fält som ingen har granskat: {names}.",
+        "The file has nested fields that nobody has reviewed: {names}."
+    )))
 }
 
 /// Identifies a warning across editions. Only a misfit's message is free of counts and examples.

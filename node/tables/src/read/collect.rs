@@ -1,7 +1,8 @@
 //! Collects all pages of a table from an API, and writes them as one file.
 //!
 //! [`Api`] recognises a URL, `arcgis` and `wfs` find out what a server can do, `fields` reads the
-//! types that it states, `pager` follows its pages, and [`RowWriter`] writes the rows.
+//! types that it states, `pager` follows its pages, and [`RowWriter`] writes the rows. For any other URL,
+//! `download` looks for signs of paging, and `ways` has the ways to request a next page.
 //! The caller makes the requests, through [`Server`].
 //!
 //! Invariants: a table is collected whole or not at all. The same rows give the same bytes. Only one
@@ -11,8 +12,12 @@ mod api;
 mod arcgis;
 mod capabilities;
 mod document;
+mod download;
+mod ending;
 mod fields;
+mod flatten;
 mod gml;
+mod headers;
 mod instant;
 mod labels;
 mod linked;
@@ -20,6 +25,7 @@ mod notation;
 mod page;
 mod pager;
 mod parameters;
+mod ways;
 mod wfs;
 mod writer;
 
@@ -29,6 +35,11 @@ use std::io::Write;
 use serde::{Deserialize, Serialize};
 
 pub use self::api::Api;
+use self::download::Download;
+#[doc(hidden)]
+pub use self::ending::Ending;
+#[doc(hidden)]
+pub use self::headers::PageHeaders;
 #[doc(hidden)]
 pub use self::parameters::PageParameter;
 pub use self::writer::{Cell, Collected, FileFormat, RowWriter};
@@ -52,6 +63,9 @@ pub enum Task {
         /// Whether a whole table in another format is converted.
         converts: bool,
     },
+    /// Another task, in whose rows the fields of nested objects become columns.
+    #[doc(hidden)]
+    Flattened(Box<Task>),
     /// A PxWeb table.
     PxWeb {
         /// The URLs of the table, its description, its numbers and its server's limits.
@@ -71,6 +85,9 @@ pub struct PageRequest {
     pub url: String,
     /// The `Accept` header.
     pub accept: String,
+    /// The `Range` header, for a server that pages by it.
+    #[doc(hidden)]
+    pub range: Option<String>,
     /// The JSON to post, or `None` for a GET request.
     pub body: Option<String>,
     /// The pause before it that the server demands.
@@ -114,6 +131,9 @@ pub struct PageResponse {
     pub next: Option<String>,
     /// The number of rows on all pages, according to a header such as `X-Total-Count`.
     pub total: Option<u64>,
+    /// The other headers about paging.
+    #[doc(hidden)]
+    pub headers: PageHeaders,
     /// The body, which is sent to a worker on its own.
     #[serde(skip)]
     pub body: Vec<u8>,
@@ -122,7 +142,7 @@ pub struct PageResponse {
 impl PageResponse {
     /// Describes a response.
     pub const fn new(url: String, next: Option<String>, body: Vec<u8>) -> Self {
-        Self { url, next, total: None, body }
+        Self { url, next, total: None, headers: PageHeaders::NONE, body }
     }
 }
 
@@ -147,25 +167,23 @@ pub fn collect(
     server: Server<'_>,
     spool: &mut dyn Write,
 ) -> Result<Collected, Failure> {
+    collect_rows(task, false, server, spool)
+}
+
+fn collect_rows(
+    task: &Task,
+    flattens: bool,
+    server: Server<'_>,
+    spool: &mut dyn Write,
+) -> Result<Collected, Failure> {
     match task {
+        Task::Flattened(task) => collect_rows(task, true, server, spool),
         Task::Pages(api, url, format) => {
-            pager::collect(*api, &parse_url(url)?, server, RowWriter::new(*format, spool))
+            let options = pager::Options { flattens, may_keep_first: false };
+            pager::collect(*api, &parse_url(url)?, server, RowWriter::new(*format, spool), options)
         }
         Task::Download { url, format, converts } => {
-            let download = server(&PageRequest { url: url.clone(), ..PageRequest::default() })?;
-            let url = parse_url(url)?;
-            let required = if *converts { *format } else { None };
-            if !linked::needs_collecting(&download, &url, required)? {
-                return Err(Failure::NotNeeded);
-            }
-
-            let reason =
-                "the response is one page of several, which only a .csv or .json file can join";
-            let format = format.ok_or_else(|| Failure::new(reason))?;
-            let mut first = Some(download);
-            let mut pages =
-                |request: &PageRequest| first.take().map_or_else(|| server(request), Ok);
-            pager::collect(Api::Linked, &url, &mut pages, RowWriter::new(format, spool))
+            Download { url, format: *format, converts: *converts, flattens }.collect(server, spool)
         }
         Task::PxWeb { urls, requests_max, format } => {
             let (file, rows) = super::pxweb::whole::fetch(urls, *requests_max, server)?;

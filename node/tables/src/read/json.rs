@@ -4,6 +4,7 @@
 //! converted. Columns keep the order of the file.
 
 pub(super) mod esri;
+pub(crate) mod nested;
 pub(super) mod paging;
 pub(super) mod raw;
 mod stat;

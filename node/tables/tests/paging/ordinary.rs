@@ -24,11 +24,12 @@ fn a_link_in_the_body_is_followed_wherever_it_is() {
 #[test]
 fn without_a_link_the_page_number_is_advanced_or_the_table_is_refused() {
     let page = |ids: &[u32]| json!({"total_count": 3, "items": rows("nr", ids)});
-    assert_eq!(
-        lines(Api::Linked, "/bad?page=1", &[("page=1", page(&[1, 2])), ("page=2", page(&[3]))]),
-        "nr 1 2 3"
-    );
-    assert_refused(Api::Linked, "/bad", &[("/bad", page(&[1, 2]))], "states 3 rows");
+    let numbered = [("page=1", page(&[1, 2])), ("page=2", page(&[3])), ("page=0", json!(404))];
+    assert_eq!(lines(Api::Linked, "/bad?page=1", &numbered), "nr 1 2 3");
+
+    let ignored =
+        ["/bad", "offset=2", "page=1", "page=2", "skip=2"].map(|end| (end, page(&[1, 2])));
+    assert_refused(Api::Linked, "/bad", &ignored, "states 3 rows");
     assert_refused(
         Api::Linked,
         "/bad?page=2",

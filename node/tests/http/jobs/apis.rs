@@ -78,3 +78,95 @@ async fn a_typed_source_is_not_read_by_the_rules_for_hand_made_files() {
     assert_eq!(steward.export(&all.to_string()).await, "published");
     assert_eq!(steward.public_rows().await, all);
 }
+
+impl Steward {
+    /// Returns the rows of `table` with more fields in each.
+    fn with_fields(count: u32, fields: &Value) -> String {
+        let mut all = rows(1..=count);
+        for row in all.as_array_mut().unwrap() {
+            row.as_object_mut().unwrap().extend(fields.as_object().unwrap().clone());
+        }
+        all.to_string()
+    }
+
+    /// Makes the job and its contract as release 0.5.0 stored them.
+    async fn become_old_job(&mut self) {
+        fn forget(value: &mut Value) {
+            if let Some(object) = value.as_object_mut() {
+                object
+                    .retain(|name, _| !["flattens", "nested", "has_sought_end"].contains(&&**name));
+                object.values_mut().for_each(forget);
+            }
+            value.as_array_mut().into_iter().flatten().for_each(forget);
+        }
+
+        self.tasks.shut_down().await;
+        for folder in ["jobs", "contracts"] {
+            for entry in std::fs::read_dir(self.node.dir.path().join(folder)).unwrap() {
+                let path = entry.unwrap().path();
+                let text = std::fs::read_to_string(&path).unwrap();
+                let (format, _hash) = text.lines().next().unwrap().rsplit_once(' ').unwrap();
+                let mut stored: Value = dela_os::state_file::read(&path, format).unwrap();
+                forget(&mut stored);
+                dela_os::state_file::write(&path, format, &stored).unwrap();
+            }
+        }
+        self.tasks = Tasks::default();
+        self.jobs = start_jobs(&self.node, &self.tasks);
+    }
+}
+
+#[tokio::test]
+async fn nested_fields_are_columns_and_a_new_one_is_held_but_a_new_id_is_not() {
+    let steward = Steward::new().await;
+    let mut fields = json!({
+        "plats": {"adress": "Strandvägen 1"},
+        "bilder": [{"text": "Brygga"}],
+        "priser": {"1001": {"kronor": 5}},
+    });
+    assert_eq!(steward.export(&Steward::with_fields(21, &fields)).await, "held");
+    assert!(steward.accept().await.contains("plats.adress"));
+    assert_eq!(steward.public_rows().await[0]["plats.adress"], "Strandvägen 1");
+
+    fields["priser"]["2002"] = json!({"kronor": 7});
+    assert_eq!(steward.export(&Steward::with_fields(21, &fields)).await, "published");
+
+    fields["plats"]["ansvarig"] = "Växeln".into();
+    assert_eq!(steward.export(&Steward::with_fields(21, &fields)).await, "held");
+    assert!(steward.accept().await.contains("plats.ansvarig"));
+
+    fields["bilder"][0]["upphov"] = "Okänd".into();
+    assert_eq!(steward.export(&Steward::with_fields(21, &fields)).await, "held");
+    assert!(steward.accept().await.contains("bilder.upphov"));
+}
+
+#[tokio::test]
+async fn an_old_job_keeps_its_columns_and_learns_its_nested_fields_from_the_last_edition() {
+    let mut steward = Steward::new().await;
+    steward.become_old_job().await;
+    let mut fields = json!({"plats": {"adress": "Strandvägen 1"}});
+    assert_eq!(steward.export(&Steward::with_fields(21, &fields)).await, "held");
+    steward.accept().await;
+
+    steward.become_old_job().await;
+    assert_eq!(steward.export(&Steward::with_fields(22, &fields)).await, "published");
+    assert!(steward.public().await.lines().next().unwrap().ends_with("plats"));
+
+    steward.become_old_job().await;
+    fields["plats"]["ansvarig"] = "Växeln".into();
+    assert_eq!(steward.export(&Steward::with_fields(22, &fields)).await, "held");
+    let reasons = steward.accept().await;
+    assert!(reasons.contains("plats.ansvarig") && !reasons.contains("plats.adress"), "{reasons}");
+}
+
+#[tokio::test]
+async fn pages_without_a_total_or_a_link_are_requested_until_one_is_empty() {
+    let steward = Steward::new().await;
+    for (page, body) in [(1, rows(1..=10)), (2, rows(11..=20)), (3, rows(21..=22)), (4, json!([]))]
+    {
+        steward.site.serve(&format!("/bad?page={page}"), "application/json", body.to_string());
+    }
+    steward.change(json!({"from": steward.site.address("/bad?page=1")}));
+    assert_eq!(steward.run().await.state, "published");
+    assert_eq!(steward.public_rows().await, rows(1..=22));
+}

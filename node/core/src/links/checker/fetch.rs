@@ -23,7 +23,7 @@ use dela_tables::collect::{Collected, Task};
 use self::pxweb::PxWebClient;
 use super::share::FetchedFile;
 use crate::fetch::spool::{Progress, Spool};
-use crate::fetch::{PageLinks, Web};
+use crate::fetch::{PageLinks, PageQuery, Web};
 use crate::links::Links;
 use crate::links::entry::LinkEntry;
 use crate::links::paging::{is_paged, joinable, joined_format};
@@ -182,8 +182,10 @@ impl LinkRequest {
                 links: &links,
                 format: joined_format(&visit.entry.wanted.file_name),
                 converts: false,
+                flattens: false,
             };
-            readers.complete(&download, &visit.web, pause, spool)
+            let table = readers.complete(&download, &visit.web, pause, spool)?;
+            Ok(table.filter(|table| !table.is_download))
         })
         .await
     }
@@ -226,7 +228,7 @@ impl LinkRequest {
         let request = Request { address: &self.address, accept: "*/*", bytes_max, known };
         let draft = self.files.draft();
         let mut file = File::create(draft.path())?;
-        let answer = self.web.save_page(&request, None, &mut file);
+        let answer = self.web.save_page(&request, PageQuery::default(), &mut file);
         self.downloaded.fetch_add(file.metadata()?.len(), Ordering::Relaxed);
         Ok(answer.map(|(answer, links)| match answer {
             Answer::Found(document) => Some((draft, document, links)),

@@ -378,7 +378,10 @@ impl Publisher {
                     file.mark_partial(message.clone());
                 }
             }
-            if options.is_paged && matches!(content, ContentKind::Other | ContentKind::BrokenOff) {
+            // A job has looked for the end of its source, while a link has only its URL to go by.
+            if options.is_paged
+                && (content.hides_other_pages() || !is_linked && !content.is_failure())
+            {
                 file.mark_partial(may_be_a_page());
             }
             file.mark_redacted(&signed);

@@ -526,6 +526,15 @@ pub(crate) fn repeated_period(names: &str) -> Concern {
     )
 }
 
+/// Returns the concern about a job that used to publish only the first page of its source.
+pub(crate) fn more_pages() -> Concern {
+    Concern::new(
+        ConcernKind::SharpChange,
+        "Källan har fler sidor än jobbet har hämtat hittills. Kontrollera att alla rader får publiceras.",
+        "The source has more pages than the job has fetched so far. Check that all its rows may be published.",
+    )
+}
+
 /// Returns the concern about a published change whose details were not kept, as in release 0.3.0.
 pub(super) fn unspecified_change() -> Concern {
     Concern::new(

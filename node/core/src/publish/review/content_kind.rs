@@ -81,6 +81,11 @@ pub(crate) enum ContentKind {
 }
 
 impl ContentKind {
+    /// Returns whether its format has no way to show that it is one page of several.
+    pub(crate) const fn hides_other_pages(self) -> bool {
+        matches!(self, Self::Other | Self::BrokenOff)
+    }
+
     /// Examines the file at `path`.
     pub(crate) fn from_file(path: &Path) -> io::Result<Self> {
         let mut bytes = Vec::new();

@@ -82,6 +82,7 @@ impl Review {
 
         if let Some(signed) = files.iter().find(|file| file.name == *name) {
             history.contract = self.current_contract(dataset, signed, &state)?;
+            self.learn_nested_fields(&mut history.contract, dataset, signed, plan)?;
             history.public = self.public_edition(dataset, signed, &state, &new.edition)?;
         } else {
             // The file may have left with its dataset, and is then compared with its own past.
@@ -96,7 +97,10 @@ impl Review {
         let listed = DataFile { name: new.name.clone(), editions: vec![new.edition.clone()] };
         let candidate = Candidate::new(&plan.options, Appearance::of(&listed));
         for file in series_of(&self.index, dataset, &files, &candidate)? {
-            let known = self.current_contract(dataset, file, &state)?;
+            let mut known = self.current_contract(dataset, file, &state)?;
+            if history.series.is_empty() {
+                self.learn_nested_fields(&mut known, dataset, file, plan)?;
+            }
             let submitted = Some(new.submitted().file);
             history.series.push(Sibling {
                 has_moved_on: known.approved == submitted
@@ -126,6 +130,26 @@ impl Review {
             }
         }
         Ok(history)
+    }
+
+    /// Lets a contract from an earlier release learn the nested fields of its last edition, if the new
+    /// edition has any.
+    fn learn_nested_fields(
+        &self,
+        known: &mut FileContract,
+        dataset: EntityId,
+        file: &DataFile,
+        plan: &EditionPlan,
+    ) -> Result<(), PublishError> {
+        let approved = file.editions.iter().find(|edition| Some(edition.file) == known.approved);
+        let is_needed = plan.profile.has_nested_fields() && known.contract.lacks_nested_fields();
+        if let Some(edition) = approved
+            && is_needed
+        {
+            self.restore_tables(dataset, &file.name, edition)?;
+            known.contract.learn_nested_fields(&self.shared_profile(edition).unwrap_or_default());
+        }
+        Ok(())
     }
 
     fn public_edition(

@@ -170,6 +170,10 @@ impl Api {
                     ("returnIdsOnly", ""),
                 ],
             ),
+            // With an order, `$top` selects the first rows of the table. Otherwise it is a page size.
+            Self::OData if given("$orderby").is_some() && given("$top").is_some() => {
+                with(url, &[("$count", ""), ("$skiptoken", "")])
+            }
             Self::OData => {
                 with(url, &[("$count", "true"), ("$top", ""), ("$skip", ""), ("$skiptoken", "")])
             }

@@ -1,13 +1,11 @@
 //! Reads the pages of an API of no known kind, as JSON or as delimited text.
-//!
-//! Invariant: a response that states that there are more rows leads to a next page, or to an error.
 
 use serde_json::json;
 use url::Url;
 
-use super::api::with;
-use super::page::{decode, members, no_rows};
-use super::{Failure, FileFormat, PageParameter, PageResponse};
+use super::page::{Page, decode, members, no_rows};
+use super::writer::hash;
+use super::{Api, Failure, PageResponse};
 use crate::read::json::is_json;
 use crate::read::json::paging::page::{JsonPage, OtherRows};
 use crate::read::{Hint, read_with};
@@ -27,119 +25,101 @@ pub(super) enum PageForm {
 
 /// One response, with the statements of both its body and its headers.
 pub(super) struct LinkedPage {
+    /// The URL that it was served at.
+    pub(super) url: Url,
     /// JSON with the rows in `value`, or GeoJSON.
     pub(super) json: String,
-    rows: u64,
+    pub(super) rows: u64,
+    pub(super) has_no_body: bool,
+    /// The hashes of all its rows, of the first and of the last.
+    pub(super) hash: u64,
+    pub(super) first_row: Option<u64>,
+    pub(super) last_row: Option<u64>,
     pub(super) others: OtherRows,
+    /// The unit of its `Content-Range`.
+    pub(super) range_unit: Option<String>,
 }
 
 impl LinkedPage {
-    /// Reads a response. The first one sets `form`.
+    /// Reads the response to a request for `url`. The first one sets `form`.
     pub(super) fn read(
         response: &PageResponse,
+        url: &Url,
         form: &mut Option<PageForm>,
     ) -> Result<Self, Failure> {
-        let mut geojson = None;
-        let (rows, mut others) = if is_json_body(&response.body) {
-            let path = match form {
-                Some(PageForm::Json(path)) => Some(path.as_slice()),
-                Some(PageForm::Delimited { .. }) => return Err(no_rows()),
-                None => None,
-            };
-            let json = decode(response.body.clone(), None)?;
-            let page = JsonPage::read(&json, path).ok_or_else(no_rows)?;
-            *form = Some(PageForm::Json(page.path));
-            if members(&json).text("type") == "FeatureCollection" {
-                geojson = Some(json);
-            }
-            (page.rows, page.others)
-        } else if matches!(text_of(&response.body).first(), None | Some(b'<' | b'[' | b'{')) {
-            return Err(no_rows());
-        } else {
-            (delimited_rows(&response.body, form).ok_or_else(no_rows)?, OtherRows::default())
-        };
-
+        let (json, mut others) = read_body(&response.body, form)?;
+        let headers = &response.headers;
         others.next = others.next.or_else(|| response.next.clone());
         others.total = others.total.max(response.total);
-        let json = geojson.unwrap_or_else(|| format!(r#"{{"value":[{}]}}"#, rows.join(",")));
-        Ok(Self { json, rows: rows.len() as u64, others })
+        others.pages = others.pages.max(headers.pages);
+        others.token = others.token.or_else(|| headers.token.clone());
+        others.has_later |= headers.token.is_some();
+        others.has_earlier |= headers.starts_later;
+        others.has_number |= headers.has_number;
+        others.is_paged |= headers.is_paged();
+
+        let page = Page::parse(Api::Linked, &json)?;
+        let texts: Vec<&str> = page.rows.iter().map(|row| row.get()).collect();
+        Ok(Self {
+            url: Url::parse(&response.url).unwrap_or_else(|_| url.clone()),
+            rows: texts.len() as u64,
+            has_no_body: text_of(&response.body).is_empty(),
+            hash: hash(&texts),
+            first_row: texts.first().map(hash),
+            last_row: texts.last().map(hash),
+            others,
+            range_unit: headers.range_unit.clone(),
+            json,
+        })
     }
 
-    /// Returns the URL of the page after this one, which was at `url` after `earlier_pages` pages with
-    /// `earlier_rows` rows. Without a link, the URL's own page number or offset is advanced.
-    pub(super) fn next(
-        &self,
-        url: &Url,
-        earlier_pages: usize,
-        earlier_rows: u64,
-    ) -> Result<Option<String>, Failure> {
-        let OtherRows { total, pages, next, has_later, .. } = &self.others;
-        let rows = earlier_rows + self.rows;
-        let lacks_rows = *total > Some(rows);
-        // Some servers link to a next page for ever.
-        if self.rows == 0 && total.is_some() && !lacks_rows {
-            return Ok(None);
-        }
-        if next.is_some() || !(lacks_rows || *has_later || *pages > Some(earlier_pages + 1)) {
-            return Ok(next.clone());
-        }
-
-        let steps = [(PageParameter::Number, 1), (PageParameter::Offset, self.rows)];
-        for (parameter, step) in steps {
-            if self.rows > 0
-                && let Some((name, value)) = parameter.find(url)
-            {
-                return Ok(Some(
-                    with(url, &[(&name, &value.saturating_add(step).to_string())]).into(),
-                ));
-            }
-        }
-        let stated = match total {
-            Some(total) if lacks_rows => format!("{total} rows"),
-            _ => "that it has more rows".to_owned(),
-        };
-        Err(Failure::new(format!(
-            "the server states {stated}, but returned {rows} and no link to the others; if it has \
-             pages, give the URL of the first with its number or offset, such as `page=1`"
-        )))
+    /// Returns whether a cell is an object.
+    pub(super) fn has_objects(&self) -> bool {
+        let Ok(page) = Page::parse(Api::Linked, &self.json) else { return false };
+        page.cells().any(|row| row.0.iter().any(|(_, cell)| cell.get().starts_with('{')))
     }
+}
+
+/// Returns the rows of a body as JSON, and its statements about the others.
+fn read_body(body: &[u8], form: &mut Option<PageForm>) -> Result<(String, OtherRows), Failure> {
+    let as_value = |rows: &[String]| format!(r#"{{"value":[{}]}}"#, rows.join(","));
+    let is_blank = match form {
+        Some(PageForm::Json(_)) => {
+            matches!(text_of(body).trim_ascii_end(), b"[]" | b"{}" | b"null")
+        }
+        Some(PageForm::Delimited { .. }) => text_of(body).is_empty(),
+        None => false,
+    };
+    if is_blank {
+        return Ok((as_value(&[]), OtherRows::default()));
+    }
+
+    if !is_json_body(body) {
+        if matches!(text_of(body).first(), None | Some(b'<' | b'[' | b'{')) {
+            return Err(no_rows());
+        }
+        let rows = delimited_rows(body, form).ok_or_else(no_rows)?;
+        return Ok((as_value(&rows), OtherRows::default()));
+    }
+
+    let path = match form {
+        Some(PageForm::Json(path)) => Some(path.as_slice()),
+        Some(PageForm::Delimited { .. }) => return Err(no_rows()),
+        None => None,
+    };
+    let json = decode(body.to_vec(), None)?;
+    let page = JsonPage::read(&json, path).ok_or_else(no_rows)?;
+    *form = Some(PageForm::Json(page.path));
+    let is_geojson = members(&json).text("type") == "FeatureCollection";
+    Ok((if is_geojson { json } else { as_value(&page.rows) }, page.others))
 }
 
 fn text_of(body: &[u8]) -> &[u8] {
     body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(body).trim_ascii_start()
 }
 
-fn is_json_body(body: &[u8]) -> bool {
+pub(super) fn is_json_body(body: &[u8]) -> bool {
     is_json(&String::from_utf8_lossy(text_of(body)))
-}
-
-/// Returns whether the pager must write the file, because a download is the first of several pages or
-/// is not in the `required` format. Any other download is kept byte for byte.
-pub(super) fn needs_collecting(
-    download: &PageResponse,
-    url: &Url,
-    required: Option<FileFormat>,
-) -> Result<bool, Failure> {
-    let page = match LinkedPage::read(download, &mut None) {
-        Ok(page) => page,
-        Err(error) if download.next.is_some() => return Err(error),
-        // The review of the file reports what it is.
-        Err(_) => return Ok(false),
-    };
-
-    let is_misnamed = (page.rows > 0 || is_json_body(&download.body))
-        && required
-            .is_some_and(|format| (format == FileFormat::Csv) == is_json_body(&download.body));
-    let is_page_by_headers = download.next.is_some() || download.total > Some(page.rows);
-    let has_all_rows = page.others.total == Some(page.rows) && !page.others.is_partial_file;
-    let continues = !has_all_rows && matches!(page.next(url, 0, 0), Ok(Some(_)));
-    let is_later_page = page.others.has_earlier
-        || PageParameter::Number.find(url).is_some_and(|(_, number)| number > 1);
-    if is_later_page && is_misnamed {
-        return Err(Failure::new("the response is one page of several; give the URL of the first"));
-    }
-    // A page that cannot be continued gets a warning when it is read, and is held.
-    Ok(is_misnamed || is_page_by_headers || (continues && !is_later_page))
 }
 
 fn delimited_rows(body: &[u8], first: &mut Option<PageForm>) -> Option<Vec<String>> {

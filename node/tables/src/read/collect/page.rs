@@ -15,6 +15,8 @@ pub(super) struct Page<'a> {
     pub(super) has_features: bool,
     pub(super) total: Option<u64>,
     pub(super) next: Option<String>,
+    /// OData's context URL, against which a relative link is resolved.
+    pub(super) context: Option<String>,
     /// Whether ArcGIS has left rows out.
     pub(super) is_cut: bool,
     /// The offset that the server has used, if it reports that.
@@ -66,6 +68,12 @@ pub(super) fn number(object: &Members<'_>, names: &[&str]) -> Option<u64> {
 }
 
 impl<'a> Page<'a> {
+    /// Returns the cells of each row. Those of a feature are its properties.
+    pub(super) fn cells(&self) -> impl Iterator<Item = Members<'a>> {
+        let rows = self.rows.iter().filter_map(|row| Members::of(row));
+        rows.map(|row| if self.has_features { row.object("properties") } else { row })
+    }
+
     /// Returns whether a geometry begins with a position that cannot be in degrees.
     pub(super) fn has_projected_positions(&self) -> bool {
         self.rows.iter().filter_map(|row| Members::of(row)?.find("geometry")).any(|shape| {
@@ -97,6 +105,7 @@ impl<'a> Page<'a> {
             total: number(&root, totals)
                 .filter(|it| *it > 0 && root.text("total_was_estimated") != "true"),
             next: link.map(|link| link.text("href")).or(next).map(String::from),
+            context: root.first_text(&["@odata.context", "@context"]).map(String::from),
             is_cut: is_cut(&root) || is_cut(&root.object("properties")),
             offset: number(&root, &["offset"]),
             limit: number(&root, &["limit"]),

@@ -2,23 +2,26 @@
 //!
 //! Invariant: a total that only counts its own page proves nothing, so the next page is requested.
 
+mod other_apis;
+
 use std::collections::{BTreeSet, HashSet};
 
 use serde_json::value::RawValue;
 use url::Url;
 
+pub(super) use self::other_apis::has_sign_of_paging;
 use super::api::{PAGE_ROWS, lower_ignored_limit, parameter, with, with_end};
 use super::capabilities::Capabilities;
 use super::fields::{self, FieldType};
+use super::flatten::Flattener;
 use super::instant::in_swedish_time;
 use super::labels::Labels;
-use super::linked::LinkedPage;
 use super::notation::Notations;
 use super::page::{Page, decode, members, no_rows, number};
 use super::writer::hash;
 use super::{
-    Api, Cell, Collected, Failure, PageParameter, PageRequest, PageResponse, RowWriter, Server,
-    arcgis, optional, wfs,
+    Api, Cell, Collected, Ending, Failure, PageParameter, PageRequest, PageResponse, RowWriter,
+    Server, arcgis, optional, wfs,
 };
 use crate::model::crs::Crs;
 use crate::read::geometry;
@@ -38,8 +41,17 @@ const IDS_AT_ONCE: u64 = 100;
 /// hundreds of times as many requests. It is used only if the server fails on a full page.
 const SAMPLE_ROWS_BELOW: u64 = 20;
 
+#[derive(Clone, Copy)]
+pub(super) struct Options {
+    /// Whether nested objects become columns.
+    pub(super) flattens: bool,
+    /// Whether the first response can be the file, if no other has rows.
+    pub(super) may_keep_first: bool,
+}
+
 struct Pager<'a, 'w> {
     api: Api,
+    options: Options,
     start: Url,
     server: Server<'a>,
     writer: RowWriter<'w>,
@@ -62,6 +74,11 @@ struct Pager<'a, 'w> {
     /// The hashes of the earlier pages, of their URLs, and of their rows that have an id.
     seen: HashSet<u64>,
     stalls: u32,
+    flattener: Flattener,
+    ending: Ending,
+    /// Whether a page after the first has rows, and whether nothing announced such a page.
+    has_later_rows: bool,
+    has_unannounced_rows: bool,
 }
 
 pub(super) fn collect(
@@ -69,20 +86,29 @@ pub(super) fn collect(
     url: &Url,
     server: Server<'_>,
     writer: RowWriter<'_>,
+    options: Options,
 ) -> Result<Collected, Failure> {
     let wfs_count = || parameter(url, "count").filter(|_| api == Api::Wfs)?.parse().ok();
     let stated = PageParameter::Size.find(url).map(|(_, rows)| rows).or_else(wfs_count);
     let stated = stated.filter(|rows| (1..PAGE_ROWS).contains(rows)).unwrap_or(PAGE_ROWS);
     let may_be_sample = stated < SAMPLE_ROWS_BELOW && api != Api::Linked;
 
-    let mut pager =
-        Pager::new(api, url, if may_be_sample { PAGE_ROWS } else { stated }, server, writer);
+    let page_rows = if may_be_sample { PAGE_ROWS } else { stated };
+    let mut pager = Pager::new(api, url, page_rows, server, writer, options);
     let mut result = pager.run();
     if result.is_err() && may_be_sample && pager.writer.rows() == 0 {
-        pager = Pager::new(api, url, stated, pager.server, pager.writer);
+        pager = Pager::new(api, url, stated, pager.server, pager.writer, options);
         result = pager.run();
     }
-    result.map(|()| pager.notations.declare(pager.writer.finish()))
+    result?;
+
+    let is_rewritten = pager.has_later_rows || pager.flattener.has_split();
+    Ok(Collected {
+        ending: Some(pager.ending),
+        is_download: options.may_keep_first && !is_rewritten,
+        has_unannounced_rows: pager.has_unannounced_rows,
+        ..pager.notations.declare(pager.writer.finish())
+    })
 }
 
 fn changed(before: u64, after: u64) -> Failure {
@@ -107,9 +133,17 @@ fn unproved() -> Failure {
 }
 
 impl<'a, 'w> Pager<'a, 'w> {
-    fn new(api: Api, url: &Url, page_rows: u64, server: Server<'a>, writer: RowWriter<'w>) -> Self {
+    fn new(
+        api: Api,
+        url: &Url,
+        page_rows: u64,
+        server: Server<'a>,
+        writer: RowWriter<'w>,
+        options: Options,
+    ) -> Self {
         Self {
             api,
+            options,
             start: api.start(url, page_rows),
             server,
             writer,
@@ -126,6 +160,10 @@ impl<'a, 'w> Pager<'a, 'w> {
             labels: Labels::default(),
             seen: HashSet::new(),
             stalls: 0,
+            flattener: Flattener::default(),
+            ending: Ending::NoLink,
+            has_later_rows: false,
+            has_unannounced_rows: false,
         }
     }
 
@@ -141,7 +179,7 @@ impl<'a, 'w> Pager<'a, 'w> {
 
         match self.api {
             Api::ArcGis if self.offset_parameter.is_none() => self.follow_ids()?,
-            Api::Linked => self.follow_links()?,
+            Api::Linked => self.follow_other_api()?,
             _ => self.follow()?,
         }
 
@@ -151,6 +189,9 @@ impl<'a, 'w> Pager<'a, 'w> {
             return Err(changed(before, after));
         }
         let rows = self.writer.rows();
+        if self.total.or(self.rows_min) == Some(rows) {
+            self.ending = Ending::Total;
+        }
         let missed = self.rows_min.filter(|count| *count > rows);
         match self.total.or(missed) {
             Some(total) if total != rows => {
@@ -161,11 +202,15 @@ impl<'a, 'w> Pager<'a, 'w> {
     }
 
     fn request(&mut self, url: &Url) -> Result<PageResponse, Failure> {
-        let (accept, progress) = (self.api.accept().to_owned(), (self.writer.rows(), self.total));
+        self.request_range(url, None)
+    }
+
+    fn request_range(&mut self, url: &Url, range: Option<String>) -> Result<PageResponse, Failure> {
         (self.server)(&PageRequest {
             url: url.to_string(),
-            accept,
-            progress,
+            accept: self.api.accept().to_owned(),
+            range,
+            progress: (self.writer.rows(), self.total),
             ..PageRequest::default()
         })
     }
@@ -286,29 +331,14 @@ impl<'a, 'w> Pager<'a, 'w> {
                 url = lower_ignored_limit(&url, page.limit).unwrap_or(url);
             }
             if self.is_last(&page) {
+                self.ending = if page.rows.is_empty() { Ending::EmptyPage } else { Ending::NoLink };
                 return Ok(());
             }
             if let Some(link) = page.next.filter(|_| self.offset_parameter.is_none()) {
-                url = self.advance(&url, &response.url, &link)?;
+                let context = page.context.filter(|_| self.api == Api::OData);
+                url =
+                    self.advance(&url, &base_of(&response.url, context.as_deref(), &link), &link)?;
             }
-        }
-        Err(too_many_pages())
-    }
-
-    /// Follows an API of no known kind.
-    fn follow_links(&mut self) -> Result<(), Failure> {
-        let mut url = self.start.clone();
-        let mut form = None;
-        for index in 0..PAGES_MAX {
-            let response = self.request(&url)?;
-            let page = LinkedPage::read(&response, &mut form)?;
-            let served_url = Url::parse(&response.url).unwrap_or_else(|_| url.clone());
-            let next = page.next(&served_url, index, self.writer.rows())?;
-            self.rows_min = self.rows_min.max(page.others.total);
-            self.add(&Page::parse(self.api, &page.json)?)?;
-
-            let Some(link) = next else { return Ok(()) };
-            url = self.advance(&url, &response.url, &link)?;
         }
         Err(too_many_pages())
     }
@@ -426,7 +456,18 @@ impl<'a, 'w> Pager<'a, 'w> {
             return Err(repeated());
         }
         page.columns.iter().try_for_each(|name| self.writer.column(name).map(drop))?;
-        let (before, mut identified) = (self.writer.rows(), Vec::new());
+        if self.api == Api::OData && page.rows.iter().any(|row| has_nested_link(row)) {
+            return Err(Failure::new(
+                "an expanded collection has further pages, which would be missing; remove it from \
+                 `$expand`, and fetch its own entity set",
+            ));
+        }
+        if self.options.flattens {
+            page.cells().for_each(|row| self.flattener.learn(&row));
+        }
+
+        let before = self.writer.rows();
+        let mut identified = Vec::new();
         for text in &page.rows {
             let row = Members::of(text).ok_or_else(no_rows)?;
             let id = row.find(&self.id).or(row.find("id").filter(|_| self.api != Api::RowStore));
@@ -458,6 +499,9 @@ impl<'a, 'w> Pager<'a, 'w> {
             row.0.retain(|(name, _)| !name.contains('@'));
         }
         let shape = row.0.pop_if(|_| has_geometry);
+        if self.options.flattens {
+            row = self.flattener.flatten(row);
+        }
         let row = self.labels.add_to(row);
         let times: Vec<_> =
             row.0.iter().map(|(name, value)| self.local_time(name, value)).collect();
@@ -494,6 +538,23 @@ impl<'a, 'w> Pager<'a, 'w> {
             None
         }
     }
+}
+
+/// Returns the URL that a link is relative to. In OData that is the context URL. A link that has only a
+/// query, or a context on another host, shows that the server means the page itself.
+fn base_of(page: &str, context: Option<&str>, link: &str) -> String {
+    match context.map(|context| resolve(page, context)) {
+        Some(Ok(context)) if !link.starts_with('?') => context.into(),
+        _ => page.to_owned(),
+    }
+}
+
+/// Returns whether an OData value has a collection that goes on in another page, as `$expand` can.
+fn has_nested_link(row: &RawValue) -> bool {
+    ["@odata.nextLink\"", "@nextLink\""].iter().any(|name| {
+        let mut found = row.get().match_indices(name);
+        found.any(|(at, _)| row.get()[at + name.len()..].trim_start().starts_with(':'))
+    })
 }
 
 /// Resolves the link to the next page, which must be on the same server.

@@ -21,11 +21,12 @@ impl PageParameter {
     pub fn from_name(name: &str) -> Option<Self> {
         let name = name.replace(|letter: char| !letter.is_alphanumeric(), "").to_lowercase();
         let names = [
-            (Self::Number, "page pagenumber pagenum pageno pageindex"),
+            (Self::Number, "page pagenumber pagenum pageno pageindex currentpage sida sidnummer"),
             (Self::Offset, "offset pageoffset resultoffset start startindex skip"),
             (
                 Self::Size,
-                "limit pagelimit pagesize perpage hitsperpage rows top maxfeatures resultrecordcount",
+                "limit pagelimit pagesize perpage hitsperpage rows top maxfeatures resultrecordcount \
+                 maxresults",
             ),
         ];
         names.into_iter().find(|(_, known)| is_listed(&name, known)).map(|(meaning, _)| meaning)

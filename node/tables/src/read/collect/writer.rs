@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use serde_json::value::RawValue;
 
+use super::Ending;
 use crate::limits::COLUMNS_MAX;
 use crate::model::crs::Crs;
 use crate::read::json::raw;
@@ -64,6 +65,15 @@ pub struct Collected {
     pub rows: u64,
     /// A checksum of the columns and rows that does not depend on the order of the rows.
     pub digest: Option<u64>,
+    /// How its end was recognised, if it comes from pages.
+    #[doc(hidden)]
+    pub ending: Option<Ending>,
+    /// Whether the first response is the file, in place of the spool.
+    #[doc(hidden)]
+    pub is_download: bool,
+    /// Whether it has pages that no link, total or flag announced.
+    #[doc(hidden)]
+    pub has_unannounced_rows: bool,
     /// `None` if the spool is a PC-Axis file.
     pub(super) format: Option<FileFormat>,
     pub(super) columns: Vec<String>,

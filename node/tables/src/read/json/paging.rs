@@ -40,6 +40,9 @@ const LIMITS: &str = "limit pagesize perpage itemsperpage maxresults";
 const CURSORS: &str = "odatanextlink nextlink nexturl nextpage nextpageurl nextpagelink \
     nextpagetoken nexttoken nextcursor nextoffset nextrecordsurl continuationtoken nastasida";
 
+/// Further names of tokens. They are too common to make a file partial, but the pager tries them.
+const TOKENS: &str = "cursor endcursor after continuation nextmarker nextkey scrollid";
+
 /// The names of flags that are true if rows are left out.
 const FLAGS: &str = "exceededtransferlimit hasmore hasnext hasnextpage istruncated truncated";
 
@@ -79,6 +82,8 @@ struct Paging {
     offset: usize,
     /// The URL of the next page.
     next: Option<String>,
+    /// The name and the value of a token for the next page.
+    token: Option<(String, String)>,
     pages: Option<usize>,
     signs: Vec<Sign>,
 }
@@ -88,6 +93,8 @@ struct Paging {
 enum Sign {
     /// The response has members that only paged responses have.
     Paged,
+    /// It states its first row.
+    Offset,
     /// A member called `next` or `previous` has a value that is not a URL.
     Token,
     /// It links to another page.
@@ -120,8 +127,10 @@ impl Paging {
         for (name, value) in &object.0 {
             // Without its punctuation, this name of OData's would be an ordinary word.
             let is_odata = ["__count", "@count"].contains(&&**name);
+            let member = name;
             let name = normalised(if is_odata { "@odata.count" } else { name });
             self.read_member(&name, value);
+            self.read_token(member, &name, value);
             if name == "properties" {
                 // ArcGIS has its flag here in GeoJSON. The other properties are the publisher's.
                 let properties = Members::of(value).unwrap_or_default();
@@ -137,7 +146,10 @@ impl Paging {
         match name {
             "total" => self.bare_total = self.bare_total.max(count(value)),
             "count" => self.bare_count = self.bare_count.max(count(value)),
-            "offset" | "skip" => self.offset = count(value).unwrap_or(0),
+            "offset" | "skip" => {
+                self.offset = count(value).unwrap_or(0);
+                self.mark(Sign::Offset, count(value).is_some());
+            }
             "page" | "currentpage" | "pagenumber" => self.mark(Sign::Paged, count(value).is_some()),
             "pagination" | "paging" => self.mark(Sign::Paged, true),
             "totalwasestimated" => self.mark(Sign::Estimate, is_true),
@@ -173,6 +185,17 @@ impl Paging {
             }
             _ if is_listed(name, FLAGS) => self.mark(Sign::More, is_true),
             _ => {}
+        }
+    }
+
+    fn read_token(&mut self, member: &str, name: &str, value: &RawValue) {
+        let is_certain = name == "next" || is_listed(name, CURSORS);
+        let is_text = raw::is_string(value) || value.get().parse::<u64>().is_ok();
+        if is_text
+            && (is_certain || is_listed(name, TOKENS) && self.token.is_none())
+            && let Some(token) = target(value)
+        {
+            self.token = Some((member.to_owned(), token));
         }
     }
 

@@ -35,7 +35,11 @@ impl HeldEdition {
     /// rows, such as a privacy finding.
     pub fn questions(&self) -> Vec<Question> {
         let needs_look = |concern: &Concern| {
-            concern.kind != ConcernKind::SharpChange || concern.rule == Some(Rule::Contacts)
+            // New tables and nested fields have no columns of their own.
+            let is_unknown = concern.rule == Some(Rule::NewColumns) && concern.columns.is_empty();
+            concern.kind != ConcernKind::SharpChange
+                || concern.rule == Some(Rule::Contacts)
+                || is_unknown
         };
         if !self.is_stored || self.concerns.iter().any(needs_look) {
             return Vec::new();

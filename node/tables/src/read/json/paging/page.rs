@@ -3,7 +3,7 @@
 use serde_json::json;
 use serde_json::value::RawValue;
 
-use super::{Paging, Sign, has_usual_name, partial_list};
+use super::{Paging, Sign, has_usual_name};
 use crate::limits::JSON_DEPTH_MAX;
 use crate::read::json::raw::{self, Members};
 use crate::read::json::{ABOUT, List, cells, lists, syntax};
@@ -11,8 +11,9 @@ use crate::read::json::{ABOUT, List, cells, lists, syntax};
 /// The names of lists that are about the request.
 const REMARKS: [&str; 3] = ["errors", "messages", "warnings"];
 
-/// What a response states about the table's other rows.
+/// The statements of a response about the table's other rows.
 #[derive(Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent signs")]
 pub(in crate::read) struct OtherRows {
     /// The number of rows on all pages.
     pub(in crate::read) total: Option<u64>,
@@ -20,9 +21,17 @@ pub(in crate::read) struct OtherRows {
     /// The URL of the next page.
     pub(in crate::read) next: Option<String>,
     pub(in crate::read) has_later: bool,
+    /// Whether a flag states that rows are left out.
+    pub(in crate::read) is_cut: bool,
     pub(in crate::read) has_earlier: bool,
-    /// Whether the response would get the warning `partial-table` as a file.
-    pub(in crate::read) is_partial_file: bool,
+    /// The name and the value of a token for the next page.
+    pub(in crate::read) token: Option<(String, String)>,
+    /// The most rows on a page.
+    pub(in crate::read) limit: Option<u64>,
+    /// Whether it states its own number.
+    pub(in crate::read) has_number: bool,
+    /// Whether it has any member that only paged responses have.
+    pub(in crate::read) is_paged: bool,
 }
 
 /// The rows of a response.
@@ -43,26 +52,41 @@ impl JsonPage {
             _ => Members::default(),
         };
         let mut all = lists(values, &root);
-        let is_partial_file = partial_list(&root, &all).is_some();
         add_empty_lists(&root, &[], &mut all);
         let list = match path {
+            Some(path) if is_null(&root, path) => {
+                let others = OtherRows::default();
+                return Some(Self { path: path.to_vec(), rows: Vec::new(), others });
+            }
             Some(path) => all.iter().find(|list| list.path == path)?,
             None => main_list(&all)?,
         };
 
         let paging = Paging::around(&root, list);
+        let is_cut = paging.has(Sign::More) || paging.has(Sign::Incomplete);
         let others = OtherRows {
             total: paging.stated_total(list).map(|total| total as u64),
             pages: paging.pages,
-            has_later: [Sign::Next, Sign::More, Sign::Incomplete]
-                .iter()
-                .any(|sign| paging.has(*sign)),
+            has_later: is_cut || paging.has(Sign::Next),
+            is_cut,
             has_earlier: paging.has(Sign::Previous) || paging.offset > 0,
+            limit: paging.limit.map(|rows| rows as u64),
+            has_number: paging.has(Sign::Paged),
+            is_paged: paging.is_paged() || paging.has(Sign::Offset) || paging.token.is_some(),
+            token: paging.token,
             next: paging.next,
-            is_partial_file,
         };
         let rows = list.items.iter().map(|item| as_object(item, &list.names));
         Some(Self { path: list.path.clone(), rows: rows.collect::<Option<_>>()?, others })
+    }
+}
+
+/// Returns whether a page has `null` in place of its list, as servers in Go write an empty one.
+fn is_null(object: &Members<'_>, path: &[String]) -> bool {
+    match path {
+        [] => false,
+        [name] => object.find(name).is_some_and(|value| value.get() == "null"),
+        [name, rest @ ..] => is_null(&object.object(name), rest),
     }
 }
 

@@ -1,0 +1,80 @@
+//! Decides whether a download is a whole file, or the first page of a table.
+//!
+//! Invariant: a download that has all the rows, in the right format, is kept byte for byte.
+
+use std::io::Write;
+
+use super::linked::{LinkedPage, is_json_body};
+use super::pager::{self, Options, has_sign_of_paging};
+use super::ways::is_later_page;
+use super::{
+    Api, Collected, Ending, Failure, FileFormat, PageRequest, RowWriter, Server, parse_url,
+};
+
+/// A URL of no known API, and the file that is wanted from it.
+pub(super) struct Download<'a> {
+    pub(super) url: &'a str,
+    /// The format in which pages are joined, if the file's name allows one.
+    pub(super) format: Option<FileFormat>,
+    /// Whether a whole table in another format is converted.
+    pub(super) converts: bool,
+    /// Whether nested objects become columns.
+    pub(super) flattens: bool,
+}
+
+fn cannot_join() -> Failure {
+    Failure::new("the response is one page of several, which only a .csv or .json file can join")
+}
+
+impl Download<'_> {
+    pub(super) fn collect(
+        &self,
+        server: Server<'_>,
+        spool: &mut dyn Write,
+    ) -> Result<Collected, Failure> {
+        let response = server(&PageRequest { url: self.url.to_owned(), ..PageRequest::default() })?;
+        let url = parse_url(self.url)?;
+        let page = match LinkedPage::read(&response, &url, &mut None) {
+            Ok(page) => page,
+            Err(error) if response.next.is_some() => return Err(error),
+            // The review of the file reports what it is.
+            Err(_) => return Err(Failure::NotNeeded),
+        };
+
+        let is_json = is_json_body(&response.body);
+        let is_misnamed = self.converts
+            && (page.rows > 0 || is_json)
+            && self.format.is_some_and(|format| (format == FileFormat::Csv) == is_json);
+        let flattens = self.flattens && self.format.is_some() && page.has_objects();
+        // Only a body can make the reader warn that a file is partial.
+        let is_cut_by_headers = response.next.is_some() || response.total > Some(page.rows);
+
+        if page.others.has_earlier || is_later_page(&url) {
+            if is_misnamed || is_cut_by_headers {
+                let reason = "the response is one page of several; give the URL of the first";
+                return Err(Failure::new(reason));
+            }
+            let ending = Some(Ending::Unknown);
+            return Ok(Collected { ending, is_download: true, ..Collected::default() });
+        }
+        if !is_misnamed && !flattens && !has_sign_of_paging(&page, &url) {
+            return Err(Failure::NotNeeded);
+        }
+
+        // RowStore and CKAN link to a next page even when the response has all rows.
+        let has_all_rows = page.others.total == Some(page.rows);
+        let is_linked = response.next.is_some() || page.others.next.is_some() && !has_all_rows;
+        let may_keep_first = !is_misnamed && !is_cut_by_headers && !is_linked;
+        drop(page);
+
+        let mut first = Some(response);
+        let mut pages = |request: &PageRequest| first.take().map_or_else(|| server(request), Ok);
+        let writer = RowWriter::new(self.format.unwrap_or(FileFormat::Json), spool);
+        let options = Options { flattens: self.flattens && self.format.is_some(), may_keep_first };
+        let table = pager::collect(Api::Linked, &url, &mut pages, writer, options)?;
+        if self.format.is_none() && !table.is_download {
+            return Err(cannot_join());
+        }
+        Ok(table)
+    }
+}
