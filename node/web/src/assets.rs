@@ -26,6 +26,9 @@ const STYLE: &str = concat!(
     include_str!("assets/style/annual_report.css"),
 );
 
+/// The query parameter that keeps a browser from using the cached assets of an earlier release.
+const RELEASE: &str = concat!("release=", env!("CARGO_PKG_VERSION"));
+
 /// The favicon: three connected nodes.
 const ICON: &str = include_str!("assets/icon.svg");
 
@@ -47,7 +50,16 @@ fn in_colour(path: &str, site: &Site) -> String {
 }
 
 pub(crate) fn style_path(site: &Site) -> String {
-    in_colour("/style.css", site)
+    let path = in_colour("/style.css", site);
+    format!("{path}{}{RELEASE}", if path.contains('?') { '&' } else { '?' })
+}
+
+pub(crate) fn plain_style_path() -> String {
+    format!("/style.css?{RELEASE}")
+}
+
+pub(crate) fn script_path() -> String {
+    format!("/script.js?{RELEASE}")
 }
 
 pub(crate) fn icon_path(site: &Site) -> String {

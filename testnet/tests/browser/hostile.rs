@@ -66,7 +66,7 @@ fn agencies_text_is_escaped_and_never_runs() {
         assert_eq!(hit, true, "{path}: something ran");
         let foreign = "return [...document.querySelectorAll('script, iframe, img, style, [onerror], \
                        [onload], [style], a[href^=\"javascript:\" i]')].map(e => e.outerHTML)
-                       .filter(h => !/^<script (src=\"\\/script.js\"|type=\"application\\/ld\\+json\")/.test(h))";
+                       .filter(h => !/^<script (src=\"\\/script.js\\?|type=\"application\\/ld\\+json\")/.test(h))";
         let foreign = browser.run(foreign, &[]);
         assert_eq!(foreign.as_array().map(Vec::len), Some(0), "{path}: {foreign}");
         let messages: Vec<String> = browser

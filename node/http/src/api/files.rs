@@ -239,7 +239,11 @@ pub(crate) async fn file(
     let hint = "download it again from the start, or name an edition with ?edition=HASH";
     let changed = || ApiError::bad_request("the file has changed", hint);
     if check_file_conditions(headers, &tag, changed)? {
-        return Ok((StatusCode::NOT_MODIFIED, [(ETAG, tag)]).into_response());
+        return Ok((
+            StatusCode::NOT_MODIFIED,
+            [(ETAG, tag), (axum::http::header::ACCEPT_RANGES, "bytes".to_owned())],
+        )
+            .into_response());
     }
     let mut response = Box::pin(app.send_file(&shared, request)).await?;
     let mut set = |header, value: &str| set_header(&mut response, header, value);

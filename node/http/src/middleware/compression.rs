@@ -30,7 +30,11 @@ pub(crate) fn layer() -> CompressionLayer<impl Predicate> {
 }
 
 /// Middleware that marks public text. Anything that has ranges keeps its bytes and its length.
-pub(crate) async fn mark_public_text(request: Request, next: Next) -> Response {
+pub(crate) async fn mark_public_text(mut request: Request, next: Next) -> Response {
+    // Only GET has ranges (RFC 9110, section 14.2).
+    if request.method() == Method::HEAD {
+        request.headers_mut().remove(RANGE);
+    }
     let is_plain_read = request.method() == Method::GET && !request.headers().contains_key(RANGE);
     let mut response = next.run(request).await;
     let header = |name| response.headers().get(name).and_then(|value| value.to_str().ok());
@@ -53,7 +57,8 @@ pub(crate) async fn adjust_validators(request: Request, next: Next) -> Response 
     let is_not_modified = response.status() == StatusCode::NOT_MODIFIED;
     let headers = response.headers_mut();
 
-    if is_not_modified {
+    // Anything that has ranges is never compressed.
+    if is_not_modified && headers.get(ACCEPT_RANGES).is_none_or(|unit| unit != "bytes") {
         headers.append(VARY, HeaderValue::from(ACCEPT_ENCODING));
     }
     if let Some(weak) = headers.get(ETAG).and_then(weakened) {

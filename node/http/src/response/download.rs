@@ -180,7 +180,7 @@ pub(crate) fn ranged(file: CheckedFile, tag: &str, mut headers: HeaderMap) -> Ap
     let hint = "read it again from the start; with _edition, a new edition does not change it";
     let changed = || ApiError::bad_request("the table has changed", hint);
     let mut response = if check_file_conditions(&mut headers, tag, changed)? {
-        StatusCode::NOT_MODIFIED.into_response()
+        (StatusCode::NOT_MODIFIED, [(axum::http::header::ACCEPT_RANGES, "bytes")]).into_response()
     } else {
         let selection = Selection::of(&headers, file.content_bytes());
         selection.respond(&APPLICATION_OCTET_STREAM, |range| verified_body(file, range))

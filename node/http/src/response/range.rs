@@ -24,7 +24,7 @@ impl Selection {
     pub(crate) fn of(headers: &HeaderMap, bytes: u64) -> Self {
         let header = headers.get(RANGE).and_then(|value| value.to_str().ok());
         // An unknown unit must be ignored, and several ranges may be.
-        let header = header.filter(|header| header.starts_with("bytes=") && !header.contains(','));
+        let header = header.filter(|header| is_in_bytes(header) && !header.contains(','));
         let range = header.map_or(Some(0..bytes), |header| parse(header, bytes));
         Self { range, is_partial: header.is_some(), bytes }
     }
@@ -58,10 +58,14 @@ impl Selection {
     }
 }
 
+fn is_in_bytes(header: &str) -> bool {
+    header.split_once('=').is_some_and(|(unit, _)| unit.eq_ignore_ascii_case("bytes"))
+}
+
 /// Parses a single range that is not empty (RFC 9110, section 14.1.2).
 fn parse(header: &str, bytes: u64) -> Option<Range<u64>> {
     let number = |text: &str| text.parse::<u64>().ok().filter(|_| !text.starts_with('+'));
-    let range = match header.strip_prefix("bytes=")?.trim().split_once('-')? {
+    let range = match header.split_once('=')?.1.trim().split_once('-')? {
         ("", length) => bytes.saturating_sub(number(length)?)..bytes,
         (first, "") => number(first)?..bytes,
         (first, last) => number(first)?..number(last)?.saturating_add(1).min(bytes),
@@ -88,6 +92,6 @@ mod tests {
         for text in ["10-", "5-2", "-0", "-", "", "a-b", "0-1,3-4", "+1-2", "1--2"] {
             assert_eq!(parse(&format!("bytes={text}"), 10), None, "{text}");
         }
-        assert_eq!(parse("rows=0-1", 10), None);
+        assert!(is_in_bytes("Bytes=0-1") && !is_in_bytes("rows=0-1"));
     }
 }

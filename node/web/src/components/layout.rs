@@ -334,7 +334,7 @@ impl Masthead {
                     }
                 }
                 link rel="stylesheet" href=(assets::style_path(&self.site));
-                script src="/script.js" defer {}
+                script src=(crate::assets::script_path()) defer {}
                 link rel="icon" href=(assets::icon_path(&self.site)) type="image/svg+xml";
                 link rel="alternate" type="application/trig" href="/feed";
                 (page.head)

@@ -26,9 +26,9 @@ fn document(language: Language, title: &str, main: &Markup) -> Markup {
                 meta name="viewport" content="width=device-width, initial-scale=1";
                 meta name="robots" content="noindex";
                 title { (title) }
-                link rel="stylesheet" href="/style.css";
+                link rel="stylesheet" href=(crate::assets::plain_style_path());
                 link rel="icon" href="/icon.svg" type="image/svg+xml";
-                script src="/script.js" defer {}
+                script src=(crate::assets::script_path()) defer {}
             }
             body.embed { main { h1 { (title) } (main) } }
         }
