@@ -23,6 +23,8 @@ pub enum FetchCause {
     OutboundSetting,
     /// This node could not write the download to its disk.
     NotSaved,
+    /// The host has a private address, to which this node does not connect.
+    NotPublic,
     /// The server failed to give its `robots.txt`.
     RulesUnknown,
     /// The server accepted the connection, but sent no whole response.

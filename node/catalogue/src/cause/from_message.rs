@@ -77,6 +77,9 @@ pub fn fetch_cause(error: &FetchError) -> Option<FetchCause> {
         {
             Some(FetchCause::OutboundSetting)
         }
+        FetchError::Refused { reason, .. } if reason.contains(phrase::NOT_PUBLIC) => {
+            Some(FetchCause::NotPublic)
+        }
         _ => None,
     }
 }

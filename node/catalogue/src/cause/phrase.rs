@@ -7,6 +7,7 @@
 pub const MAYBE_NOT_PUBLIC: &str = "so the data may not be public";
 pub const NO_ROWS: &str = "the inventory has no rows to publish";
 pub const NO_ROW_MARKED: &str = "the inventory has no rows to publish. ";
+pub const NOT_PUBLIC: &str = "which is not a public address";
 pub const ROBOTS: &str = "the site's robots.txt";
 pub const RETURNED_STATUS: &str = "returned HTTP";
 pub const UNREACHABLE: &str = "cannot be reached";

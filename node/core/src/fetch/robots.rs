@@ -31,9 +31,11 @@ const FRESH_FOR: Duration = Duration::from_secs(24 * 60 * 60);
 /// no other link is checked.
 const FAILURE_KEPT_FOR: Duration = Duration::from_secs(10 * 60);
 
-/// The number of cached origins. An agency's links lead to a few dozen. Most files are under 2 KiB,
-/// and this many of the largest take 64 MiB.
-const ORIGINS_MAX: usize = 128;
+/// The most cached origins. A national portal's links lead to a few thousand.
+const ORIGINS_MAX: usize = 10_000;
+
+/// The size of all cached files. Most are under 2 KiB.
+const CACHED_BYTES_MAX: usize = 64 * 1024 * 1024;
 
 /// The cached files and the recent unanswered requests, by URL. Cloning shares them.
 #[derive(Debug, Clone, Default)]
@@ -75,10 +77,13 @@ impl RobotsCache {
 
     fn insert(&self, url: String, bytes: Arc<[u8]>, now: Timestamp) {
         let mut files = self.files.lock();
-        if files.len() >= ORIGINS_MAX && !files.contains_key(&url) {
+        files.remove(&url);
+        let mut total = bytes.len() + files.values().map(|file| file.bytes.len()).sum::<usize>();
+        while files.len() >= ORIGINS_MAX || total > CACHED_BYTES_MAX {
             let oldest = files.iter().min_by_key(|(_, file)| file.fetched_at);
-            let oldest = oldest.map(|(url, _)| url.clone()).unwrap_or_default();
-            files.remove(&oldest);
+            let oldest = oldest.map(|(url, _)| url.clone());
+            let Some(evicted) = oldest.and_then(|url| files.remove(&url)) else { break };
+            total -= evicted.bytes.len();
         }
         files.insert(url, CachedFile { bytes, fetched_at: Some(now) });
     }
@@ -128,7 +133,7 @@ impl Robots {
             Ok(false) => {
                 format!("{ROBOTS} disallows it; the site can allow the user agent Dela")
             }
-            Err(error) => format!("{ROBOTS} could not be evaluated: {error}"),
+            Err(error) => format!("{ROBOTS} could not be evaluated ({error}), {RULES_UNKNOWN}"),
         };
         Err(FetchError::Refused { address: url.shown(), reason })
     }
@@ -167,7 +172,9 @@ impl Robots {
                 return Err(refuse(format!("{ROBOTS} is larger than 8 MiB")));
             }
             Err(FetchError::Unreachable { address, reason }) if address != robots_url => {
-                return Err(refuse(format!("{ROBOTS} redirects to {address}: {reason}")));
+                return Err(refuse(format!(
+                    "{ROBOTS} redirects to {address}: {reason}, {RULES_UNKNOWN}"
+                )));
             }
             Err(FetchError::Unreachable { reason, .. }) => {
                 return Err(FetchError::Unreachable { address: url.shown(), reason });

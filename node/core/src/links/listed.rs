@@ -4,6 +4,8 @@
 //! - Files that follow a specification come first, and a part of each budget is kept for them.
 //! - A copied file is checked even when the budgets are used up, so its owner can always take it down.
 
+use dela_catalogue::cause::FetchCause;
+use dela_catalogue::cause::from_message::fetch_cause;
 use dela_catalogue::fetch::FetchError;
 use dela_catalogue::vocabulary::{self, Permission};
 use dela_protocol::api::{LinkState, ListedFiles};
@@ -92,14 +94,25 @@ pub(super) fn has_open_licence(resource: &Resource, distribution: &Distribution)
 }
 
 impl CheckOutcome {
-    /// Returns whether the copy of a listed file must go: its owner has taken it down, or has replaced
-    /// it with a file that cannot be copied. A timeout or a server error is no such answer.
-    pub(crate) const fn takes_down(&self) -> bool {
-        matches!(
-            self,
-            Self::Failed(FetchError::Status { status: 401 | 403 | 404 | 410, .. })
-                | Self::Other(LinkState::Sensitive | LinkState::TooLarge | LinkState::NoRoom, ..)
-        )
+    /// Returns whether the copy of a listed file must go. Servers have many ways to say that a file is
+    /// closed, so it stays only after a failure that says nothing about its owner's will.
+    pub(crate) fn takes_down(&self) -> bool {
+        match self {
+            Self::Unchanged(_)
+            | Self::Shared(_)
+            | Self::Early
+            | Self::NotNow(_)
+            | Self::NotStored
+            | Self::Failed(FetchError::Status { status: 407, .. }) => false,
+            Self::Failed(error) => !error.may_pass(),
+            Self::Refused(error) => !matches!(
+                fetch_cause(error),
+                Some(
+                    FetchCause::NotPublic | FetchCause::OutboundSetting | FetchCause::RulesUnknown
+                )
+            ),
+            Self::Other(..) | Self::BadResponse(_) | Self::NoTable(_) => true,
+        }
     }
 }
 

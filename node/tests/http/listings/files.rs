@@ -21,7 +21,8 @@ impl Lister {
 #[tokio::test]
 async fn the_owners_server_has_the_last_word_on_its_file() {
     let (mut lister, _) = Lister::with_ledger().await;
-    for (status, editions) in [(503, 1), (500, 1), (401, 0), (403, 0), (404, 0), (410, 0)] {
+    for (status, editions) in [(503, 1), (500, 1), (429, 1), (401, 0), (403, 0), (404, 0), (410, 0)]
+    {
         lister.fail("grannby", status);
         lister.change("POST", "links/fetch", json!({})).await;
         lister.check_links().await;
@@ -35,6 +36,28 @@ async fn the_owners_server_has_the_last_word_on_its_file() {
         assert_eq!(sums, [format!("Grannby kommun {}", status + 4)], "{warnings:?}");
     }
     assert_eq!(lister.node.publisher.trash().unwrap().files, []);
+}
+
+#[tokio::test]
+async fn a_copy_goes_however_its_owners_server_says_that_it_is_closed() {
+    let token_required = r#"{"error":{"code":499,"message":"Token Required","details":[]}}"#;
+    let sign_in = "<!DOCTYPE html><html><title>Logga in</title></html>";
+    for (status, media_type, body) in [
+        (200, "application/json", token_required),
+        (200, "text/html", sign_in),
+        (400, "text/plain", "Unknown layer"),
+        (451, "text/plain", ""),
+    ] {
+        let (mut lister, _) = Lister::with_ledger().await;
+        let response = format!(
+            "HTTP/1.1 {status} X\r\nContent-Type: {media_type}\r\nContent-Length: {}\r\n\
+             Connection: close\r\n\r\n{body}",
+            body.len()
+        );
+        lister.site.raw("/grannby.csv", response, false);
+        lister.check_links().await;
+        assert_eq!(lister.editions("grannby").await, 0, "{status} {media_type}");
+    }
 }
 
 #[tokio::test]
