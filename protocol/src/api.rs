@@ -97,7 +97,7 @@ pub use listings::{
     AttachmentCandidate, AttachmentReport, CandidateList, CataloguePreview, EntryListing,
     ListedFiles, ListedOrganisation, ListingCounts, ListingSettings, MemberClaim,
     MemberConfirmation, NewAttachment, OrganisationAlias, OrganisationExclusion, OrganisationList,
-    OrganisationReport, PublisherCount, SourcePublishers,
+    OrganisationReport, PublisherCount, SourcePublishers, Takeover, TakeoverReport,
 };
 pub use nodes::{KnownNode, NodeList};
 pub use notes::{

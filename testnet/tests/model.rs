@@ -231,6 +231,13 @@ fn listed_rows_count_once_when_their_owner_joins_and_a_false_claim_displaces_not
 }
 
 #[test]
+fn listed_rows_count_once_when_their_owner_uploads_them_or_their_iris_change() {
+    let file = root().join("testnet/model/listed-file-is-uploaded.txt");
+    let output = model_command(&["--replay"]).arg(file).output().unwrap();
+    assert!(output.status.success(), "{}", messages(&output));
+}
+
+#[test]
 fn a_snapshot_undoes_no_decision_and_a_removal_can_be_undone() {
     let names = ["snapshot-with-memory.txt", "removal-is-undone.txt"];
     let files = names.map(|name| root().join("testnet/model").join(name));

@@ -3,7 +3,7 @@
 use dela_protocol::api::{
     AttachmentReport, CandidateList, CataloguePreview, Extended, LinkList, ListingSettings,
     MemberConfirmation, NewAttachment, NewSource, OrganisationAlias, OrganisationExclusion,
-    OrganisationList, OrganisationReport, Source, SourceChange,
+    OrganisationList, OrganisationReport, Source, SourceChange, Takeover, TakeoverReport,
 };
 use ureq::http::Method;
 
@@ -70,6 +70,11 @@ impl Client {
         request: &OrganisationExclusion,
     ) -> ApiResult<OrganisationReport> {
         self.call_with(Method::POST, &["organisations", "exclusions"], &[], request)
+    }
+
+    /// `POST /api/v1/organisations/takeovers`: takes over the agency's listed datasets.
+    pub(crate) fn take_over(&self, request: &Takeover) -> ApiResult<TakeoverReport> {
+        self.call_with(Method::POST, &["organisations", "takeovers"], &[], request)
     }
 
     /// `GET /api/v1/attachment-candidates`: returns the listed datasets that resemble a specification.

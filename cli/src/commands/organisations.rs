@@ -3,7 +3,7 @@
 use clap::{Args, Subcommand};
 use dela_protocol::api::{
     MemberClaim, MemberConfirmation, OrganisationAlias, OrganisationExclusion, OrganisationList,
-    OrganisationReport,
+    OrganisationReport, Takeover, TakeoverReport,
 };
 
 use crate::args::{Global, TokenArgs};
@@ -68,7 +68,22 @@ enum OrganisationsSubcommand {
         token: TokenArgs,
     },
 
+    /// Take over the datasets that another member lists for your organisation
+    ///
+    /// Harvests your part of their catalogue, turns on link checking, and gives your datasets the
+    /// specifications and the mappings that the listings have.
+    TakeOver {
+        /// The URL of the catalogue; leave it out if you publish the datasets already
+        #[arg(value_name = "URL")]
+        address: Option<String>,
+
+        #[command(flatten)]
+        token: TokenArgs,
+    },
+
     /// Stop listing an organisation, and withdraw its entries and files
+    ///
+    /// `dela withdraw` stops listing a single dataset.
     Exclude {
         /// Its name, organisation number or IRI
         organisation: String,
@@ -103,6 +118,12 @@ impl OrganisationsArgs {
                 output.json_or(&report.map_err(explain)?, |report, output| {
                     show_confirmation(report, *deny, output)
                 })
+            }
+            OrganisationsSubcommand::TakeOver { address, token } => {
+                let mut request = Takeover::default();
+                request.address.clone_from(address);
+                let report = global.writing_client(token, output).take_over(&request);
+                output.json_or(&report.map_err(explain)?, show_takeover)
             }
             OrganisationsSubcommand::Exclude { organisation, token } => {
                 let mut request = OrganisationExclusion::default();
@@ -168,16 +189,40 @@ fn show_confirmation(
         ));
     }
     if report.waiting + report.without_rows > 0 {
-        output.suggest("ask the member to run `dela doctor` and `dela links on`");
+        output.suggest("ask the member to run `dela organisations take-over`");
     }
     if report.unmatched > 0 {
         output.warning(&format!(
-            "{}, because the member has no dataset with the same IRI, identifier or download URL",
+            "{}, because the member has no dataset with the same IRI, identifier or files",
             count(report.unmatched, "other listing stays", "other listings stay")
         ));
         output.suggest(
             "if it publishes those in another form, `dela organisations exclude` withdraws them",
         );
+    }
+    Ok(())
+}
+
+fn show_takeover(report: &TakeoverReport, output: &mut Output) -> Result<(), Error> {
+    output.done(&format!(
+        "Took over {}",
+        count(report.datasets, "listed dataset", "listed datasets")
+    ))?;
+    if report.attached > 0 {
+        let datasets = count(report.attached, "dataset keeps its", "datasets keep their");
+        output.line(&format!("{datasets} specifications and mappings"))?;
+    }
+    if report.without_files > 0 {
+        output.line("link checking is on, and fetches their files in the background")?;
+    }
+    if report.unmatched > 0 {
+        let datasets = count(report.unmatched, "listed dataset is", "listed datasets are");
+        output.warning(&format!(
+            "{datasets} not among yours; run this again with their catalogue's URL"
+        ));
+    }
+    for lister in &report.awaited_listers {
+        output.suggest(&clean(&format!("the listings give way once {lister} has confirmed you")));
     }
     Ok(())
 }

@@ -165,7 +165,7 @@ struct SetArgs {
     #[command(flatten)]
     listing: ListingArgs,
 
-    /// List an excluded publisher again (can be repeated)
+    /// List an excluded publisher or dataset again (can be repeated)
     #[arg(long, value_name = "NAME")]
     include: Vec<String>,
 

@@ -40,6 +40,10 @@ pub use harvest::{
 };
 pub(crate) use split::MEMBERSHIP;
 
+/// The most entries that a harvest leaves out because they cannot be records. Each may have taken
+/// seconds, and a source with more is broken.
+const SKIPPED_MAX: usize = 100;
+
 /// Options for importing a file.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ImportOptions {
@@ -155,6 +159,14 @@ impl ImportError {
         ParseError::new(None, format!("this is {ONE_PAGE} several: {sign}"), HINT_ONE_PAGE).into()
     }
 
+    /// Returns the IRI of the entry that it is about, if it is about only one.
+    pub(crate) fn entry(&self) -> Option<&str> {
+        match self {
+            Self::Description { iri, .. } | Self::Entangled { iri } => Some(iri),
+            _ => None,
+        }
+    }
+
     /// Returns the line in the file, where it is known.
     pub fn line(&self) -> Option<u64> {
         match self {
@@ -204,6 +216,9 @@ pub(crate) fn read_keeping<E>(
     keep: impl Fn(Entry) -> E,
 ) -> Result<(Imported<E>, Annotations), ImportError> {
     let (imported, mut annotations) = split_entries(reader::whole(bytes, options)?, agency, keep)?;
+    if let Some(error) = annotations.skipped.drain(..).next() {
+        return Err(error);
+    }
     refuse_all_private(&imported)?;
     inspect::locate(&mut annotations, bytes);
     Ok((imported, annotations))
@@ -230,7 +245,8 @@ pub(crate) fn private_ids(
     annotations.private.iter().map(|it| EntityId::of(agency, &identity::of_private(it, agency)))
 }
 
-/// Splits a catalogue into entries. The result is empty only if all are marked as not public.
+/// Splits a catalogue into entries. Those that cannot be records are left out, with their errors in
+/// the annotations.
 fn split_entries<E>(
     page: reader::Page,
     agency: &AgencyId,
@@ -254,8 +270,16 @@ fn split_entries<E>(
     not_carried.subjects.extend(left_out.subjects);
     let mut entries = Vec::new();
     let mut unclear = Vec::new();
+    let mut skipped = parts.too_large.clone();
     for part in &parts.entries {
-        let entry = entry(&graph, part)?;
+        let entry = match entry(&graph, part) {
+            Ok(entry) => entry,
+            Err(error) if skipped.len() >= SKIPPED_MAX => return Err(error),
+            Err(error) => {
+                skipped.push(error);
+                continue;
+            }
+        };
         unclear.extend(crate::access::notice(&entry.description));
         entries.push((graph.iri(part.entity), keep(entry)));
     }
@@ -273,6 +297,8 @@ fn split_entries<E>(
     let notices = inspect::notices(&graph, &entities, &parts);
     graph.annotations.extend(Notice::first_of_each_kind(unclear));
     graph.annotations.extend(notices);
+    graph.annotations.undescribed = inspect::undescribed(&graph, &entities);
+    graph.annotations.skipped = skipped;
     Ok((imported, graph.annotations))
 }
 

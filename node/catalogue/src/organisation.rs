@@ -10,7 +10,7 @@ use dela_protocol::dcat::{Agent, Text};
 use dela_protocol::listing::Party;
 
 use crate::municipalities::{self, words};
-use crate::vocabulary::names::{fold, organisation_number};
+use crate::vocabulary::names::{fold, organisation_number, split_unit};
 
 /// The most names of one organisation that are compared. Real ones have two or three.
 const NAMES_MAX: usize = 10;
@@ -128,6 +128,8 @@ pub struct Organisation {
     pub is_other_body: bool,
     /// The ten digits of its organisation number.
     pub number: Option<String>,
+    /// The suffix that tells it apart from other bodies with that number.
+    unit: Option<String>,
     /// Its IRI, unless that is generated.
     iri: Option<String>,
     /// Its folded names.
@@ -158,17 +160,22 @@ impl Organisation {
         let named = Self::area_of(name, stated.flatten()).filter(|_| !is_other_body);
         let is_department = named.as_ref().is_some_and(|(_, is_department)| *is_department);
         let area = named.map(|(area, _)| area);
+        let unit = identifier.and_then(|text| split_unit(text).1).map(fold);
         let key = match &area {
             Some(Area { code: Some(code), .. }) => code.clone(),
             Some(Area { level, name, .. }) => format!("{level:?} {name}"),
-            None => number.clone().unwrap_or_else(|| format!("named {}", name.to_lowercase())),
+            None => match (&number, &unit) {
+                (Some(number), Some(unit)) => format!("{number}-{unit}"),
+                (Some(number), None) => number.clone(),
+                (None, _) => format!("named {}", name.to_lowercase()),
+            },
         };
 
         // The form gives the agency's own IRI to any publisher that has no number.
         let is_iri = |text: &&str| text.contains(':') && !text.starts_with("urn:dela:");
         let iri = identifier.filter(is_iri).map(str::to_owned);
         let identity =
-            Self { key, area, is_department, is_other_body, number, iri, ..Self::default() };
+            Self { key, area, is_department, is_other_body, number, unit, iri, ..Self::default() };
         identity.with_names([name])
     }
 
@@ -181,7 +188,8 @@ impl Organisation {
 
     /// Identifies an organisation in a signed mark.
     pub fn of_party(party: &Party) -> Self {
-        let identifier = party.number.as_ref().or(party.iri.as_ref());
+        let of_unit = party.iri.as_ref().filter(|iri| split_unit(iri).1.is_some());
+        let identifier = of_unit.or(party.number.as_ref()).or(party.iri.as_ref());
         let identity =
             Self::identify(&party.name, identifier.map(String::as_str), party.kind.as_deref());
         let with_iri = Self::identify(&party.name, party.iri.as_deref(), None);
@@ -239,7 +247,9 @@ impl Organisation {
             return own.is(others);
         }
         if let Some((own, others)) = self.number.as_ref().zip(other.number.as_ref()) {
-            return own == others;
+            // A member states its number without a suffix.
+            let shares_name = || self.names.iter().any(|name| other.names.contains(name));
+            return own == others && (self.unit == other.unit || shares_name());
         }
         if self.iri.is_some() && self.iri == other.iri {
             return true;

@@ -16,6 +16,9 @@ use crate::organisation::{Organisation, main_name};
 use crate::text::prefix;
 use crate::vocabulary::names::organisation_number;
 
+/// The most names of one publisher that are compared. Real ones have two or three.
+const NAMES_MAX: usize = 10;
+
 /// The origins of a catalogue's entries.
 #[derive(Debug, Default)]
 #[non_exhaustive]
@@ -33,6 +36,8 @@ pub struct Origins {
 struct StatedPublisher {
     /// Its name may be empty.
     party: Party,
+    /// The names of the different municipalities or regions that share its IRI, if several do.
+    rivals: Vec<String>,
     email: Option<String>,
     homepage: Option<String>,
 }
@@ -97,7 +102,12 @@ fn origin(
             && (stated.party.iri.is_none()
                 || owner.is_some_and(|owner| owner.party.iri == stated.party.iri))
     };
-    let publisher = stated.filter(|stated| !is_owner(stated)).or(owner);
+    // Of the bodies that share an IRI, the one whose catalogue has the entry is meant.
+    let is_among_rivals = |stated: &StatedPublisher| {
+        let identity = owner.map(|owner| Organisation::of_party(&owner.party));
+        identity.is_some_and(|owner| stated.rivals.iter().any(|name| owner.is_named(name)))
+    };
+    let publisher = stated.filter(|stated| !is_owner(stated) && !is_among_rivals(stated)).or(owner);
     let mut publisher = publisher.cloned().unwrap_or_default();
 
     let is_unnamed = publisher.party.name.is_empty();
@@ -176,6 +186,13 @@ impl StatedPublisher {
 
         let names = description.objects(&node, term::FOAF_NAME).iter().filter_map(Text::of);
         let names: Vec<Text> = names.collect();
+        let rivals = different_bodies(&names);
+        if rivals.len() > 1 {
+            // RDF has merged them, so the IRI, the number and the contact may be either's.
+            let party = Party::named(&clean_name(&format!("{} (?)", rivals.join(" / "))));
+            return Self { party, rivals, ..Self::default() };
+        }
+
         let mut party = Party::named(&clean_name(main_name(&names).unwrap_or_default()));
         party.iri = Node::iri(&node).filter(|iri| fits(iri)).map(str::to_owned);
         party.kind = first(term::DCTERMS_TYPE);
@@ -186,8 +203,31 @@ impl StatedPublisher {
             .find_map(organisation_number);
 
         let email = first(term::FOAF_MBOX).map(|it| it.trim_start_matches("mailto:").to_owned());
-        Self { party, email, homepage: first(term::FOAF_HOMEPAGE) }
+        Self { party, rivals: Vec::new(), email, homepage: first(term::FOAF_HOMEPAGE) }
     }
+}
+
+/// Returns one name for each municipality or region among the names of an agent. Other names cannot be
+/// told from translations and abbreviations.
+fn different_bodies(names: &[Text]) -> Vec<String> {
+    if names.len() < 2 {
+        return Vec::new();
+    }
+    let mut bodies: Vec<(&Text, Organisation)> = Vec::new();
+    for name in names.iter().take(NAMES_MAX) {
+        let identity = Organisation::identify(&name.text, None, None);
+        let is_known = |it: &Organisation| it.area.as_ref().is_some_and(|area| area.code.is_some());
+        // The name of an unknown area may be spelt differently in another language.
+        let differs = |(other_name, other): &(&Text, Organisation)| {
+            let is_comparable =
+                other_name.language == name.language || is_known(other) && is_known(&identity);
+            is_comparable && !other.is(&identity)
+        };
+        if identity.area.is_some() && bodies.iter().all(differs) {
+            bodies.push((name, identity));
+        }
+    }
+    bodies.into_iter().map(|(name, _)| name.text.trim().to_owned()).collect()
 }
 
 /// Returns a name on one line, and short enough for a mark.
@@ -246,6 +286,37 @@ mod tests {
                 &format!("{}|Portalverket|", stand_in("https://okand.example/org")),
             ]
         );
+    }
+
+    #[test]
+    fn two_municipalities_with_one_iri_are_not_taken_for_either() {
+        let found = origins_of(
+            r#":shared foaf:name "Aby kommun"@sv, "Beby kommun"@sv.
+               :one foaf:name "Ceby kommun"@sv, "Ceby Municipality"@en, "Kommunstyrelsen"@sv.
+               :d1 a dcat:Dataset; dct:publisher :shared.
+               :d2 a dcat:Dataset; dct:publisher :shared.
+               :d3 a dcat:Dataset; dct:publisher :one.
+               :beby a dcat:Catalog; dct:publisher [ foaf:name "Beby kommun" ]; dcat:dataset :d2.
+               :other a dcat:Catalog."#,
+        );
+        let names: Vec<_> = found.iter().map(|it| it.split('|').next().unwrap()).collect();
+        assert_eq!(names, ["Aby kommun / Beby kommun (?)", "Beby kommun", "Ceby kommun"]);
+    }
+
+    #[test]
+    fn a_suffix_after_the_number_names_another_body() {
+        let body = |name: &str, suffix: &str| {
+            let mut party = Party::named(name);
+            party.iri = Some(format!("http://dataportal.se/organisation/SE2999999999{suffix}"));
+            party.number = party.iri.as_deref().and_then(organisation_number);
+            Organisation::of_party(&party)
+        };
+        let parent = body("Provverket", "");
+        for unit in [body("Provrådet", "-01"), body("Provnämnden i norr", "-norr")] {
+            assert_eq!(unit.number, parent.number);
+            assert!(!unit.is(&parent) && unit.key != parent.key, "{unit:?}");
+        }
+        assert!(body("Provrådet", "-01").is(&body("Rådet för prov", "-01")));
     }
 
     #[test]

@@ -18,7 +18,7 @@ use crate::import::{
     self, Entry, Form, HarvestError, HarvestOptions, ImportError, ImportOptions, Imported,
 };
 use crate::inventory;
-use crate::language::Language;
+use crate::language::{Language, words};
 use crate::links::{self, LeadsTo};
 use crate::rdf::Annotations;
 
@@ -31,6 +31,9 @@ const PRIVATE_MAX: usize = 100_000;
 
 /// The rule of the warning that the source did not deliver all its entries.
 pub(crate) const RULE_INCOMPLETE: &str = "source-incomplete";
+
+/// The rule of the warning about an entry that cannot be a record.
+const RULE_SKIPPED: &str = "entry-skipped";
 
 /// A request to read a catalogue.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -82,8 +85,8 @@ pub struct Reading {
 /// The reports about a catalogue that was read.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Account {
-    /// Its format and counts. The only changes listed are the withdrawals of entries that the
-    /// source marks as not public. They have ids but no names.
+    /// Its format and counts. Its changes have ids but no names. The withdrawals are the entries
+    /// that the source marks as not public, and the others are those that it does not describe whole.
     pub report: ImportReport,
     /// The validation report, if one was requested.
     pub check: Option<CheckReport>,
@@ -102,15 +105,44 @@ impl Account {
     /// with the same id.
     #[doc(hidden)]
     pub fn private(&self) -> impl Iterator<Item = EntityId> {
-        self.report.changes.iter().map(|change| change.id)
+        self.changes(ChangeKind::Withdrawn)
+    }
+
+    /// Returns the entries that the source still names, but that could not be read whole.
+    #[doc(hidden)]
+    pub fn unread(&self) -> impl Iterator<Item = EntityId> {
+        self.changes(ChangeKind::Changed)
+    }
+
+    fn changes(&self, kind: ChangeKind) -> impl Iterator<Item = EntityId> {
+        self.report.changes.iter().filter(move |it| it.change == kind).map(|it| it.id)
+    }
+
+    /// Fails if an entry was left out because it cannot be a record.
+    #[doc(hidden)]
+    pub fn require_all_entries(&self) -> Result<(), Unreadable> {
+        let skipped = self.report.warnings.iter().find(|warning| warning.rule == RULE_SKIPPED);
+        let Some(Finding { message, remedy, .. }) = skipped.cloned() else { return Ok(()) };
+        Err(Unreadable {
+            message,
+            line: None,
+            hint: remedy,
+            may_pass: false,
+            retry_after: None,
+            is_refused: false,
+        })
     }
 
     /// Adds entries that the source marks as not public.
     #[doc(hidden)]
     pub fn add_private(&mut self, ids: impl IntoIterator<Item = EntityId>) {
+        self.add_changes(ChangeKind::Withdrawn, ids);
+    }
+
+    fn add_changes(&mut self, change: ChangeKind, ids: impl IntoIterator<Item = EntityId>) {
         let room = PRIVATE_MAX.saturating_sub(self.report.changes.len());
         self.report.changes.extend(ids.into_iter().take(room).map(|id| Change {
-            change: ChangeKind::Withdrawn,
+            change,
             kind: DatasetKind::Dataset,
             id,
             iri: String::new(),
@@ -205,6 +237,18 @@ pub fn check(
 ///
 /// The statements of an inventory are its rows, which [`inventory::merge`] turns into datasets.
 pub fn read(task: &Task, file: &[u8], fetch: &dyn Fetch) -> Result<Option<Reading>, Unreadable> {
+    let reading = read_skipping(task, file, fetch)?;
+    reading.iter().try_for_each(|reading| reading.account.require_all_entries())?;
+    Ok(reading)
+}
+
+/// Like [`read`], but leaves out a URL's entries that cannot be records, each with a warning.
+#[doc(hidden)]
+pub fn read_skipping(
+    task: &Task,
+    file: &[u8],
+    fetch: &dyn Fetch,
+) -> Result<Option<Reading>, Unreadable> {
     match (read_place(task, file, fetch)?, task.check) {
         (Some(reading), profile) if !task.is_wanted && inventory::has_rows(&reading) => {
             let profile = profile.unwrap_or(CheckOptions::default().profile);
@@ -254,12 +298,18 @@ impl Task {
     /// Adds the format's name and the notices to the report and to the check.
     fn annotate(&self, mut reading: Reading, annotations: &Annotations) -> Reading {
         reading.account.add_private(import::private_ids(annotations, &self.agency));
+        let skipped = annotations.skipped.iter().filter_map(ImportError::entry);
+        let unread = skipped.chain(annotations.undescribed.iter().map(String::as_str));
+        let unread = unread.map(|iri| EntityId::of(&self.agency, iri));
+        reading.account.add_changes(ChangeKind::Changed, unread);
+
         let Account { report, check, .. } = &mut reading.account;
         let notices = || annotations.notices().iter().map(|notice| notice.finding(self.language));
         if let Some(format) = annotations.format {
             format.clone_into(&mut report.format);
         }
-        report.warnings.splice(..0, notices());
+        let skipped = annotations.skipped.iter().map(|error| self.about_skipped(error));
+        report.warnings.splice(..0, skipped.take(LISTED_MAX / 10).chain(notices()));
         report.warnings.truncate(LISTED_MAX);
         if let Some(check) = check {
             check.format.clone_from(&report.format);
@@ -271,6 +321,23 @@ impl Task {
             check.warnings = import::count(check.findings.len().saturating_sub(errors));
         }
         reading
+    }
+
+    fn about_skipped(&self, error: &ImportError) -> Finding {
+        let why = words(
+            "Posten hoppas över. En tidigare version av den ligger kvar.",
+            "The entry is skipped. Any earlier version of it stays.",
+        );
+        Finding {
+            severity: Severity::Warning,
+            rule: RULE_SKIPPED.to_owned(),
+            subject: crate::rdf::shown(error.entry().unwrap_or_default()).into_owned(),
+            path: None,
+            line: None,
+            message: error.to_string(),
+            why: why.text(self.language).to_owned(),
+            remedy: error.hint().to_owned(),
+        }
     }
 
     fn keep(&self, entry: &Entry) -> EntrySummary {

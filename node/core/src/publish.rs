@@ -550,8 +550,11 @@ impl Publisher {
         }
         let iri = described.description.iri();
         let trashed = self.trash_warnings(id, &described.description, false, language).await?;
+        let is_listed = move |this: &Self| Ok(this.index.own_marks()?.publisher(&id).is_some());
+        // A listed dataset is excluded from later harvests, so its source does not bring it back.
+        let keeper = if self.blocking(is_listed).await? { None } else { self.shares.keeper(&id) };
         let published = locked.send(vec![Statement::withdraw(iri, &reason)]).await?;
-        let kept = self.shares.keeper(&id).map(|source| messages::kept(&source, iri, language));
+        let kept = keeper.map(|source| messages::kept(&source, iri, language));
         Ok(PublishReport {
             id,
             iri: iri.to_owned(),
@@ -626,12 +629,12 @@ fn as_publisher(
 }
 
 /// Returns the error for a request that cannot be carried out, with a hint about what to do.
-fn refused(message: impl Into<String>, hint: impl Into<String>) -> PublishError {
+pub(crate) fn refused(message: impl Into<String>, hint: impl Into<String>) -> PublishError {
     PublishError::Dataset { message: message.into(), hint: hint.into() }
 }
 
 /// Converts a form error to a [`PublishError`] whose hint names the invalid field.
-fn refused_form(error: &ComposeError) -> PublishError {
+pub(crate) fn refused_form(error: &ComposeError) -> PublishError {
     PublishError::Dataset {
         hint: match error.field() {
             Some(field) => format!("correct the field `{field}` and try again"),

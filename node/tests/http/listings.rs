@@ -1,6 +1,8 @@
 //! Listed entries: other organisations' catalogues, from the source to every interface.
 
 mod files;
+mod harvests;
+mod identity;
 mod members;
 mod pages;
 

@@ -17,7 +17,7 @@ pub struct ListingSettings {
     /// List only these publishers, each by name, organisation number or IRI. An empty list selects all.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub publishers: Option<Vec<String>>,
-    /// Leave out these publishers.
+    /// Leave out these publishers, and the datasets with these IRIs.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub excluded_publishers: Option<Vec<String>>,
     /// Whether the linked files of listed datasets are copied, so that they can be searched and
@@ -38,6 +38,14 @@ pub struct SourcePublishers {
     /// nobody has set `listed`.
     #[serde(skip_serializing_if = "Vec::is_empty", default)]
     pub other_publishers: Vec<PublisherCount>,
+    /// The published entries that the source names, but did not describe whole. They stay as they were.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub undescribed: u64,
+}
+
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
+const fn is_zero(count: &u64) -> bool {
+    *count == 0
 }
 
 /// The numbers of datasets in a listed source that were listed and left out.
@@ -53,6 +61,9 @@ pub struct ListingCounts {
     pub of_members: u64,
     /// The datasets that the choice of publishers leaves out.
     pub excluded: u64,
+    /// The datasets that are left out because they are listed under another IRI.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub repeated: u64,
     /// The listed datasets whose publisher has no name. Its number or a host name stands in for it.
     pub unnamed: u64,
     /// The selected or excluded publishers that the source does not have.
@@ -184,8 +195,38 @@ pub struct MemberConfirmation {
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct OrganisationExclusion {
-    /// Its name, organisation number or IRI.
+    /// Its name, organisation number or IRI. The id or the IRI of a dataset excludes only that.
     pub organisation: String,
+}
+
+/// `POST /api/v1/organisations/takeovers`: takes over the datasets that others list for the agency.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct Takeover {
+    /// The URL of the catalogue that has them, unless the agency publishes them already.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub address: Option<String>,
+}
+
+/// The result of a takeover.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct TakeoverReport {
+    /// The id of the source, if a URL was given.
+    pub source: Option<String>,
+    /// The number of listed datasets that the agency now publishes itself.
+    pub datasets: u64,
+    /// Those that have got specifications or mappings from their listings.
+    pub attached: u64,
+    /// Those whose files are yet to be fetched. Link checking is turned on for them.
+    pub without_files: u64,
+    /// The number of its listed datasets that the agency does not publish.
+    pub unmatched: u64,
+    /// The names of the listers that have yet to confirm the agency.
+    pub awaited_listers: Vec<String>,
 }
 
 /// The result of a confirmation or an exclusion.

@@ -82,6 +82,8 @@ const fn companions(kind: Kind) -> &'static [Kind] {
         Kind::Accept | Kind::Discard | Kind::DamageHeld => &[Kind::Run, Kind::RunShort],
         Kind::DropSource | Kind::DamageSource => &[Kind::Harvest],
         Kind::List | Kind::Unlist | Kind::Claim => &[Kind::List, Kind::OwnerRemoves],
+        Kind::OwnerUploads => &[Kind::List, Kind::Confirm, Kind::ChangeIris, Kind::Revoke],
+        Kind::ChangeIris => &[Kind::List, Kind::OwnerJoins, Kind::OwnerUploads, Kind::Confirm],
         Kind::OwnerJoins | Kind::OwnerRemoves | Kind::Confirm => {
             &[Kind::List, Kind::OwnerJoins, Kind::Confirm, Kind::OwnerRemoves, Kind::Revoke]
         }

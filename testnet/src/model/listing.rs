@@ -19,14 +19,28 @@ pub struct Listing {
     pub involved: BTreeSet<usize>,
     /// The member that publishes one of its IRIs without being its owner.
     pub claimant: Option<usize>,
+    /// The number of times that the catalogue's IRIs have changed, in all and before the claim.
+    pub iri_changes: usize,
+    pub iri_changes_at_claim: usize,
     /// Whether the owner has removed the second file.
     pub is_file_removed: bool,
+    /// Whether the owner has uploaded the first file, in place of harvesting the catalogue.
+    pub has_upload: bool,
+    /// Whether the owner has another name than the catalogue gives it.
+    pub is_owner_renamed: bool,
 }
 
 impl Model {
     /// Returns whether the owner is a member that publishes the catalogue.
     pub fn owner_publishes(&self) -> bool {
-        self.listing.involved.contains(&OWNER) && self.nodes[OWNER].standing == Standing::Member
+        self.listing.involved.contains(&OWNER)
+            && !self.listing.has_upload
+            && self.nodes[OWNER].standing == Standing::Member
+    }
+
+    /// Returns whether the owner is a member that has uploaded the first file.
+    pub fn owner_has_upload(&self) -> bool {
+        self.listing.has_upload && self.nodes[OWNER].standing == Standing::Member
     }
 
     /// Returns the listers whose listings have not given way to the owner.
@@ -38,20 +52,26 @@ impl Model {
 
     /// Returns whether a lister must answer whether a member is the owner.
     pub fn has_claim(&self, node: usize) -> bool {
-        let is_claimed = self.owner_publishes() || self.listing.claimant.is_some();
+        let Listing { claimant, iri_changes, iri_changes_at_claim, .. } = self.listing;
+        let is_claimed =
+            self.owner_publishes() || (claimant.is_some() && iri_changes == iri_changes_at_claim);
         is_claimed && self.active_listers().contains(&node)
     }
 
     /// Returns the number of the catalogue's datasets that count as a node's own.
     pub fn claimed_datasets(&self, node: usize) -> usize {
-        let owned = if node == OWNER && self.listing.involved.contains(&OWNER) { 2 } else { 0 };
+        let owned = match node == OWNER && self.listing.involved.contains(&OWNER) {
+            true if self.listing.has_upload => 1,
+            true => 2,
+            false => 0,
+        };
         owned + usize::from(self.listing.claimant == Some(node))
     }
 
     /// Decides on the operations on the catalogue, and on those whose effects on it are not modelled.
     /// Returns `None` for any other.
     pub(super) fn allows_listing(&self, Operation { kind, node, .. }: Operation) -> Option<bool> {
-        let Listing { listers, confirmed, involved, claimant, is_file_removed } = &self.listing;
+        let Listing { listers, confirmed, involved, claimant, is_file_removed, .. } = &self.listing;
         let is_whole = self.nodes.iter().all(|node| node.standing == Standing::Member);
         let is_sound = self.nodes.iter().all(|node| !node.is_damaged());
         let is_ready = self.is_calm() && is_whole && is_sound;
@@ -62,13 +82,14 @@ impl Model {
                 is_ready && node != OWNER && is_new && !self.owner_publishes() && !is_file_removed
             }
             Kind::Unlist => is_ready && listers.contains(&node),
-            Kind::OwnerJoins => {
+            Kind::OwnerJoins | Kind::OwnerUploads => {
                 is_ready && node == OWNER && is_new && has_begun && !is_file_removed
             }
             Kind::OwnerRemoves => is_ready && has_begun && !is_file_removed,
+            Kind::ChangeIris => is_ready && has_begun,
             Kind::Confirm => {
                 is_ready
-                    && self.owner_publishes()
+                    && (self.owner_publishes() || self.owner_has_upload())
                     && listers.contains(&node)
                     && !confirmed.contains(&node)
             }
@@ -92,11 +113,20 @@ impl Model {
             Kind::List => listing.listers.extend([node]),
             Kind::Unlist => listing.listers.retain(|lister| *lister != node),
             Kind::Confirm => listing.confirmed.extend([node]),
-            Kind::Claim => listing.claimant = Some(node),
+            Kind::Claim => {
+                listing.claimant = Some(node);
+                listing.iri_changes_at_claim = listing.iri_changes;
+            }
             Kind::OwnerJoins => {}
-            Kind::OwnerRemoves => {
-                listing.is_file_removed = true;
+            Kind::OwnerUploads => listing.has_upload = true,
+            Kind::OwnerRemoves | Kind::ChangeIris => {
+                listing.is_file_removed |= kind == Kind::OwnerRemoves;
+                listing.iri_changes += usize::from(kind == Kind::ChangeIris);
                 listing.involved.iter().for_each(|node| self.nodes[*node].backup = None);
+                return;
+            }
+            Kind::RenameAgency => {
+                listing.is_owner_renamed |= node == OWNER;
                 return;
             }
             Kind::Restore | Kind::RollBack => {

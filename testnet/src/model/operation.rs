@@ -109,6 +109,10 @@ pub enum Kind {
     Unlist,
     /// Let the last agency publish its catalogue itself
     OwnerJoins,
+    /// Let the last agency upload a listed file to a dataset with another IRI
+    OwnerUploads,
+    /// Give every dataset in that catalogue a new IRI
+    ChangeIris,
     /// Remove one of the catalogue's files from its owner's server and node
     OwnerRemoves,
     /// Confirm that the last agency is the listed organisation
@@ -194,7 +198,11 @@ impl Kind {
     /// Returns how many of the node, the dataset and the file an operation names.
     pub const fn arguments(self) -> usize {
         match self {
-            Self::Settle | Self::NextHour | Self::NextMonth | Self::OwnerRemoves => 0,
+            Self::Settle
+            | Self::NextHour
+            | Self::NextMonth
+            | Self::OwnerRemoves
+            | Self::ChangeIris => 0,
             Self::Publish
             | Self::Edit
             | Self::Patch
@@ -239,6 +247,8 @@ impl Kind {
                     | Self::Revoke
                     | Self::Move
                     | Self::OwnerJoins
+                    | Self::OwnerUploads
+                    | Self::ChangeIris
                     | Self::OwnerRemoves
                     | Self::Confirm
                     | Self::Claim

@@ -165,9 +165,7 @@ impl System {
             | Kind::Restrict
             | Kind::Withdraw
             | Kind::Reopen
-            | Kind::ReopenWhole => {
-                self.change_dataset(step)?;
-            }
+            | Kind::ReopenWhole => self.change_dataset(step)?,
             Kind::Upload | Kind::Rename | Kind::Expire => return self.upload(step),
             Kind::Patch => self.patch(step)?,
             Kind::Join | Kind::Date | Kind::Split => self.group_files(step)?,
@@ -195,6 +193,8 @@ impl System {
             Kind::List
             | Kind::Unlist
             | Kind::OwnerJoins
+            | Kind::OwnerUploads
+            | Kind::ChangeIris
             | Kind::OwnerRemoves
             | Kind::Confirm
             | Kind::Claim => self.change_listing(step)?,

@@ -31,7 +31,7 @@ pub(super) struct ListingArgs {
     #[arg(long, value_name = "NAME")]
     publisher: Vec<String>,
 
-    /// Leave out this publisher (can be repeated)
+    /// Leave out this publisher, or the dataset with this IRI (can be repeated)
     #[arg(long, value_name = "NAME")]
     exclude: Vec<String>,
 
@@ -136,8 +136,8 @@ pub(super) fn show(id: &str, listing: &Listing, output: &mut Output) -> io::Resu
         output.field("lists", &format!("{listed} of {organisations}"))?;
         output
             .field("left out", &datasets(counts.of_members, "that members publish themselves"))?;
-        output
-            .field("left out", &datasets(counts.excluded, "of publishers that are not wanted"))?;
+        output.field("left out", &datasets(counts.excluded, "that are not wanted"))?;
+        output.field("left out", &datasets(counts.repeated, "listed under another IRI"))?;
         output.field(
             "unnamed",
             &datasets(
@@ -148,6 +148,10 @@ pub(super) fn show(id: &str, listing: &Listing, output: &mut Output) -> io::Resu
     } else if is_listed {
         output.field("lists", "other organisations' datasets")?;
     }
+    output.field(
+        "unread",
+        &datasets(found.undescribed, "that the source did not describe whole, kept as before"),
+    )?;
     output.field("only", &names(&settings.publishers))?;
     output.field("excluded", &names(&settings.excluded_publishers))?;
     if is_listed {

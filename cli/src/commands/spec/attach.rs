@@ -60,10 +60,10 @@ fn show_candidates(list: &CandidateList, output: &mut Output) -> Result<(), Erro
     Ok(())
 }
 
-/// Attach a dataset that you list to a specification
+/// Attach a dataset that you list or harvest to a specification
 ///
-/// Its rows become part of the combined table, also after later harvests. Readers see that you, and
-/// not its publisher, made that choice.
+/// Its rows become part of the combined table, also after later harvests. If it is listed,
+/// readers see that you, and not its publisher, made that choice.
 #[derive(Debug, Args)]
 pub(super) struct AttachArgs {
     /// The dataset: its id, id prefix, IRI, exact title or page URL
@@ -117,7 +117,7 @@ fn show_attachment(report: &AttachmentReport, output: &mut Output) -> Result<(),
     Ok(())
 }
 
-/// Detach a dataset that you list from a specification
+/// Detach a dataset that you list or harvest from a specification
 #[derive(Debug, Args)]
 pub(super) struct DetachArgs {
     /// The dataset: its id, id prefix, IRI, exact title or page URL

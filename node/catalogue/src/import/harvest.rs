@@ -92,6 +92,9 @@ pub fn harvest(
 ) -> Result<Harvested, HarvestError> {
     let read = harvest_annotated(fetch, address, options, known, agency)?;
     let Some((harvest, annotations)) = read else { return Ok(Harvested::NotModified) };
+    if let Some(error) = annotations.skipped.first() {
+        return Err(unreadable(address, error.clone()));
+    }
     // The result cannot carry the warning, so a partial harvest would be mistaken for a complete
     // one.
     csw::refuse_incomplete(address, &annotations)?;
@@ -116,9 +119,15 @@ pub(crate) fn harvest_annotated(
         split_entries(whole.page, agency, |entry| entry).map_err(import)?;
     annotations.extend(session.guessed.take());
     super::inspect::locate(&mut annotations, &whole.body);
+
+    // EntryStore dates a recursive export by its newest entry, so a deletion takes the date back.
+    let mut validators = whole.validators;
+    if address.contains("recursive=") {
+        validators = Validators::default();
+    }
     let harvest = Harvest {
         imported,
-        validators: whole.validators,
+        validators,
         body: whole.body,
         documents: session.documents,
         bytes: session.bytes,

@@ -133,6 +133,24 @@ fn listed(graph: &Graph, entities: &Entities) -> impl Iterator<Item = Notice> {
     })
 }
 
+/// Returns the IRIs of the members of a catalogue that the graph does not describe. An export that lacks
+/// some has been cut off, so it also returns the datasets that lack one of their distributions.
+pub(super) fn undescribed(graph: &Graph, entities: &Entities) -> Vec<String> {
+    let lacking = |properties: &[&'static str]| {
+        let properties: Vec<TermId> = graph.find(properties).into_values().collect();
+        let links =
+            graph.ids().iter().filter(move |[_, property, _]| properties.contains(property));
+        links.filter(|[.., object]| graph.triples_of(*object).is_empty())
+    };
+    let members = lacking(&[term::DCAT_DATASET, term::DCAT_SERVICE]).map(|[.., member]| *member);
+    let mut found: BTreeSet<TermId> = members.collect();
+    if !found.is_empty() {
+        let datasets = lacking(&[term::DCAT_DISTRIBUTION]).map(|[dataset, ..]| *dataset);
+        found.extend(datasets.filter(|dataset| entities.kind(*dataset).is_some()));
+    }
+    found.into_iter().filter_map(|node| graph.iri(node).map(str::to_owned)).collect()
+}
+
 /// Finds the entries and distributions that look like two with one IRI. RDF has merged them, so
 /// the only sign is that they have two of everything.
 fn shared(graph: &Graph, entities: &Entities) -> impl Iterator<Item = Notice> {

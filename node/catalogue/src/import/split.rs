@@ -113,24 +113,31 @@ pub(super) struct SplitGraph {
     pub(super) entries: Vec<EntityTriples>,
     /// The triples that are not reachable from any entry.
     pub(super) rest: Vec<[TermId; 3]>,
+    /// The errors about the entities that have too many triples.
+    pub(super) too_large: Vec<ImportError>,
 }
 
 /// Splits a graph whose entities all have IRIs.
 pub(super) fn split(graph: &Graph, entities: &Entities) -> Result<SplitGraph, ImportError> {
     let mut walk = Walk::new(graph, entities);
     let mut entries = Vec::new();
+    let mut too_large = Vec::new();
     let mut total = 0_usize;
     let total_max = graph.len().saturating_mul(SHARED_FACTOR_MAX).max(SHARED_TRIPLES_FREE);
     for (entity, kind) in entities.iter() {
-        let triples = walk.part(entity)?;
-        total = total.saturating_add(triples.len());
+        let part = walk.part(entity);
+        total = total.saturating_add(part.as_ref().map_or(TRIPLES_MAX, Vec::len));
         if total > total_max {
-            return Err(ImportError::Shared { triples: total });
+            let shared = ImportError::Shared { triples: total };
+            return Err(too_large.into_iter().next().unwrap_or(shared));
         }
-        entries.push(EntityTriples { entity, kind, triples });
+        match part {
+            Ok(triples) => entries.push(EntityTriples { entity, kind, triples }),
+            Err(error) => too_large.push(error),
+        }
     }
     let rest = walk.rest();
-    Ok(SplitGraph { entries, rest })
+    Ok(SplitGraph { entries, rest, too_large })
 }
 
 /// Walks over a graph, entity by entity.

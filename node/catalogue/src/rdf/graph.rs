@@ -19,6 +19,10 @@ pub(crate) struct Annotations {
     notices: Vec<Notice>,
     /// The entries that were left out because the source marks them as not public.
     pub(crate) private: Vec<PrivateEntry>,
+    /// The IRIs of the entries that the source names, but does not describe whole.
+    pub(crate) undescribed: Vec<String>,
+    /// The errors about the entries that were left out because they cannot be records.
+    pub(crate) skipped: Vec<crate::import::ImportError>,
 }
 
 /// The name of an entry that its source marks as not public. It is never shown.

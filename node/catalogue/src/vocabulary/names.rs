@@ -87,10 +87,24 @@ fn edit_distance(one: &str, other: &str) -> usize {
     cell(&above, other.len())
 }
 
+/// Splits off the suffix by which DCAT-AP-SE tells apart the bodies that share an organisation number, as
+/// in `http://dataportal.se/organisation/SE9999999999-norr`.
+pub(crate) fn split_unit(text: &str) -> (&str, Option<&str>) {
+    let text = text.trim().trim_end_matches('/');
+    let number = text.rsplit_once("/organisation/SE").map(|(_, number)| number);
+    match number.and_then(|number| number.split_once('-')) {
+        Some((digits, unit)) if digits.len() == 10 && !unit.is_empty() => {
+            (&text[..text.len() - unit.len() - 1], Some(unit))
+        }
+        _ => (text, None),
+    }
+}
+
 /// Returns the ten digits of a Swedish organisation number, written with or without a hyphen, as
 /// a VAT number, or at the end of an IRI. The check digit is not verified.
 pub fn organisation_number(text: &str) -> Option<String> {
-    let last = text.trim().trim_end_matches('/').rsplit(['/', '#', ':']).next()?;
+    let (text, _) = split_unit(text);
+    let last = text.rsplit(['/', '#', ':']).next()?;
     let folded = fold(last);
     let number = folded.strip_prefix("se").unwrap_or(&folded);
     let digits = match number.len() {

@@ -37,7 +37,7 @@ impl Scheduler {
         &self,
         address: &str,
     ) -> Result<Result<CataloguePreview, Unreadable>, SourceFault> {
-        let reading = match self.read_once(address, None).await? {
+        let reading = match self.read_skipping(address, None).await? {
             Ok(reading) => reading,
             Err(error) => return Ok(Err(error)),
         };

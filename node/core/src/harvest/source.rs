@@ -38,6 +38,8 @@ use tokio_util::sync::CancellationToken;
 use crate::fetch;
 use crate::publish::Shares;
 
+mod choice;
+mod doubles;
 mod entry;
 pub(super) mod listing;
 mod organisations;
@@ -45,6 +47,8 @@ mod private;
 mod run;
 mod scheduler;
 mod shrink_guard;
+mod takeover;
+pub(crate) use entry::LostAttachment;
 use entry::SourceEntry;
 pub use scheduler::{READ_MAX, Scheduler, SourceAccess};
 
@@ -368,6 +372,11 @@ impl Sources {
     /// Returns whether a source's last successful harvest lacked records, and so withdrew nothing.
     pub fn is_incomplete(&self, name: &str) -> bool {
         self.state().find(name).is_ok_and(|entry| entry.incomplete)
+    }
+
+    /// Returns the attached datasets that have gone from their sources.
+    pub(crate) fn lost_attachments(&self) -> Vec<LostAttachment> {
+        self.state().entries.values().flat_map(|entry| entry.lost_attachments.clone()).collect()
     }
 
     /// Sets whether a source withdraws vanished datasets that have uploaded files.

@@ -30,6 +30,7 @@ use crate::tasks::{Backoff, TaskMonitor, Work};
 
 pub(crate) mod backup;
 pub(crate) mod council;
+pub(crate) mod doubles;
 pub(crate) mod editions;
 pub(crate) mod export;
 pub(crate) mod handover;

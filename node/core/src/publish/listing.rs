@@ -14,6 +14,7 @@ use crate::publish::{PublishError, Publisher, refused};
 pub(super) mod attachments;
 mod decisions;
 mod marks;
+mod takeover;
 
 pub(crate) use attachments::with_columns;
 pub(crate) use marks::MarkChanges;
@@ -36,6 +37,12 @@ impl Publisher {
     /// Returns whether the agency only lists one of its entries. May read the disk.
     pub(crate) fn is_listed(&self, entry: &EntityId) -> Result<bool, PublishError> {
         Ok(self.index.own_marks()?.is_listed(entry))
+    }
+
+    /// Returns whether a source supplies a dataset's description, so that only an attachment lets it join
+    /// a specification for good. May read the disk.
+    pub(crate) fn needs_attachment(&self, dataset: &EntityId) -> Result<bool, PublishError> {
+        Ok(self.shares.keeper(dataset).is_some() || self.is_listed(dataset)?)
     }
 
     /// Fails for an entry that the agency only lists, because a change would appear under its

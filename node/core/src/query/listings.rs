@@ -1,7 +1,7 @@
 //! Listed entries: those that a member has signed, but that belong to another organisation.
 //!
 //! `marks` reads what each agency has stated, and `publishers` names the organisation behind an entry.
-//! `twins` finds the other entries of one dataset, `claims` the members that publish listed datasets
+//! `twins` finds the other entries with one IRI, `identity` those with other IRIs, `claims` the members that publish listed datasets
 //! themselves, `directory` counts the organisations, and `owners` shows them as agencies.
 //!
 //! Invariants:
@@ -18,6 +18,7 @@ use dela_protocol::description::Description;
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::listing::{Attachment, ListingBody as _};
 use dela_protocol::record::{Record, RecordKind};
+use dela_protocol::time::Timestamp;
 use dela_store::{Reader, StoreError};
 use parking_lot::Mutex;
 
@@ -27,6 +28,7 @@ use super::{Index, IndexError, VisibleReader};
 pub(crate) mod claims;
 pub(crate) mod columns;
 mod directory;
+pub(crate) mod identity;
 mod marks;
 mod owners;
 mod publishers;
@@ -178,6 +180,22 @@ impl Index {
         dataset: EntityId,
     ) -> Result<Attachment, IndexError> {
         Ok(self.parts.reader.attachment(agency, dataset)?)
+    }
+
+    /// Returns the attachment that this agency has signed for a dataset, whether or not it is listed.
+    pub(crate) fn own_attachment(&self, dataset: EntityId) -> Result<Attachment, IndexError> {
+        Ok(self.parts.reader.signed_attachment(&self.own(), dataset)?)
+    }
+
+    /// Returns this agency's attachments to any specification, each with the time when it was signed.
+    pub(crate) fn own_attachments(&self) -> Result<Vec<(Timestamp, Attachment)>, IndexError> {
+        let mut found = Vec::new();
+        for record in self.reader().records_of_kind(&self.parts.own, Attachment::KIND) {
+            let record = record?;
+            let attachment = Attachment::of(&record).filter(|it| !it.specifications.is_empty());
+            found.extend(attachment.map(|attachment| (record.issued_at(), attachment)));
+        }
+        Ok(found)
     }
 
     /// Returns the IRIs of the specifications that a dataset names, or that it is attached to.

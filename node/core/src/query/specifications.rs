@@ -26,7 +26,10 @@ use super::{DatasetName, Index, IndexError, printable};
 
 mod candidate;
 mod directory;
+mod doubles;
 mod participants;
+
+pub(crate) use doubles::SuspectedDouble;
 
 pub(super) use candidate::Candidates;
 pub(super) use directory::Directory;

@@ -183,6 +183,9 @@ impl HealthReporter<'_> {
         let sources =
             self.scheduler.map(|scheduler| scheduler.sources().list()).unwrap_or_default();
         survey.found.extend(problems::sources::find(&sources, now, say));
+        if let Some(scheduler) = self.scheduler {
+            survey.found.extend(problems::sources::cut_off(scheduler.sources(), say));
+        }
         survey.found.extend(problems::links::find(self.index.links(), say));
         survey.found.extend(problems::membership::find(self.index, say));
         problems::membership::survey_isolation(self.index, survey, say);
@@ -206,6 +209,9 @@ impl HealthReporter<'_> {
         );
         let listings = problems::listings::find(self.index, self.publisher, say);
         survey.add(problems::listings::KIND, listings, self.tasks);
+        let doubles =
+            problems::doubles::find(self.index, self.scheduler.map(Scheduler::sources), say);
+        survey.add(problems::listings::KIND, doubles, self.tasks);
         let editions = problems::editions::find(self.publisher, say);
         survey.add(problems::editions::KIND, editions, self.tasks);
         let unredacted = problems::redaction::find(self.publisher, say);

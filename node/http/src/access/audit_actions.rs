@@ -277,6 +277,11 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
         "stopped|stop listing an organisation",
     ),
     (
+        &["POST /share/organisations/take-over", "POST /api/v1/organisations/takeovers"],
+        "tog|ta över myndighetens listade datamängder",
+        "took|take over the agency's listed datasets",
+    ),
+    (
         &["POST /share/organisations/attach", "POST /api/v1/attachments"],
         "anslöt|ansluta en listad datamängd till en specifikation",
         "attached|attach a listed dataset to a specification",

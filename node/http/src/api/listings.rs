@@ -3,7 +3,7 @@
 use axum::Json;
 use dela_protocol::api::{
     AttachmentReport, CandidateList, MemberConfirmation, NewAttachment, OrganisationAlias,
-    OrganisationExclusion, OrganisationList, OrganisationReport,
+    OrganisationExclusion, OrganisationList, OrganisationReport, Takeover, TakeoverReport,
 };
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
@@ -19,6 +19,7 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
         .routes(routes!(set_alias))
         .routes(routes!(confirm))
         .routes(routes!(exclude))
+        .routes(routes!(take_over))
         .routes(routes!(candidates))
         .routes(routes!(attach))
         .routes(routes!(detach))
@@ -81,7 +82,7 @@ async fn confirm(
     run_to_completion(async move { app.publisher.confirm_member(answer).await }).await.map(Json)
 }
 
-/// Stop listing an organisation
+/// Stop listing an organisation or a dataset
 ///
 /// Withdraws its listed entries and their files, and adds it to `excluded_publishers` of their
 /// sources.
@@ -104,6 +105,28 @@ async fn exclude(
     run_to_completion(exclude).await.map(Json)
 }
 
+/// Take over the agency's listed datasets
+///
+/// Harvests the agency's part of a catalogue, turns on link checking, and gives the datasets the
+/// specifications and the mappings of their listings. The listings give way once their lister has
+/// confirmed the agency.
+#[utoipa::path(
+    post,
+    path = "/api/v1/organisations/takeovers",
+    operation_id = "take_over_listings",
+    tag = "publishing",
+    security(("token" = ["publish"])),
+    request_body = Takeover,
+    responses((status = 200, body = TakeoverReport, description = "What was taken over"))
+)]
+async fn take_over(
+    app: App,
+    _: NoParameters,
+    JsonBody(request): JsonBody<Takeover>,
+) -> ApiResult<Json<TakeoverReport>> {
+    run_to_completion(Box::pin(async move { app.take_over(request.address).await })).await.map(Json)
+}
+
 /// List the candidates for attachment
 ///
 /// Returns up to 200 datasets that the agency lists, that follow no specification, and whose
@@ -120,7 +143,7 @@ async fn candidates(app: App, _: NoParameters) -> ApiResult<Json<CandidateList>>
     blocking(move || app.publisher.attachment_candidates()).await.map(Json)
 }
 
-/// Attach a listed dataset to a specification
+/// Attach a listed or harvested dataset to a specification
 ///
 /// Its rows become part of the combined table. The choice outlasts later harvests, and readers see
 /// that the lister made it.
@@ -143,7 +166,7 @@ async fn attach(
     run_to_completion(Box::pin(attach)).await.map(Json)
 }
 
-/// Detach a listed dataset from a specification
+/// Detach a dataset from a specification
 #[utoipa::path(
     delete,
     path = "/api/v1/attachments/{id}",

@@ -328,9 +328,14 @@ pub(crate) async fn withdraw(
     parameters.finish()?;
     let name = id.parse::<DatasetName>()?;
     let precondition = preconditions::read(&headers);
-    let withdraw =
-        async move { app.publisher.withdraw_if(&precondition, name, reason, language).await };
-    run_to_completion(withdraw).await.map(Json)
+    let withdraw = async move {
+        let withdrawal = app.publisher.withdraw_if(&precondition, name.clone(), reason, language);
+        match app.scheduler() {
+            Ok(scheduler) => scheduler.withdraw_for_good::<_, ApiError>(name, withdrawal).await,
+            Err(_) => Ok(withdrawal.await?),
+        }
+    };
+    run_to_completion(Box::pin(withdraw)).await.map(Json)
 }
 
 /// Withdraw everything

@@ -185,6 +185,18 @@ impl App {
         blocking(move || links.turn(is_on, now()).map_err(|error| ApiError::internal(&error))).await
     }
 
+    /// Takes over the datasets that other members list for the agency, and fetches their files.
+    pub async fn take_over(
+        &self,
+        address: Option<String>,
+    ) -> ApiResult<dela_protocol::api::TakeoverReport> {
+        let report = self.scheduler()?.take_over::<ApiError>(address).await?;
+        if report.without_files > 0 {
+            self.set_link_checking(true).await?;
+        }
+        Ok(report)
+    }
+
     /// Clears a report's count of unread links, unless the node has a link checker that could be
     /// turned on.
     pub fn clear_unread_links(&self, mut report: ImportOutcome) -> ImportOutcome {

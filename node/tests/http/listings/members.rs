@@ -28,7 +28,7 @@ impl Lister {
         dataset
     }
 
-    async fn confirm(&self) -> Value {
+    pub(super) async fn confirm(&self) -> Value {
         let answer =
             json!({"member": self.node.other.to_string(), "organisation": "Grannby kommun"});
         self.change("POST", "organisations/confirmations", answer).await
@@ -170,7 +170,7 @@ async fn a_members_own_withdrawal_ends_a_listing_but_that_of_its_former_listing_
 }
 
 /// Lists a ledger that is attached with a mapping. Returns the lister and its source.
-async fn attached_ledger() -> (Lister, String) {
+pub(super) async fn attached_ledger() -> (Lister, String) {
     let mut lister = Lister::new().await;
     let file = lister.file("grannby", &LEDGER.replace("belopp", "Utbetalt"), CC0);
     let source = lister.list(&[catalogue("grannby", "Grannby kommun", &file)]).await;

@@ -138,18 +138,13 @@ impl Following {
         };
         let mut specifications = stated(app, signed, target).await?;
         let (index, joins) = (app.index.clone(), Vec::from_iter(file.joins.clone()));
-        let shares = app.publisher.shares().clone();
-        let dataset = if let Chosen::Dataset(id) = target { id.parse().ok() } else { None };
-        // A source's datasets can join only at the source.
-        let may_join = dataset.is_none_or(|id| shares.keeper(&id).is_none());
         let find = move || {
             for one in index.specifications_claiming(&joins)? {
                 if specifications.iter().all(|known| known.id != one.id) {
                     specifications.insert(0, one);
                 }
             }
-            let candidates = may_join.then(|| Candidates::find(&index, &table, &specifications));
-            Ok((candidates.transpose()?.unwrap_or_default(), specifications))
+            Ok((Candidates::find(&index, &table, &specifications)?, specifications))
         };
         let (candidates, specifications) = run_blocking(find).await?;
         let mut followed = Vec::new();

@@ -31,6 +31,7 @@ pub(super) const PATH: &str = "/share/organisations";
 const ALIAS_PATH: &str = "/share/organisations/alias";
 const CONFIRM_PATH: &str = "/share/organisations/confirm";
 const EXCLUDE_PATH: &str = "/share/organisations/exclude";
+const TAKE_OVER_PATH: &str = "/share/organisations/take-over";
 const ATTACH_PATH: &str = "/share/organisations/attach";
 
 /// The most claims, and the most candidates, on the page. The next ones appear as these are handled.
@@ -42,6 +43,7 @@ pub(super) fn routes() -> Router<App> {
         .route(ALIAS_PATH, post(set_alias))
         .route(CONFIRM_PATH, post(confirm))
         .route(EXCLUDE_PATH, post(exclude))
+        .route(TAKE_OVER_PATH, post(take_over))
         .route(ATTACH_PATH, post(attach))
 }
 
@@ -116,6 +118,16 @@ async fn exclude(app: App, submitted: Submitted) -> PageResult {
     finish(app, submitted, result.map(|_| "saved")).await
 }
 
+async fn take_over(app: App, submitted: Submitted) -> PageResult {
+    let address = submitted.fields.one("address").trim();
+    let address = (!address.is_empty()).then(|| address.to_owned());
+    let node = app.clone();
+    let result = run_to_completion(Box::pin(async move { node.take_over(address).await })).await;
+    let done =
+        result.map(|report| if report.unmatched > 0 { "taken-over-partly" } else { "taken-over" });
+    finish(app, submitted, done).await
+}
+
 async fn attach(app: App, submitted: Submitted) -> PageResult {
     let specification = app.specification(submitted.fields.one("specification")).await?;
     let mut new = NewAttachment::default();
@@ -145,6 +157,8 @@ fn page(
         @if !done.is_empty() { (ui.success(msg::SAVED)) }
         @if done.contains("without-rows") { p.warning { (ui.text(msg::WITHOUT_ROWS)) } }
         @if done.contains("unmatched") { p.warning { (ui.text(msg::SOME_STAY)) } }
+        @if done.starts_with("taken-over") { p { (ui.text(msg::TAKEN_OVER)) } }
+        @if done == "taken-over-partly" { p.warning { (ui.text(msg::NOT_ALL_TAKEN)) } }
         @if let Some(error) = error {
             div.errors role="alert" {
                 p { (ui.text(msg::NOT_DONE)) ": " span lang="en" { (error.problem.detail) } }
@@ -156,6 +170,16 @@ fn page(
             a.button.second href=(ui.path("/share/sources")) { (ui.text(admin::SOURCES)) }
             @if !list.organisations.is_empty() {
                 a.button.second href=(ui.path(public::PATH)) { (ui.text(msg::SEE_ALL)) }
+            }
+        }
+        @if !index.own_listed_names()?.is_empty() {
+            section #take-over {
+                h2 { (ui.text(msg::YOURS_ARE_LISTED)) }
+                p { (ui.text(msg::TAKE_OVER_TEXT)) }
+                (ui.form(TAKE_OVER_PATH, &[], &html! {
+                    (form.line(Line::new("address", msg::CATALOGUE_URL, typed.one("address")).hint(msg::CATALOGUE_URL_HINT)))
+                    p { (ui.button(msg::TAKE_OVER, &"")) }
+                }))
             }
         }
         (claims(ui, &list.claims))
@@ -299,8 +323,13 @@ pub(super) fn dataset_page(
         }
         p { (ui.text(msg::BELONGS_TO)) " " strong { (view.summary.publisher_name()) } ". " (ui.text(msg::ONLY_LISTED)) }
         p.actions { a.button.second href=(ui.path(&format!("/dataset/{id}"))) { (ui.text(admin::VIEW)) } }
-        (Membership::load(index, view, false)?.section(ui))
+        (Membership::load(index, view, true)?.section(ui))
         (super::dataset_page::list(ui, view, &[]))
+        details {
+            summary { (ui.text(msg::EXCLUDE_DATASET)) }
+            p { (ui.text(msg::EXCLUDE_DATASET_TEXT)) }
+            (ui.form(EXCLUDE_PATH, &[("organisation", &id)], &html! { p { (ui.button(msg::DO_EXCLUDE, &title)) } }))
+        }
     };
     Ok(ui.around(title, PATH, &main))
 }

@@ -158,10 +158,6 @@ pub(crate) const LEAVE_TEXT: Words = words(
     "Your rows disappear from the combined table. The dataset and its files remain, and you can \
      follow the specification again.",
 );
-pub(crate) const SET_AT_SOURCE: Words = words(
-    "Datamängden hämtas från en källa. Ange där vilka specifikationer den följer.",
-    "The dataset is harvested from a source. State there which specifications it follows.",
-);
 pub(crate) const IMPORT_MAY_UNDO: Words = words(
     "Om ni läser in datamängden från en katalogfil igen gäller det som står i den filen.",
     "If you import the dataset from a catalogue file again, that file decides what it follows.",

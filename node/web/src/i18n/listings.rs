@@ -186,6 +186,33 @@ pub(crate) const EXCLUDE_HINT: Words = words(
      you remove the name from the source's settings.",
 );
 pub(crate) const DO_EXCLUDE: Words = words("Sluta lista", "Stop listing");
+pub(crate) const EXCLUDE_DATASET: Words =
+    words("Sluta lista datamängden", "Stop listing this dataset");
+pub(crate) const EXCLUDE_DATASET_TEXT: Words = words(
+    "Den avpubliceras, och hämtas inte igen förrän du tar bort dess IRI ur källans inställningar.",
+    "It is withdrawn, and is not harvested again until you remove its IRI from the source's settings.",
+);
+pub(crate) const YOURS_ARE_LISTED: Words = words("Era data är listade", "Your data are listed");
+pub(crate) const TAKE_OVER_TEXT: Words = words(
+    "En annan medlem listar era datamängder. När ni tar över dem hämtar ni katalogen och filerna själva, \
+     och datamängderna behåller sin plats i gemensamma tabeller.",
+    "Another member lists your datasets. When you take them over, you fetch the catalogue and the files \
+     yourselves, and the datasets keep their places in combined tables.",
+);
+pub(crate) const CATALOGUE_URL: Words = words("Katalogens adress", "The catalogue's URL");
+pub(crate) const CATALOGUE_URL_HINT: Words = words(
+    "Lämna tomt om ni redan publicerar datamängderna här.",
+    "Leave it empty if you already publish the datasets here.",
+);
+pub(crate) const TAKE_OVER: Words = words("Ta över", "Take over");
+pub(crate) const TAKEN_OVER: Words = words(
+    "Listningarna ersätts av era datamängder när den som listar dem har bekräftat er.",
+    "Your datasets replace the listings once their lister has confirmed you.",
+);
+pub(crate) const NOT_ALL_TAKEN: Words = words(
+    "Några listade datamängder finns inte bland era. De kan komma från en annan katalog.",
+    "Some listed datasets are not among yours. They may come from another catalogue.",
+);
 pub(crate) const ONLY_LISTED: Words = words(
     "Ni listar bara datamängden. Beskrivningen och filerna kommer från utgivaren, och ändras där.",
     "You only list this dataset. Its description and files come from its publisher, and are changed there.",

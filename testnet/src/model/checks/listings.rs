@@ -3,7 +3,7 @@
 use super::Check;
 use crate::model::operation::NODES;
 use crate::model::state::Standing;
-use crate::model::system::{LISTED_FILES, items};
+use crate::model::system::{LISTED_FILES, items, text};
 use crate::model::violation::Invariant;
 
 impl Check<'_> {
@@ -15,8 +15,10 @@ impl Check<'_> {
         }
 
         self.system.wait(|| self.listed_sum())?;
-        for lister in &model.listing.listers {
-            let path = format!("/api/v1/datasets/{}/rows", self.system.listings[&(*lister, 0)]);
+        // A listing that has given way gets no id for a new IRI.
+        let listers = model.listing.listers.iter();
+        for id in listers.filter_map(|lister| self.system.listings.get(&(*lister, 0))) {
+            let path = format!("/api/v1/datasets/{id}/rows");
             self.system.wait(|| {
                 let response = self.system.apis[self.node].get(&path)?;
                 let has_rows = String::from_utf8_lossy(&response.body).contains(LISTED_FILES[0].0);
@@ -30,7 +32,7 @@ impl Check<'_> {
         let model = self.model;
         let is_listed = !model.active_listers().is_empty();
         let files = match (is_listed || model.owner_publishes(), model.listing.is_file_removed) {
-            (false, _) => 0,
+            (false, _) => usize::from(model.owner_has_upload()),
             (true, true) => 1,
             (true, false) => LISTED_FILES.len(),
         };
@@ -47,6 +49,9 @@ impl Check<'_> {
             items(&answer["warnings"]).iter().any(|it| it["code"] == "listed-and-published");
         let is_right = if is_listed && model.owner_publishes() {
             sum == 2 * expected && warns
+        } else if is_listed && model.owner_has_upload() && sum == expected + LISTED_FILES[0].1 {
+            // Only its name shows that an unconfirmed member is the listed organisation.
+            model.listing.is_owner_renamed || self.listers_have_problem()?
         } else {
             sum == expected
         };
@@ -56,6 +61,17 @@ impl Check<'_> {
                 NODES[self.node]
             )
         })
+    }
+
+    /// Returns whether a lister is told that its rows count beside the owner's.
+    fn listers_have_problem(self) -> anyhow::Result<bool> {
+        let mut told = Vec::new();
+        for lister in self.model.active_listers() {
+            let list = self.system.apis[lister].read("/api/v1/problems")?;
+            let mut ids = items(&list["problems"]).iter().map(|problem| text(&problem["id"]));
+            told.push(ids.any(|id| id.starts_with("listing")));
+        }
+        Ok(told.contains(&true))
     }
 
     fn removed_listed_file(self) -> anyhow::Result<()> {

@@ -51,6 +51,7 @@ impl Check<'_> {
         let is_well = needs.is_empty()
             && self.model.is_calm()
             && !agency.may_need_person
+            && !(self.model.listing.has_upload && self.model.listing.involved.contains(&self.node))
             && agency.store != Store::Separate
             && matches!(agency.local.job, None | Some(Job::Active));
         self.system.wait(|| {

@@ -21,8 +21,14 @@ pub fn is_portal(source: &Value) -> bool {
     text(&source["address"]).ends_with(CATALOGUE_PATH)
 }
 
-fn iri(dataset: usize) -> String {
-    format!("https://owner.example/listed-{dataset}")
+/// Returns the IRI of a dataset after a number of changes.
+fn iri(dataset: usize, changes: usize) -> String {
+    format!("https://owner.example/{changes}/listed-{dataset}")
+}
+
+fn rows(dataset: usize) -> String {
+    let (word, sum) = LISTED_FILES[dataset];
+    format!("recipient,granted\n{word} AB,{}\n{word} HB,1\n", sum - 1)
 }
 
 fn file_path(dataset: usize) -> String {
@@ -32,16 +38,19 @@ fn file_path(dataset: usize) -> String {
 impl System {
     pub(super) fn change_listing(&mut self, step: Step<'_>) -> anyhow::Result<()> {
         let node = step.operation.node;
+        let changes = step.before.listing.iri_changes;
         self.wait_until_ready(node)?;
         match step.operation.kind {
-            Kind::List => self.add_portal(node, true),
+            Kind::List => self.add_portal(node, true, changes),
             Kind::Unlist => {
                 self.apis[node].change("DELETE", &self.portal_path(node)?, &Value::Null).map(drop)
             }
             Kind::OwnerJoins => {
                 self.apis[node].change("PUT", "/api/v1/links", &json!({"is_on": true}))?;
-                self.add_portal(node, false)
+                self.add_portal(node, false, changes)
             }
+            Kind::OwnerUploads => self.upload_listed_file(),
+            Kind::ChangeIris => self.change_iris(step),
             Kind::OwnerRemoves => self.remove_listed_file(step),
             Kind::Confirm => {
                 self.harvest_portal(node)?;
@@ -55,7 +64,7 @@ impl System {
                 let claim = format!(
                     "<{}> a <http://www.w3.org/ns/dcat#Dataset> ; <http://purl.org/dc/terms/title> \"Anspråk\" ; \
                      <http://purl.org/dc/terms/conformsTo> <{SPECIFICATION}> .",
-                    iri(0)
+                    iri(0, changes)
                 );
                 let api = &self.apis[node];
                 api.send_patiently("POST", "/api/v1/datasets", "text/turtle", claim.as_bytes())?
@@ -76,15 +85,22 @@ impl System {
         let published = self.apis[HUB].change("POST", "/api/v1/specifications", &new)?;
         text(&published["id"]).clone_into(&mut self.listed_specification);
 
-        let datasets = LISTED_FILES.iter().enumerate().map(|(dataset, (word, sum))| {
-            let rows = format!("recipient,granted\n{word} AB,{}\n{word} HB,1\n", sum - 1);
-            let url = self.site.serve(&file_path(dataset), Page::new("text/csv", rows));
+        for dataset in 0..LISTED_FILES.len() {
+            self.site.serve(&file_path(dataset), Page::new("text/csv", rows(dataset)));
+        }
+        self.serve_catalogue(0);
+        Ok(())
+    }
+
+    fn serve_catalogue(&self, changes: usize) {
+        let datasets = (0..LISTED_FILES.len()).map(|dataset| {
+            let url = self.site.url(&file_path(dataset));
             format!(
                 "<{}> a dcat:Dataset ; dct:title \"Stöd {dataset}\"@sv ; dct:conformsTo <{SPECIFICATION}> ;\n\
                  dct:publisher [ <http://xmlns.com/foaf/0.1/name> \"{}\" ] ;\n\
                  dcat:distribution [ dcat:downloadURL <{url}> ;\n\
                  dct:license <http://creativecommons.org/publicdomain/zero/1.0/> ] .\n",
-                iri(dataset),
+                iri(dataset, changes),
                 AGENCIES[OWNER]
             )
         });
@@ -92,25 +108,60 @@ impl System {
                         @prefix dcat: <http://www.w3.org/ns/dcat#> .\n";
         let catalogue = prefixes.to_owned() + &datasets.collect::<String>();
         self.site.serve(CATALOGUE_PATH, Page::new("text/turtle", catalogue));
-        Ok(())
     }
 
-    fn add_portal(&mut self, node: usize, is_listed: bool) -> anyhow::Result<()> {
+    fn add_portal(&mut self, node: usize, is_listed: bool, changes: usize) -> anyhow::Result<()> {
         if self.listed_specification.is_empty() {
             self.open_portal()?;
         }
         let new = json!({"address": self.site.url(CATALOGUE_PATH), "listed": is_listed});
         self.apis[node].change("POST", "/api/v1/sources", &new)?;
         self.harvest_portal(node)?;
+        self.note_listings(node, changes)
+    }
 
+    fn note_listings(&mut self, node: usize, changes: usize) -> anyhow::Result<()> {
         for dataset in 0..LISTED_FILES.len() {
-            let found = self.apis[node].read(&format!("/api/v1/datasets?iri={}", iri(dataset)))?;
-            let own =
-                items(&found["datasets"]).iter().find(|one| one["agency"] == self.agencies[node]);
-            let own = own.context("the harvest has not published a dataset")?;
-            self.listings.insert((node, dataset), text(&own["id"]).to_owned());
+            let path = format!("/api/v1/datasets?iri={}", iri(dataset, changes));
+            let id = self.wait(|| {
+                let found = self.apis[node].read(&path)?;
+                let mut found = items(&found["datasets"]).iter();
+                let own = found.find(|one| one["agency"] == self.agencies[node]);
+                Ok(text(&own.context("the harvest has not published a dataset")?["id"]).to_owned())
+            })?;
+            self.listings.insert((node, dataset), id);
         }
         Ok(())
+    }
+
+    /// Publishes a dataset that nothing but its file ties to the first listed one.
+    fn upload_listed_file(&self) -> anyhow::Result<()> {
+        let description = format!(
+            "<https://owner.example/uploaded> a <http://www.w3.org/ns/dcat#Dataset> ; \
+             <http://purl.org/dc/terms/title> \"Våra stöd\" ; \
+             <http://purl.org/dc/terms/conformsTo> <{SPECIFICATION}> ."
+        );
+        let api = &self.apis[OWNER];
+        let published =
+            api.send_patiently("POST", "/api/v1/datasets", "text/turtle", description.as_bytes())?;
+        let path =
+            format!("/api/v1/datasets/{}/files?name=stod.csv", text(&published.json()?["id"]));
+        api.send_patiently("POST", &path, "text/csv", rows(0).as_bytes())?.json().map(drop)
+    }
+
+    fn change_iris(&mut self, step: Step<'_>) -> anyhow::Result<()> {
+        let changes = step.before.listing.iri_changes + 1;
+        self.serve_catalogue(changes);
+        self.listings.clear();
+        if step.before.owner_publishes() {
+            self.harvest_portal(OWNER)?;
+            self.note_listings(OWNER, changes)?;
+        }
+        for lister in &step.before.listing.listers {
+            self.harvest_portal(*lister)?;
+        }
+        let listers = step.before.active_listers();
+        listers.into_iter().try_for_each(|lister| self.note_listings(lister, changes))
     }
 
     /// Harvests the catalogue, also if the source has been restored from a backup.
@@ -126,7 +177,7 @@ impl System {
     }
 
     /// Removes the second file from the owner's server and node, and lets the listers check their links.
-    fn remove_listed_file(&self, step: Step<'_>) -> anyhow::Result<()> {
+    fn remove_listed_file(&mut self, step: Step<'_>) -> anyhow::Result<()> {
         let url = self.site.serve(&file_path(1), Page::failure(404));
         if step.before.owner_publishes() {
             let path = format!("/api/v1/datasets/{}", self.listings[&(OWNER, 1)]);
@@ -139,6 +190,7 @@ impl System {
         }
         for lister in step.before.active_listers() {
             self.harvest_portal(lister)?;
+            self.note_listings(lister, step.before.listing.iri_changes)?;
             let link = json!({"link": url});
             self.wait(|| self.apis[lister].change("POST", "/api/v1/links/fetch", &link))?;
 

@@ -17,6 +17,7 @@ use dela_protocol::id::EntityId;
 use dela_protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
+use super::choice::Meanings;
 use super::shrink_guard::GuardState;
 use crate::publish::{ShareKind, Shares};
 
@@ -26,6 +27,16 @@ const RUNS_MAX: usize = 20;
 /// How long conditional requests are used after a full harvest. The source is then fetched in full,
 /// in case its validators are wrong or its entries were changed manually.
 const FULL_HARVEST_EVERY: Duration = Duration::from_secs(24 * 60 * 60);
+
+/// A dataset that was attached to a specification, and that has gone from its source.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct LostAttachment {
+    pub(crate) dataset: EntityId,
+    pub(crate) title: String,
+    /// The name of its organisation, if it was listed.
+    pub(crate) publisher: Option<String>,
+    pub(crate) lost_at: Timestamp,
+}
 
 /// The stored state of one source.
 #[expect(clippy::struct_excessive_bools, reason = "independent fields of a stored record")]
@@ -55,6 +66,11 @@ pub(super) struct SourceEntry {
     /// The publishers in its last harvest.
     #[serde(default)]
     pub(super) publishers: SourcePublishers,
+    /// The organisations and datasets that its selected and excluded names have meant.
+    #[serde(default)]
+    pub(super) meanings: Meanings,
+    #[serde(default)]
+    pub(super) lost_attachments: Vec<LostAttachment>,
     pub(super) paused: bool,
     /// Whether it was restored from a backup, and no person has resumed or paused it since.
     #[serde(skip)]

@@ -3,7 +3,8 @@
 //! Invariants:
 //! - A source that nobody has marked as listed publishes every selected entry as the agency's own.
 //! - A listed source never changes one of the agency's own entries that it did not publish.
-//! - An entry that is already listed stays, unless the operator excludes or confirms its publisher.
+//! - An entry that is already listed stays, unless it repeats another, or the operator excludes it or
+//!   confirms its publisher.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -12,14 +13,20 @@ use std::sync::Arc;
 use dela_catalogue::organisation::Organisation;
 use dela_catalogue::origins::{self, Origins};
 use dela_protocol::api::{ListingCounts, ListingSettings, PublisherCount, SourcePublishers};
+use dela_protocol::description::Description;
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::limits::LISTING_TEXT_BYTES_MAX;
+use dela_protocol::listing::Attachment;
 use dela_protocol::record::{RecordKind, Statement};
 
 use super::SourceFault;
+use super::choice::{Choice, Meanings};
+use super::doubles::Doubles;
+use crate::publish::community::specifications::with_conforms_to;
 use crate::publish::descriptions::shares::SourceEntities;
 use crate::publish::listing::MarkChanges;
 use crate::publish::{PublishError, PublishedEntries, Publisher, ShareKind, is_marked};
+use crate::query::listings::identity::DatasetKeys;
 use crate::query::listings::twins::twin_id;
 use crate::query::listings::{ListedPublisher, Marks};
 use crate::query::{Index, IndexError};
@@ -100,8 +107,12 @@ impl CataloguePublishers {
         Ok(Self { origins, publishers, is_agency })
     }
 
+    pub(super) fn publishers(&self) -> &[Arc<ListedPublisher>] {
+        &self.publishers
+    }
+
     /// Returns the index of an entry's publisher.
-    fn of(&self, entry: usize) -> usize {
+    pub(super) fn of(&self, entry: usize) -> usize {
         self.origins.of_entries[entry]
     }
 
@@ -129,22 +140,29 @@ impl CataloguePublishers {
         });
         largest.collect()
     }
+}
 
-    /// Returns, for each publisher, whether the settings select it, and the names that match none.
-    fn selected(&self, settings: &ListingSettings) -> (Vec<bool>, Vec<String>) {
-        let mut is_selected = vec![settings.publishers.is_none(); self.publishers.len()];
-        let mut unmatched = Vec::new();
-        for (names, value) in [(&settings.publishers, true), (&settings.excluded_publishers, false)]
-        {
-            for name in names.iter().flatten() {
-                let all = self.publishers.iter().zip(&mut is_selected);
-                let matching = all.filter(|(publisher, _)| publisher.is_named(name));
-                if matching.map(|(_, is_selected)| *is_selected = value).count() == 0 {
-                    unmatched.push(name.clone());
-                }
-            }
-        }
-        (is_selected, unmatched)
+/// The entries of a harvest, with their ids and their publishers.
+pub(super) struct Harvest<'a> {
+    pub(super) entries: &'a [Statement],
+    pub(super) ids: &'a [EntityId],
+    pub(super) found: &'a CataloguePublishers,
+}
+
+impl Harvest<'_> {
+    /// Returns the positions of the datasets.
+    pub(super) fn datasets(&self) -> impl Iterator<Item = usize> {
+        (0..self.entries.len())
+            .filter(|position| self.entries[*position].kind == RecordKind::Dataset)
+    }
+
+    pub(super) fn publisher(&self, position: usize) -> &Arc<ListedPublisher> {
+        &self.found.publishers[self.found.of(position)]
+    }
+
+    pub(super) fn keys(&self, position: usize) -> DatasetKeys {
+        let description = Description::decode(&self.entries[position].body);
+        description.map(|description| DatasetKeys::of(&description)).unwrap_or_default()
     }
 }
 
@@ -155,6 +173,8 @@ enum Fate {
     Listed,
     /// The choice of publishers leaves it out.
     Excluded,
+    /// It is left out because the agency lists the same dataset under another IRI.
+    Repeated,
     /// It is left out because the agency or another member has it.
     OfMember,
     /// It is left out for this entry of a confirmed member.
@@ -168,6 +188,24 @@ pub(super) struct Selection {
     pub(super) dropped: BTreeSet<EntityId>,
     pub(super) marks: MarkChanges,
     pub(super) publishers: SourcePublishers,
+    pub(super) meanings: Meanings,
+    /// The missing datasets that the harvest has under a new IRI, each with its new id.
+    pub(super) moved: BTreeMap<EntityId, EntityId>,
+    /// The attachments of the agency's datasets.
+    pub(super) attachments: BTreeMap<EntityId, Attachment>,
+}
+
+impl Selection {
+    /// Returns the attachments that follow their datasets to new IRIs.
+    pub(super) fn moved_attachments(&self) -> Vec<Attachment> {
+        let unattached = self.moved.iter().filter(|(_, new)| !self.attachments.contains_key(new));
+        let moved = unattached.filter_map(|(old, new)| {
+            let mut attachment = self.attachments.get(old)?.clone();
+            attachment.dataset = *new;
+            Some((*new, attachment))
+        });
+        moved.collect::<BTreeMap<_, _>>().into_values().collect()
+    }
 }
 
 /// A source, and the state of the catalogue that it is harvested into.
@@ -177,6 +215,9 @@ pub(super) struct Selector<'a> {
     pub(super) settings: &'a ListingSettings,
     /// The entries that the source had before.
     pub(super) share: &'a BTreeSet<EntityId>,
+    /// Those of them that it still names, but does not describe whole.
+    pub(super) unread: &'a BTreeSet<EntityId>,
+    pub(super) meanings: &'a Meanings,
     pub(super) held: &'a PublishedEntries,
 }
 
@@ -189,6 +230,8 @@ struct ListingFacts<'a> {
     own_sources: SourceEntities,
     /// Whether the source published the agency's own datasets before it was marked. It then goes on.
     keeps_own: bool,
+    /// The entries that are published under an earlier IRI.
+    renamed: BTreeSet<EntityId>,
 }
 
 impl Selector<'_> {
@@ -197,24 +240,43 @@ impl Selector<'_> {
         let index = self.publisher.index();
         let marks = index.own_marks()?;
         let found = CataloguePublishers::find(index, entries, self.address)?;
-        let (is_selected, unmatched) = found.selected(self.settings);
         let ids: Vec<EntityId> = entries.iter().map(|entry| entry.entity(&index.own())).collect();
+        let harvest = Harvest { entries, ids: &ids, found: &found };
+        let Choice { is_selected, excluded, unmatched, meanings } = self.choose(&harvest);
 
         let is_listed = self.settings.listed == Some(true);
-        let facts = is_listed.then(|| self.facts(&marks, &found, &ids)).transpose()?;
+        let mut facts = is_listed.then(|| self.facts(&marks, &found, &ids)).transpose()?;
         let mut fates = Vec::new();
         for (at, (entry, id)) in entries.iter().zip(&ids).enumerate() {
             // Its access mark applies to the links of the datasets below it.
             let is_guard = entry.kind != RecordKind::Dataset && is_marked(entry);
             let fate = match &facts {
                 _ if !is_selected[found.of(at)] && !is_guard => Fate::Excluded,
+                _ if excluded.contains(&at) => Fate::Excluded,
                 Some(facts) => self.fate(facts, (&found, found.of(at)), (entry, id), is_guard)?,
                 None => Fate::Own,
             };
             fates.push(fate);
         }
+        let superseded = match &mut facts {
+            Some(facts) => self.follow_to_members(facts, &harvest, &mut fates)?,
+            None => Vec::new(),
+        };
 
-        let mut selection = self.selection(&marks, &found, (entries, &ids), &fates);
+        let attachments = index.own_attachments()?.into_iter();
+        let attachments =
+            attachments.map(|(_, attachment)| (attachment.dataset, attachment)).collect();
+        let usual = if is_listed { Fate::Listed } else { Fate::Own };
+        let wanted: Vec<usize> = harvest.datasets().filter(|at| fates[*at] == usual).collect();
+        let Doubles { repeated, moved } =
+            self.find_doubles(&harvest, &wanted, &marks, &attachments)?;
+        for position in repeated {
+            fates[position] = Fate::Repeated;
+        }
+
+        let selection = self.selection(&marks, &found, (entries, &ids), &fates);
+        let mut selection = Selection { meanings, moved, attachments, ..selection };
+        selection.dropped.extend(superseded);
         if is_listed || !unmatched.is_empty() {
             let mut counts = counts(&found, entries, &fates);
             counts.unmatched = unmatched;
@@ -225,9 +287,41 @@ impl Selector<'_> {
                 found.others(entries, |at| fates[at] == Fate::Own);
         }
 
+        let own = entries.iter_mut().zip(&ids).zip(&fates).filter(|(_, fate)| **fate == Fate::Own);
+        add_specifications(own.map(|(entry, _)| entry), &selection)?;
+
         let mut fates = fates.into_iter();
         entries.retain(|_| matches!(fates.next(), Some(Fate::Own | Fate::Listed)));
         Ok(selection)
+    }
+
+    /// Decides again about listed datasets that a member has under their new IRIs, as if the IRIs had not
+    /// changed. Returns the old ids of those that are no longer listed.
+    fn follow_to_members(
+        &self,
+        facts: &mut ListingFacts<'_>,
+        harvest: &Harvest<'_>,
+        fates: &mut [Fate],
+    ) -> Result<Vec<EntityId>, PublishError> {
+        let of_members: Vec<usize> =
+            harvest.datasets().filter(|at| fates[*at] == Fate::OfMember).collect();
+        let moved = self.find_moved(harvest, &of_members, facts.marks)?;
+        facts.renamed = moved.values().copied().collect();
+
+        let mut still_listed = BTreeSet::new();
+        for at in of_members {
+            let id = &harvest.ids[at];
+            if !facts.renamed.contains(id) {
+                continue;
+            }
+            let publisher = (harvest.found, harvest.found.of(at));
+            fates[at] = self.fate(facts, publisher, (&harvest.entries[at], id), false)?;
+            if fates[at] == Fate::Listed {
+                still_listed.insert(*id);
+            }
+        }
+        let superseded = moved.into_iter().filter(|(_, new)| !still_listed.contains(new));
+        Ok(superseded.map(|(old, _)| old).collect())
     }
 
     fn facts<'m>(
@@ -247,7 +341,14 @@ impl Selector<'_> {
                 && self.held.kind(id).is_some()
                 && !marks.is_listed(id)
         });
-        Ok(ListingFacts { marks, members, member_of, own_sources, keeps_own })
+        Ok(ListingFacts {
+            marks,
+            members,
+            member_of,
+            own_sources,
+            keeps_own,
+            renamed: BTreeSet::new(),
+        })
     }
 
     fn fate(
@@ -267,6 +368,7 @@ impl Selector<'_> {
         if found.is_agency[of] && facts.keeps_own {
             return Ok(Fate::Own);
         }
+        let is_published = is_published || facts.renamed.contains(id);
         if is_guard {
             return Ok(Fate::Listed);
         }
@@ -332,7 +434,7 @@ impl Selector<'_> {
                     selection.marks.yielded.insert(*id, (publisher(), *successor));
                     selection.dropped.insert(*id);
                 }
-                Fate::Excluded | Fate::OfMember => {
+                Fate::Excluded | Fate::Repeated | Fate::OfMember => {
                     selection.dropped.insert(*id);
                 }
             }
@@ -340,6 +442,25 @@ impl Selector<'_> {
 
         selection
     }
+}
+
+/// Lets the agency's own datasets name the specifications that staff have attached them to. Every release
+/// reads that, while only a listing's attachment is read from its own record.
+fn add_specifications<'a>(
+    entries: impl Iterator<Item = (&'a mut Statement, &'a EntityId)>,
+    selection: &Selection,
+) -> Result<(), PublishError> {
+    let moved = selection.moved_attachments();
+    let mut attachments: BTreeMap<_, _> = selection.attachments.iter().collect();
+    attachments.extend(moved.iter().map(|attachment| (&attachment.dataset, attachment)));
+
+    for (entry, id) in entries {
+        let Some(attachment) = attachments.get(id) else { continue };
+        let Ok(description) = Description::decode(&entry.body) else { continue };
+        let joined = with_conforms_to(description, &attachment.specifications)?;
+        *entry = Statement::describe(entry.kind, &joined);
+    }
+    Ok(())
 }
 
 fn counts(found: &CataloguePublishers, entries: &[Statement], fates: &[Fate]) -> ListingCounts {
@@ -354,6 +475,7 @@ fn counts(found: &CataloguePublishers, entries: &[Statement], fates: &[Fate]) ->
                 organisations.insert(&found.publishers[found.of(at)].top().1.key);
             }
             Fate::Excluded => counts.excluded += 1,
+            Fate::Repeated => counts.repeated += 1,
             Fate::Own | Fate::OfMember | Fate::Yields(_) => counts.of_members += 1,
         }
     }

@@ -4,14 +4,18 @@
 use core::time::Duration;
 use std::collections::BTreeSet;
 
-use dela_catalogue::language::words;
+use dela_catalogue::language::{Language, words};
 use dela_os::clock::now;
 use dela_protocol::api::{ListingSettings, OrganisationReport};
 use dela_protocol::id::EntityId;
+use dela_protocol::record::RecordKind;
 
+use super::choice::{Meaning, Meanings};
 use super::{Scheduler, SourceFault, Sources};
 use crate::files::cache::Revision;
 use crate::publish::{PublishError, Publisher};
+use crate::query::DatasetName;
+use crate::query::listings::identity::DatasetKeys;
 use crate::tasks::{Backoff, Work, blocking};
 
 /// How long changes gather before the listings are compared with them. A catalogue arrives in parts.
@@ -43,6 +47,24 @@ impl Sources {
             .collect()
     }
 
+    pub(super) fn meanings(&self, id: &str) -> Meanings {
+        self.state().find(id).map(|entry| entry.meanings.clone()).unwrap_or_default()
+    }
+
+    /// Excludes an organisation or a dataset from every listed source. Writes to the disk.
+    fn exclude(&self, name: &str, meaning: &Meaning) -> Result<(), SourceFault> {
+        for id in self.listed_sources() {
+            let mut change = ListingSettings::default();
+            change.excluded_publishers = self.listing(&id).base.excluded_publishers;
+            change.excluded_publishers.get_or_insert_default().push(name.to_owned());
+            self.set_listing(&id, &change, now())?;
+            self.update(&id, |entry| {
+                entry.meanings.insert(name.to_owned(), meaning.clone());
+            })?;
+        }
+        Ok(())
+    }
+
     /// Makes every listed source due for a full harvest.
     fn repeat_listed(&self) -> Result<(), SourceFault> {
         for id in self.listed_sources() {
@@ -50,6 +72,26 @@ impl Sources {
         }
         Ok(())
     }
+}
+
+/// Returns the IRI and the identity of a dataset, if the agency lists it.
+fn listing_named(
+    publisher: &Publisher,
+    name: &DatasetName,
+) -> Result<Option<(String, Meaning)>, PublishError> {
+    let index = publisher.index();
+    // The withdrawal reports what is wrong with the name.
+    let Ok(found) = index.own_first(name.clone()).and_then(|name| index.described(&name)) else {
+        return Ok(None);
+    };
+    let marks = index.own_marks()?;
+    if found.record.kind() != RecordKind::Dataset {
+        return Ok(None);
+    }
+    Ok(marks.publisher(&found.record.entity()).map(|listed| {
+        let meaning = Meaning::of_dataset(DatasetKeys::of(&found.description), listed);
+        (found.description.iri().to_owned(), meaning)
+    }))
 }
 
 /// Returns the listings that gave way to a member which has left, or which the lister has since denied.
@@ -63,30 +105,79 @@ fn due_to_return(publisher: &Publisher) -> Result<BTreeSet<EntityId>, PublishErr
 }
 
 impl Scheduler {
-    /// Stops listing an organisation: withdraws its entries, and excludes it from every listed source.
+    /// Stops listing an organisation or a dataset: withdraws its entries, and excludes it from every
+    /// listed source.
     #[doc(hidden)]
     pub async fn exclude<E>(&self, typed: &str) -> Result<OrganisationReport, E>
     where
         E: From<SourceFault> + From<PublishError>,
     {
-        let typed = typed.to_owned();
-        let (name, _) =
-            self.publisher().blocking(move |this| this.listed_publisher(&typed)).await?;
+        let given = typed.to_owned();
+        let name = match self.publisher().blocking(move |this| this.listed_publisher(&given)).await
+        {
+            Ok((name, _)) => name,
+            Err(unknown) => return self.exclude_dataset(typed, unknown).await,
+        };
+        let excluded = name.clone();
+        let meaning = self.publisher().blocking(move |this| {
+            let mut meaning = Meaning::default();
+            for publisher in &this.index().own_marks()?.publishers {
+                if publisher.is_named(&excluded) {
+                    meaning.learn(&excluded, publisher);
+                }
+            }
+            Ok((excluded, meaning))
+        });
+        let (excluded, meaning) = meaning.await?;
 
         // The sources come first, so that no harvest publishes the entries again.
         let sources = self.sources().clone();
-        let excluded = name.clone();
-        let exclude = move || {
-            for id in sources.listed_sources() {
-                let mut change = ListingSettings::default();
-                change.excluded_publishers = sources.listing(&id).base.excluded_publishers;
-                change.excluded_publishers.get_or_insert_default().push(excluded.clone());
-                sources.set_listing(&id, &change, now())?;
-            }
-            Ok::<_, SourceFault>(())
-        };
-        blocking(exclude).await?;
+        blocking(move || sources.exclude(&excluded, &meaning)).await?;
         Ok(self.publisher().withdraw_organisation(name).await?)
+    }
+
+    /// Stops listing the dataset with a name. Fails with `unknown` if the agency lists no such dataset.
+    async fn exclude_dataset<E>(
+        &self,
+        typed: &str,
+        unknown: PublishError,
+    ) -> Result<OrganisationReport, E>
+    where
+        E: From<SourceFault> + From<PublishError>,
+    {
+        let given = typed.to_owned();
+        let Ok(id) = self.publisher().blocking(move |this| this.own_listing(&given)).await else {
+            return Err(unknown.into());
+        };
+        let mut report = OrganisationReport::default();
+        report.organisation =
+            self.publisher().blocking(move |this| Ok(this.dataset_title(id))).await?;
+        report.withdrawn = 1;
+
+        let withdrawal =
+            self.publisher().withdraw(DatasetName::Id(id), String::new(), Language::English);
+        self.withdraw_for_good::<_, E>(DatasetName::Id(id), withdrawal).await?;
+        Ok(report)
+    }
+
+    /// Performs the withdrawal of an entry. If that is a listed dataset, no harvest lists it again.
+    #[doc(hidden)]
+    pub async fn withdraw_for_good<T, E>(
+        &self,
+        name: DatasetName,
+        withdrawal: impl Future<Output = Result<T, impl Into<E>>>,
+    ) -> Result<T, E>
+    where
+        E: From<SourceFault> + From<PublishError>,
+    {
+        let listing = self.publisher().blocking(move |this| listing_named(this, &name)).await?;
+        let done = Box::pin(withdrawal).await.map_err(Into::into)?;
+        if let Some((iri, meaning)) = listing {
+            // This makes the sources due, so a harvest that has just listed it again is undone.
+            let sources = self.sources().clone();
+            blocking(move || sources.exclude(&iri, &meaning)).await?;
+        }
+        Ok(done)
     }
 
     /// Makes listings give way when a confirmed member publishes them, and return when it has left.

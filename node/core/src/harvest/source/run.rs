@@ -18,9 +18,12 @@ use dela_protocol::api::{
     SourceReport, SourceRun, Waiting,
 };
 use dela_protocol::id::{AgencyId, EntityId};
+use dela_protocol::listing::{Attachment, ListingBody as _};
 use dela_protocol::record::RecordKind;
 use tokio_util::sync::CancellationToken;
 
+use super::choice::Meanings;
+use super::entry::LostAttachment;
 use super::listing::{Selection, Selector};
 use super::scheduler::SourceAccess;
 use super::shrink_guard::{GuardState, MissingEntry, Verdict};
@@ -37,6 +40,9 @@ use crate::publish::{
 };
 use crate::sandbox::{NOT_STARTED_HINT, on_thread};
 use crate::tasks::blocking;
+
+/// The most lost attachments that a source remembers, which is as many problems as are listed.
+const LOST_ATTACHMENTS_MAX: usize = 100;
 
 /// The report of a run, with its effects on uploaded files.
 pub(super) type RunOutcome = Extended<SourceReport, ImportFiles>;
@@ -134,6 +140,8 @@ struct AppliedRun {
     listing: Extended<ListingSettings, SourcePublishers>,
     /// Set if its new entries were left out, because they do not fit the quota.
     over_quota: Option<SourceError>,
+    meanings: Meanings,
+    lost_attachments: Vec<LostAttachment>,
 }
 
 /// A run in progress.
@@ -222,7 +230,13 @@ impl Attempt<'_> {
                 validators: entry.validators.as_ref().map(|(validators, _)| validators.clone()),
                 ..AppliedRun::default()
             }),
-            Some(reading) => self.publish_reading(self.with_private(reading).await?).await,
+            Some(reading) => {
+                // Staff cannot correct another organisation's entry.
+                if !entry.is_listed() {
+                    reading.account.require_all_entries()?;
+                }
+                Box::pin(self.publish_reading(self.with_private(reading).await?)).await
+            }
         }
     }
 
@@ -233,7 +247,7 @@ impl Attempt<'_> {
         }
         let entry = &self.begun.entry;
         let mut known: BTreeSet<EntityId> = self.entries(&reading).into_keys().collect();
-        known.extend(reading.account.private());
+        known.extend(reading.account.private().chain(reading.account.unread()));
         let mut missing: Vec<EntityId> = entry.share.difference(&known).copied().collect();
         if missing.is_empty() {
             return Ok(reading);
@@ -266,6 +280,16 @@ impl Attempt<'_> {
         own.filter(|id| !beside.contains(id) && !entries.contains_key(id)).collect()
     }
 
+    /// Returns the published entries that the source still names, but that could not be read whole.
+    fn unread(&self, reading: &Reading, held: &PublishedEntries) -> BTreeSet<EntityId> {
+        let share = &self.begun.entry.share;
+        reading
+            .account
+            .unread()
+            .filter(|id| share.contains(id) && held.kind(id).is_some())
+            .collect()
+    }
+
     /// Applies only the marks of a harvest that is rejected, so that a validation error elsewhere
     /// cannot keep private data public.
     async fn apply_marks(
@@ -296,18 +320,27 @@ impl Attempt<'_> {
     ) -> Result<(Arc<Reading>, Selection, ListingSettings), PublishError> {
         let entry = self.begun.entry.clone();
         let settings = self.begun.sources.listing(&entry.id).base;
+        let meanings = self.begun.sources.meanings(&entry.id);
         let excluded_elsewhere = self.begun.sources.excluded_elsewhere(&entry.id);
+        let unread = self.unread(&reading, &held);
         self.publisher
             .blocking(move |publisher| {
                 let mut reading = Arc::unwrap_or_clone(reading);
+                // The earlier version of an entry is better than a part of it, unless that closes it.
+                let own = publisher.index().own();
+                reading.statements.retain(|it| !unread.contains(&it.entity(&own)) || is_marked(it));
+
                 let selector = Selector {
                     publisher,
                     address: &entry.address,
                     settings: &settings,
                     share: &entry.share,
+                    unread: &unread,
+                    meanings: &meanings,
                     held: &held,
                 };
                 let mut selection = selector.select(&mut reading.statements)?;
+                selection.publishers.undescribed = unread.len() as u64;
                 if let Some(counts) = &mut selection.publishers.listing {
                     let is_selected =
                         |name: &String| settings.publishers.iter().flatten().any(|one| one == name);
@@ -345,27 +378,27 @@ impl Attempt<'_> {
     async fn publish_reading(&self, reading: Reading) -> Result<AppliedRun, RunFailure> {
         let validators = reading.account.validators.clone();
         let locked = self.publisher.lock_for_publishing().await?;
-        let id = &self.begun.entry.id;
         let held = Arc::new(locked.published_entries().await?);
         let options = CheckOptions::default();
         let reading = self.publisher.merge_inventory(Arc::new(reading), options).await?;
-        let (reading, selection, settings) = self.select(reading, Arc::clone(&held)).await?;
+        let (reading, mut selection, settings) = self.select(reading, Arc::clone(&held)).await?;
         if let Err(errors) = refuse_errors(reading.account.findings(), options.profile) {
             self.apply_marks(&locked, held, &reading).await?;
             return Err(errors.into());
         }
 
-        let Selection { dropped, mut marks, publishers } = selection;
-        let entries = self.entries(&reading);
+        let mut marks = core::mem::take(&mut selection.marks);
+        let entries = self.named_entries(&reading, &held);
         let is_incomplete = reading.account.is_incomplete();
+        let over_quota = self.check_quota(&marks, &held);
         let mut verdict = if is_incomplete {
+            selection.moved.clear();
             self.postpone(&entries)
         } else {
-            self.judge(&held, &reading, &dropped)
+            self.judge_moves(&held, &reading, &mut selection, over_quota.is_some())
         };
-        let over_quota = self.check_quota(&marks, &held);
         let hold_new = verdict.hold_new || over_quota.is_some();
-        let left = self.publisher.shares().before(id);
+        let left = self.publisher.shares().before(&self.begun.entry.id);
 
         let mut share: BTreeSet<EntityId> = entries.into_keys().collect();
         if hold_new {
@@ -376,20 +409,18 @@ impl Attempt<'_> {
             UploadPolicy::from_flag(self.withdraw_files || self.begun.entry.withdraw_files);
         let withdraw = Withdraw::These(verdict.withdraw.clone());
         let part = ImportScope { left, withdraw, hold_new, uploads };
-        let mut planned =
-            locked.plan(Arc::clone(&held), Arc::clone(&reading), part, self.dry_run).await?;
+        let mut planned = locked.plan(held.clone(), reading.clone(), part, self.dry_run).await?;
         // A listing that stays published, as for its uploaded files, keeps its mark.
         let withdrawn: BTreeSet<_> =
             planned.statements.iter().map(|it| it.entity(&self.own)).collect();
         marks.yielded.retain(|entity, _| held.kind(entity).is_none() || withdrawn.contains(entity));
         planned.marks = marks;
+        let moved_attachments = selection.moved_attachments();
+        planned.statements.extend(moved_attachments.iter().map(Attachment::statement));
+        let lost_attachments = self.describe_lost(&selection, &verdict, &withdrawn).await?;
         self.warn_of_personal_data(reading, &mut planned.report).await?;
 
-        for kept in &planned.files.kept_for_files {
-            // Its grace period is over, so it stays due at every run without raising suspicion.
-            let due = MissingEntry { since: self.begun.started_at, answers: 1, agreed: true };
-            verdict.memory.missing.insert(kept.id, due);
-        }
+        self.remember_missing(&mut verdict, &planned.files);
         share.extend(verdict.memory.missing.keys());
         if is_incomplete {
             share.extend(&self.begun.entry.share);
@@ -400,6 +431,9 @@ impl Attempt<'_> {
         }
 
         let Extended { base: report, more: files } = locked.carry_out(planned).await?;
+        drop(locked);
+        self.map_files(&moved_attachments).await?;
+
         let waiting = verdict.waiting.map(|waiting| Waiting { held_back, ..waiting });
         Ok(AppliedRun {
             outcome: Some(if over_quota.is_some() { Outcome::Failed } else { Outcome::TakenIn }),
@@ -412,9 +446,72 @@ impl Attempt<'_> {
             validators: (waiting.is_none() && over_quota.is_none()).then_some(validators),
             memory: verdict.memory,
             waiting,
-            listing: Extended { base: settings, more: publishers },
+            listing: Extended { base: settings, more: selection.publishers },
             over_quota,
+            meanings: selection.meanings,
+            lost_attachments,
         })
+    }
+
+    /// Judges a complete harvest. A dataset with a new IRI gets no grace period under its old one, since
+    /// it would be there twice. It moves only if new entries can be published.
+    fn judge_moves(
+        &self,
+        held: &PublishedEntries,
+        reading: &Reading,
+        selection: &mut Selection,
+        is_over_quota: bool,
+    ) -> Verdict {
+        let verdict = self.judge(held, reading, &selection.dropped);
+        if verdict.hold_new || is_over_quota || selection.moved.is_empty() {
+            selection.moved.clear();
+            return verdict;
+        }
+        selection.dropped.extend(selection.moved.keys());
+        self.judge(held, reading, &selection.dropped)
+    }
+
+    /// Makes the entries that stay for their files due at every run, without raising suspicion.
+    fn remember_missing(&self, verdict: &mut Verdict, files: &ImportFiles) {
+        for kept in &files.kept_for_files {
+            let due = MissingEntry { since: self.begun.started_at, answers: 1, agreed: true };
+            verdict.memory.missing.insert(kept.id, due);
+        }
+    }
+
+    async fn map_files(&self, attachments: &[Attachment]) -> Result<(), PublishError> {
+        if !self.dry_run {
+            for attachment in attachments {
+                Box::pin(self.publisher.map_files(attachment)).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Describes the attached datasets that are about to be withdrawn because the source has lost them.
+    async fn describe_lost(
+        &self,
+        selection: &Selection,
+        verdict: &Verdict,
+        withdrawn: &BTreeSet<EntityId>,
+    ) -> Result<Vec<LostAttachment>, PublishError> {
+        let is_lost = |id: &EntityId| {
+            verdict.withdraw.contains(id)
+                && withdrawn.contains(id)
+                && !selection.dropped.contains(id)
+        };
+        let ids: Vec<EntityId> = selection.attachments.keys().copied().filter(is_lost).collect();
+        let describe = move |publisher: &Publisher| {
+            let marks = publisher.index().own_marks()?;
+            let lost = ids.into_iter().map(|dataset| LostAttachment {
+                dataset,
+                title: publisher.dataset_title(dataset),
+                publisher: marks.publisher(&dataset).map(|listed| listed.top().0.to_owned()),
+                lost_at: now(),
+            });
+            Ok(lost.collect())
+        };
+        self.publisher.blocking(describe).await
     }
 
     async fn warn_of_personal_data(
@@ -446,6 +543,18 @@ impl Attempt<'_> {
         entries.map(|entry| (entry.entity(&self.own), entry.kind)).collect()
     }
 
+    /// Like [`Self::entries`], with those that the source only names. They are never missing.
+    fn named_entries(
+        &self,
+        reading: &Reading,
+        held: &PublishedEntries,
+    ) -> BTreeMap<EntityId, RecordKind> {
+        let unread = self.unread(reading, held).into_iter();
+        let mut entries = self.entries(reading);
+        entries.extend(unread.filter_map(|id| Some((id, held.kind(&id)?))));
+        entries
+    }
+
     /// Returns the verdict on an incomplete harvest, which is no evidence that an entry is gone.
     fn postpone(&self, entries: &BTreeMap<EntityId, RecordKind>) -> Verdict {
         let entry = &self.begun.entry;
@@ -464,7 +573,8 @@ impl Attempt<'_> {
         reading: &Reading,
         dropped: &BTreeSet<EntityId>,
     ) -> Verdict {
-        let (entry, entries) = (&self.begun.entry, &self.entries(reading));
+        let entry = &self.begun.entry;
+        let entries = &self.named_entries(reading, held);
         let mut private = self.private(reading);
         let beside = self.publisher.shares().beside(&entry.id);
         private.extend(entry.share.intersection(dropped).filter(|entity| !beside.contains(entity)));
@@ -589,6 +699,14 @@ fn apply_run(entry: &mut super::entry::SourceEntry, applied: AppliedRun, run: &S
         return;
     }
     entry.share = applied.share;
+    entry.lost_attachments.splice(..0, applied.lost_attachments);
+    entry.lost_attachments.retain(|lost| !entry.share.contains(&lost.dataset));
+    entry.lost_attachments.truncate(LOST_ATTACHMENTS_MAX);
+
+    // Someone may have excluded another name during the run.
+    entry.meanings.extend(applied.meanings);
+    let names = [&entry.listing.publishers, &entry.listing.excluded_publishers];
+    entry.meanings.retain(|name, _| names.into_iter().flatten().any(|list| list.contains(name)));
     entry.publishers = applied.listing.more;
     entry.incomplete = applied.is_incomplete;
     let kept = applied.files.kept_for_files;

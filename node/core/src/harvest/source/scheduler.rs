@@ -98,7 +98,7 @@ impl SourceAccess {
         let address = address.clone();
         let web = self.web(&address, outbound, READING_MAX, stop.clone());
         tokio::select! {
-            read = readers.address(task, Arc::new(web)) => match read {
+            read = readers.address_skipping(task, Arc::new(web)) => match read {
                 Ok(read) => Ok(Ok(read)),
                 Err(ReadError::Unreadable(error)) => Ok(Err(error)),
                 Err(ReadError::NotStarted(error)) => Err(SourceFault::Reader(error)),
@@ -330,6 +330,16 @@ impl Scheduler {
 
     /// Fetches and parses a URL once, without adding a source. Validates it if `check` is given.
     pub async fn read_once(
+        &self,
+        address: &str,
+        check: Option<CheckOptions>,
+    ) -> Result<Result<Reading, Unreadable>, SourceFault> {
+        let reading = self.read_skipping(address, check).await?;
+        Ok(reading.and_then(|reading| reading.account.require_all_entries().map(|()| reading)))
+    }
+
+    /// Like [`Self::read_once`], but leaves out the entries that cannot be records.
+    pub(in crate::harvest) async fn read_skipping(
         &self,
         address: &str,
         check: Option<CheckOptions>,

@@ -31,6 +31,11 @@ pub(crate) fn find(
             let names = (quoted(&index.profile(lister)?.name), quoted(listed.top().0));
             found.push(also_listed(&lister.to_string(), names, datasets, say));
         }
+        let unclaimed = index.unclaimed_listings((lister, marks), &index.own())?;
+        if unclaimed > 0 {
+            let name = quoted(&index.profile(lister)?.name);
+            found.push(listed_for_you(&lister.to_string(), &name, unclaimed, say));
+        }
         let waiting = index.waiting_claims((lister, marks), &index.own())?;
         if waiting > 0 {
             found.push(still_listed(
@@ -83,10 +88,22 @@ fn also_listed(
         format!("{lister} lists datasets ({count}) that you publish too, under the name {organisation}. They are counted twice."),
     );
     let remedy = say.of(
-        format!("Om de är era: slå på kontrollen av länkar, så att raderna finns kvar, och be {lister} bekräfta er. Ange annars att er källa är någon annans katalog."),
-        format!("If they are yours, turn on link checking so that their rows stay, and ask {lister} to confirm you. Otherwise, mark your source as another organisation's catalogue."),
+        format!("Om de är era: ta över dem med `dela organisations take-over`, och be {lister} bekräfta er. Ange annars att er källa är någon annans katalog."),
+        format!("If they are yours, run `dela organisations take-over`, and ask {lister} to confirm you. Otherwise, mark your source as another organisation's catalogue."),
     );
     Problem::new(KIND, &format!("listed-by {subject}"), cause, remedy)
+}
+
+fn listed_for_you(subject: &str, lister: &str, count: u64, say: Localiser) -> Problem {
+    let cause = say.of(
+        format!("{lister} listar era datamängder ({count}) från en katalog. Om ni laddar upp samma data kan de räknas två gånger."),
+        format!("{lister} lists your datasets ({count}) from a catalogue. If you upload the same data, they may be counted twice."),
+    );
+    let remedy = say.of(
+        "Ta över dem på sidan Listade organisationer. Kommandot är `dela organisations take-over URL`, med katalogens adress.",
+        "Take them over on the page Listed organisations. The command is `dela organisations take-over URL`, with the catalogue's URL.",
+    );
+    Problem::new(KIND, &format!("yours-listed-by {subject}"), cause, remedy)
 }
 
 fn still_listed(subject: &str, lister: &str, count: u64, say: Localiser) -> Problem {
@@ -95,8 +112,8 @@ fn still_listed(subject: &str, lister: &str, count: u64, say: Localiser) -> Prob
         format!("{lister} still lists datasets ({count}) that you publish, because their rows would otherwise leave combined tables."),
     );
     let remedy = say.of(
-        "Slå på kontrollen av länkar, och ange samma specifikationer i era datamängder som listningarna följer. Koppla också de kolumner som har andra namn än i specifikationen. Era tar då över av sig själva. Kommandot är `dela links on`.",
-        "Turn on link checking, and let your datasets name the specifications that the listings follow. Also map the columns that have other names than in the specification. Yours then take over by themselves. The command is `dela links on`.",
+        "Ta över dem på sidan Listade organisationer, så får era datamängder samma filer, specifikationer och kopplingar. Kommandot är `dela organisations take-over`.",
+        "Take them over on the page Listed organisations, which gives your datasets the same files, specifications and mappings. The command is `dela organisations take-over`.",
     );
     Problem::new(KIND, &format!("still-listed-by {subject}"), cause, remedy)
 }

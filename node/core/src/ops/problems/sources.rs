@@ -8,6 +8,7 @@ use dela_protocol::api::{Source, SourceError};
 use dela_protocol::time::Timestamp;
 
 use super::{Problem, quoted};
+use crate::harvest::source::Sources;
 use crate::ops::health::Localiser;
 
 pub(crate) const KIND: &str = "source";
@@ -24,6 +25,29 @@ pub(crate) fn find(sources: &[Source], now: Timestamp, say: Localiser) -> Vec<Pr
         let error = source.error.as_ref().filter(|_| !source.paused);
         found.extend(error.map(|error| failing(source, error, now, say)));
         found.extend(suspicious(source, say));
+    }
+    found
+}
+
+/// Returns the agency's own sources that name published datasets without describing them.
+pub(crate) fn cut_off(sources: &Sources, say: Localiser) -> Vec<Problem> {
+    let mut found = Vec::new();
+    for source in sources.list() {
+        let listing = sources.listing(&source.id);
+        let count = listing.more.undescribed;
+        if count == 0 || listing.base.listed == Some(true) {
+            continue;
+        }
+        let name = name(&source);
+        let cause = say.of(
+            format!("Källan {name} räknar upp datamängder ({count}) som den inte längre beskriver. De ligger kvar, men uppdateras inte."),
+            format!("The source {name} names datasets ({count}) that it no longer describes. They stay, but are not updated."),
+        );
+        let remedy = say.of(
+            "Exporten kan vara avklippt: be katalogens leverantör höja gränsen. Om datamängderna är borttagna, ta bort dem ur katalogens lista.",
+            "The export may be cut off, so ask the catalogue's supplier to raise its limit. If the datasets are deleted, remove them from the catalogue's list.",
+        );
+        found.push(Problem::new(KIND, &format!("{}-incomplete", source.id), cause, remedy));
     }
     found
 }

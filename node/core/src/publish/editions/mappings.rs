@@ -41,9 +41,7 @@ impl Publisher {
             let with_others = |mapped| {
                 [mapped].into_iter().chain(tables.iter().skip(1).map(stated_part)).collect()
             };
-            if let Some(mapped) =
-                with_columns(&main, &this.index.attachment(&this.index.own(), dataset)?)
-            {
+            if let Some(mapped) = with_columns(&main, &this.index.own_attachment(dataset)?) {
                 return Ok(Some(with_others(mapped)));
             }
 

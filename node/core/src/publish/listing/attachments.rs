@@ -1,4 +1,4 @@
-//! Attaches listed datasets to specifications. The choice is a record of its own, so a harvest cannot
+//! Attaches listed and harvested datasets to specifications. The choice is a record of its own, so a harvest cannot
 //! undo it.
 //!
 //! Invariant: an attachment has the lister's mapping of columns, so the mapping also outlasts a file
@@ -91,7 +91,7 @@ impl Publisher {
     }
 
     /// Resolves a name to the agency's listing of that dataset. A search may show another member's.
-    fn own_listing(&self, name: &str) -> Result<EntityId, PublishError> {
+    pub(crate) fn own_listing(&self, name: &str) -> Result<EntityId, PublishError> {
         let index = &self.index;
         let described = index.described(&index.own_first(name.parse::<DatasetName>()?)?)?;
         let listing =
@@ -100,12 +100,31 @@ impl Publisher {
             return Ok(listing);
         }
         Err(refused(
-            "your agency does not list that dataset",
+            "your agency does not list that dataset, and does not harvest it",
             "a dataset of your own joins a specification with `dela edit DATASET --conforms-to`",
         ))
     }
 
-    /// Attaches a listed dataset to a specification, and maps the columns of its files.
+    /// Resolves a name to a dataset that the agency lists or harvests.
+    fn attachable(&self, name: &str) -> Result<EntityId, PublishError> {
+        let index = &self.index;
+        let id = index.described(&index.own_first(name.parse::<DatasetName>()?)?)?.record.entity();
+        if self.shares.keeper(&id).is_some() && index.visible_dataset(&index.own(), &id)?.is_some()
+        {
+            return Ok(id);
+        }
+        self.own_listing(name)
+    }
+
+    /// Like [`Self::attachable`], but also accepts the id of an attached dataset that is gone.
+    fn detachable(&self, name: &str) -> Result<EntityId, PublishError> {
+        match name.parse::<EntityId>() {
+            Ok(id) if !self.index.own_attachment(id)?.specifications.is_empty() => Ok(id),
+            _ => self.attachable(name),
+        }
+    }
+
+    /// Attaches a listed or harvested dataset to a specification, and maps the columns of its files.
     #[doc(hidden)]
     pub async fn attach(
         &self,
@@ -115,7 +134,7 @@ impl Publisher {
         let locked = self.lock_for_publishing().await?;
         let chosen = Arc::clone(&specification);
         let attachment = self.blocking(move |this| {
-            let dataset = this.own_listing(&new.dataset)?;
+            let dataset = this.attachable(&new.dataset)?;
             let mut attachment = this.attached_to(dataset, &[chosen.iri().to_owned()])?;
             for (heading, term) in this.checked_columns(dataset, &new.columns, &chosen)? {
                 // A column of the specification is served by one column of each file.
@@ -134,7 +153,8 @@ impl Publisher {
             Ok(attachment)
         });
         let attachment = attachment.await?;
-        locked.send(vec![checked(&attachment)?]).await?;
+        let joined = locked.joined(attachment.dataset, attachment.specifications.clone()).await?;
+        locked.send([checked(&attachment)?].into_iter().chain(joined).collect()).await?;
         drop(locked);
 
         self.map_files(&attachment).await?;
@@ -142,7 +162,7 @@ impl Publisher {
         self.blocking(move |this| this.attachment_report(attachment.dataset, &specification)).await
     }
 
-    /// Takes back the attachment of a listed dataset to a specification.
+    /// Takes back the attachment of a dataset to a specification.
     #[doc(hidden)]
     pub async fn detach(
         &self,
@@ -152,17 +172,19 @@ impl Publisher {
         let locked = self.lock_for_publishing().await?;
         let chosen = Arc::clone(&specification);
         let attachment = self.blocking(move |this| {
-            let mut attachment = this.index.attachment(&this.index.own(), this.own_listing(&dataset)?)?;
+            let mut attachment = this.index.own_attachment(this.detachable(&dataset)?)?;
             if attachment.specifications.extract_if(.., |iri| chosen.claims(iri)).count() == 0 {
                 return Err(refused(
                     "your agency has not attached the dataset to that specification",
-                    "if its own description names the specification, only its publisher can change that",
+                    "if its description names the specification, change that in the catalogue that it comes from",
                 ));
             }
-            Ok(attachment)
+            let is_own = !this.is_listed(&attachment.dataset)?;
+            let left = if is_own { this.without_specification(attachment.dataset, &chosen)? } else { None };
+            Ok((attachment, left))
         });
-        let attachment = attachment.await?;
-        locked.send(vec![attachment.statement()]).await?;
+        let (attachment, left) = attachment.await?;
+        locked.send([attachment.statement()].into_iter().chain(left).collect()).await?;
         drop(locked);
 
         self.wait_for_participants().await?;
@@ -175,7 +197,7 @@ impl Publisher {
         dataset: EntityId,
         iris: &[String],
     ) -> Result<Attachment, PublishError> {
-        let mut attachment = self.index.attachment(&self.index.own(), dataset)?;
+        let mut attachment = self.index.own_attachment(dataset)?;
         attachment.specifications.extend_from_slice(iris);
         attachment.specifications.sort();
         attachment.specifications.dedup();
@@ -188,10 +210,13 @@ impl Publisher {
         dataset: EntityId,
         plan: &EditionPlan,
     ) -> Result<Option<Statement>, PublishError> {
-        if plan.options.submitter.is_unattended() || !self.is_listed(&dataset)? {
+        if plan.options.submitter.is_unattended() || !self.needs_attachment(&dataset)? {
             return Ok(None);
         }
         let mut attachment = self.attached_to(dataset, &plan.joining.iris)?;
+        if attachment.specifications.is_empty() && !self.is_listed(&dataset)? {
+            return Ok(None);
+        }
         if let Some(table) = plan.file.schemas().first() {
             attachment.columns.retain(|(heading, _)| !has_column(table, heading));
             let mapped = table
@@ -201,7 +226,7 @@ impl Publisher {
             attachment.columns.extend(mapped);
             attachment.columns.sort();
         }
-        let is_changed = attachment != self.index.attachment(&self.index.own(), dataset)?;
+        let is_changed = attachment != self.index.own_attachment(dataset)?;
         is_changed.then(|| checked(&attachment)).transpose()
     }
 
@@ -254,7 +279,7 @@ impl Publisher {
     }
 
     /// Reads again those of a dataset's files whose schemas lack the attachment's mapping.
-    async fn map_files(&self, attachment: &Attachment) -> Result<(), PublishError> {
+    pub(crate) async fn map_files(&self, attachment: &Attachment) -> Result<(), PublishError> {
         let dataset = attachment.dataset;
         for file in self.blocking(move |this| Ok(this.own_files.signed(&dataset)?)).await? {
             let Some(hash) = file.newest().map(|edition| edition.file) else { continue };
@@ -294,7 +319,7 @@ impl Publisher {
 
         let mut report = AttachmentReport::default();
         report.dataset = dataset.to_string();
-        report.attached_to = self.index.attachment(&self.index.own(), dataset)?.specifications;
+        report.attached_to = self.index.own_attachment(dataset)?.specifications;
         report.fitting_files =
             mappings.iter().filter(|mapping| mapping.is_usable(definition)).count() as u64;
         if let Some((first, others)) = mappings.split_first() {

@@ -6,23 +6,22 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use dela_protocol::api::MemberClaim;
-use dela_protocol::dcat::Resource;
 use dela_protocol::id::{AgencyId, EntityId};
+use dela_protocol::listing::Origin;
 use dela_protocol::record::RecordKind;
 use parking_lot::Mutex;
 
+use super::identity::successors;
 use super::twins::{ends_listing, generated_part, twin_id};
 use super::{ListedPublisher, Marks};
 use crate::query::agencies::{CatalogueVersion, version_of};
 use crate::query::{Index, IndexError, dataset_kind};
 
-/// The length from which an identifier is taken to be unique, as a UUID or a URL is.
-const IDENTIFIER_BYTES_MIN: usize = 16;
+/// The claims of a member on a lister, for a [`Version`]. One of the two is always this node's agency.
+pub(crate) type Cache = Mutex<BTreeMap<(AgencyId, AgencyId), (Version, Arc<[Claim]>)>>;
 
-/// The claims of a member on a lister, for a version of the marks and of the member's catalogue. One of
-/// the two is always this node's agency.
-pub(crate) type Cache =
-    Mutex<BTreeMap<(AgencyId, AgencyId), ((blake3::Hash, CatalogueVersion), Arc<[Claim]>)>>;
+/// The marks and the member's catalogue. If the member is a listed organisation, the lister's files count too.
+type Version = (blake3::Hash, CatalogueVersion, Option<CatalogueVersion>);
 
 /// A listed entry of which a member has a record of its own.
 #[derive(Debug, Clone)]
@@ -46,7 +45,9 @@ impl Index {
         else {
             return Ok(Arc::default());
         };
-        let version = (marks.digest(), version_of(&catalogue));
+        let is_listed = !self.origins_of(marks, member)?.is_empty();
+        let of_lister = if is_listed { self.shown_catalogue(lister) } else { None };
+        let version = (marks.digest(), version_of(&catalogue), of_lister.map(|it| version_of(&it)));
         if let Some((known, claims)) = self.caches.claims.lock().get(&(*lister, *member))
             && *known == version
         {
@@ -95,67 +96,83 @@ impl Index {
                 });
             }
         }
-        let claimed: BTreeSet<EntityId> = claims.iter().map(|claim| claim.listing).collect();
-        let is_its = |publisher: &ListedPublisher| {
-            publisher.decision(member).unwrap_or_else(|| publisher.top().1.is(&identity))
-        };
-        let its: BTreeSet<_> =
-            marks.publishers.iter().filter(|one| is_its(one)).map(|one| &one.origin).collect();
-        let listings = marks.entries().filter(|(mark, publisher)| {
-            !its.is_empty()
-                && mark.is_dataset
-                && its.contains(&publisher.origin)
-                && !claimed.contains(&mark.entry)
-        });
-        let listings: Vec<EntityId> = listings.map(|(mark, _)| mark.entry).collect();
-        for (listing, entry) in self.pair_by_keys((lister, &listings), (member, &others))? {
-            let publisher = marks.publisher(&listing).cloned();
-            claims.extend(publisher.map(|publisher| Claim {
-                listing,
-                entry,
-                publisher,
-                kind: RecordKind::Dataset,
-            }));
+
+        // A new catalogue system, or an upload, gives a dataset another IRI.
+        let listings = self.listings_for(marks, member, &claims)?;
+        if listings.is_empty() || others.is_empty() {
+            return Ok(claims);
+        }
+        let listings = self.dataset_keys(lister, listings)?;
+        for (listing, entry) in successors(&listings, &self.dataset_keys(member, others)?) {
+            let claim = |publisher| Claim { listing, entry, publisher, kind: RecordKind::Dataset };
+            claims.extend(marks.publisher(&listing).cloned().map(claim));
         }
         Ok(claims)
     }
 
-    /// Pairs an organisation's listings with its own datasets that have other IRIs, as after a change of
-    /// catalogue system. A pair shares an identifier or a download URL that no other dataset has.
-    fn pair_by_keys(
+    /// Returns the listed publishers that a member is, or that are parts of it.
+    fn origins_of<'a>(
         &self,
-        listings: (&AgencyId, &[EntityId]),
-        entries: (&AgencyId, &[EntityId]),
-    ) -> Result<BTreeMap<EntityId, EntityId>, IndexError> {
-        if listings.1.is_empty() || entries.1.is_empty() {
-            return Ok(BTreeMap::new());
-        }
-        let entries = self.by_unique_keys(entries)?;
-        let listings = self.by_unique_keys(listings)?.into_iter();
-        Ok(listings.filter_map(|(key, listing)| Some((listing?, (*entries.get(&key)?)?))).collect())
+        marks: &'a Marks,
+        member: &AgencyId,
+    ) -> Result<BTreeMap<&'a Origin, &'a ListedPublisher>, IndexError> {
+        let identity = self.organisation(member)?;
+        let own = marks.publishers.iter().filter(|publisher| {
+            publisher.decision(member).unwrap_or_else(|| publisher.top().1.is(&identity))
+        });
+        Ok(own.map(|publisher| (&publisher.origin, &**publisher)).collect())
     }
 
-    /// Returns the dataset with each identifier and download URL, or `None` if several have it.
-    fn by_unique_keys(
+    /// Returns the listed datasets of a member's organisation that are in none of these claims.
+    fn listings_for(
         &self,
-        (agency, datasets): (&AgencyId, &[EntityId]),
-    ) -> Result<BTreeMap<String, Option<EntityId>>, IndexError> {
-        let mut found = BTreeMap::new();
-        for dataset in datasets {
-            let Some(description) = self.visible_dataset(agency, dataset)? else { continue };
-            let Resource { identifier, distribution, .. } = Resource::of(&description);
-            // A short identifier, such as a serial number, may mean another dataset in another system.
-            let identifiers = identifier.into_iter().filter(|it| it.len() >= IDENTIFIER_BYTES_MIN);
-            let urls = distribution
-                .into_iter()
-                .flat_map(|form| form.download_url)
-                .filter(|url| url.contains("://"));
-            for key in identifiers.chain(urls) {
-                let known = found.entry(key).or_insert(Some(*dataset));
-                *known = known.filter(|other| other == dataset);
+        marks: &Marks,
+        member: &AgencyId,
+        claims: &[Claim],
+    ) -> Result<Vec<EntityId>, IndexError> {
+        let origins = self.origins_of(marks, member)?;
+        if origins.is_empty() {
+            return Ok(Vec::new());
+        }
+        let claimed: BTreeSet<EntityId> = claims.iter().map(|claim| claim.listing).collect();
+        let listings = marks.entries().filter(|(mark, publisher)| {
+            mark.is_dataset
+                && origins.contains_key(&publisher.origin)
+                && !claimed.contains(&mark.entry)
+        });
+        Ok(listings.map(|(mark, _)| mark.entry).collect())
+    }
+
+    /// Counts the listed datasets of a member's organisation that the member does not publish itself.
+    pub(crate) fn unclaimed_listings(
+        &self,
+        (lister, marks): (&AgencyId, &Marks),
+        member: &AgencyId,
+    ) -> Result<u64, IndexError> {
+        if lister == member {
+            return Ok(0);
+        }
+        let claims = self.claims((lister, marks), member)?;
+        Ok(self.listings_for(marks, member, &claims)?.len() as u64)
+    }
+
+    /// Returns the names under which other members list this agency's organisation.
+    #[doc(hidden)]
+    pub fn own_listed_names(&self) -> Result<Vec<String>, IndexError> {
+        let own = self.own();
+        let mut names = BTreeSet::new();
+        for (lister, marks) in self.listers()? {
+            if lister == own || self.has_left(&lister) {
+                continue;
+            }
+            let origins = self.origins_of(&marks, &own)?;
+            if !origins.is_empty()
+                && marks.entries().any(|(_, one)| origins.contains_key(&one.origin))
+            {
+                names.extend(origins.values().map(|one| one.top_origin().publisher.name));
             }
         }
-        Ok(found)
+        Ok(Vec::from_iter(names))
     }
 
     /// Counts the listings that stay although their lister has confirmed the member that publishes them.

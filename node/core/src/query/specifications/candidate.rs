@@ -15,6 +15,7 @@ use super::{DatasetKey, Participant, conforms_to};
 use crate::query::agencies::{CatalogueVersion, description, version_of};
 use crate::query::dataset_cache::{DatasetCache, Weighed};
 use crate::query::listings::ListedPublisher;
+use crate::query::listings::identity::DatasetKeys;
 use crate::query::{Index, IndexError};
 
 /// How many of a dataset's links are compared with its files: twenty years of months.
@@ -32,12 +33,15 @@ pub(in crate::query) struct Candidate {
     pub(super) attached: BTreeSet<String>,
     pub(in crate::query) listed: Option<Arc<ListedPublisher>>,
     pub(super) participant: Participant,
+    pub(super) identity: DatasetKeys,
     pub(in crate::query) signed_at: Timestamp,
 }
 
 impl Weighed for Option<Arc<Candidate>> {
     fn heap_bytes(&self) -> usize {
-        let Some(Candidate { iri, keys, participant, .. }) = self.as_deref() else { return 0 };
+        let Some(Candidate { iri, keys, participant, identity, .. }) = self.as_deref() else {
+            return 0;
+        };
         let Participant { agency_name, publisher, organisation, .. } = participant;
         let texts = [iri, agency_name, publisher, &organisation.key]
             .into_iter()
@@ -49,7 +53,7 @@ impl Weighed for Option<Arc<Candidate>> {
             .chain(participant.links.iter())
             .chain(participant.derived.iter().flat_map(|(api, download)| [api, download]));
         let text_bytes: usize = texts.map(|text| size_of::<String>() + text.capacity()).sum();
-        size_of::<Candidate>() + text_bytes
+        size_of::<Candidate>() + text_bytes + identity.count() * size_of::<u64>()
     }
 }
 
@@ -116,6 +120,7 @@ impl Index {
             attached: keys_of(self.attachment(&named.agency, named.dataset)?.specifications),
             listed: attribution.listed,
             participant,
+            identity: DatasetKeys::of(description),
             signed_at,
         })
     }

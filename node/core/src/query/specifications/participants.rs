@@ -17,9 +17,9 @@ use crate::query::listings::twins::generated_part;
 use crate::query::{Index, IndexError};
 
 /// A participant, with the record that it was read from.
-struct Entrant {
-    participant: Participant,
-    candidate: Arc<Candidate>,
+pub(super) struct Entrant {
+    pub(super) participant: Participant,
+    pub(super) candidate: Arc<Candidate>,
 }
 
 impl Index {
@@ -50,8 +50,11 @@ impl Index {
             by_iri.entry(key).or_default().push(Entrant { participant, candidate });
         }
 
+        let mut groups: Vec<_> = by_iri.into_values().collect();
+        self.join_doubles(&mut groups)?;
+
         let mut entrants = Vec::new();
-        for twins in by_iri.into_values() {
+        for twins in groups {
             entrants.extend(self.settle_twins(twins)?);
         }
         let mut participants = self.name_publishers(entrants)?;

@@ -84,8 +84,6 @@ pub(in crate::admin) struct Membership {
     tables: Vec<(String, TableSchema)>,
     pub(in crate::admin) followed: Vec<Arc<Specification>>,
     candidates: Candidates,
-    /// Whether a source manages its description, which then cannot be changed here.
-    is_kept_by_source: bool,
     /// Whether it may have come from a catalogue file.
     may_be_imported: bool,
 }
@@ -102,22 +100,10 @@ impl Membership {
         let tables: Vec<_> = view.files.iter().filter_map(table).collect();
         let followed = index.specifications_of(&named.agency, &named.dataset)?;
         let first = tables.first().map(|(_, table)| table.clone()).unwrap_or_default();
-        let candidates = if is_kept_by_source {
-            Candidates::default()
-        } else {
-            Candidates::find(index, &first, &followed)?
-        };
-        // The attachment of a listed dataset outlasts every harvest.
-        let may_be_imported = !view.summary.iri.starts_with("urn:dela:")
-            && !index.own_marks()?.is_listed(&named.dataset);
-        Ok(Self {
-            dataset: named.dataset,
-            tables,
-            followed,
-            candidates,
-            is_kept_by_source,
-            may_be_imported,
-        })
+        let candidates = Candidates::find(index, &first, &followed)?;
+        // The attachment of a harvested dataset outlasts every harvest.
+        let may_be_imported = !view.summary.iri.starts_with("urn:dela:") && !is_kept_by_source;
+        Ok(Self { dataset: named.dataset, tables, followed, candidates, may_be_imported })
     }
 
     /// The section of a dataset's page of files.
@@ -130,8 +116,7 @@ impl Membership {
             @if !self.followed.is_empty() || !self.candidates.offered.is_empty() {
                 section #specifications tabindex="-1" {
                     h2 { (ui.text(msg::SPECIFICATIONS)) }
-                    @if self.is_kept_by_source { p.quiet { (ui.text(msg::SET_AT_SOURCE)) } }
-                    @else if self.may_be_imported { p.quiet { (ui.text(msg::IMPORT_MAY_UNDO)) } }
+                    @if self.may_be_imported { p.quiet { (ui.text(msg::IMPORT_MAY_UNDO)) } }
                     @if self.followed.is_empty() { p { (ui.text(msg::FOLLOWS_NONE)) } }
                     @for one in &self.followed { (self.followed_one(ui, one)) }
                     (self.candidates.suggestions(ui, suggest))
@@ -167,7 +152,7 @@ impl Membership {
                     }
                     (self.open(ui, one, name, msg::MAP_AND_CHECK))
                 } } } }
-                @if !self.is_kept_by_source { details {
+                details {
                     summary { (ui.text(msg::LEAVE)) span.hidden { " " (one.title) } }
                     p { (ui.text(msg::LEAVE_TEXT)) }
                     (ui.form(
@@ -175,7 +160,7 @@ impl Membership {
                         &[("dataset", &self.dataset), ("specification", &one.id)],
                         &html! { p { (ui.button(msg::LEAVE, &one.title)) } },
                     ))
-                } }
+                }
             }
         }
     }

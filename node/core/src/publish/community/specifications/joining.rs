@@ -75,12 +75,10 @@ impl Publisher {
             joining.follow(index.specifications_claiming(&stated)?);
             if !joining.iris.is_empty()
                 && let Some((id, held)) = dataset.zip(held)
-                && !this.is_listed(&id)?
+                && !this.needs_attachment(&id)?
+                && !held.iri().starts_with("urn:dela:")
             {
-                this.refuse_harvested(&id)?;
-                if !held.iri().starts_with("urn:dela:") {
-                    joining.warnings.push(may_be_imported(held.iri(), language));
-                }
+                joining.warnings.push(may_be_imported(held.iri(), language));
             }
             Ok(joining)
         })
@@ -95,12 +93,12 @@ impl Publisher {
         let locked = self.lock_for_publishing().await?;
         let attached = iris.clone();
         let attachment = self.blocking(move |this| {
-            this.is_listed(&dataset)?
+            this.needs_attachment(&dataset)?
                 .then(|| checked(&this.attached_to(dataset, &attached)?))
                 .transpose()
         });
-        let statement = attachment.await?.or(locked.joined(dataset, iris).await?);
-        locked.send(Vec::from_iter(statement)).await?;
+        let statements = attachment.await?.into_iter().chain(locked.joined(dataset, iris).await?);
+        locked.send(statements.collect()).await?;
         drop(locked);
         self.wait_for_participants().await
     }
@@ -108,15 +106,6 @@ impl Publisher {
     /// Waits briefly until the search index lists the datasets that have just joined.
     pub async fn wait_for_participants(&self) -> Result<(), PublishError> {
         self.blocking(move |this| Ok(this.index.wait_for_search(INDEXING_WAIT).map(drop)?)).await
-    }
-
-    pub(super) fn refuse_harvested(&self, dataset: &EntityId) -> Result<(), PublishError> {
-        let Some(source) = self.shares.keeper(dataset) else { return Ok(()) };
-        Err(refused(
-            format!("the dataset is harvested from the source {source}, and cannot be edited here"),
-            "nothing was changed; add dcterms:conformsTo to the dataset in the source catalogue, \
-             and upload the file without --conforms-to (`conforms_to`)",
-        ))
     }
 }
 
@@ -133,7 +122,6 @@ impl PublishGuard {
         if iris.is_empty() || self.blocking(move |this| this.is_listed(&dataset)).await? {
             return Ok(None);
         }
-        self.publisher.refuse_harvested(&dataset)?;
         let joined = self.blocking(move |this| {
             with_conforms_to(this.index.described(&name)?.description, &iris)
         });

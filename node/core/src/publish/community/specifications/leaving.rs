@@ -8,7 +8,7 @@ use std::sync::Arc;
 use dela_protocol::dcat::term;
 use dela_protocol::description::{Description, DescriptionError, Node, Object};
 use dela_protocol::id::EntityId;
-use dela_protocol::record::{RecordKind, Statement};
+use dela_protocol::record::Statement;
 
 use crate::publish::{PublishError, Publisher, refused_form};
 use crate::query::DatasetName;
@@ -21,23 +21,29 @@ impl Publisher {
         dataset: EntityId,
         specification: Arc<Specification>,
     ) -> Result<(), PublishError> {
-        if self.blocking(move |this| this.is_listed(&dataset)).await? {
+        if self.blocking(move |this| this.needs_attachment(&dataset)).await? {
             return self.detach(dataset.to_string(), specification).await.map(drop);
         }
         let locked = self.lock_for_publishing().await?;
-        let name = DatasetName::Id(self.own_dataset(DatasetName::Id(dataset)).await?);
-        self.refuse_harvested(&dataset)?;
-        let edited = self.blocking(move |this| {
-            let held = this.index.described(&name)?.description;
-            let left = without(&held, |iri| specification.claims(iri));
-            let left = left.map_err(|error| refused_form(&error.into()))?;
-            Ok((left != held).then_some(left))
-        });
-        if let Some(description) = edited.await? {
-            locked.send(vec![Statement::describe(RecordKind::Dataset, &description)]).await?;
+        self.own_dataset(DatasetName::Id(dataset)).await?;
+        let left = self.blocking(move |this| this.without_specification(dataset, &specification));
+        if let Some(statement) = left.await? {
+            locked.send(vec![statement]).await?;
         }
         drop(locked);
         self.wait_for_participants().await
+    }
+
+    /// Returns the statement that removes a dataset's links to a specification, if it has any. Reads the disk.
+    pub(in crate::publish) fn without_specification(
+        &self,
+        dataset: EntityId,
+        specification: &Specification,
+    ) -> Result<Option<Statement>, PublishError> {
+        let Some((kind, held)) = self.published_entry(&dataset)? else { return Ok(None) };
+        let left = without(&held, |iri| specification.claims(iri));
+        let left = left.map_err(|error| refused_form(&error.into()))?;
+        Ok((left != held).then(|| Statement::describe(kind, &left)))
     }
 }
 

@@ -1,0 +1,249 @@
+//! Recognises one dataset under different IRIs, among the datasets of one organisation.
+//!
+//! Invariant: a key that several datasets of one catalogue have, such as the URL of a shared code list,
+//! identifies none of them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use dela_catalogue::vocabulary::names::fold;
+use dela_protocol::dcat::term;
+use dela_protocol::description::{Description, Object};
+use dela_protocol::edition::DataFile;
+use dela_protocol::id::{AgencyId, EntityId};
+use serde::{Deserialize, Serialize};
+
+use crate::query::{Index, IndexError};
+
+/// A shorter identifier of only digits is a serial number, which another system gives to another dataset.
+const SERIAL_DIGITS_MAX: usize = 15;
+
+/// The most keys of one kind that a dataset is compared by: one for each of its files.
+const KEYS_MAX: usize = dela_protocol::limits::DATASET_FILES_MAX;
+
+/// A key that more datasets have is not examined, which bounds the number of pairs.
+const OWNERS_MAX: usize = 8;
+
+/// The hashes by which a dataset is recognised.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct DatasetKeys {
+    title: u64,
+    identifiers: BTreeSet<u64>,
+    urls: BTreeSet<u64>,
+    files: BTreeSet<u64>,
+}
+
+/// How much two datasets have in common.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Likeness {
+    /// They share some of their files.
+    Overlapping,
+    /// The second has all the files of the first, and more.
+    Continued,
+    /// They have the same identifier, or the same files.
+    Same,
+}
+
+/// The positions of two datasets that share a key. The first is the lower.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Pair {
+    pub(crate) first: usize,
+    pub(crate) second: usize,
+    pub(crate) likeness: Likeness,
+}
+
+fn key(kind: &str, value: impl AsRef<[u8]>) -> u64 {
+    let hash = blake3::Hasher::new().update(kind.as_bytes()).update(value.as_ref()).finalize();
+    u64::from_be_bytes(core::array::from_fn(|index| hash.as_bytes()[index]))
+}
+
+fn texts(objects: &[Object]) -> impl Iterator<Item = &str> {
+    objects.iter().filter_map(Object::text).map(str::trim).filter(|text| !text.is_empty())
+}
+
+impl DatasetKeys {
+    /// Reads the identifiers and the download URLs of a dataset.
+    pub(crate) fn of(description: &Description) -> Self {
+        let titles = texts(description.entity_objects(term::DCTERMS_TITLE));
+        let title = titles.map(fold).min().unwrap_or_default();
+
+        let identifier_key = |text: &str| {
+            let is_serial =
+                text.len() <= SERIAL_DIGITS_MAX && text.bytes().all(|it| it.is_ascii_digit());
+            if is_serial {
+                key("serial", format!("{text} {title}"))
+            } else {
+                key("identifier", text)
+            }
+        };
+        let identifiers = texts(description.entity_objects(term::DCTERMS_IDENTIFIER));
+        let identifiers = identifiers.take(KEYS_MAX).map(identifier_key).collect();
+
+        let distributions = description.entity_objects(term::DCAT_DISTRIBUTION).iter();
+        let urls = distributions
+            .filter_map(Object::as_node)
+            .flat_map(|node| texts(description.objects(&node, term::DCAT_DOWNLOAD_URL)))
+            .filter_map(|url| Some(key("url", url.split_once("://")?.1)));
+        let urls = urls.take(KEYS_MAX).collect();
+        Self { title: key("title", &title), identifiers, urls, files: BTreeSet::new() }
+    }
+
+    /// Adds the hashes of its files' newest editions.
+    pub(crate) fn with_files(mut self, files: &[DataFile]) -> Self {
+        let newest = files.iter().filter_map(DataFile::newest);
+        self.files = newest.map(|edition| key("file", edition.file.as_bytes())).collect();
+        self
+    }
+
+    /// Returns the number of its keys.
+    pub(crate) fn count(&self) -> usize {
+        self.identifiers.len() + self.urls.len() + self.files.len()
+    }
+
+    fn likeness(&self, other: &Self, shared: u64, is_one_catalogue: bool) -> Likeness {
+        if self.identifiers.contains(&shared) {
+            return Likeness::Same;
+        }
+        let (own, others) = if self.urls.contains(&shared) {
+            (&self.urls, &other.urls)
+        } else {
+            (&self.files, &other.files)
+        };
+
+        // A catalogue can describe two layers of one archive as two datasets.
+        if is_one_catalogue && self.title != other.title {
+            Likeness::Overlapping
+        } else if own == others {
+            Likeness::Same
+        } else if own.is_subset(others) && !is_one_catalogue {
+            Likeness::Continued
+        } else {
+            Likeness::Overlapping
+        }
+    }
+}
+
+/// Finds the datasets of one organisation that share a key which no other dataset has. Each is given with
+/// its catalogue, and may be in several of those.
+pub(crate) fn pairs<C: PartialEq>(datasets: &[(C, &DatasetKeys)]) -> Vec<Pair> {
+    let mut owners: BTreeMap<u64, Vec<usize>> = BTreeMap::new();
+    for (position, (_, keys)) in datasets.iter().enumerate() {
+        for key in keys.identifiers.iter().chain(&keys.urls).chain(&keys.files) {
+            owners.entry(*key).or_default().push(position);
+        }
+    }
+
+    let mut found: BTreeMap<(usize, usize), Likeness> = BTreeMap::new();
+    for (key, owners) in owners.iter().filter(|(_, it)| (2..=OWNERS_MAX).contains(&it.len())) {
+        for (place, first) in owners.iter().enumerate() {
+            for second in &owners[place + 1..] {
+                let [(catalogue, keys), (other_catalogue, other)] =
+                    [&datasets[*first], &datasets[*second]];
+                let is_beside =
+                    |owner: &&usize| [catalogue, other_catalogue].contains(&&datasets[**owner].0);
+                if owners.iter().filter(is_beside).count() == 2 {
+                    let likeness = keys.likeness(other, *key, catalogue == other_catalogue);
+                    let known = found.entry((*first, *second)).or_insert(likeness);
+                    *known = likeness.max(*known);
+                }
+            }
+        }
+    }
+    found.into_iter().map(|((first, second), likeness)| Pair { first, second, likeness }).collect()
+}
+
+/// Pairs each of the `earlier` datasets with the one of the `later` that has taken its place.
+pub(crate) fn successors<T: Copy + Ord>(
+    earlier: &[(T, DatasetKeys)],
+    later: &[(T, DatasetKeys)],
+) -> BTreeMap<T, T> {
+    let sides = [(false, earlier), (true, later)].into_iter();
+    let all: Vec<_> =
+        sides.flat_map(|(side, list)| list.iter().map(move |(_, keys)| (side, keys))).collect();
+
+    let mut found = pairs(&all);
+    found.retain(|pair| {
+        pair.likeness > Likeness::Overlapping && all[pair.first].0 != all[pair.second].0
+    });
+    found.sort_by_key(|pair| pair.likeness);
+    found.iter().map(|pair| (earlier[pair.first].0, later[pair.second - earlier.len()].0)).collect()
+}
+
+impl Index {
+    /// Returns the keys of those of an agency's datasets that this node shows, with their files.
+    pub(crate) fn dataset_keys(
+        &self,
+        agency: &AgencyId,
+        datasets: impl IntoIterator<Item = EntityId>,
+    ) -> Result<Vec<(EntityId, DatasetKeys)>, IndexError> {
+        let mut found = Vec::new();
+        for dataset in datasets {
+            let Some(description) = self.visible_dataset(agency, &dataset)? else { continue };
+            let files = self.public_files(agency, &dataset)?;
+            found.push((dataset, DatasetKeys::of(&description).with_files(&files)));
+        }
+        Ok(found)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use dela_protocol::description::Node;
+
+    use super::*;
+
+    /// Each dataset is its catalogue, its title, and words: identifiers begin with `#`, and the others are URLs.
+    fn alike(datasets: &[&str]) -> Vec<String> {
+        let read = |text: &&str| {
+            let mut words = text.split(' ');
+            let catalogue = words.next().unwrap().to_owned();
+            let state = |subject: &str, property: &str, value: &str| {
+                (Node::Iri(subject.to_owned()), property.to_owned(), Object::Iri(value.to_owned()))
+            };
+            let mut triples = vec![state(
+                "urn:d",
+                term::DCTERMS_TITLE,
+                &format!("urn:{}", words.next().unwrap()),
+            )];
+            for word in words {
+                if let Some(identifier) = word.strip_prefix('#') {
+                    triples.push(state(
+                        "urn:d",
+                        term::DCTERMS_IDENTIFIER,
+                        &format!("urn:{identifier}"),
+                    ));
+                } else {
+                    triples.push(state("urn:d", term::DCAT_DISTRIBUTION, "urn:file"));
+                    triples.push(state(
+                        "urn:file",
+                        term::DCAT_DOWNLOAD_URL,
+                        &format!("https://a.example/{word}"),
+                    ));
+                }
+            }
+            (catalogue, DatasetKeys::of(&Description::new("urn:d", triples).unwrap()))
+        };
+        let datasets: Vec<_> = datasets.iter().map(read).collect();
+        let datasets: Vec<_> = datasets.iter().map(|(catalogue, keys)| (catalogue, keys)).collect();
+        pairs(&datasets)
+            .iter()
+            .map(|it| format!("{} {} {:?}", it.first, it.second, it.likeness))
+            .collect()
+    }
+
+    #[test]
+    fn an_identifier_or_the_same_files_make_one_dataset() {
+        assert_eq!(alike(&["a Bad #x one", "b Vatten #x two"]), ["0 1 Same"]);
+        assert_eq!(alike(&["a Bad #x", "a Vatten #x"]), ["0 1 Same"]);
+        assert_eq!(alike(&["a Bad one", "b Vatten one", "c Prov one"]).len(), 3);
+        assert_eq!(alike(&["a Bad one", "b Bad one two"]), ["0 1 Continued"]);
+        assert_eq!(alike(&["a Bad one two", "b Bad one"]), ["0 1 Overlapping"]);
+    }
+
+    #[test]
+    fn a_shared_code_list_or_archive_makes_none() {
+        assert_eq!(alike(&["a Bad one codes", "a Skolor two codes"]), ["0 1 Overlapping"]);
+        assert_eq!(alike(&["a Vägar zip", "a Broar zip"]), ["0 1 Overlapping"]);
+        assert_eq!(alike(&["a Bad codes", "a Skolor codes", "b Bad codes"]), ["0 1 Overlapping"]);
+        assert!(alike(&["a Bad #saknas", "a Skolor #saknas", "a Parker #saknas"]).is_empty());
+    }
+}

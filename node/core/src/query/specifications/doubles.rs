@@ -1,0 +1,187 @@
+//! Finds the participants of a specification that are, or may be, one dataset under different IRIs.
+//!
+//! Invariant: a member's own dataset is never left out for a listing that its lister has not confirmed.
+
+use std::collections::BTreeMap;
+
+use dela_catalogue::organisation::Organisation;
+use dela_protocol::edition::DataFile;
+use dela_protocol::id::AgencyId;
+
+use super::participants::Entrant;
+use super::{DatasetKey, Participant, Specification};
+use crate::query::listings::identity::{Likeness, pairs};
+use crate::query::{Index, IndexError};
+
+/// A listing whose rows may also come from another dataset of the same organisation.
+#[derive(Debug, Clone)]
+pub(crate) struct SuspectedDouble {
+    pub(crate) publisher: String,
+    pub(crate) listing: DatasetKey,
+    pub(crate) other: DatasetKey,
+    /// Whether the other is a listing too. Otherwise the organisation has published it as a member.
+    pub(crate) is_other_listed: bool,
+    /// Whether both have a file with the same bytes.
+    pub(crate) shares_file: bool,
+}
+
+/// Returns the positions in each group of equal organisations that has several.
+fn by_organisation(identities: &[&Organisation]) -> Vec<Vec<usize>> {
+    let mut groups: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
+    for (position, group) in Organisation::group(identities).into_iter().enumerate() {
+        groups.entry(group).or_default().push(position);
+    }
+    groups.into_values().filter(|positions| positions.len() > 1).collect()
+}
+
+impl Index {
+    /// Joins the groups of entrants that are one dataset. Each group has the entrants with one IRI.
+    pub(super) fn join_doubles(&self, groups: &mut [Vec<Entrant>]) -> Result<(), IndexError> {
+        if groups.iter().flatten().all(|one| !one.participant.is_listed) {
+            return Ok(());
+        }
+        for group in &mut *groups {
+            group.sort_by_key(|one| !one.participant.is_listed);
+        }
+        // A member's dataset may continue a listing, so the listings come first.
+        groups.sort_by_key(|group| !group[0].participant.is_listed);
+
+        let identities = groups.iter().map(|group| self.identity_behind(&group[0]));
+        let identities = identities.collect::<Result<Vec<_>, _>>()?;
+        for positions in by_organisation(&Vec::from_iter(&identities)) {
+            if groups[positions[0]][0].participant.is_listed {
+                self.join_within(groups, &positions)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the organisation of an entrant. That of a listing is the member that it is confirmed to be.
+    fn identity_behind(&self, entrant: &Entrant) -> Result<Organisation, IndexError> {
+        let Some(listed) = &entrant.candidate.listed else {
+            return Ok(entrant.participant.organisation.clone());
+        };
+        match listed.confirmed().find(|member| self.is_present(member)) {
+            Some(member) => self.organisation(member),
+            None => Ok(listed.top().1.clone()),
+        }
+    }
+
+    fn join_within(
+        &self,
+        groups: &mut [Vec<Entrant>],
+        positions: &[usize],
+    ) -> Result<(), IndexError> {
+        let mut all = Vec::new();
+        for entrant in positions.iter().map(|position| &groups[*position][0]) {
+            let DatasetKey { agency, dataset } = entrant.participant.named;
+            let keys = entrant
+                .candidate
+                .identity
+                .clone()
+                .with_files(&self.public_files(&agency, &dataset)?);
+            all.push((agency, keys));
+        }
+
+        let mut joined_to: Vec<usize> = positions.to_vec();
+        let all: Vec<_> = all.iter().map(|(agency, keys)| (agency, keys)).collect();
+        for pair in pairs(&all) {
+            let (first, second) = (joined_to[pair.first], joined_to[pair.second]);
+            let (Some(listing), Some(other)) = (groups[first].first(), groups[second].first())
+            else {
+                continue;
+            };
+            let Some(listed) = &listing.candidate.listed else { continue };
+            let is_member = !other.participant.is_listed;
+            let least = if is_member { Likeness::Continued } else { Likeness::Same };
+            if first == second || pair.likeness < least {
+                continue;
+            }
+
+            let [listing, other] = [listing.participant.named, other.participant.named];
+            let has_given_way = is_member
+                && listed.decision(&other.agency) == Some(true)
+                && !self.keeps_rows(
+                    (&listing.agency, &listing.dataset),
+                    (&other.agency, &other.dataset),
+                )?;
+            if has_given_way {
+                groups[first].retain(|one| one.participant.named != listing);
+            }
+            let moved = core::mem::take(&mut groups[second]);
+            groups[first].extend(moved);
+            joined_to.iter_mut().filter(|group| **group == second).for_each(|group| *group = first);
+        }
+        Ok(())
+    }
+
+    /// Returns the listings in a specification's table whose rows may be there twice, if `agency` has
+    /// signed one of the two datasets.
+    pub(crate) fn suspected_doubles(
+        &self,
+        specification: &Specification,
+        agency: &AgencyId,
+    ) -> Result<Vec<SuspectedDouble>, IndexError> {
+        let participants = self.participants(specification)?;
+        let identities: Vec<_> = participants.iter().map(|one| &one.organisation).collect();
+
+        let mut found = Vec::new();
+        for positions in by_organisation(&identities) {
+            let group = || positions.iter().map(|position| &participants[*position]);
+            if !group().any(|one| one.is_listed) || !group().any(|one| one.named.agency == *agency)
+            {
+                continue;
+            }
+            let mut with_files = Vec::new();
+            for one in group().filter(|one| one.rival.is_none()) {
+                let files = self.public_files(&one.named.agency, &one.named.dataset)?;
+                with_files.extend((!files.is_empty()).then_some((one, files)));
+            }
+            for (listing, files) in with_files.iter().filter(|(one, _)| one.is_listed) {
+                found.extend(self.double_of((listing, files), &with_files, specification)?);
+            }
+        }
+        found.retain(|double| [double.listing.agency, double.other.agency].contains(agency));
+        Ok(found)
+    }
+
+    fn double_of(
+        &self,
+        (listing, files): (&Participant, &[DataFile]),
+        others: &[(&Participant, Vec<DataFile>)],
+        specification: &Specification,
+    ) -> Result<Option<SuspectedDouble>, IndexError> {
+        let named = listing.named;
+        let listed = self.marks(&named.agency)?.publisher(&named.dataset).cloned();
+        let mut found: Option<SuspectedDouble> = None;
+        for (other, other_files) in others.iter().filter(|(other, _)| other.named != named) {
+            let hash = |file: &DataFile| file.newest().map(|edition| edition.file);
+            let shared =
+                files.iter().filter(|file| other_files.iter().any(|it| hash(it) == hash(file)));
+
+            // A shared code list is no part of the table.
+            let mut shares_file = false;
+            for file in shared {
+                let table = self.main_table((&named.agency, &named.dataset), file)?;
+                let definition = &specification.definition;
+                shares_file |=
+                    table.is_some_and(|table| definition.mapping(&table).is_usable(definition));
+            }
+
+            // A new export of the same rows has other bytes.
+            let is_denied =
+                listed.as_ref().is_some_and(|it| it.decision(&other.named.agency) == Some(false));
+            let is_own_export = !other.is_listed && other.is_agency && !is_denied;
+            if shares_file && !is_denied || is_own_export && found.is_none() {
+                found = Some(SuspectedDouble {
+                    publisher: listing.publisher.clone(),
+                    listing: named,
+                    other: other.named,
+                    is_other_listed: other.is_listed,
+                    shares_file,
+                });
+            }
+        }
+        Ok(found)
+    }
+}
