@@ -146,9 +146,10 @@ fn levels<'s>(scan: &'s Scan<'s>, request: &Request) -> Result<Vec<Level<'s>>, U
     for group in &request.groups {
         let input = Input::named(scan, &group.column)?;
         match levels.iter().find(|level| level.input.field.key() == input.field.key()) {
-            Some(same) if same.period == group.period => {}
+            Some(same)
+                if same.period == group.period && same.ignores_case == group.ignores_case => {}
             Some(_) => return Err(grouped_twice(input.field.key())),
-            None => levels.push(Level::new(input, group.period)?),
+            None => levels.push(Level::new(input, group)?),
         }
     }
     Ok(levels)

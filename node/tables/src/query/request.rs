@@ -43,6 +43,9 @@ pub struct GroupBy {
     pub column: String,
     /// For dates: the period that forms a group.
     pub period: Option<Period>,
+    /// Whether texts that differ only in letter case form one group.
+    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    pub ignores_case: bool,
 }
 
 /// A period of the calendar.
@@ -60,9 +63,13 @@ pub enum Period {
 }
 
 impl GroupBy {
+    /// The value of `column__groupby` that sets [`Self::ignores_case`].
+    #[doc(hidden)]
+    pub const IGNORE_CASE: &str = "ignore-case";
+
     /// Groups by the values of a column, or by a period of its dates.
     pub fn new(column: impl Into<String>, period: Option<Period>) -> Self {
-        Self { column: column.into(), period }
+        Self { column: column.into(), period, ignores_case: false }
     }
 }
 
@@ -151,10 +158,11 @@ impl Request {
                 Some((_, Some(_))) => return Err(takes_no_value(name, value)),
                 Some((column, None)) => {
                     let period = Period::ALL.into_iter().find(|period| period.word() == value);
-                    if period.is_none() && !is_flag {
+                    let ignores_case = value == GroupBy::IGNORE_CASE;
+                    if period.is_none() && !is_flag && !ignores_case {
                         return Err(no_period(name, value));
                     }
-                    request.groups.push(GroupBy::new(column, period));
+                    request.groups.push(GroupBy { ignores_case, ..GroupBy::new(column, period) });
                 }
                 None if value.is_empty() && is_unknown_function(table, name) => {
                     return Err(no_function(name));
@@ -201,8 +209,8 @@ fn no_period(name: &str, value: &str) -> Unanswerable {
     Unanswerable(Refusal::with_hint(
         sentence!("”{value}” är inte en period.", "“{value}” is not a period"),
         sentence!(
-            "Skriv bara {name}, eller för datum {name}=year, quarter, month eller day.",
-            "use {name} alone, or for dates {name}=year, quarter, month or day"
+            "Skriv bara {name}, för text {name}=ignore-case, eller för datum {name}=year, quarter, month eller day.",
+            "use {name} alone, for text {name}=ignore-case, or for dates {name}=year, quarter, month or day"
         ),
     ))
 }

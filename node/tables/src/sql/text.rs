@@ -5,6 +5,7 @@
 use crate::model::aggregate::{Aggregate, Function};
 use crate::model::reserved_columns;
 use crate::model::value::ValueType;
+use crate::query::GroupBy;
 use crate::query::compare::{has_type_of, period};
 use crate::query::{Comparison, Filter, Period, Request};
 use crate::store::TableFile;
@@ -37,9 +38,10 @@ pub fn statement(table: &TableFile, name: &str, request: &Request) -> String {
     let groups: Vec<_> = request
         .groups
         .iter()
-        .filter_map(|group| Some((table.field(&group.column)?, group.period)))
+        .filter_map(|group| Some((table.field(&group.column)?, group)))
         .collect();
-    let labels: Vec<String> = groups.iter().map(|(field, period)| label(field, *period)).collect();
+    let labels: Vec<String> =
+        groups.iter().map(|(field, group)| group_label(field, group)).collect();
     let alias =
         |value: &str, name: String| if value == name { name } else { format!("{value} AS {name}") };
     let mut selected: Vec<String> = labels
@@ -130,6 +132,12 @@ fn ordered(of: &str, field: &Field) -> String {
         Kind::Text | Kind::Code => format!("{of} {COLLATION}"),
         _ => dated(of, field, "period_start"),
     }
+}
+
+fn group_label(field: &Field, group: &GroupBy) -> String {
+    let label = label(field, group.period);
+    let is_text = matches!(field.column.kind, Kind::Text | Kind::Code);
+    if group.ignores_case && is_text { format!("lower({label})") } else { label }
 }
 
 /// Returns the expression that names a row's group. An odd cell is a group of its own.

@@ -15,8 +15,8 @@ use crate::model::column::{Column, Heading, Values};
 use crate::model::exact::Exact;
 use crate::model::infer::{Notation, Typing};
 use crate::model::role::Role;
-use crate::query::Period;
 use crate::query::batch::renumber;
+use crate::query::{GroupBy, Period};
 use crate::schema::ColumnRole;
 use crate::store::Unanswerable;
 use crate::store::field::Field;
@@ -29,6 +29,7 @@ use crate::text::sentence::{Refusal, excerpt, sentence, trim};
 pub(super) struct Level<'s> {
     pub(super) input: Input<'s>,
     pub(super) period: Option<Period>,
+    pub(super) ignores_case: bool,
     /// With a period: the first code of each run of dates in one period.
     runs: Vec<u32>,
     /// The run of each code, or of every `1 << shift` codes if there are many.
@@ -37,7 +38,8 @@ pub(super) struct Level<'s> {
 }
 
 impl<'s> Level<'s> {
-    pub(super) fn new(input: Input<'s>, period: Option<Period>) -> Result<Self, Unanswerable> {
+    pub(super) fn new(input: Input<'s>, group: &GroupBy) -> Result<Self, Unanswerable> {
+        let GroupBy { period, ignores_case, .. } = *group;
         let runs = period.map(|period| runs(input, period)).transpose()?.unwrap_or_default();
         let values = input.cells.len();
         let mut run_of = Vec::new();
@@ -45,7 +47,7 @@ impl<'s> Level<'s> {
         for (run, end) in (0..).zip(runs.iter().chain([&values]).skip(1)) {
             run_of.resize(end.div_ceil(1 << shift) as usize, run);
         }
-        Ok(Self { input, period, runs, run_of, shift })
+        Ok(Self { input, period, ignores_case, runs, run_of, shift })
     }
 
     pub(super) fn key(&self) -> Key<'_> {
@@ -74,7 +76,7 @@ impl<'s> Level<'s> {
         let mut renamed = Vec::with_capacity(used.len());
         for (index, code) in (0..).zip(&used) {
             let (identity, name) = identify(&field.column, *code, texts.text(index), self.period);
-            renamed.push(*known.entry(identity).or_insert_with(|| {
+            renamed.push(*known.entry(identity.folded(self.ignores_case)).or_insert_with(|| {
                 kept.push(*code);
                 values.add(&name).unwrap_or_default()
             }));
@@ -123,9 +125,25 @@ enum Identity<'a> {
     Pair(i64, i64),
 }
 
+impl Identity<'_> {
+    fn folded(self, ignores_case: bool) -> Self {
+        match self {
+            Self::Text(text) if ignores_case => Self::Text(text.to_lowercase().into()),
+            other => other,
+        }
+    }
+}
+
 /// Returns a hash that is equal for the cells of one group.
-pub(super) fn hash(state: &RandomState, column: &Column, code: u32, text: &str) -> u64 {
-    core::hash::BuildHasher::hash_one(state, identify(column, code, text, None).0)
+pub(super) fn hash(
+    state: &RandomState,
+    column: &Column,
+    code: u32,
+    text: &str,
+    ignores_case: bool,
+) -> u64 {
+    let (identity, _) = identify(column, code, text, None);
+    core::hash::BuildHasher::hash_one(state, identity.folded(ignores_case))
 }
 
 /// Returns the identity of a cell's group, and the group's name.

@@ -89,8 +89,9 @@ impl Listed {
         let mut used = groups.concat();
         used.sort_unstable();
         used.dedup();
-        let hashes =
-            input.cells.map(&used, |code, text| key::hash(&state, &input.field.column, code, text));
+        let hashes = input
+            .cells
+            .map(&used, |code, text| key::hash(&state, &input.field.column, code, text, false));
         let count = |codes: Vec<u32>| {
             let mut own: Vec<u64> = codes
                 .iter()

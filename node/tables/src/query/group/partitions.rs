@@ -41,7 +41,8 @@ pub(crate) fn group<'s>(
     // The warnings must be about all rows.
     let whole = run(scan, &Request { groups: Vec::new(), ..request.clone() }, rows)?;
     let keys = || levels.iter().enumerate().filter(|(_, level)| level.period.is_none());
-    let of_rows = hashes(&state, scan.rows, keys().map(|(_, level)| level.input.cells));
+    let of_rows =
+        hashes(&state, scan.rows, keys().map(|(_, level)| (level.input.cells, level.ignores_case)));
     let group_where = |test: &dyn Fn(u32) -> bool| {
         let mut some = Bits::none(scan.rows);
         (0..).zip(&of_rows).filter(|(_, hash)| test(**hash)).for_each(|(row, _)| some.insert(row));
@@ -53,7 +54,11 @@ pub(crate) fn group<'s>(
         let table =
             group_where(&|hash| (u64::from(hash) * partitions as u64) >> 32 == partition)?.table;
         let ((chosen, count), groups) = (select(&table)?, Scan::in_memory(&table));
-        let of_groups = hashes(&state, table.rows, keys().filter_map(|(at, _)| groups.column(at)));
+        let of_groups = hashes(
+            &state,
+            table.rows,
+            keys().filter_map(|(at, level)| Some((groups.column(at)?, level.ignores_case))),
+        );
         nominees.extend(chosen.into_iter().filter_map(|row| of_groups.get(row as usize).copied()));
         total += count;
         if nominees.len() > groups_max(request) {
@@ -74,13 +79,17 @@ pub(crate) fn group<'s>(
     Ok(Some((Grouped { cautions: whole.cautions, ..grouped }, total)))
 }
 
-/// Hashes the group of each row.
-fn hashes<'s>(state: &RandomState, rows: usize, keys: impl Iterator<Item = Cells<'s>>) -> Vec<u32> {
+/// Hashes the group of each row. Each key says whether its letter case is ignored.
+fn hashes<'s>(
+    state: &RandomState,
+    rows: usize,
+    keys: impl Iterator<Item = (Cells<'s>, bool)>,
+) -> Vec<u32> {
     let (mut hashes, mut codes) = (vec![0_u32; rows], Vec::new());
-    for cells in keys {
+    for (cells, ignores_case) in keys {
         let mut values = Vec::with_capacity(cells.len() as usize);
         cells.each(0..cells.len(), |code, text| {
-            values.push((key::hash(state, cells.column, code, text) >> 32) as u32);
+            values.push((key::hash(state, cells.column, code, text, ignores_case) >> 32) as u32);
         });
         for (block, start) in hashes.chunks_mut(BLOCK).zip((0..).step_by(BLOCK)) {
             cells.codes(start..start + block.len(), &mut codes);
