@@ -21,6 +21,7 @@ pub fn begin() -> Result<Program, ExitCode> {
             Role::RobotsReader => sandbox::serve_robots(arguments),
             Role::Conformer => sandbox::serve_conforming(arguments),
             Role::Redactor => sandbox::serve_redaction(arguments),
+            Role::AuthorRemover => sandbox::serve_author_removal(arguments),
             Role::Collector => sandbox::serve_collector(),
             #[cfg(feature = "sql")]
             Role::Sql => sandbox::serve_staged_sql(dela_sql::run_staged),

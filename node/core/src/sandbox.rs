@@ -26,6 +26,7 @@ use tokio::process::{Child, ChildStdin, ChildStdout};
 use tokio::sync::oneshot;
 
 mod allowance;
+mod authors;
 pub(crate) mod collect;
 pub(crate) mod conform;
 mod contents;
@@ -40,6 +41,7 @@ mod statistics;
 pub(crate) mod trailer;
 mod worker;
 
+pub use authors::serve_author_removal;
 pub use collect::serve_collector;
 pub use conform::serve_conforming;
 pub use contents::serve_contents;

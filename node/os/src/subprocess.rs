@@ -46,10 +46,12 @@ pub enum Role {
     Command,
     /// To run an SQL query.
     Sql,
+    /// To remove the authors of a workbook.
+    AuthorRemover,
 }
 
 impl Role {
-    const ALL: [Self; 11] = [
+    const ALL: [Self; 12] = [
         Self::Reader,
         Self::TableReader,
         Self::StatisticsReader,
@@ -61,6 +63,7 @@ impl Role {
         Self::Collector,
         Self::Command,
         Self::Sql,
+        Self::AuthorRemover,
     ];
 
     /// Returns the command-line argument that selects this role.
@@ -77,6 +80,7 @@ impl Role {
             Self::Collector => "collect-pages",
             Self::Command => "run-command",
             Self::Sql => "run-sql",
+            Self::AuthorRemover => "remove-authors",
         }
     }
 }

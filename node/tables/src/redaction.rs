@@ -8,6 +8,7 @@
 //! - No message repeats a cell, except the details for a reviewer.
 //! - The same file and rules give the same bytes.
 
+mod authors;
 mod evidence;
 mod identities;
 mod moves;
@@ -24,6 +25,8 @@ use std::io::{self, Write};
 
 use serde::{Deserialize, Serialize};
 
+#[doc(hidden)]
+pub use self::authors::{may_name_authors, without_authors};
 use self::evidence::Evidence;
 pub use self::identities::{has_sole_traders, suggested_mask};
 pub use self::notices::{is_notice, is_redacted};

@@ -148,7 +148,11 @@ pub(super) async fn send(app: App, request: Request) -> PageResult {
     };
     let target = if is_draft { Chosen::Draft(&id) } else { Chosen::Dataset(&id) };
     let (dataset, placement) = destination(&app, target, &name, language).await?;
-    let kind = (name.as_str(), Arrival { media_type, ..Arrival::default() });
+    let cleaned = app.publisher.readers().remove_authors(&received, &name).await;
+    let cleaned = cleaned.map_err(PublishError::from)?;
+    let arrival = Arrival { media_type, has_lost_authors: cleaned.is_some(), ..Arrival::default() };
+    let received = cleaned.unwrap_or(received);
+    let kind = (name.as_str(), arrival);
     let read = WaitingFile::from_upload(&app.publisher, received, kind, dataset, placement);
     let file = following(&app, Box::pin(read).await?, &specification).await?;
     show_review(&app, &signed, target, file).await

@@ -49,6 +49,8 @@ pub(super) struct Arrival {
     pub(super) job: Option<NewJob>,
     /// Whether that job's files are parts of one table.
     pub(super) is_job_one_table: bool,
+    /// Whether the names of a workbook's authors were removed when it arrived.
+    pub(super) has_lost_authors: bool,
 }
 
 /// The effect of an upload on the other files of its dataset.
@@ -197,6 +199,10 @@ impl WaitingFile {
             Origin::Upload { upload, .. } => Some(upload),
             Origin::Shared(_) => None,
         }
+    }
+
+    pub(super) fn has_lost_authors(&self) -> bool {
+        matches!(&self.origin, Origin::Upload { about, .. } if about.has_lost_authors)
     }
 
     pub(super) fn job(&self) -> Option<&NewJob> {

@@ -70,8 +70,8 @@ pub(crate) const MORE_OUTSIDE: Words = words(
     "The file has more such text than is shown here. Read it in the file itself, or untick the box.",
 );
 pub(crate) const PROPERTIES: Words = words(
-    "Sådant som inte visas här, som författarens namn, sidhuvuden, formler och formatering",
-    "Parts that are not shown here, such as the author's name, page headers, formulas and formatting",
+    "Sådant som inte visas här, som dokumentegenskaper, sidhuvuden, formler och formatering",
+    "Parts that are not shown here, such as document properties, page headers, formulas and formatting",
 );
 pub(crate) const STILL_PUBLIC: Words = words(
     "Kolumnen {} är fortfarande offentlig i andra filer. När du har publicerat kan du utelämna den \
@@ -371,3 +371,8 @@ pub(crate) const NOTHING_LIKE_IT: Words = words(
     "Den liknar ingen av dem, så siffrorna har inte jämförts med något.",
     "It resembles none of them, so its figures have not been compared with anything.",
 );
+pub(crate) const AUTHORS_REMOVED: Words = words(
+    "Författarens namn är borttaget ur filens dokumentegenskaper.",
+    "The author's name has been removed from the file's document properties.",
+);
+pub(crate) const SAME_COLUMNS_AS: Words = words("Samma kolumner som", "The same columns as");

@@ -59,6 +59,7 @@ pub(super) fn show(form: &Form<'_>) -> Markup {
     html! {
         div #sheet tabindex="-1" {
             @if form.is_editable() { input type="hidden" name=(sheets::HAS_TICKS) value="yes"; }
+            @if form.file.has_lost_authors() { p.quiet.rests { (form.text(msg::AUTHORS_REMOVED)) } }
             (tabs(form))
             @if !sheet.is_ticked {
                 p { (form.text(msg::SHEET_LEFT_OUT)) }
@@ -77,7 +78,7 @@ pub(super) fn show(form: &Form<'_>) -> Markup {
     }
 }
 
-/// Lists the sheets of a file that has several, each with its tick.
+/// Lists the sheets of a file that has several, each with its tick and the columns that it makes public.
 fn tabs(form: &Form<'_>) -> Markup {
     html! {
         @if form.sheets.len() > 1 {
@@ -93,11 +94,29 @@ fn tabs(form: &Form<'_>) -> Markup {
                         }
                         @if is_current { strong aria-current="true" { (name) } }
                         @else { (form.link(View::of_sheet(position), &name)) }
+                        @if sheet.is_ticked && !is_current { small.quiet { (public_columns(form, position, sheet)) } }
                     }
                 }
             }
         }
     }
+}
+
+/// Names the columns of a sheet that will be public, or an earlier sheet that has the same.
+fn public_columns(form: &Form<'_>, position: usize, sheet: &Sheet) -> String {
+    fn headers(sheet: &Sheet) -> Vec<&str> {
+        sheet.columns.iter().filter(|it| it.is_ticked).map(|it| it.header.as_str()).collect()
+    }
+    let own = headers(sheet);
+    let mut earlier = form.sheets.iter().enumerate().take(position);
+    if let Some((at, same)) = earlier.find(|(_, other)| other.is_ticked && headers(other) == own) {
+        return format!("{} {}", form.text(msg::SAME_COLUMNS_AS), same.label(at));
+    }
+    let mut names: Vec<String> = own.iter().take(COLUMNS_PER_PAGE).map(|name| cut(name)).collect();
+    if own.len() > COLUMNS_PER_PAGE {
+        names.push(format!("+{}", own.len() - COLUMNS_PER_PAGE));
+    }
+    names.join(", ")
 }
 
 /// Leads to the other columns of a sheet that is too wide for one page.
