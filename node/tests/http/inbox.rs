@@ -34,7 +34,7 @@ async fn an_answer_reaches_only_the_sender_and_does_not_replace_a_colleagues_uns
     let empty = desk.post(INBOX, &[("id", &id), ("answer", " ")]).await;
     assert_has(&empty.text(), &["Enter an answer", NUMBER]);
     desk.post(INBOX, &[("id", &id), ("answer", "<b>In May")]).await;
-    assert_has(&receipt(&node, &id).await, &["&lt;b&gt;In May", "not been published"]);
+    assert_has(&receipt(&node, &id).await, &["&lt;b&gt;In May", "not been published", NUMBER]);
 
     let late =
         desk.post(INBOX, &[("id", &id), ("shown", "earlier"), ("answer", "In June")]).await.text();
@@ -76,7 +76,8 @@ async fn a_published_message_is_corrected_and_taken_down_with_its_answer() {
     let id = send(&node).await;
     let desk = Browser::sign_in(&node).await;
     desk.post(INBOX, &[("id", &id), ("answer", "For you")]).await;
-    let published = desk.post(INBOX, &[("id", &id), ("deed", "own"), ("answer", "For all")]).await;
+    let edited = [("id", &*id), ("deed", "own"), ("text", ""), ("answer", "For all")];
+    let published = desk.post(INBOX, &edited).await;
     let note = between(published.header("location"), "/note/", "?");
     assert_eq!(desk.follow(&published).await.text().matches("Edit or take down").count(), 2);
     assert!(!get(&node, published.header("location")).await.text().contains("take down"));

@@ -238,6 +238,9 @@ fn outcome(frame: &Frame, received: &Received, note: Option<&NoteView>) -> Marku
         div.wide.narrow {
             h1 { (received.letter.title) }
             p.quiet { (frame.text(event)) " " (time::day(received.at)) }
+            @if received.private_answer().is_some() && !received.letter.text.is_empty() {
+                p.description lang=(received.letter.language) { (received.letter.text) }
+            }
             @match &received.outcome {
                 None => p { (frame.text(msg::WAITS)) },
                 Some(Outcome::PassedOver(_)) => p { (frame.text(msg::PASSED_OVER)) },

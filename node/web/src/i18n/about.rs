@@ -255,12 +255,12 @@ pub(crate) const LETTERS_LONG: Words = words(
      och kan publicera det, och då kopieras det till andra organisationer. För att en avsändare \
      inte ska kunna fylla inkorgen sparar vi också en kod för nätet du skriver från. Bara den här \
      webbplatsen kan räkna fram koden. Den tas bort när vi har hanterat ditt meddelande, senast \
-     efter 90 dagar.",
+     efter 90 dagar. Om vi svarar bara dig sparas din text med svaret i ett år.",
     "When you send us a question or request, we store your message. Our staff read it and may \
      publish it, in which case it is copied to other agencies. To stop one sender filling our \
      inbox, we also store a code for the network you sent it from. Only this site can calculate \
      that code. We delete it when we have dealt with your message, or after 90 days at the \
-     latest.",
+     latest. If we answer only you, your text stays with the answer for a year.",
 );
 pub(crate) const OTHERS: Words = words("Andra företag och tjänster", "Third parties");
 pub(crate) const OTHERS_LONG: Words = words(

@@ -334,8 +334,8 @@ pub(crate) mod moderation {
     );
     pub(crate) const OWN_ANSWER: Words = words("Ert svar", "Your answer");
     pub(crate) const OWN_ANSWER_HINT: Words = words(
-        "Bara avsändaren ser svaret. När ni har svarat sparas bara rubriken och svaret.",
-        "Only the sender sees the answer. After that, only the summary and the answer are \
-         kept.",
+        "Bara avsändaren ser svaret. När ni har svarat sparas frågan och svaret i ett år, utan namnet.",
+        "Only the sender sees the answer. The question and the answer are then kept for \
+         a year, without the name.",
     );
 }

@@ -8,7 +8,7 @@
 //!   that sent the most, oldest first. A single genuine question from a separate network is evicted
 //!   last.
 //! - The only data stored about a sender are the submission and a keyed hash of their network,
-//!   which only this node can compute. Both are deleted once the submission has been handled.
+//!   which only this node can compute. The hash and the name are deleted once it has been handled.
 //! - A clock that is briefly wrong deletes no submission, neither then nor later.
 //! - Only the sender knows the URL of the reply.
 
@@ -120,7 +120,7 @@ pub struct Received {
     pub id: LetterId,
     /// When it was received or, once it has an outcome, when it was handled.
     pub at: Timestamp,
-    /// Its contents. Only the kind, title and language are kept once it has been handled.
+    /// Its contents. The sender's name and page are erased once it has been handled.
     pub letter: Submission,
     /// The decision, or `None` while it is pending.
     pub outcome: Option<Outcome>,
@@ -304,11 +304,11 @@ impl Inbox {
         self.letters().get(id).cloned()
     }
 
-    /// Records the outcome of a submission, and erases its text, subjects and sender.
+    /// Records the outcome of a submission, and erases its sender. Its text stays beside a private answer.
     pub fn settle(&self, id: &str, outcome: Outcome, now: Timestamp) -> io::Result<()> {
         let mut letters = self.letters();
         let Some(received) = letters.get_mut(id) else { return Ok(()) };
-        let Submission { kind, title, language, about, .. } = received.letter.clone();
+        let Submission { kind, title, mut text, language, about, .. } = received.letter.clone();
         let (outcome, earlier_answer) = match (received.outcome.clone(), outcome) {
             (Some(published @ Outcome::Published(_)), Outcome::PassedOver(answer)) => {
                 (published, Some(answer))
@@ -318,7 +318,10 @@ impl Inbox {
             }
             (_, outcome) => (outcome, None),
         };
-        let (text, creator, page) = Default::default();
+        if !matches!(&outcome, Outcome::PassedOver(answer) if !answer.is_empty()) {
+            text.clear();
+        }
+        let (creator, page) = Default::default();
         let settled = Received {
             id: id.to_owned(),
             at: self.inner.clock.bounds(now).latest,
@@ -522,7 +525,8 @@ mod tests {
         again.settle(&id, Outcome::PassedOver("Finns redan".to_owned()), at(100)).unwrap();
         let settled = Inbox::open(folder.path().join("inbox")).unwrap().find(&id).unwrap();
         assert_eq!(settled.outcome, Some(Outcome::PassedOver("Finns redan".to_owned())));
-        assert_eq!((settled.letter.text.as_str(), settled.from), ("", Origin::default()));
+        assert_eq!(settled.letter.text, "Hur ofta uppdateras proverna?");
+        assert_eq!(settled.from, Origin::default());
         assert!(again.waiting().is_empty());
         again.delete(&id);
         assert_eq!(Inbox::open(folder.path().join("inbox")).unwrap().find(&id), None);
