@@ -22,7 +22,8 @@ pub fn fold(name: &str) -> String {
 }
 
 /// Returns the same as [`fold`], without accents.
-pub(super) fn unaccented(name: &str) -> String {
+#[doc(hidden)]
+pub fn unaccented(name: &str) -> String {
     fold(name).nfd().filter(|c| !is_combining_mark(*c)).collect()
 }
 

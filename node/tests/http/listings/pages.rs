@@ -19,7 +19,7 @@ async fn pages_name_the_publisher_first_and_give_no_badge() {
     let page = async |path: &str| get(&lister.node, &format!("{path}lang=en")).await.text();
 
     let dataset = page(&format!("/dataset/{id}?")).await;
-    has(&dataset, &["Grannby kommun</span>, listed by ", "mailto:data@grannby.example"]);
+    has(&dataset, &["Grannby kommun</a>, listed by ", "mailto:data@grannby.example"]);
     assert!(!dataset.contains("Verified source") && !dataset.contains("of 405"), "{dataset}");
     has(&page("/search?q=reskontra&").await, &["Grannby kommun, listed by "]);
     has(
@@ -30,7 +30,12 @@ async fn pages_name_the_publisher_first_and_give_no_badge() {
         &page(&format!("/dataset/{id}/embed?")).await,
         &["Grannby kommun, listed by Sjöviks kommun"],
     );
-    has(&page("/organisations?").await, &["Grannby kommun", "data@grannby.example"]);
+
+    has(&page("/organisations?").await, &["Grannby kommun</a>", "Sjöviks kommun</a>"]);
+    let found = page("/organisations?q=SJOVIK&").await;
+    assert!(found.contains("Sjöviks kommun</a>") && !found.contains("Grannby"), "{found}");
+    let own_page = page("/organisations?name=Grannby+kommun&").await;
+    has(&own_page, &["data@grannby.example", &format!("/dataset/{id}")]);
 }
 
 #[tokio::test]

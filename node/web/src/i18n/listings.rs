@@ -17,16 +17,20 @@ pub(crate) const ATTACHED: Words = words(
 );
 
 // The public list
+pub(crate) const ALL_PUBLISHERS: Words = words("Alla utgivare", "All publishers");
 pub(crate) const LEAD: Words = words(
-    "De här organisationerna publicerar öppna data på annat håll. En medlem listar deras \
-     datamängder, så att de går att söka i och jämföra här.",
-    "These organisations publish open data elsewhere. A member lists their datasets, so that they \
-     can be searched and compared here.",
+    "Medlemmarna publicerar själva här. De andra publicerar på annat håll, och en medlem listar deras data.",
+    "Members publish here themselves. The others publish elsewhere, and a member lists their data.",
 );
-pub(crate) const NONE: Words = words(
-    "Inga andra organisationers data är listade.",
-    "No other organisation's data are listed.",
+pub(crate) const FIND: Words = words("Sök efter en utgivare", "Search for a publisher");
+pub(crate) const NO_MATCH: Words = words("Ingen utgivare heter så.", "No publisher has that name.");
+pub(crate) const MEMBER_TAG: Words = words("medlem", "member");
+pub(crate) const PUBLISHES_ELSEWHERE: Words = words(
+    "Organisationen publicerar sina data på annat håll, och ansvarar själv för dem.",
+    "The organisation publishes its data elsewhere, and is responsible for them.",
 );
+pub(crate) const SEARCH_ITS_DATA: Words =
+    words("Sök bland alla datamängderna", "Search all its datasets");
 pub(crate) const ORGANISATION: Words = words("Organisation", "Organisation");
 pub(crate) const IS_MEMBER: Words = words("medlem som", "a member as");
 pub(crate) const IN_CAMPAIGN: Words =

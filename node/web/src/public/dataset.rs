@@ -144,7 +144,12 @@ fn sender(frame: &Frame, view: &DatasetView) -> Markup {
     let summary = &view.summary;
     html! {
         @if let Some((name, lang)) = other_publisher(frame.language, view) {
-            span lang=[lang] { (name) } ", " (frame.via(&summary.agency, &summary.id)) " "
+            @if frame.is_listed(&summary.agency, &summary.id) {
+                a href=(super::organisations::link(frame, summary.publisher.first().map_or(name, String::as_str))) lang=[lang] { (name) }
+            } @else {
+                span lang=[lang] { (name) }
+            }
+            ", " (frame.via(&summary.agency, &summary.id)) " "
         }
         a href=(frame.path(&format!("/agency/{}", summary.agency))) { (summary.agency_name) }
     }

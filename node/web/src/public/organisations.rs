@@ -1,8 +1,14 @@
-//! The page of listed organisations, and what other pages say about others' data.
+//! The list of all publishers, the page of a listed one, and what other pages say about others' data.
 
-use dela_core::query::{Index, IndexError};
-use dela_http::App;
-use dela_protocol::api::{DatasetView, ListedOrganisation};
+use axum::response::{IntoResponse as _, Redirect};
+use dela_catalogue::vocabulary::names::unaccented;
+use dela_core::query::{Index, IndexError, SearchRequest};
+use dela_http::request::blocking;
+use dela_http::{App, url};
+use dela_protocol::api::{
+    AgencyInsight, DatasetSummary, DatasetView, InsightSort, ListedOrganisation, Sort,
+};
+use dela_search::{Filters, Term};
 use maud::{Markup, html};
 
 use super::dataset::{contact, other_publisher};
@@ -23,55 +29,151 @@ const ROWS: usize = 100;
 /// The most contacts and web pages that are shown for a dataset.
 const CONTACTS_MAX: usize = 3;
 
+/// The number of datasets that a publisher's page names.
+const DATASETS_NAMED: usize = 20;
+
+/// Returns the URL of a listed publisher's page.
+pub(crate) fn link(frame: &Frame, name: &str) -> String {
+    frame.url(PATH, [("name", name)])
+}
+
 pub(crate) async fn page(app: App, request: PageRequest) -> PageResult {
+    if let Some(name) = request.parse(|query| query.one("name"))? {
+        return publisher_page(app, request, name).await;
+    }
     let after = request.parse(|query| query.parsed("after", "a number"))?.unwrap_or_default();
+    let words = request.parse(|query| query.one("q"))?.unwrap_or_default();
     let make = move |index: &Index, frame: &Frame| {
-        Ok(show(frame, &index.organisations()?.organisations, after))
+        let mut all = publishers(frame, index)?;
+        let wanted = unaccented(&words);
+        all.retain(|one| unaccented(&one.name).contains(&wanted));
+        Ok(list(frame, &all, &words, after))
     };
     Ok(request.show(app, make).await)
 }
 
-fn show(frame: &Frame, all: &[ListedOrganisation], after: usize) -> Markup {
+/// A member, or an organisation that a member lists.
+struct Publisher {
+    name: String,
+    link: String,
+    /// The number of datasets that it has signed itself.
+    signed: Option<u64>,
+    listed: Option<ListedOrganisation>,
+}
+
+fn publishers(frame: &Frame, index: &Index) -> Result<Vec<Publisher>, IndexError> {
+    let members = index.insight_of_agencies(InsightSort::Name, usize::MAX, None)?.agencies;
+    let member = |one: AgencyInsight| Publisher {
+        link: frame.path(&format!("/agency/{}", one.id)),
+        name: one.name,
+        signed: Some(one.datasets),
+        listed: None,
+    };
+    let mut all: Vec<_> = members.into_iter().map(member).collect();
+
+    for one in index.organisations()?.organisations {
+        let is_same =
+            |it: &&mut Publisher| it.listed.is_none() && Some(&it.name) == one.member.as_ref();
+        match all.iter_mut().find(is_same) {
+            Some(member) => member.listed = Some(one),
+            None => all.push(Publisher {
+                name: one.name.clone(),
+                link: link(frame, &one.name),
+                signed: None,
+                listed: Some(one),
+            }),
+        }
+    }
+    // Swedish has å before ä, unlike Unicode.
+    all.sort_by_cached_key(|one| one.name.to_lowercase().replace('å', "{"));
+    Ok(all)
+}
+
+fn list(frame: &Frame, all: &[Publisher], words: &str, after: usize) -> Markup {
     let shown = after.min(all.len())..after.saturating_add(ROWS).min(all.len());
-    let link = |after: usize| frame.url(PATH, [("after", &*after.to_string())]);
-    let headings = [msg::ORGANISATION, general::DATASETS, msg::LISTER, general::CONTACT];
+    let link = |after: usize| frame.url(PATH, [("q", words), ("after", &*after.to_string())]);
     let main = html! {
         div.wide {
-            h1 { (frame.text(msg::NAME)) }
+            h1 { (frame.text(msg::ALL_PUBLISHERS)) }
             p.lede { (frame.text(msg::LEAD)) }
             (tabs(frame, View::Listed, None))
+            form.search role="search" method="get" action=(PATH) {
+                input type="hidden" name="lang" value=(frame.language.tag());
+                input type="search" name="q" value=(words) aria-label=(frame.text(msg::FIND))
+                    placeholder=(frame.text(msg::FIND)) autocomplete="off";
+                button type="submit" { (frame.text(general::SEARCH_BUTTON)) }
+            }
             @if all.is_empty() {
-                p { (frame.text(msg::NONE)) }
+                p { (frame.text(msg::NO_MATCH)) }
             } @else {
-                (scrolling_table(frame, headings.map(Heading::Plain), &html! {
+                (scrolling_table(frame, [msg::ORGANISATION, general::DATASETS].map(Heading::Plain), &html! {
                     @for one in all.iter().skip(after).take(ROWS) { (row(frame, one)) }
                 }))
                 @if all.len() > ROWS { (pages(frame, shown, all.len(), ROWS, link)) }
             }
         }
     };
-    frame.around(frame.text(msg::NAME), &html! {}, &main)
+    frame.around(frame.text(msg::ALL_PUBLISHERS), &html! {}, &main)
 }
 
-fn row(frame: &Frame, one: &ListedOrganisation) -> Markup {
+fn row(frame: &Frame, one: &Publisher) -> Markup {
+    html! {
+        tr {
+            th scope="row" {
+                a href=(one.link) { (cut(&one.name)) }
+                @if one.signed.is_some() { " " span.tag { (frame.text(msg::MEMBER_TAG)) } }
+            }
+            td {
+                @if let Some(signed) = one.signed { div { (frame.language.number(signed)) } }
+                @if let Some(listed) = &one.listed { div {
+                    @let count = frame.language.number(listed.datasets);
+                    @if one.signed.is_some() { a href=(link(frame, &listed.name)) { (count) } } @else { (count) }
+                    span.quiet { ", " (frame.text(msg::LISTED_BY)) " " (cut(&listed.listed_by.join(", "))) }
+                } }
+            }
+        }
+    }
+}
+
+/// Serves the page of a listed publisher. Any other name, such as a department's, leads to a search.
+async fn publisher_page(app: App, request: PageRequest, name: String) -> PageResult {
+    let index = app.index.clone();
+    let all = blocking(move || index.organisations()).await?.organisations;
+    let Some(one) = all.into_iter().find(|one| one.name == name) else {
+        let query = [("publisher", name.as_str()), ("lang", request.language.tag())];
+        return Ok(Redirect::to(&url::with_query("/search", query)).into_response());
+    };
+    let make = move |index: &Index, frame: &Frame| {
+        let newest = index.search(&SearchRequest {
+            filters: Filters::default().with(Term::Publisher, [one.name.clone()]),
+            sort: Sort::Modified,
+            limit: DATASETS_NAMED,
+            ..SearchRequest::default()
+        })?;
+        Ok(publisher(frame, &one, &newest.datasets))
+    };
+    Ok(request.show(app, make).await)
+}
+
+fn publisher(frame: &Frame, one: &ListedOrganisation, newest: &[DatasetSummary]) -> Markup {
     let details = dela_protocol::dcat::Contact {
         email: Vec::from_iter(one.email.clone()),
         url: Vec::from_iter(one.homepage.clone()),
         ..Default::default()
     };
-    html! {
-        tr {
-            th scope="row" {
-                a href=(frame.url("/search", [("publisher", one.name.as_str())])) { (cut(&one.name)) }
-                @if let Some(member) = &one.member {
-                    div.quiet { (frame.text(msg::IS_MEMBER)) " " (cut(member)) }
-                }
-            }
-            td { (frame.language.number(one.datasets)) }
-            td { (cut(&one.listed_by.join(", "))) }
-            td { (contact(&details)) }
+    let main = html! {
+        div.wide.narrow.sheet {
+            p.by { a href=(frame.path(PATH)) { (frame.text(msg::ALL_PUBLISHERS)) } }
+            h1 { (cut(&one.name)) }
+            p { (frame.text(msg::LISTER)) " " (cut(&one.listed_by.join(", "))) ". " (frame.text(msg::PUBLISHES_ELSEWHERE)) }
+            @if let Some(member) = &one.member { p.quiet { (frame.text(msg::IS_MEMBER)) " " (cut(member)) } }
+            (contact(&details))
+            h2 { (frame.text(general::DATASETS)) " (" (frame.language.number(one.datasets)) ")" }
+            ul.activity { @for dataset in newest { li { (frame.dataset_link(dataset.id, &dataset.title)) } } }
+            p { a.button.second href=(frame.url("/search", [("publisher", one.name.as_str())])) { (frame.text(msg::SEARCH_ITS_DATA)) } }
         }
-    }
+    };
+    frame.around(&cut(&one.name), &html! {}, &main)
 }
 
 /// Says which specifications the lister, and not the publisher, has attached a dataset to.

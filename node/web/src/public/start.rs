@@ -115,7 +115,7 @@ fn key_figures(frame: &Frame, front: &StartPage, tables: u64, combined: u64) -> 
     let tables = if tables == front.datasets { 0 } else { tables };
     let figures = [
         (front.datasets, msg::DATASET, msg::DATASETS, "/search?kind=dataset"),
-        (agencies, msg::AGENCIES_PUBLISH, msg::AGENCIES_PUBLISH, "/agencies"),
+        (agencies, msg::AGENCIES_PUBLISH, msg::AGENCIES_PUBLISH, super::organisations::PATH),
         (tables, msg::WITH_TABLE, msg::WITH_TABLES, "/search?has_table=true"),
         (combined, msg::COMBINED_TABLE, msg::COMBINED_TABLES, "/specifications"),
     ];

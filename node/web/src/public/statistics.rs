@@ -41,7 +41,7 @@ pub(crate) fn tabs(frame: &Frame, view: View, agency: Option<&str>) -> Markup {
     let pages = [
         (View::Report, "/report", network::REPORT_SHORT),
         (View::Members, "/agencies", network::MEMBERS),
-        (View::Listed, super::organisations::PATH, crate::i18n::listings::NAME),
+        (View::Listed, super::organisations::PATH, crate::i18n::listings::ALL_PUBLISHERS),
         (View::Council, "/federation/council", network::COUNCIL),
         (View::Status, "/federation", network::STATUS),
     ];
