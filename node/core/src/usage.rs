@@ -216,6 +216,14 @@ impl UsageCounter {
         true
     }
 
+    /// Returns how many uses of a dataset this node has counted in the present month.
+    #[doc(hidden)]
+    pub fn uses_this_month(&self, dataset: &EntityId, now: Timestamp) -> u64 {
+        let state = self.inner.state.lock();
+        let month = state.stored.months.get(&month_of(Day::of(now)));
+        month.and_then(|month| month.datasets.get(dataset)).map_or(0, |uses| uses.total())
+    }
+
     /// Counts a search that had no results. Its terms are stored only once several people have used
     /// them.
     pub fn searched_in_vain(&self, words: &str, visitor: IpAddr, now: Timestamp) {

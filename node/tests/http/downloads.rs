@@ -92,9 +92,9 @@ async fn the_form_of_a_dataset_with_a_file_does_not_ask_for_a_download_address()
     browser.post("/share/dataset?lang=en", &fields).await;
     browser.post("/share/dataset/publish", &[("draft", &draft)]).await;
     let published = format!("/share/files?lang=en&dataset={}", super::id_of(&node, "cyklar").await);
-    for page in [checked, browser.get(&published).await.text()] {
-        assert!(page.contains("of 405") && !page.contains("+20 Download URL"), "{page}");
-    }
+    assert!(checked.contains("of 405") && !checked.contains("+20 Download URL"), "{checked}");
+    let page = browser.get(&published).await.text();
+    assert!(!page.contains("of 405") && !page.contains("Download URL"), "{page}");
 }
 
 #[tokio::test]

@@ -1,4 +1,4 @@
-//! A dataset's page for staff: its files, jobs, contracts, copies, quality and use.
+//! A dataset's page for staff: its files, jobs, contracts, copies and use.
 
 use core::cmp::Reverse;
 use core::time::Duration;
@@ -25,11 +25,11 @@ use super::joining::membership::Membership;
 use super::{AdminUi, entrance, held, jobs, removal, review, series_rules};
 use crate::components::file_pages::{self, FilePage};
 use crate::components::layout::Frame;
+use crate::i18n::language::Localised as _;
 use crate::i18n::{admin, files as msg, general, joining, listings, replicas, review as correct};
 use crate::page::PageResult;
 use crate::public::dataset::files::{self, rows};
 use crate::public::dataset::holders;
-use crate::public::quality;
 use crate::public::statistics::usage_link;
 
 /// How long the page waits for the first check of the files' holders. Connected holders respond
@@ -65,7 +65,7 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
     let node = app.clone();
     let all_jobs = app.jobs().map(|jobs| jobs.list().jobs).unwrap_or_default();
     let make = move |index: &Index, ui: &AdminUi<'_>| {
-        let (view, scored) = index.dataset_scored(&name, ui.language())?;
+        let view = index.dataset(&name)?;
         let (id, publisher) = (view.summary.id, &node.publisher);
         if ui.frame.is_listed(&view.summary.agency, &id) {
             return super::organisations::dataset_page(index, ui, &view, &done);
@@ -77,6 +77,7 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
         let editions = held::of_dataset(ui, publisher, &listed)?;
         let (rule_alerts, rule_links) = series_rules::of_dataset(&node, ui, &view)?;
         let used = index.used(&view.summary.agency, Some(&id), Day::of(now()))?;
+        let this_month = node.usage_counter.as_ref().map_or(0, |it| it.uses_this_month(&id, now()));
         let main = html! {
             (heading(ui, &view))
             (notices(ui, publisher, (&view, &membership), &done))
@@ -99,11 +100,11 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
             (editions.guard)
             (rule_links)
             (membership.section(ui))
-            @if let Some(scored) = &scored { (quality::of_dataset(ui.frame, scored)) }
             (to_improve(index, ui, &view))
             h2 { (ui.text(crate::i18n::uses::TITLE)) }
-            @if used.uses.total() == 0 { p { (ui.text(msg::NOT_USED)) } }
-            @else { p { (usage_link(ui.frame, used, ("dataset", &id.to_string()))) } }
+            @if this_month > 0 { p { (ui.text(msg::USED_THIS_MONTH)) " " (ui.language().number(this_month)) } }
+            @if used.uses.total() > 0 { p { (usage_link(ui.frame, used, ("dataset", &id.to_string()))) } }
+            @else if this_month == 0 { p { (ui.text(msg::NOT_USED)) } }
         };
         Ok(ui.around(ui.frame.title(&view.summary.title).0, "/share/datasets", &main))
     };

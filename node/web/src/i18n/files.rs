@@ -188,3 +188,5 @@ pub(crate) const EDIT_DESCRIPTION: Words = words("Ändra beskrivningen", "Edit t
 pub(crate) const AS_VISITOR: Words = words("Visa som besökare", "View as a visitor");
 pub(crate) const NOT_USED: Words =
     words("Ingen användning är räknad än.", "No use has been counted yet.");
+pub(crate) const USED_THIS_MONTH: Words =
+    words("Användningar här hittills den här månaden:", "Uses at this site so far this month:");

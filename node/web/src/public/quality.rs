@@ -5,9 +5,7 @@ use dela_catalogue::language::words;
 use dela_catalogue::quality::{Dimension, Rating};
 use dela_core::reports::trend::Trend;
 use dela_http::url;
-use dela_protocol::api::{
-    DatasetQuality, HighValueReport, HistoryPoint, IndicatorOutcome, IndicatorShare, QualityReport,
-};
+use dela_protocol::api::{HighValueReport, HistoryPoint, IndicatorShare, QualityReport};
 use maud::{Markup, html};
 
 use super::statistics::{View, heading, tabs};
@@ -263,39 +261,6 @@ fn indicators(frame: &Frame, indicators: &[IndicatorShare]) -> Markup {
                     }
                 }
             }))
-        }
-    }
-}
-
-/// Shows a dataset's quality score, for its page.
-pub(crate) fn of_dataset(frame: &Frame, quality: &DatasetQuality) -> Markup {
-    let language = frame.language;
-    let pick = |swedish, english| words(swedish, english).text(language);
-    let missed = quality.indicators.iter().filter(|one| one.outcome == IndicatorOutcome::Missed);
-    let mut missed: Vec<_> = missed.collect();
-    missed.sort_by_key(|one| core::cmp::Reverse(one.points));
-    html! {
-        section aria-labelledby="quality" {
-            h2 #quality { (pick("Beskrivningens kvalitet", "Quality of the description")) }
-            p {
-                strong { (quality.points) } " " (pick("av", "of")) " " (quality.points_max) " "
-                (pick("poäng", "points")) " – " (rating(language, &quality.rating))
-            }
-            p { meter min="0" max=(quality.points_max) value=(quality.points)
-                aria-label=(pick("Poäng", "Points")) {} }
-            @if quality.points_unchecked > 0 {
-                p.quiet {
-                    (quality.points_unchecked) " "
-                    (pick("poäng är inte prövade", "points have not been tested"))
-                }
-            }
-            @if !missed.is_empty() {
-                details {
-                    summary { (pick("Det här saknas", "What is missing")) " (" (missed.len()) ")" }
-                    ul { @for one in &missed { li { "+" (one.points) " " (one.label) } } }
-                    (remedies(frame, missed.iter().map(|one| (&one.label, &one.remedy))))
-                }
-            }
         }
     }
 }
