@@ -10,6 +10,7 @@ use crate::model::role::Contents as _;
 use crate::query::RowSet;
 use crate::schema::{Status, Summing};
 use crate::store::bits::Bits;
+use crate::store::field::Field;
 use crate::store::scan::{Cells, Scan};
 use crate::store::{QueryError, TableFile};
 use crate::text::kind::Kind;
@@ -30,7 +31,9 @@ impl TableFile {
         let mut offers = Vec::new();
         if !may_be_misread(scan.table) && !has_short_header(&scan) {
             offers = in_shape(&scan, &rows.0, &[], |scan, rows, left_out| {
-                candidates(scan, rows, left_out, |chart| !is_arbitrary_count(scan, chart))
+                candidates(scan, rows, left_out, |chart| {
+                    !is_arbitrary_count(scan, chart) && !is_along_share(scan, chart)
+                })
             });
         }
         scan.finish(Ok(offers))
@@ -131,6 +134,16 @@ fn is_dated(scan: &Scan<'_>, key: &str) -> bool {
 /// Dated rows are events, whose number over time is a figure. Any other column is an arbitrary choice.
 fn is_arbitrary_count(scan: &Scan<'_>, chart: &Chart) -> bool {
     chart.measure.is_none() && (chart.step.is_none() || !is_dated(scan, &chart.along))
+}
+
+/// A share is something that was measured, and no axis to draw another measure along.
+fn is_along_share(scan: &Scan<'_>, chart: &Chart) -> bool {
+    let Ok(along) = scan.named(&chart.along) else { return false };
+    let heading = chart.along.to_lowercase();
+    let is_named_share =
+        ["andel", "procent", "percent", "share", "%"].iter().any(|it| heading.contains(it));
+    along.column.kind() == Kind::Number
+        && (is_named_share || along.field().is_some_and(Field::is_percent))
 }
 
 fn is_informative(scan: &Scan<'_>, chart: &Chart) -> bool {

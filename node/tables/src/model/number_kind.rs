@@ -185,7 +185,10 @@ fn ends_with_number(words: &[String]) -> bool {
 fn is_money(words: &[String]) -> bool {
     let has = |list| words.iter().any(|word| is_listed(word, list));
     let ends_with_payment = words.last().is_some_and(|last| is_listed(last, PAYMENTS));
-    let is_payment = ends_with_payment || (has(SUMS) && (has(PAYMENTS) || has(PAYMENT_QUALIFIERS)));
+    let is_gross_or_net = matches!(words, [only] if is_listed(only, "gross net"));
+    let is_payment = ends_with_payment
+        || is_gross_or_net
+        || (has(SUMS) && (has(PAYMENTS) || has(PAYMENT_QUALIFIERS)));
     mentions(words, MONEY) || (is_payment && !is_count(words) && !has("count"))
 }
 
@@ -201,7 +204,8 @@ mod tests {
     fn a_name_shows_the_kind_of_its_numbers() {
         let codes = "Transaction Number|TransactionNumber|invoice_no|Fakturanr|Cost code|VAT number|\
                      Payment Number (internal)|Organisationsnummer för köpare|Country of origin code";
-        let money = "Total (excludes VAT)|Net Value|Belopp|Spend|Total £|Amount by cost code";
+        let money =
+            "Total (excludes VAT)|Net Value|Belopp|Spend|Total £|Amount by cost code|Gross|Net";
         let amounts = "Number|Total number|Number of payments|No. of pupils|Antal fakturanummer";
         for (names, expected) in [
             (codes, NumberKind::Code),
