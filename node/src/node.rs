@@ -396,12 +396,18 @@ fn found_alone(config: &Config, identity: &Identity) -> Result<CurrentFederation
     Ok(home)
 }
 
-/// Loads or creates the identity, with the configured passphrase file.
+/// Loads or creates the identity, with the configured passphrase file. A new agency gets the default details.
 pub(crate) fn open_identity(
     config: &Config,
     has_published: bool,
 ) -> Result<Identity, IdentityError> {
-    Identity::open(&config.data, has_published, config.passphrase_file.as_deref(), now())
+    let folder = &config.data;
+    let identity = Identity::open(folder, has_published, config.passphrase_file.as_deref(), now())?;
+    if identity.is_new {
+        dela_core::site::details::Details::save_defaults(folder)
+            .map_err(|source| IdentityError::File { path: folder.clone(), source })?;
+    }
+    Ok(identity)
 }
 
 /// Returns the path of the high-water mark, which records how far the agency has published.

@@ -27,6 +27,7 @@ mod described;
 mod downloads;
 mod earlier_editions;
 mod expected_members;
+mod exploring;
 mod face;
 mod feed;
 mod feeds;

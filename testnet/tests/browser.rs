@@ -17,4 +17,5 @@ mod pictures;
 mod quoting;
 mod redaction;
 mod replicas;
+mod resident;
 mod site;

@@ -10,7 +10,7 @@ pub mod details;
 #[doc(hidden)]
 pub mod national;
 pub mod profile;
-mod tiles;
+pub(crate) mod tiles;
 
 use core::fmt;
 use std::fs::{self};
@@ -185,6 +185,8 @@ pub struct Site {
     pub review: Option<Review>,
     texts: Vec<OwnText>,
     tiles: Option<Tiles>,
+    /// Whether the settings rule out the tiles that staff may have saved.
+    forbids_tiles: bool,
     authority: Authority,
     welcome: Option<String>,
     /// A short hash of a logo that was uploaded in the web UI.
@@ -242,6 +244,7 @@ impl Site {
                 None => Vec::new(),
             },
             tiles: None,
+            forbids_tiles: false,
             authority: Authority::default(),
             welcome: None,
             logo_version: None,
@@ -270,10 +273,11 @@ impl Site {
         // These were validated when they were saved.
         self.accent =
             self.accent.or_else(|| Accent::of(Colour::parse(saved.get(Field::Accent)?)?).ok());
-        self.tiles = self.tiles.or_else(|| {
+        if self.tiles.is_none() && !self.forbids_tiles {
             let (tiles, attribution) = (value(Field::Tiles), value(Field::TilesCredit));
-            MapSettings { tiles, attribution, ..MapSettings::default() }.validate().ok()?
-        });
+            let saved = MapSettings { tiles, attribution, ..MapSettings::default() };
+            self.tiles = saved.validate().ok().flatten();
+        }
         if let (None, Some(logo)) = (&self.logo, logo) {
             self.logo_version = Some(blake3::hash(&logo.bytes).to_hex().chars().take(12).collect());
             self.logo = Some(logo);

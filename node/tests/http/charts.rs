@@ -110,10 +110,11 @@ async fn an_image_names_its_source_and_edition() {
         &text,
         &["Antal efter Område", "Värden som i filen. Urval: År = 2024.", "207 Del 7"],
     );
-    assert_has(&text, &[&view.summary.agency_name, "Fil: antal.csv.", &newest.short()]);
+    assert_has(&text, &[&view.summary.agency_name, "Utgåva: "]);
+    assert!(!text.contains(&newest.short()), "{text}");
 
     let (_, text) = parse(&get(&node, &format!("{path}&_edition={first}")).await.text());
-    assert_has(&text, &["107 Del 7", &first.short()]);
+    assert_has(&text, &["107 Del 7"]);
     let unknown = get(&node, &format!("{path}&Ort=Provby")).await;
     assert_eq!(unknown.status, StatusCode::BAD_REQUEST);
 }

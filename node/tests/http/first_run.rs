@@ -150,6 +150,7 @@ async fn staff_set_a_welcome_a_legible_colour_and_the_map_tiles() {
     assert!(get(&node, "/style.css").await.text().contains("#8a1538"));
     assert!(get(&node, "/").await.text().contains("Hej &lt;alla&gt;!"));
     let privacy = get(&node, "/privacy").await;
-    assert!(privacy.header("content-security-policy").contains("https://tiles.havsvik.example"));
+    let asked = get(&node, "/privacy?_streets=on").await;
+    assert!(asked.header("content-security-policy").contains("https://tiles.havsvik.example"));
     assert!(privacy.text().contains("tiles.havsvik.example"));
 }

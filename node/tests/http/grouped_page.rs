@@ -31,7 +31,7 @@ async fn node_with_ledger() -> (Node, String) {
 }
 
 /// Returns the rows of the listed table, each as the visible texts of its cells.
-fn cells(page: &str) -> Vec<String> {
+pub(super) fn cells(page: &str) -> Vec<String> {
     let body = between(between(page, "id=\"rows\"", "</table>"), "<tbody>", "</tbody>");
     let body = body.replace("Show the rows: ", "").replace("Visa raderna: ", "");
     let row = |row: &str| {
@@ -84,7 +84,7 @@ async fn each_group_links_to_its_rows() {
     let (node, table) = node_with_ledger().await;
     for (query, counts) in [
         ("Leverant%C3%B6r__groupby&__count__greater=1", vec![3, 1, 1]),
-        ("Datum__groupby=year&Enhet__groupby", vec![1, 2, 2]),
+        ("Datum__groupby=year&Enhet__groupby&_view=table", vec![1, 2, 2]),
         ("Datum__groupby=quarter", vec![1, 4]),
         ("Datum__groupby=month&_search=alfa", vec![1, 1, 1]),
         ("Datum__groupby=year&Datum=2025-01", vec![2]),
@@ -112,9 +112,13 @@ async fn the_downloads_and_the_chart_have_the_result_that_is_shown() {
     for (button, magic) in [(">Parquet</a>", "PAR1"), (">Excel (xlsx)</a>", "PK")] {
         assert!(get(&node, &link(&shown, button)).await.body.starts_with(magic.as_bytes()));
     }
-    let quote = page(&node, &link(&shown, ">Quote<")).await;
+    let quote = page(&node, &link(&shown, ">Quote or embed<")).await;
     let image = page(&node, &link(&quote, "Picture (SVG)")).await;
-    let caption = ["Sum of Belopp by Leverantör", "Selection: Enhet = Skola. Based on 3 rows."];
+    let caption = [
+        "Sum of Belopp by Leverantör",
+        "Selection: Enhet = Skola. Periods included: ",
+        "Based on 3 rows.",
+    ];
     assert_has(&shown, &caption);
     assert_has(&image, &caption);
     assert_has(&image, &[">2.00\u{a0}million<", ">1,000<"]);

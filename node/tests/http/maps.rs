@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use super::file_distributions::{publish_bare, upload};
 use super::fixture::{Node, empty_node, node_looking_like};
 use super::get;
-use super::requests::page;
+use super::requests::{between, get_with, page};
 
 const BEACHES: &str = "Namn;Typ;Lat;Lon\n\
     Viken <b>;hav;63,75;20,33\nUdden;hav;20,45;63,70\nSjön;sjö;63,83;20,11\n\
@@ -50,11 +50,14 @@ async fn a_map_accounts_for_every_row_and_its_links_keep_the_filters() {
     let moved = page(&node, &link(&page(&node, &closer).await, "Move west")).await;
     assert!(moved.contains("outside this view"), "{moved}");
     assert!(!link(&moved, "Reset the map").contains("_map"));
-    let row = page(&node, &link(&first, "Udden")).await;
+    let opened = page(&node, &link(&first, "Udden")).await;
+    let card = between(&opened, "class=\"place-card", "</section>");
+    assert!(card.contains("<dd>hav</dd>") && opened.contains("Viken &lt;b&gt;</text>"), "{card}");
+    let row = page(&node, &super::grouped_page::link(card, "Show in the table")).await;
     assert!(row.contains(">1 row</h2>") && !row.contains("Viken &lt;b&gt;</text>"), "{row}");
 
     let dataset = page(&node, &format!("/dataset/{id}?lang=en")).await;
-    assert!(page(&node, &link(&dataset, "Sjön")).await.contains(">1 row</h2>"));
+    assert!(page(&node, &link(&dataset, "Sjön")).await.contains("<dd>sjö</dd>"));
     let bad = get(&node, &format!("/dataset/{id}/table?_map=north")).await;
     assert_eq!(bad.status, StatusCode::BAD_REQUEST);
 }
@@ -77,7 +80,7 @@ async fn the_page_of_many_places_stays_small() {
 }
 
 #[tokio::test]
-async fn tiles_are_loaded_allowed_and_disclosed_only_if_they_are_configured() {
+async fn tiles_are_loaded_only_if_they_are_configured_and_the_visitor_asks() {
     const ORIGIN: &str = "https://tiles.exempelby.example";
     let mut config = FullConfig::default();
     config.map.tiles = Some(format!("{ORIGIN}/{{z}}/{{x}}/{{y}}.png"));
@@ -86,12 +89,28 @@ async fn tiles_are_loaded_allowed_and_disclosed_only_if_they_are_configured() {
         let has_tiles = tiles.is_some();
         let node = node_looking_like(Site::default().with_tiles(tiles));
         let id = share(&node, BEACHES).await;
-        let table = get(&node, &format!("/dataset/{id}/table?_map=10,63.83,20.26")).await;
-        let images = if has_tiles { format!("'self' {ORIGIN}") } else { "'self'".to_owned() };
-        assert!(table.header("content-security-policy").contains(&format!("img-src {images};")));
-        assert_eq!(table.text().contains("<image"), has_tiles);
-        assert_eq!(table.text().contains(&format!("{ORIGIN}/10/569/274.png")), has_tiles);
-        assert_eq!(table.text().contains("© Exempelby"), has_tiles);
+        let map = format!("/dataset/{id}/table?lang=en&_map=10,63.83,20.26");
+        let streets = format!("{map}&_streets=on");
+
+        for (url, sender, is_asked) in [
+            (&map, "same-origin", false),
+            (&streets, "same-origin", true),
+            (&streets, "cross-site", false),
+            (&streets, "none", false),
+        ] {
+            let table = get_with(&node, url, &[("sec-fetch-site", sender)]).await;
+            let is_loaded = has_tiles && is_asked;
+            let images = if is_loaded { format!("'self' {ORIGIN}") } else { "'self'".to_owned() };
+            assert!(
+                table.header("content-security-policy").contains(&format!("img-src {images};"))
+            );
+            assert_eq!(table.header("referrer-policy") == "strict-origin", is_asked);
+            assert_eq!(table.text().contains("<image"), is_loaded);
+            assert_eq!(table.text().contains(&format!("{ORIGIN}/10/569/274.png")), is_loaded);
+            assert_eq!(table.text().contains("© Exempelby"), is_loaded);
+            assert_eq!(table.text().contains("Show streets"), has_tiles && !is_asked);
+        }
+
         let privacy = page(&node, "/privacy?lang=en").await;
         assert_eq!(privacy.contains(ORIGIN), has_tiles);
         assert_eq!(privacy.contains("do not load anything from third parties"), !has_tiles);

@@ -95,7 +95,7 @@ async fn rows_have_their_source_and_their_deviations_in_words() {
     );
     assert!(!rows.contains("id=\"partial\""), "{rows}");
     let head = between(between(&rows, "id=\"rows\"", "</table>"), "<thead>", "</thead>");
-    assert_eq!(head.matches("<th ").count(), 5, "{head}");
+    assert_eq!(head.matches("Sort by").count(), 5, "{head}");
     assert_eq!(rows.matches("class=\"origin\"").count(), 8);
     assert_has(&page(&node, &format!("{path}?lang=sv")).await, &[">−1\u{a0}000,25<", ">100,5"]);
 

@@ -23,12 +23,15 @@ async fn swedish_pages_have_decimal_commas_in_numbers_only() {
     let (node, dataset) = node_with_rates().await;
     for path in [dataset.clone(), format!("{dataset}/table")] {
         let swedish = get(&node, &format!("{path}?lang=sv")).await.text();
-        for cell in ["22,3", "1,250", "1\u{a0}250", "12\u{a0}000,5", "62.010", "2022", "v1.5"] {
+        for cell in ["22,300", "1,250", "1\u{a0}250,0", "12\u{a0}000,5", "62.010", "2022", "v1.5"] {
             assert!(swedish.contains(&format!(">{cell}</td>")), "{path} lacks {cell}: {swedish}");
         }
         assert!(swedish.contains("&lt;0.5"), "{swedish}");
         let english = get(&node, &format!("{path}?lang=en")).await.text();
-        assert!(english.contains(">22.3</td>") && english.contains(">12,000.5</td>"), "{english}");
+        assert!(
+            english.contains(">22.300</td>") && english.contains(">12,000.5</td>"),
+            "{english}"
+        );
     }
     assert_eq!(get(&node, &format!("{dataset}/file/tal.csv?lang=sv")).await.text(), RATES);
     let rows = dataset.replace("/dataset/", "/api/v1/datasets/");

@@ -43,6 +43,11 @@ pub(crate) async fn script() -> Response {
     cacheable("text/javascript; charset=utf-8", SCRIPT)
 }
 
+/// Serves the script with which other sites fit the frames of embedded figures.
+pub(crate) async fn embed_script() -> Response {
+    cacheable("text/javascript; charset=utf-8", include_str!("assets/embed.js"))
+}
+
 /// Returns a path that changes with the agency's colour, because browsers cache the assets.
 fn in_colour(path: &str, site: &Site) -> String {
     let colour = site.accent.map(|accent| accent.colour().to_string().replace('#', "?v="));

@@ -3,6 +3,7 @@
 pub(crate) mod aggregate;
 pub(crate) mod chart;
 pub(crate) mod data_table;
+pub(crate) mod drill;
 pub(crate) mod external_link;
 pub(crate) mod file_pages;
 pub(crate) mod headings;

@@ -11,6 +11,7 @@ use dela_core::query::Index;
 use dela_core::site::Site;
 use dela_http::app::App;
 use dela_http::error::{ApiError, HINT_PATHS, Kind};
+use dela_http::middleware::security_headers::{STREETS, asks_for_streets, names_streets};
 use dela_http::public_url::PublicAddress;
 use dela_http::request::table::TableRequest;
 use dela_http::request::{Parameters, Segment, blocking};
@@ -37,10 +38,14 @@ impl FromRequestParts<App> for PageRequest {
     type Rejection = core::convert::Infallible;
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Self::Rejection> {
-        let query = parts.uri.query().unwrap_or_default().to_owned();
+        let mut query = parts.uri.query().unwrap_or_default().to_owned();
         let lang = Parameters::read(&query).and_then(|mut parameters| parameters.one("lang"));
         let lang = lang.ok().flatten();
-        let here = parts.uri.path_and_query().map_or("/", |found| found.as_str()).to_owned();
+        let mut here = parts.uri.path_and_query().map_or("/", |found| found.as_str()).to_owned();
+        if names_streets(&query) && !asks_for_streets(&query, &parts.headers) {
+            query = without_parameter(&query, STREETS.0);
+            here = format!("{}?{query}", parts.uri.path());
+        }
         Ok(Self {
             language: Language::choose(lang.as_deref(), &parts.headers),
             here,
@@ -52,7 +57,24 @@ impl FromRequestParts<App> for PageRequest {
     }
 }
 
+fn without_parameter(query: &str, name: &str) -> String {
+    let is_other =
+        |pair: &&str| form_urlencoded::parse(pair.as_bytes()).all(|(own, _)| own != name);
+    query.split('&').filter(is_other).collect::<Vec<_>>().join("&")
+}
+
 impl PageRequest {
+    /// Removes a parameter from its query, and returns the value.
+    pub(crate) fn take(&mut self, name: &str) -> Option<String> {
+        let (_, value) =
+            form_urlencoded::parse(self.query.as_bytes()).find(|(own, _)| own == name)?;
+        let value = value.into_owned();
+        self.query = without_parameter(&self.query, name);
+        let (path, _) = self.here.split_once('?').unwrap_or((&self.here, ""));
+        self.here = format!("{path}?{}", self.query);
+        Some(value)
+    }
+
     /// Parses the query string.
     pub(crate) fn parse<T>(
         &self,

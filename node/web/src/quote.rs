@@ -20,19 +20,25 @@ use dela_http::request::{Segment, blocking};
 use dela_http::response::attachment::attachment_disposition;
 use dela_http::response::conditional::Version;
 use dela_http::tables::urls::Extent;
+use dela_http::url;
 use dela_tables::{QueryError, spreadsheet_field};
 
 use self::source::Source;
 use crate::components::layout::Frame;
+use crate::components::text::one_line;
 use crate::components::visualisation::{Figure, image};
+use crate::i18n::language::Language;
 use crate::page::{PageRequest, respond, visible, with_status};
 use crate::public::dataset::reading;
 use crate::public::specification::Tab;
 use crate::public::specification::comparison::Comparison;
 use crate::public::table::picture::{Picture, Purpose};
 use crate::public::table::sheet::TableView;
-use crate::public::table::{Contents, left_out_text};
+use crate::public::table::{Contents, cut, left_out_text};
 use crate::table_page::{Opened, cached, cached_page, contents};
+
+/// The parameter with the heading of an embed.
+const TITLE: &str = "_title";
 
 #[derive(Clone, Copy)]
 enum Form {
@@ -57,13 +63,18 @@ pub(crate) fn routes() -> Router<App> {
             ("chart.png", Form::Png),
             ("chart.csv", Form::Csv),
         ] {
-            let handler = move |app, Segment(id), request| async move {
-                let compute = move |app, id, request| Box::pin(serve(app, id, request, tab, form));
+            let handler = move |app, Segment(id), mut request| async move {
+                let title = take_title(&mut request, form);
+                let version = Version::of("figure").with(&title);
+                // The page's key is its URL.
+                if matches!(form, Form::Page) && !title.is_empty() {
+                    request.here = format!("{}&{}", request.here, url::query([(TITLE, &*title)]));
+                }
+                let compute =
+                    move |app, id, request| Box::pin(serve(app, id, request, (tab, form), title));
                 match form {
                     Form::Page => cached_page(app, id, tab, request, compute).await.into_response(),
-                    _ => cached(app, (id, tab), request, Version::of("figure"), compute)
-                        .await
-                        .into_response(),
+                    _ => cached(app, (id, tab), request, version, compute).await.into_response(),
                 }
             };
             router = router.route(&format!("{base}/{name}"), get(handler));
@@ -72,12 +83,24 @@ pub(crate) fn routes() -> Router<App> {
     router
 }
 
+/// Removes the title from a request. Anyone can write one, so it counts only in another site's frame, and
+/// not on a page that a visitor sees at this site's own address.
+fn take_title(request: &mut PageRequest, form: Form) -> String {
+    let title = request.take(TITLE).unwrap_or_default();
+    let is_own_window = request.headers.get("sec-fetch-dest").is_some_and(|to| to == "document");
+    match form {
+        Form::Page => cut(&one_line(&title)),
+        Form::Embed if !is_own_window => cut(&one_line(&title)),
+        _ => String::new(),
+    }
+}
+
 async fn serve(
     app: App,
     id: String,
     mut request: PageRequest,
-    tab: Option<Tab>,
-    form: Form,
+    (tab, form): (Option<Tab>, Form),
+    title: String,
 ) -> Result<Response, ApiError> {
     // Since release 0.2.0, this URL has given the chart of a table that also has a map.
     if matches!((form, tab), (Form::Svg, None)) && request.table_request()?.take("_view").is_none()
@@ -86,10 +109,12 @@ async fn serve(
     }
     let quoted = Box::pin(Quoted::new(&app, &id, tab, &mut request)).await;
     let quoted = match form {
-        Form::Page => return Ok(respond(blocking(move || pages::quote(&quoted?)).await, &request)),
+        Form::Page => {
+            return Ok(respond(blocking(move || pages::quote(&quoted?, &title)).await, &request));
+        }
         Form::Embed => {
             let has_table = quoted.is_ok();
-            return Ok(match blocking(move || pages::embed(&quoted?)).await {
+            return Ok(match blocking(move || pages::embed(&quoted?, &title)).await {
                 Ok(page) => respond(Ok(page), &request),
                 Err(error) => with_status(
                     respond(Ok(pages::missing(&request, &error, has_table)), &request),
@@ -109,15 +134,10 @@ async fn serve(
                 let rows = quoted.sheet.download("csv", &[(ESCAPE_FORMULAS, "true")], extent);
                 return Ok(Redirect::temporary(&rows).into_response());
             };
-            let line = |row: &Vec<String>| {
-                row.iter().map(|it| spreadsheet_field(it, ',')).collect::<Vec<_>>().join(",")
-                    + "\r\n"
-            };
-            (
-                "text/csv; charset=utf-8",
-                attached("csv"),
-                rows.iter().map(line).collect::<String>().into(),
-            )
+            // A cross-table is opened in a spreadsheet, which expects the marks of its language.
+            let is_for_excel =
+                quoted.picture.is_cross_table() && request.language == Language::Swedish;
+            ("text/csv; charset=utf-8", attached("csv"), csv(&rows, is_for_excel).into())
         }
         Form::Png => (
             "image/png",
@@ -137,6 +157,17 @@ async fn serve(
         (VARY, "accept-language"),
     ];
     Ok((headers, body).into_response())
+}
+
+fn csv(rows: &[Vec<String>], is_for_excel: bool) -> String {
+    let (start, delimiter) = if is_for_excel { ("\u{feff}", ';') } else { ("", ',') };
+    let mut text = start.to_owned();
+    for row in rows {
+        let fields: Vec<_> = row.iter().map(|cell| spreadsheet_field(cell, delimiter)).collect();
+        text.push_str(&fields.join(&delimiter.to_string()));
+        text.push_str("\r\n");
+    }
+    text
 }
 
 /// A figure with everything that must be shown beside it.
@@ -165,7 +196,7 @@ impl Quoted {
                 Box::pin(contents(app, &sheet, state, Purpose::Quote)).await?;
             let listing = listing.map_err(QueryError::Refused)?;
             let left_out = left_out_text(&frame, listing.left_out);
-            let warnings = picture.warnings.iter().map(|it| reading::message(&frame, &it.message));
+            let warnings = picture.warnings.iter().map(|it| reading::brief(&frame, it));
             let cautions = warnings.chain(left_out).collect();
             (sheet, picture, cautions)
         };
@@ -195,6 +226,11 @@ impl Quoted {
     }
 
     fn svg(&self) -> Result<String, ApiError> {
+        if self.picture.is_cross_table() {
+            let hint = "use chart.csv or embed, or _view=chart for a picture of the same groups";
+            return Err(ApiError::new(Kind::NotFound, "a cross-table has no picture", hint)
+                .because(Situation::NoChart));
+        }
         let Source { heading, warnings, credit, identity, .. } = &self.source;
         let drawn = image::draw(
             &self.frame,

@@ -61,6 +61,7 @@ fn pages() -> Router<App> {
         .route("/privacy", about(OwnPage::Privacy))
         .route("/style.css", get(assets::style))
         .route("/script.js", get(assets::script))
+        .route("/embed.js", get(assets::embed_script))
         .route("/icon.svg", get(assets::icon))
         .route("/logo", get(assets::logo))
         .merge(admin::routes())

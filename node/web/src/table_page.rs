@@ -19,6 +19,7 @@ use maud::html;
 
 use super::components::layout::{Frame, Masthead};
 use super::components::map::MapState;
+use super::components::visualisation::home::Home;
 use super::page::{PageResult, PathId};
 use super::public::specification::{Tab, related};
 use super::public::table::grouping::Choice;
@@ -123,7 +124,7 @@ impl Opened {
         let (mut question, language) = (request.table_request()?, request.language);
         let (choice, picked) = (Choice::take(&mut question), Picked::take(&mut question));
         let state = MapState::take(&mut question)?;
-        let sheet = if let Some(tab) = tab {
+        let mut sheet = if let Some(tab) = tab {
             let source = app.combined_if(id, &question.conditions()?).await?;
             let path = tab.path(&source.specification);
             blocking_query(move || TableView::of_combined(source, path, question, language)).await?
@@ -142,6 +143,8 @@ impl Opened {
         };
         request.here = sheet.for_other_language(&request.here);
         let frame = frame_of(app, request).await?;
+        sheet.home = Home::of(&frame);
+        sheet.has_streets = state.has_streets();
         let location = choice
             .map(|it| it.location(&frame, &sheet))
             .or_else(|| picked.map(|it| it.location(&frame, &sheet)));

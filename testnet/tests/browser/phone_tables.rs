@@ -30,7 +30,7 @@ const FAULTS: &str = "
         for (const row of region.querySelectorAll('tbody tr')) {
             const outer = row.getBoundingClientRect();
             let bottom = outer.top;
-            for (const cell of [...row.cells].filter((it) => it.textContent && outer.height > 0)) {
+            for (const cell of [...row.cells].filter((it) => it.textContent && it.offsetHeight > 0)) {
                 range.selectNodeContents(cell);
                 const box = range.getBoundingClientRect();
                 const heading = headings[cell.cellIndex].getBoundingClientRect();
@@ -84,8 +84,9 @@ fn a_phone_without_scripts_shows_rows_as_a_table_and_sorts_it() {
     for (path, scrolls) in [
         ("?lang=sv".to_owned(), true),
         (format!("{samples}&Badplats__groupby&__count"), false),
-        (samples.to_owned(), true),
-        ("/table?lang=sv&_file=bred.csv".to_owned(), true),
+        (samples.to_owned(), false),
+        ("/table?lang=sv&_file=bred.csv".to_owned(), false),
+        ("/table?lang=sv&_file=bred.csv&_wide=on".to_owned(), true),
     ] {
         browser.go(&format!("{dataset}{path}"));
         assert_whole(&browser);
@@ -96,7 +97,10 @@ fn a_phone_without_scripts_shows_rows_as_a_table_and_sorts_it() {
         browser.follow("#rows thead th:nth-child(4) a");
     }
     assert_eq!(browser.text("#rows tbody td"), "Klippan");
-    assert_at_the_rows(&browser);
+    let sorted =
+        "const { top, left, right } = document.getElementById('sorted').getBoundingClientRect();
+        return scrollY > 0 && top >= 0 && top < innerHeight && left >= 0 && right <= innerWidth";
+    assert_eq!(browser.run(sorted, &[]), true);
 
     browser.click(".extras summary");
     browser.click(".column-choice summary");
@@ -121,6 +125,8 @@ fn a_laptop_keeps_tables_that_fit_and_can_scroll_the_others() {
     assert_at_the_rows(&browser);
 
     browser.go(&format!("{dataset}/table?lang=en&_file=bred.csv"));
+    assert!(!scrolls_sideways(&browser));
+    browser.follow(".on-laptop a");
     assert!(scrolls_sideways(&browser));
     assert_whole(&browser);
     browser.run("document.querySelectorAll('details').forEach((it) => { it.open = true })", &[]);

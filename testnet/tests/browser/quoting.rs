@@ -30,7 +30,7 @@ fn start() -> (Site, [String; 4]) {
 }
 
 /// Serves a page from another origin until the test ends, and returns its URL.
-fn newspaper(body: &str) -> String {
+pub(crate) fn newspaper(body: &str) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://localhost:{}/", listener.local_addr().unwrap().port());
     let response =

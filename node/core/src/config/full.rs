@@ -101,7 +101,8 @@ impl FullConfig {
     /// Validates the `site`, `map` and `accessibility` settings, and reads the files they name.
     pub fn site(&self) -> Result<Site, ConfigError> {
         let authority = Authority::read(&self.accessibility).map_err(invalid)?;
-        Ok(self.base.site()?.with_tiles(self.tiles()?).with_authority(authority))
+        let site = self.base.site()?.with_tiles(self.tiles()?);
+        Ok(site.forbidding_tiles(self.map.forbids_tiles()).with_authority(authority))
     }
 
     /// Validates the `oidc` settings, and returns the identity provider if they name one. It makes

@@ -18,6 +18,7 @@ use super::council::Council;
 use crate::config::Config;
 use crate::query::Index;
 use crate::site::details::{self, Details, Fault, Field};
+use crate::site::tiles::{NO_TILES, is_openstreetmap};
 use crate::site::{Logo, Site, profile};
 use crate::tasks::{blocking, spawn_state_change};
 
@@ -94,6 +95,8 @@ impl OwnDetails {
         if let Some(tiles) = configured.tiles() {
             fixed.set(Field::Tiles, Some(tiles.template().to_owned()));
             fixed.set(Field::TilesCredit, Some(tiles.attribution().to_owned()));
+        } else if configured.forbids_tiles() {
+            fixed.set(Field::Tiles, Some(NO_TILES.to_owned()));
         }
         Self(Arc::new(Shared {
             folder,
@@ -212,7 +215,8 @@ impl OwnDetails {
                 (None, Err(fault)) => faults.push((field, fault)),
             }
         }
-        if saved.get(Field::Tiles).is_some() && saved.get(Field::TilesCredit).is_none() {
+        let needs_credit = saved.get(Field::Tiles).is_some_and(|tiles| !is_openstreetmap(tiles));
+        if needs_credit && saved.get(Field::TilesCredit).is_none() {
             faults.push((Field::TilesCredit, Fault::Missing));
         }
         if saved.get(Field::Kind).is_none() {

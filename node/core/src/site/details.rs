@@ -126,6 +126,7 @@ impl Field {
             Self::Licence => Some(text).filter(|it| [CC0, NO_PORTAL].contains(&&**it)),
             Self::Logo => None,
             Self::Accent => Some(accent(&text)?),
+            Self::Tiles if tiles::is_openstreetmap(&text) => Some(tiles::OPENSTREETMAP.to_owned()),
             Self::Tiles => Some(text).filter(|text| tiles::origin(text).is_some()),
         };
         let value =
@@ -162,6 +163,14 @@ impl Details {
     /// Reads the details that are saved in a data folder. A damaged file counts as empty.
     pub fn load(folder: &Path) -> Self {
         DETAILS.load(&folder.join(data_folder::AGENCY_DETAILS)).unwrap_or_default()
+    }
+
+    /// Saves the defaults of a new agency. One that existed before them keeps what it had.
+    #[doc(hidden)]
+    pub fn save_defaults(folder: &Path) -> io::Result<()> {
+        let mut defaults = Self::default();
+        defaults.set(Field::Tiles, Some(tiles::OPENSTREETMAP.to_owned()));
+        Self::load(folder).over(&defaults).save(folder)
     }
 
     /// Saves the details in a data folder.

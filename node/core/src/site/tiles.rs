@@ -15,12 +15,18 @@ const URL_BYTES_MAX: usize = 500;
 
 const PLACEHOLDERS: [&str; 3] = ["{z}", "{x}", "{y}"];
 
+/// The names that stand in place of a URL: for the standard map of `OpenStreetMap`, and for no tiles.
+pub(crate) const OPENSTREETMAP: &str = "OpenStreetMap";
+pub(crate) const NO_TILES: &str = "none";
+
+const OPENSTREETMAP_ORIGIN: &str = "https://tile.openstreetmap.org";
+
 /// The `map` settings.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
 pub struct MapSettings {
-    /// The URL of raster tiles in Web Mercator, with `{z}`, `{x}` and `{y}`.
+    /// The URL of raster tiles in Web Mercator, with `{z}`, `{x}` and `{y}`; or `openstreetmap` or `none`.
     pub tiles: Option<String>,
     /// The credit that is shown with the tiles, as plain text.
     pub attribution: Option<String>,
@@ -43,7 +49,16 @@ pub struct Tiles {
     zoom_max: u8,
 }
 
+pub(crate) fn is_openstreetmap(text: &str) -> bool {
+    text.eq_ignore_ascii_case(OPENSTREETMAP)
+}
+
 impl MapSettings {
+    /// Returns whether the settings rule out tiles, whatever staff have saved.
+    pub(crate) fn forbids_tiles(&self) -> bool {
+        self.tiles.as_deref().is_some_and(|text| text.trim().eq_ignore_ascii_case(NO_TILES))
+    }
+
     /// Validates the settings, and returns the tile server if there is one.
     pub(crate) fn validate(&self) -> Result<Option<Tiles>, String> {
         let [template, attribution] = [&self.tiles, &self.attribution]
@@ -52,9 +67,20 @@ impl MapSettings {
             let unused = "`map.attribution` is set without `map.tiles`: set both, or neither";
             return if attribution.is_some() { Err(unused.to_owned()) } else { Ok(None) };
         };
+        if template.eq_ignore_ascii_case(NO_TILES) {
+            return Ok(None);
+        }
+        if is_openstreetmap(template) {
+            return Ok(Some(Tiles {
+                origin: OPENSTREETMAP_ORIGIN.to_owned(),
+                template: format!("{OPENSTREETMAP_ORIGIN}/{{z}}/{{x}}/{{y}}.png"),
+                attribution: "© OpenStreetMap contributors".to_owned(),
+                zoom_max: 19,
+            }));
+        }
         // The template is not repeated, because it may have a key or a password.
         let origin = origin(template).ok_or(
-            "`map.tiles` must be an HTTP or HTTPS URL with one fixed host, no password, and no \
+            "`map.tiles` must be `openstreetmap`, `none`, or an HTTP or HTTPS URL with one fixed host, no password, and no \
              placeholders other than {z}, {x} and {y}, such as \
              https://tiles.example/{z}/{x}/{y}.png",
         )?;
@@ -111,6 +137,12 @@ impl Tiles {
         &self.attribution
     }
 
+    /// Returns the page that the credit must link to, if one is known.
+    #[doc(hidden)]
+    pub fn licence_url(&self) -> Option<&'static str> {
+        (self.origin == OPENSTREETMAP_ORIGIN).then_some("https://www.openstreetmap.org/copyright")
+    }
+
     /// Returns the closest zoom level that the server has.
     pub const fn zoom_max(&self) -> u8 {
         self.zoom_max
@@ -128,6 +160,14 @@ impl Site {
     #[must_use]
     pub fn with_tiles(self, tiles: Option<Tiles>) -> Self {
         Self { tiles, ..self }
+    }
+
+    pub(crate) fn forbidding_tiles(self, forbids_tiles: bool) -> Self {
+        Self { forbids_tiles, ..self }
+    }
+
+    pub(crate) const fn forbids_tiles(&self) -> bool {
+        self.forbids_tiles
     }
 
     /// Returns the tile server of its maps, if one is set.
@@ -152,6 +192,14 @@ mod tests {
         let tiles = tiles.unwrap();
         assert_eq!(tiles.origin(), "https://t.example:8443");
         assert_eq!(tiles.url(9, 284, 137), "https://t.example:8443/w?z=9&row=137&col=284");
+    }
+
+    #[test]
+    fn openstreetmap_and_none_need_no_url_or_credit() {
+        let tiles = validate("openstreetmap", "").unwrap().unwrap();
+        assert_eq!(tiles.url(9, 284, 137), "https://tile.openstreetmap.org/9/284/137.png");
+        assert_eq!(tiles.licence_url(), Some("https://www.openstreetmap.org/copyright"));
+        assert_eq!(validate("none", ""), Ok(None));
     }
 
     #[test]

@@ -2,7 +2,7 @@
 //! against framing and content sniffing.
 
 use axum::extract::{Request, State};
-use axum::http::{HeaderName, HeaderValue, header};
+use axum::http::{HeaderMap, HeaderName, HeaderValue, header};
 use axum::middleware::Next;
 use axum::response::Response;
 
@@ -18,6 +18,22 @@ const CONTENT_SECURITY_POLICY: &str = "default-src 'none'; script-src 'self'; \
 #[derive(Debug, Clone, Copy)]
 pub struct PrivatePage;
 
+/// The parameter by which a visitor asks for the streets of a map, which come from another server.
+#[doc(hidden)]
+pub const STREETS: (&str, &str) = ("_streets", "on");
+
+/// Returns whether a query has [`STREETS`].
+#[doc(hidden)]
+pub fn names_streets(query: &str) -> bool {
+    query.split('&').any(|pair| pair.split_once('=') == Some(STREETS))
+}
+
+/// Returns whether the visitor has asked for streets on this site. A link from elsewhere is not their wish.
+#[doc(hidden)]
+pub fn asks_for_streets(query: &str, headers: &HeaderMap) -> bool {
+    names_streets(query) && headers.get("sec-fetch-site").is_none_or(|site| site == "same-origin")
+}
+
 /// Sets the security headers of a response.
 pub async fn set(State(app): State<App>, mut request: Request, next: Next) -> Response {
     let is_embed = paths::is_embed_path(request.uri().path());
@@ -29,6 +45,9 @@ pub async fn set(State(app): State<App>, mut request: Request, next: Next) -> Re
     let is_shared = paths::is_admin_path(request.uri().path());
     // These URLs carry one-time codes.
     let has_code = request.uri().path().starts_with("/share/sign-in/");
+    let query = request.uri().query().unwrap_or_default();
+    let depends_on_sender = names_streets(query);
+    let has_streets = asks_for_streets(query, request.headers());
     let mut response = next.run(request).await;
     let is_shared = is_shared || response.extensions().get::<PrivatePage>().is_some();
 
@@ -36,6 +55,9 @@ pub async fn set(State(app): State<App>, mut request: Request, next: Next) -> Re
     let is_page =
         is_html(&response) && !response.headers().contains_key(header::CONTENT_SECURITY_POLICY);
     let headers = response.headers_mut();
+    if depends_on_sender {
+        headers.append(header::VARY, HeaderValue::from_static("sec-fetch-site"));
+    }
     let mut set = |name: HeaderName, value: &'static str| {
         headers.insert(name, HeaderValue::from_static(value));
     };
@@ -44,6 +66,9 @@ pub async fn set(State(app): State<App>, mut request: Request, next: Next) -> Re
     if is_shared {
         // Their forms need an `Origin` header, and under `no-referrer` a browser sends `Origin: null`.
         set(header::REFERRER_POLICY, if has_code { "strict-origin" } else { "same-origin" });
+    } else if has_streets {
+        // The tile policy of OpenStreetMap requires a referrer. It names the site, and not the page.
+        set(header::REFERRER_POLICY, "strict-origin");
     }
     if is_page {
         let mut policy = CONTENT_SECURITY_POLICY.to_owned();
@@ -52,7 +77,7 @@ pub async fn set(State(app): State<App>, mut request: Request, next: Next) -> Re
             policy.push_str("; frame-ancestors 'none'");
         }
         // The origin of the tiles was validated when it was set.
-        if let Some(tiles) = app.current_site().tiles() {
+        if let Some(tiles) = app.current_site().tiles().filter(|_| has_streets) {
             policy =
                 policy.replace("img-src 'self'", &format!("img-src 'self' {}", tiles.origin()));
         }

@@ -108,9 +108,29 @@
     });
     for (const name of ["pointerup", "pointercancel", "pointerleave"]) box.addEventListener(name, release);
     box.addEventListener("click", (event) => isMoved && event.preventDefault());
+    // An area leads to its rows. A finger's first tap only shows the value.
+    let tapped;
+    box.addEventListener("click", ({ target, pointerType }) => {
+      const title = target.closest(".regions path")?.textContent;
+      if (isMoved || !title || !box.dataset.rows) return;
+      if (pointerType === "touch" && tapped !== title) {
+        tapped = title;
+        return;
+      }
+      const address = new URL(box.dataset.rows, location);
+      address.searchParams.append(box.dataset.column, title.slice(0, title.lastIndexOf(": ")));
+      location.assign(address);
+    });
     box.addEventListener("dragstart", (event) => event.preventDefault());
   };
   makeMovable();
+
+  // An embed tells the page around it how high it is. The height is no secret.
+  if (document.body.matches(".embed") && parent !== window) {
+    const tell = () => parent.postMessage({ delaHeight: Math.ceil(document.querySelector("main").getBoundingClientRect().height) }, "*");
+    new ResizeObserver(tell).observe(document.querySelector("main"));
+    addEventListener("message", ({ data }) => data === "dela-measure" && tell());
+  }
 
   for (const list of document.querySelectorAll("fieldset[data-find]")) {
     const labels = list.querySelectorAll("label");

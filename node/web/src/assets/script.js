@@ -182,8 +182,10 @@
       const cells = [...region.querySelectorAll("td.amount, td.brief")];
       const text = document.createRange();
       const mark = () => {
-        const left = region.getBoundingClientRect().left + region.clientLeft;
-        const right = left + region.clientWidth;
+        const start = region.getBoundingClientRect().left + region.clientLeft;
+        const right = start + region.clientWidth;
+        // The first column of a cross-table stays in place, and covers the values that pass it.
+        const left = region.querySelector(".cross tbody th")?.getBoundingClientRect().right ?? start;
         const sides = cells.map((cell) => {
           text.selectNodeContents(cell.querySelector("mark") ?? cell);
           const box = text.getBoundingClientRect();
@@ -259,6 +261,25 @@
       }
     });
   };
+
+  // A tap anywhere in a row opens it, unless it selects text.
+  document.querySelector(".openable tbody")?.addEventListener("click", ({ target }) => {
+    if (target.closest("a, button") || !getSelection().isCollapsed) return;
+    target.closest("tr").querySelector(":scope > td > button")?.click();
+  });
+
+  // A cell of a cross-table leads to the rows that its two headings lead to.
+  document.querySelector(".sheet .cross tbody, .specification .cross tbody")?.addEventListener("click", ({ target }) => {
+    const cell = target.closest("td.amount");
+    if (!cell || !getSelection().isCollapsed) return;
+    const headings = [cell.parentElement.cells[0], cell.closest("table").rows[0].cells[cell.cellIndex]];
+    const [first, second] = headings.flatMap((heading) => [...heading.querySelectorAll("a")].map((link) => new URL(link.href)));
+    if (!first) return;
+    for (const [name, value] of second?.searchParams ?? []) {
+      if (!first.searchParams.getAll(name).includes(value)) first.searchParams.append(name, value);
+    }
+    location.assign(first);
+  });
 
   pickRange();
   search();

@@ -2,8 +2,11 @@
 
 use dela_catalogue::language::Words;
 use dela_core::tables::OpenTable;
-use dela_tables::{Aggregate, Field, Filter, Function, GroupBy, Period, Request, Value, ValueType};
+use dela_tables::{
+    Aggregate, Field, Filter, Function, GroupBy, Kind, Period, Request, Value, ValueType,
+};
 
+use super::drill::Drill;
 use crate::i18n::language::Language;
 use crate::i18n::{general, groups as msg};
 use crate::public::table::cut;
@@ -70,6 +73,15 @@ pub(crate) fn group_of<'r>(
         table.field(&group.column).is_some_and(|source| source.key() == field.key())
     };
     request.groups.iter().find(is_its).filter(|_| field.aggregate().is_none())
+}
+
+/// Returns the filters for the rows that have a group's value in one of its columns.
+pub(crate) fn drill(field: &Field, group: &GroupBy, value: &str) -> Drill {
+    if group.ignores_case && matches!(field.column().kind(), Kind::Text | Kind::Code) {
+        Drill::of_any_case(field.key(), value)
+    } else {
+        Drill::of_value(field.key(), value)
+    }
 }
 
 /// Returns the number in a cell with all its digits, a decimal point and no unit.

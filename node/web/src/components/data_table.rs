@@ -31,17 +31,47 @@ impl Flow {
     }
 }
 
+/// The narrowest screen that shows a column.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Screen {
+    Phone,
+    Tablet,
+    Laptop,
+}
+
+impl Screen {
+    /// Returns the class that hides an element on narrower screens.
+    pub(crate) const fn class(self) -> Option<&'static str> {
+        match self {
+            Self::Phone => None,
+            Self::Tablet => Some("tablet"),
+            Self::Laptop => Some("laptop"),
+        }
+    }
+}
+
 /// The heading of a column.
 pub(crate) struct Column {
     name: Markup,
     note: Option<String>,
     flow: Flow,
     order: Option<&'static str>,
+    screen: Screen,
 }
 
 impl Column {
     pub(crate) fn new(name: impl Render, flow: Flow) -> Self {
-        Self { name: name.render(), note: None, flow, order: None }
+        Self { name: name.render(), note: None, flow, order: None, screen: Screen::Phone }
+    }
+
+    pub(crate) fn shown_from(self, screen: Screen) -> Self {
+        Self { screen, ..self }
+    }
+
+    /// Returns the classes of a cell with this flow.
+    fn classes(&self, flow: Flow) -> Option<String> {
+        let classes: Vec<_> = flow.class().into_iter().chain(self.screen.class()).collect();
+        (!classes.is_empty()).then(|| classes.join(" "))
     }
 
     /// Adds a unit or a period, which follows the name in parentheses.
@@ -81,11 +111,17 @@ pub(crate) struct DataTable<'a> {
     columns: Vec<Column>,
     rows: Vec<Vec<Cell>>,
     caption: Option<&'a str>,
+    /// The row that is opened, and what is shown below it.
+    opened: Option<(usize, Markup)>,
 }
 
 impl<'a> DataTable<'a> {
     pub(crate) const fn new(name: &'a str, columns: Vec<Column>, rows: Vec<Vec<Cell>>) -> Self {
-        Self { name, columns, rows, caption: None }
+        Self { name, columns, rows, caption: None, opened: None }
+    }
+
+    pub(crate) fn with_opened(self, opened: Option<(usize, Markup)>) -> Self {
+        Self { opened, ..self }
     }
 
     pub(crate) fn with_caption(self, caption: &'a str) -> Self {
@@ -98,22 +134,25 @@ impl<'a> DataTable<'a> {
                 table {
                     @if let Some(text) = self.caption { caption { (text) } }
                     thead { tr { @for column in &self.columns {
-                        th class=[(column.flow == Flow::Amount).then_some("amount")] scope="col" aria-sort=[column.order] {
+                        @let flow = if column.flow == Flow::Amount { Flow::Amount } else { Flow::Text };
+                        th class=[column.classes(flow)] scope="col" aria-sort=[column.order] {
                             (column.name)
                             @if let Some(note) = &column.note { " " span.quiet { (note) } }
                         }
                     } } }
-                    tbody { @for row in &self.rows { tr {
-                        @for (cell, column) in row.iter().zip(&self.columns) {
+                    tbody { @for (number, row) in self.rows.iter().enumerate() {
+                        @let opened = self.opened.as_ref().filter(|(opened, _)| *opened == number);
+                        tr id=[opened.map(|_| "open")] { @for (cell, column) in row.iter().zip(&self.columns) {
                             @if cell.is_heading {
-                                th class=[column.flow.class()] scope="row" { (cell.content) }
+                                th class=[column.classes(column.flow)] scope="row" { (cell.content) }
                             } @else if cell.content.0.trim().is_empty() {
-                                td {}
+                                td class=[column.screen.class()] {}
                             } @else {
-                                td class=[column.flow.class()] { (cell.content) }
+                                td class=[column.classes(column.flow)] { (cell.content) }
                             }
-                        }
-                    } } }
+                        } }
+                        @if let Some((_, content)) = opened { tr.opened { td colspan=(self.columns.len()) { (content) } } }
+                    } }
                 }
             }
         }

@@ -1,12 +1,12 @@
 //! Maps, drawn on the server as SVG: the rows of a table, values by municipality, and the area that a dataset covers.
 //!
 //! Invariants:
-//! - Everything works without JavaScript. Nothing loads from third parties, unless the operator has
-//!   configured a tile server.
+//! - Everything works without JavaScript. Nothing loads from a tile server until the visitor asks.
 //! - Every matching row is drawn, or counted in a note that gives the reason.
 //! - The size of the markup does not depend on the size of the table.
 
 mod basemap;
+mod card;
 mod clusters;
 mod content;
 mod figure;
@@ -20,6 +20,7 @@ mod view;
 use dela_catalogue::geometry::Bounds;
 use dela_core::tables::OpenTable;
 use dela_http::error::{ApiError, Kind};
+use dela_http::middleware::security_headers::STREETS;
 use dela_http::request::table::TableRequest;
 use dela_http::url;
 use dela_tables::{Locator, Query, QueryError, Request, Table};
@@ -28,6 +29,7 @@ use maud::{Markup, html};
 pub(crate) use self::content::MapData;
 pub(crate) use self::figure::{figure, picture};
 use self::labels::Labels;
+use self::links::PLACE;
 pub(crate) use self::links::{Links, PARAMETER};
 pub(crate) use self::regions::are_municipalities;
 use self::view::{Area, View, project};
@@ -51,6 +53,9 @@ pub(crate) struct MapState {
     view: Option<View>,
     /// The length of the other parameters, which every link repeats.
     query_bytes: usize,
+    has_streets: bool,
+    /// The position in the table of the row whose card is open.
+    place: Option<u32>,
 }
 
 impl MapState {
@@ -59,7 +64,11 @@ impl MapState {
         self.view.map(|it| it.parameter())
     }
 
-    /// Removes the map's parameter from a query.
+    pub(crate) const fn has_streets(&self) -> bool {
+        self.has_streets
+    }
+
+    /// Removes the map's parameters from a query.
     pub(crate) fn take(question: &mut TableRequest) -> Result<Self, ApiError> {
         let text = question.take(PARAMETER).filter(|text| !text.trim().is_empty());
         let invalid = || {
@@ -68,8 +77,11 @@ impl MapState {
             ApiError::new(Kind::BadRequest, "_map is not a view of the map", hint)
         };
         let view = text.map(|text| View::parse(&text).ok_or_else(invalid)).transpose()?;
+        let has_streets = question.take(STREETS.0).is_some_and(|value| value == STREETS.1);
+        let place = question.take(PLACE).and_then(|place| place.parse().ok());
         let file = question.file.as_deref().map(|file| ("_file", file));
-        Ok(Self { view, query_bytes: url::query(question.non_empty_pairs().chain(file)).len() })
+        let query_bytes = url::query(question.non_empty_pairs().chain(file)).len();
+        Ok(Self { view, query_bytes, has_streets, place })
     }
 }
 
@@ -92,7 +104,7 @@ impl MapData {
 /// Draws all rows of a table, if it has coordinates. With `page`, the URL of the table's page, the
 /// map has links to it.
 pub(crate) fn glance(frame: &Frame, table: &Table, page: Option<&str>) -> Option<Markup> {
-    let state = MapState { view: None, query_bytes: page.map_or(0, str::len) };
+    let state = MapState { query_bytes: page.map_or(0, str::len), ..MapState::default() };
     let data = MapData::new(&Locator::of_table(table)?, &Query::default(), &state).ok()?;
     Some(figure(frame, &data, page.map(Links::to_page).as_ref()))
 }
@@ -115,14 +127,12 @@ pub(crate) fn around(frame: &Frame, geometries: &[String]) -> Option<Markup> {
     let area =
         Area::around([(bounds.west, bounds.south), (bounds.east, bounds.north)].map(project))?;
     let view = View::fitting(area, AREA_MAP_SIZE, 40.0, AREA_ZOOM_MAX);
-    let (tiles, mut labels) = (frame.site().tiles(), Labels::new(view.size));
-    if tiles.is_none() {
-        basemap::add_names(&view, &mut labels, 8);
-    }
+    let mut labels = Labels::new(view.size);
+    basemap::add_names(&view, &mut labels, 8);
     Some(html! {
         div.map-area {
             svg.map role="img" aria-label=(text) width=(view.size.0) height=(view.size.1) {
-                (basemap::background(&view, tiles))
+                (basemap::background(&view, None))
                 (figure::outline_box(&view, area))
                 (labels.markup())
             }

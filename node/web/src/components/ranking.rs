@@ -4,13 +4,15 @@ use dela_tables::bars_shown;
 use maud::{Markup, html};
 
 use super::chart::for_reading;
+use super::drill::Drill;
+use super::map::Links;
 use crate::i18n::language::Language;
-use crate::i18n::{general, picture};
+use crate::i18n::{general, groups, picture};
 
 /// Values up to this length leave more of the width to the bars.
 const SHORT_VALUE_CHARS_MAX: usize = 6;
 
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Default)]
 pub(crate) struct Bar {
     pub(crate) label: String,
     pub(crate) value: Option<f64>,
@@ -18,6 +20,9 @@ pub(crate) struct Bar {
     pub(crate) text: String,
     /// The facts that the value must be read with.
     pub(crate) note: String,
+    pub(crate) drill: Drill,
+    /// Whether it is the municipality whose site this is.
+    pub(crate) is_home: bool,
 }
 
 #[derive(Debug, Clone)]
@@ -30,20 +35,23 @@ pub(crate) struct Ranking {
 }
 
 impl Ranking {
-    /// Keeps as many of the largest bars as fit a picture, and says so.
+    /// Keeps as many of the largest bars as fit a picture, and the site's own, and says so.
     pub(crate) fn largest(&self, language: Language) -> Self {
         let (mut kept, count) = (self.clone(), self.bars.len());
         let shown = bars_shown(count);
         if count > shown {
             let size = |bar: &Bar| bar.value.unwrap_or(f64::NEG_INFINITY);
             kept.bars.sort_by(|one, other| size(other).total_cmp(&size(one)));
-            kept.bars.truncate(shown);
+            let home = kept.bars.split_off(shown).into_iter().find(|bar| bar.is_home);
+            let and = general::AND.text(language);
             kept.details = format!(
-                "{} {} {shown} {} {count}.",
+                "{} {} {shown} {} {count}{}.",
                 self.details,
                 picture::LARGEST.text(language),
-                general::OF.text(language)
+                general::OF.text(language),
+                home.as_ref().map(|home| format!(", {and} {}", home.label)).unwrap_or_default()
             );
+            kept.bars.extend(home);
         }
         kept
     }
@@ -74,8 +82,9 @@ impl Ranking {
         rounded
     }
 
-    /// Draws a table with a bar in each row, and lists the exact values if any is rounded.
-    pub(crate) fn show(&self, language: Language) -> Markup {
+    /// Draws a table with a bar in each row, and lists the exact values if any is rounded. With `links`, a
+    /// bar leads to its rows, and can be left out.
+    pub(crate) fn show(&self, language: Language, links: Option<&Links>) -> Markup {
         let rounded = self.rounded(language);
         let is_rounded =
             self.bars.iter().zip(&rounded.bars).any(|(exact, it)| exact.text != it.text);
@@ -88,9 +97,21 @@ impl Ranking {
                 figcaption { (self.title) p.quiet.rests { (self.details) } }
                 table class=(if is_short { "bars short" } else { "bars" }) aria-label=(self.title) {
                     thead.hidden { (headings) }
-                    tbody { @for (one, from, to) in rounded.ends() { tr {
-                        th scope="row" { (one.label) @if !one.note.is_empty() { " " small.quiet { (one.note) } } }
-                        td { (bar(from, to)) span { (one.text) } }
+                    tbody { @for (one, from, to) in rounded.ends() { tr class=[one.is_home.then_some("home")] {
+                        th scope="row" {
+                            @match links.and_then(|links| Some((links.rows(&one.drill)?, links.window))) {
+                                Some((link, window)) => a href=(link) target=[window] rel="nofollow" { (one.label) },
+                                None => (one.label),
+                            }
+                            @if !one.note.is_empty() { " " small.quiet { (one.note) } }
+                        }
+                        td {
+                            (bar(from, to)) span { (one.text) }
+                            @if let Some(link) = links.and_then(|links| links.without(&one.drill)) {
+                                @let name = format!("{} {}", groups::EXCLUDE.text(language), one.label);
+                                a.without href=(link) rel="nofollow" aria-label=(name) title=(groups::EXCLUDE.text(language)) {}
+                            }
+                        }
                     } } }
                 }
             }

@@ -4,7 +4,9 @@
 //! comes with its numbers as text.
 
 pub(crate) mod caption;
+pub(crate) mod cross;
 pub(crate) mod groups;
+pub(crate) mod home;
 pub(crate) mod image;
 pub(crate) mod options;
 pub(crate) mod thumbnail;
@@ -12,6 +14,7 @@ pub(crate) mod thumbnail;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
 use caption::Caption;
+use cross::CrossTable;
 use dela_tables::{Chart, Step};
 use maud::{Markup, html};
 pub(crate) use options::{ChartOptions, VIEW, View};
@@ -27,11 +30,12 @@ use crate::public::dataset::reading;
 /// The most numbers that are listed below a chart, which keeps the page below 100 kB.
 const NUMBERS_MAX: usize = 800;
 
-/// A chart or a map, which pages, embeds and pictures all show.
+/// A chart, a map or a cross-table. Pages and embeds show all, and pictures the first two.
 pub(crate) enum Figure {
     Lines(Box<Caption>),
     Bars(Ranking),
     Map(Box<MapData>),
+    Cross(Box<CrossTable>),
 }
 
 impl From<Caption> for Figure {
@@ -46,7 +50,11 @@ impl From<Caption> for Figure {
 
 impl Figure {
     pub(crate) const fn view(&self) -> View {
-        if matches!(self, Self::Map(_)) { View::Map } else { View::Chart }
+        match self {
+            Self::Lines(_) | Self::Bars(_) => View::Chart,
+            Self::Map(_) => View::Map,
+            Self::Cross(_) => View::Cross,
+        }
     }
 
     /// Returns its title and the sentences below it.
@@ -55,16 +63,18 @@ impl Figure {
             Self::Lines(caption) => (caption.title(), caption.details()),
             Self::Bars(ranking) => (ranking.title.clone(), ranking.largest(frame.language).details),
             Self::Map(data) => data.texts(frame),
+            Self::Cross(table) => table.texts(frame.language),
         }
     }
 
-    /// Draws it for a page. With `links`, a map has controls.
+    /// Draws it for a page. With `links`, a map has controls, and marks lead to their rows.
     pub(crate) fn show(&self, frame: &Frame, links: Option<&Links>) -> Markup {
         match self {
             Self::Lines(caption) => {
                 html! { (lines(frame, caption)) (listed_values(frame, caption)) }
             }
-            Self::Bars(ranking) => ranking.largest(frame.language).show(frame.language),
+            Self::Bars(ranking) => ranking.largest(frame.language).show(frame.language, links),
+            Self::Cross(table) => table.show(frame, links),
             Self::Map(data) => map::figure(frame, data, links),
         }
     }
@@ -74,6 +84,7 @@ impl Figure {
         let ranking = match self {
             Self::Bars(ranking) => ranking,
             Self::Map(data) => data.ranking()?,
+            Self::Cross(table) => return Some(table.numbers(language)),
             Self::Lines(caption) => return Some(numbers_of_lines(caption, language)),
         };
         let width = 2 + usize::from(ranking.bars.iter().any(|it| !it.note.is_empty()));

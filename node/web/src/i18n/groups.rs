@@ -53,3 +53,23 @@ pub(crate) const WITHOUT_LABEL: Words = words(
     "Utelämnade grupper som saknar tid eller kategori:",
     "Groups left out for a missing date or category:",
 );
+
+// Totals, filters by a value, and the cross-table
+pub(crate) const IN_ALL_ON: Words = words("totalt på", "in total for");
+pub(crate) const EXCLUDE: Words = words("Uteslut", "Leave out");
+pub(crate) const IGNORE_CASE: Words =
+    words("Räkna stora och små bokstäver som lika", "Ignore letter case");
+pub(crate) const ANY_CASE: Words = words("stora eller små bokstäver", "any letter case");
+pub(crate) const CROSS_TABLE: Words = words("Korstabell", "Cross-table");
+pub(crate) const CROSS_TABLE_CSV: Words =
+    words("Korstabellen (CSV för Excel)", "The cross-table (CSV)");
+pub(crate) const TOTAL: Words = words("Totalt", "Total");
+pub(crate) const ALL: Words = words("Alla", "All");
+pub(crate) const ROWS_SHOWN: Words = words("Rader som visas:", "Rows shown:");
+pub(crate) const TOTALS_HAVE_ALL: Words =
+    words("Totalerna och nedladdningen har alla.", "The totals and the download have all.");
+pub(crate) const OTHER_SPELLING: Words = words(
+    "Namnet finns också med andra stora och små bokstäver, på",
+    "The name also occurs in other letter case, in",
+);
+pub(crate) const COUNT_THEM: Words = words("Räkna med dem", "Include them");

@@ -107,14 +107,15 @@ pub(crate) const TOO_COARSE: Words = words(
 
 // The privacy notice of a site with a tile server
 
-pub(crate) const TILES_FROM: Words =
-    words("Kartornas bakgrund hämtas från", "The background of maps is loaded from");
+pub(crate) const TILES_FROM: Words = words(
+    "Om du väljer Visa gator på en karta hämtas gatorna från",
+    "If you choose Show streets on a map, the streets are loaded from",
+);
 pub(crate) const TILES_PRIVACY: Words = words(
-    "När du öppnar en sida med en karta ser den servern din IP-adress, vilken webbläsare du \
-     använder och vilket område kartan visar, och den kan sätta egna kakor. Inget annat på sidorna \
-     hämtas från någon annan. När du följer en länk till en annan webbplats får den inte veta \
-     vilken sida du kom från.",
-    "When you open a page with a map, that server sees your IP address, your browser and the area \
+    "Först då ser den servern din IP-adress, vilken webbläsare du använder, vilken webbplats du är på \
+     och vilket område kartan visar, och den kan sätta egna kakor. Inget annat på sidorna hämtas från \
+     någon annan. När du följer en länk till en annan webbplats får den inte veta vilken sida du kom från.",
+    "Only then does that server see your IP address, your browser, which site you are on and the area \
      that the map shows, and it may set its own cookies. Nothing else on these pages is loaded \
      from third parties. If you follow a link to another website, that website cannot see which \
      page you came from.",
@@ -126,9 +127,22 @@ pub(crate) const TILES_PRIVACY_LEDE: Words = words(
 pub(crate) const NO_VALUE: Words = words("Uppgift saknas", "No data");
 pub(crate) const NOT_PLACED: Words = words("Visas inte på kartan:", "Not on the map:");
 pub(crate) const VALUES: Words = words("Kartans siffror", "Show the map data");
-pub(crate) const STREET_MAP: Words =
-    words("Visa på gatukarta (OpenStreetMap)", "Show on a street map (OpenStreetMap)");
 pub(crate) const ON_STREET_MAP: Words = words("Gatukarta", "Street map");
 pub(crate) const NOT_LISTED: Words = words("till finns i tabellen.", "more in the table.");
 pub(crate) const SHOW_SKETCH: Words =
     words("Visa hur platserna ligger", "Show how the places are spread");
+pub(crate) const NOT_SELECTED: Words = words("Inte vald", "Not selected");
+pub(crate) const NOT_SELECTED_OR_NO_VALUE: Words =
+    words("Inte vald, eller uppgift saknas", "Not selected, or no data");
+
+// Streets, and the card of a place
+
+pub(crate) const SHOW_STREETS: Words = words("Visa gator", "Show streets");
+pub(crate) const HIDE_STREETS: Words = words("Dölj gator", "Hide streets");
+pub(crate) const LOADED_FROM: Words = words("Hämtas från", "Loaded from");
+pub(crate) const CLOSE: Words = words("Stäng", "Close");
+pub(crate) const IN_TABLE: Words = words("Visa i tabellen", "Show in the table");
+pub(crate) const AT_OPENSTREETMAP: Words =
+    words("Öppna hos OpenStreetMap", "Open at OpenStreetMap");
+pub(crate) const FIRST_OF_ROWS: Words =
+    words("Den första raden på den här platsen:", "The first row at this place:");

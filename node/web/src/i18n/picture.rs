@@ -98,3 +98,7 @@ pub(crate) const DRAW: Words = words("Rita", "Update chart");
 pub(crate) const EXACT: Words = words("Exakta värden", "Exact values");
 pub(crate) const MILLIONS: Words = words("miljoner", "million");
 pub(crate) const BILLIONS: Words = words("miljarder", "billion");
+pub(crate) const LINES_WITH_HOME: Words = words(
+    "Visar den egna kommunen och linjerna med störst värden:",
+    "Showing this site's municipality and the lines with the largest values:",
+);

@@ -40,7 +40,6 @@ pub(crate) const ERROR_IN: Words = words("Fel i", "Error in");
 pub(crate) const WHOSE: Words = words("Vems data gäller det?", "Whose data is it about?");
 pub(crate) const EXPLORE: Words = words("Utforska data", "Explore the data");
 pub(crate) const SOURCE: Words = words("Källa:", "Source:");
-pub(crate) const FILE: Words = words("Fil:", "File:");
 pub(crate) const EDITION: Words = words("Utgåva:", "Edition:");
 pub(crate) const AS_OF: Words = words("Sammanställd", "Combined on");
 pub(crate) const GONE: Words = words(
@@ -54,3 +53,5 @@ pub(crate) const NOT_SHOWN: Words = words(
 pub(crate) const UNAVAILABLE: Words =
     words("Diagrammet kan inte visas just nu.", "The chart cannot be shown right now.");
 pub(crate) const NOTE: Words = words("Anmärkning", "Note");
+pub(crate) const OWN_TITLE: Words = words("Egen rubrik (valfritt)", "Your own title (optional)");
+pub(crate) const USE_TITLE: Words = words("Använd rubriken", "Use the title");

@@ -75,3 +75,5 @@ pub(crate) const DOWNLOAD_NEW: Words =
     words("Ladda ner den nya utgåvan", "Download the new edition");
 pub(crate) const DOWNLOAD_OLD: Words =
     words("Ladda ner den gamla utgåvan", "Download the old edition");
+pub(crate) const MASKED: Words =
+    words("Vissa uppgifter är maskerade eller utelämnade.", "Some details are masked or left out.");

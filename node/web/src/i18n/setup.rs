@@ -189,20 +189,22 @@ pub(crate) const ACCENT_PALE: Words = words(
 );
 pub(crate) const TILES: Words = words("Bakgrundskarta", "Background map");
 pub(crate) const TILES_HINT: Words = words(
-    "Ger kartorna gator och stränder. Be er GIS-enhet om adressen till kartrutor (XYZ), till exempel \
-     https://karta.kommun.example/{z}/{x}/{y}.png. Den servern ser besökarnas IP-adresser.",
-    "Gives maps streets and shores. Ask your GIS team for the URL of map tiles (XYZ), such as \
-     https://maps.agency.example/{z}/{x}/{y}.png. That server sees the visitors' IP addresses.",
+    "Ger kartorna gator när en besökare ber om det, och då ser servern besökarens IP-adress. Skriv \
+     OpenStreetMap, eller adressen till era kartrutor, till exempel \
+     https://karta.kommun.example/{z}/{x}/{y}.png. Lämna tomt för kartor utan gator.",
+    "Gives maps streets when a visitor asks, and the server then sees the visitor's IP address. Enter \
+     OpenStreetMap, or the URL of your own tiles, such as https://maps.agency.example/{z}/{x}/{y}.png. \
+     Leave it empty for maps without streets.",
 );
 pub(crate) const TILES_INVALID: Words = words(
-    "Skriv en adress som börjar med https:// och innehåller {z}, {x} och {y}, men inga andra klamrar",
-    "Enter a URL that begins with https:// and contains {z}, {x} and {y}, but no other braces",
+    "Skriv OpenStreetMap, eller en adress som börjar med https:// och innehåller {z}, {x} och {y}, men inga andra klamrar",
+    "Enter OpenStreetMap, or a URL that begins with https:// and contains {z}, {x} and {y}, but no other braces",
 );
 pub(crate) const TILES_CREDIT: Words =
     words("Bakgrundskartans källa", "Source of the background map");
 pub(crate) const TILES_CREDIT_HINT: Words = words(
-    "Visas vid varje karta, och behövs om ni har en bakgrundskarta.",
-    "It is shown with each map, and is needed if you have a background map.",
+    "Visas med gatorna, och behövs om ni har egna kartrutor.",
+    "It is shown with the streets, and is needed for your own tiles.",
 );
 pub(crate) const TILES_CREDIT_NEEDED: Words = words(
     "Skriv vem som står bakom bakgrundskartan, till exempel © Sjöviks kommun",

@@ -12,3 +12,6 @@ pub(crate) const CHOOSE_COLUMNS_HINT: Words =
 pub(crate) const ALL_COLUMNS: Words = words("Visa alla kolumner", "Show all columns");
 pub(crate) const COLUMNS_SHOWN: Words = words("Kolumner som visas:", "Columns shown:");
 pub(crate) const COPY_CITATION: Words = words("Kopiera hänvisningen", "Copy the citation");
+pub(crate) const OPEN: Words = words("Öppna", "Open");
+pub(crate) const CLOSE: Words = words("Stäng", "Close");
+pub(crate) const ARE_SHOWN: Words = words("visas", "shown");

@@ -172,7 +172,7 @@ fn regions(frame: &Frame, progress: &CampaignProgress) -> Option<MapData> {
             label: municipality.name.to_owned(),
             value: Some(value),
             text: frame.text(text).to_owned(),
-            note: String::new(),
+            ..Bar::default()
         })
     });
     let details = match joined.iter().filter(|party| party.municipality.is_none()).count() {

@@ -4,6 +4,7 @@
 //! Invariant: the downloads and the code examples give the result that the page shows, whole.
 
 pub(crate) mod actions;
+mod amounts;
 pub(crate) mod basis;
 pub(crate) mod cells;
 pub(crate) mod column_chooser;
@@ -11,8 +12,10 @@ pub(crate) mod combined;
 pub(crate) mod downloads;
 pub(crate) mod files;
 pub(crate) mod filters;
+pub(crate) mod fit;
 pub(crate) mod grouping;
 pub(crate) mod listing;
+mod opened;
 pub(crate) mod picker;
 pub(crate) mod picture;
 pub(crate) mod sheet;
@@ -25,7 +28,7 @@ use dela_catalogue::calendar::Day;
 use dela_core::tables::{OpenTable, Origin, TableError};
 use dela_http::request::table::EDITION;
 use dela_protocol::api::DatasetView;
-use dela_tables::{Field, Kind, QueryError, Refusal, Role};
+use dela_tables::{Field, Kind, QueryError, Refusal, Role, Wish};
 use maud::{Markup, html};
 
 use self::downloads::Downloads;
@@ -102,14 +105,12 @@ pub(crate) fn page(
 ) -> Markup {
     let (outline, file) = (sheet.table.outline(), sheet.name());
     let (title, lang) = frame.title(&view.summary.title);
+    let subtitle = subtitle(view, sheet, title);
     let main = html! {
         div.wide.sheet {
             p.by { a href=(frame.path(&format!("/dataset/{}", view.summary.id))) { (frame.text(msg::ABOUT_DATASET)) } }
             h1 lang=[lang] { (title) }
-            p.quiet {
-                (file)
-                @if let Some(table) = outline.title().filter(|table| *table != title) { " – " (table) }
-            }
+            @if !subtitle.is_empty() { p.quiet { (subtitle) } }
             (cited_notice(frame, sheet))
             (files)
             (above_table(frame, view, file, sheet.question.index()))
@@ -124,6 +125,21 @@ pub(crate) fn page(
         }
     };
     contents.picture.previewed(frame, sheet).around(&format!("{file} – {title}"), &html! {}, &main)
+}
+
+/// Names the file and the sheet, as far as that tells the table from others in its dataset.
+fn subtitle(view: &DatasetView, sheet: &TableView, title: &str) -> String {
+    let own_files = match sheet.table.origin() {
+        Origin::MultiFile(merged) => merged.description().files.len(),
+        _ => 1,
+    };
+    let has_other_files = view.files.iter().filter(|file| file.has_table()).count() > own_files;
+    let has_other_sheets = sheet.table.edition().is_some_and(|it| it.edition.tables.len() > 1);
+
+    let outline = sheet.table.outline();
+    let is_telling = |own: &&str| *own != title && (has_other_sheets || *own != outline.source());
+    let parts = [has_other_files.then(|| sheet.name()), outline.title().filter(is_telling)];
+    parts.into_iter().flatten().collect::<Vec<_>>().join(" – ")
 }
 
 /// Says that a page shows a cited or an earlier state, and links to today's figure.
@@ -155,11 +171,10 @@ pub(crate) fn body(frame: &Frame, sheet: &TableView, contents: &Contents) -> Mar
     let needs_more = picture.has_failed(sheet) || contents.listing.is_err();
     let others = html! {
         (filters::form(frame, sheet, &contents.choices))
-        @if let Some(downloads) = contents.downloads(sheet) { (downloads.action(frame)) }
+        @if let Some(downloads) = contents.downloads(sheet) { (downloads.action(frame, &picture.download_link(frame, sheet))) }
         (actions::folded("extras", frame.text(crate::i18n::picture::MORE), needs_more, &more))
     };
-    let controls =
-        html! { (picture.actions(frame, sheet, &others)) (filters::search(frame, sheet)) };
+    let controls = html! { (picture.actions(frame, sheet, &others)) (filters::search(frame, sheet, picture.has_places)) };
     html! {
         div #result {
             @if let Some(snapshots) = &sheet.snapshots { (snapshots.form(frame, sheet, &format!("{}#result", sheet.path()))) }
@@ -220,26 +235,46 @@ pub(crate) fn result(
     Contents { picture, totals, .. }: &Contents,
     controls: &Markup,
 ) -> Markup {
+    let is_only_figure = sheet.chart.view().is_some() || picture.is_cross_table();
     let has_rows = listing.total > 0
         && listing.matching_rows > 0
-        && (sheet.chart.view().is_none() || picture.figures.is_empty());
+        && (!is_only_figure || picture.figures.is_empty());
+    let is_answer = totals.is_answer();
+    // A reader who has filtered a ledger wants its rows before a chart, unless they have chosen one.
+    let has_rows_first = is_answer
+        && sheet.chart.view().is_none()
+        && sheet.chart.wish() == Wish::default()
+        && !picture.has_places;
+
+    let warnings = [listing.all_warnings(), totals.warnings.clone()].concat();
+    let (masking, notes): (Vec<_>, Vec<_>) =
+        listing.notes.iter().cloned().partition(reading::is_about_masking);
+    let figures = html! { (picture.switch(frame, sheet)) (picture.show(frame, sheet)) };
     html! {
-        (reading::warnings(frame, &listing.all_warnings()))
-        (filters::remedies(frame, sheet, &listing.warnings))
+        @if is_answer { (totals.answer(frame, sheet, listing.matching_rows)) }
+        (reading::warnings(frame, &warnings))
+        (filters::remedies(frame, sheet, &[&*listing.warnings, &*totals.warnings].concat()))
         (left_out(frame, listing.left_out))
-        (picture.switch(frame, sheet))
-        (picture.show(frame, sheet))
+        @if !has_rows_first { (figures) }
         (controls)
-        h2.count aria-live="polite" { (count(frame, sheet, listing)) }
+        h2.count.hidden[is_answer] aria-live="polite" { (count(frame, sheet, listing)) }
         (grouping::back_to_rows(frame, sheet))
         @if has_rows {
-            @if listing.total > 1 && !listing.request.is_grouped() { (newest_first(frame, sheet, listing)) }
-            (column_chooser::shown(frame, sheet, listing))
-            (cells::table(frame, sheet, listing))
-            (totals.show(frame, sheet, listing.matching_rows))
+            (cells::table(frame, sheet, listing, &row_options(frame, sheet, listing)))
+            @if !is_answer { (totals.show(frame, sheet, listing.matching_rows)) }
             (paging(frame, sheet, listing.after..listing.after + listing.rows.len(), listing.total, listing.step))
         }
-        (basis::show(frame, &listing.basis, &listing.notes))
+        @if has_rows_first { (figures) }
+        (reading::masking(frame, &masking))
+        (basis::show(frame, &listing.basis, &notes))
+    }
+}
+
+/// Links to the newest rows, and to the columns that the reader's choice leaves out.
+fn row_options(frame: &Frame, sheet: &TableView, listing: &Listing) -> Markup {
+    html! {
+        @if listing.total > 1 && !listing.request.is_grouped() { (newest_first(frame, sheet, listing)) }
+        (column_chooser::shown(frame, sheet, listing))
     }
 }
 

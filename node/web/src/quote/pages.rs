@@ -4,10 +4,12 @@ use dela_catalogue::language::Words;
 use dela_http::error::{ApiError, Cause, Kind};
 use dela_http::request::table::EDITION;
 use dela_http::request::table::latest_version;
+use dela_http::url;
 use maud::{DOCTYPE, Markup, html};
 
-use super::Quoted;
+use super::{Quoted, TITLE};
 use crate::components::map::{self, Links};
+use crate::components::ranking::Bar;
 use crate::components::visualisation::Figure;
 use crate::i18n::language::Language;
 use crate::i18n::multi_file::WHOLE_TABLE;
@@ -35,11 +37,20 @@ fn document(language: Language, title: &str, main: &Markup) -> Markup {
     }
 }
 
-/// Returns the page that other sites show in a frame.
-pub(super) fn embed(quoted: &Quoted) -> Result<Markup, ApiError> {
-    let Quoted { frame, sheet, source, .. } = quoted;
-    let mut links = Links::new(frame.language.tag(), sheet.path(), &sheet.question)
-        .at(quoted.link("embed", map::PARAMETER));
+/// Adds the title that the author of an embed has written to its URL.
+fn with_title(link: &str, title: &str) -> String {
+    if title.is_empty() {
+        link.to_owned()
+    } else {
+        format!("{link}&{}", url::query([(TITLE, title)]))
+    }
+}
+
+/// Returns the page that other sites show in a frame. A `title` replaces the dataset's.
+pub(super) fn embed(quoted: &Quoted, title: &str) -> Result<Markup, ApiError> {
+    let Quoted { frame, sheet, source, picture } = quoted;
+    let own = with_title(&quoted.link("embed", map::PARAMETER), title);
+    let mut links = picture.links(frame, sheet).at(own);
     links.window = Some("_blank");
     let main = html! {
         @if let Some(snapshots) = quoted.period_choice() {
@@ -47,6 +58,7 @@ pub(super) fn embed(quoted: &Quoted) -> Result<Markup, ApiError> {
         }
         (quoted.shown(Some(&links))?)
         p.credit {
+            @if !title.is_empty() { (source.heading) ". " }
             (source.credit) " "
             @if let Some(whole) = &sheet.table.notices().part_of {
                 a href=(other_table(frame, sheet, &whole.address)) target="_blank" { (frame.text(WHOLE_TABLE)) } " · "
@@ -55,7 +67,7 @@ pub(super) fn embed(quoted: &Quoted) -> Result<Markup, ApiError> {
             a href={ (quoted.link("quote", "")) "#report" } target="_blank" { (frame.text(msg::REPORT)) }
         }
     };
-    Ok(document(frame.language, &source.heading, &main))
+    Ok(document(frame.language, if title.is_empty() { &source.heading } else { title }, &main))
 }
 
 /// Returns the page that takes the place of an embed without a figure.
@@ -82,7 +94,7 @@ pub(super) fn missing(request: &PageRequest, error: &ApiError, has_table: bool) 
     document(language, message.text(language), &main)
 }
 
-pub(super) fn quote(quoted: &Quoted) -> Result<Markup, ApiError> {
+pub(super) fn quote(quoted: &Quoted, own_title: &str) -> Result<Markup, ApiError> {
     let Quoted { frame, sheet, source, picture } = quoted;
     let title = format!("{} {}", frame.text(msg::QUOTE), frame.text(msg::OR_EMBED));
     let cited = |form| picture.cited_link(frame, sheet, form);
@@ -94,14 +106,17 @@ pub(super) fn quote(quoted: &Quoted) -> Result<Markup, ApiError> {
 
     // A dataset's rows can be cited without a chart.
     let has_figure = !picture.figures.is_empty() || sheet.combined().is_some();
+    let mut forms = vec![("chart.png", msg::PNG), ("chart.svg", msg::SVG), ("chart.csv", msg::CSV)];
+    forms.retain(|(form, _)| *form == "chart.csv" || !picture.is_cross_table());
     let main = html! {
         div.wide.narrow.sheet.quote {
             p.by { a href=(quoted.page()) { (source.heading) } }
             h1 { (title) }
             @if has_figure {
-                (quoted.code("latest", msg::LATEST, &quoted.link("embed", EDITION))?)
-                @if let Some(fixed) = cited("embed") { (quoted.code("fixed", msg::FIXED, &fixed)?) }
-                div.toolbar { @for (form, name) in [("chart.png", msg::PNG), ("chart.svg", msg::SVG), ("chart.csv", msg::CSV)] {
+                (quoted.title_form(own_title))
+                (quoted.code("latest", msg::LATEST, &quoted.link("embed", EDITION), own_title)?)
+                @if let Some(fixed) = cited("embed") { (quoted.code("fixed", msg::FIXED, &fixed, own_title)?) }
+                div.toolbar { @for (form, name) in forms {
                     a href=(cited(form).unwrap_or_else(|| quoted.link(form, ""))) download rel="nofollow" { (frame.text(name)) }
                 } }
                 section.preview { h2 { (source.heading) } (quoted.shown(None)?) p.credit { (source.credit) } }
@@ -150,24 +165,58 @@ impl Quoted {
         html! { button.small type="button" hidden data-copy=(text) data-copied=(self.frame.text(general::COPIED)) { (self.frame.text(name)) } }
     }
 
-    fn code(&self, id: &str, label: Words, link: &str) -> Result<Markup, ApiError> {
-        let (frame, figure) = (&self.frame, self.figure()?);
-        let height = 70 * self.source.warnings.len().min(4)
-            + self.period_choice().map_or(0, |_| 120)
-            + match figure {
-                Figure::Lines(_) => 620,
-                Figure::Bars(it) => {
-                    260 + it
-                        .largest(frame.language)
-                        .bars
-                        .iter()
-                        .map(|it| if it.note.is_empty() { 32 } else { 64 })
-                        .sum::<usize>()
+    /// Shows the form that gives the embed codes a title.
+    fn title_form(&self, title: &str) -> Markup {
+        let link = self.link("quote", "");
+        let (path, query) = link.split_once('?').unwrap_or((&link, ""));
+        html! {
+            div.change { form method="get" action=(path) {
+                @for (name, value) in form_urlencoded::parse(query.as_bytes()) { input type="hidden" name=(name) value=(value); }
+                div {
+                    label for="own-title" { (self.frame.text(msg::OWN_TITLE)) }
+                    input #own-title type="text" name=(TITLE) value=(title) autocomplete="off";
                 }
-                Figure::Map(_) => 800,
-            };
-        let title = format!("{}: {}", self.source.heading, figure.texts(frame).0);
-        let code = html! { iframe src=[frame.absolute(link)] title=(title) width="100%" height=(height) style="border:0" loading="lazy" {} }.into_string();
+                button.button.second type="submit" { (self.frame.text(msg::USE_TITLE)) }
+            } }
+        }
+    }
+
+    /// Returns a height in pixels at which the embed fits a phone, for a page that allows no script.
+    fn height(&self) -> Result<usize, ApiError> {
+        let figure = match self.figure()? {
+            Figure::Lines(_) => 680,
+            Figure::Bars(ranking) => {
+                let bars = ranking.largest(self.frame.language).bars;
+                let lines =
+                    |bar: &Bar| (bar.label.chars().count() + bar.note.chars().count()).div_ceil(40);
+                340 + bars.iter().map(|bar| 32 + 20 * lines(bar)).sum::<usize>()
+            }
+            Figure::Map(_) => 900,
+            Figure::Cross(table) => 320 + 44 * table.height_in_rows(),
+        };
+        Ok(figure
+            + 70 * self.source.warnings.len().min(4)
+            + self.period_choice().map_or(0, |_| 120))
+    }
+
+    fn code(
+        &self,
+        id: &str,
+        label: Words,
+        link: &str,
+        own_title: &str,
+    ) -> Result<Markup, ApiError> {
+        let frame = &self.frame;
+        let title = match own_title {
+            "" => format!("{}: {}", self.source.heading, self.figure()?.texts(frame).0),
+            own => own.to_owned(),
+        };
+        let link = frame.absolute(&with_title(link, own_title));
+        let code = html! {
+            iframe src=[link] title=(title) width="100%" height=(self.height()?) style="border:0" loading="lazy" {}
+            script src=[frame.absolute("/embed.js")] async {}
+        };
+        let code = code.into_string();
         Ok(html! {
             div.field {
                 label for=(id) { (frame.text(label)) }

@@ -35,7 +35,7 @@ pub(super) struct Source {
     pub(super) warnings: Vec<String>,
     /// The publishers, the licences and the date.
     pub(super) credit: String,
-    /// The lines that identify the data exactly.
+    /// The lines below the credit in a picture.
     pub(super) identity: Vec<String>,
     pub(super) citation: String,
     /// The URL in the citation.
@@ -81,7 +81,6 @@ impl Source {
                 (source.id, source.heading) =
                     (combined.specification.id.to_string(), cut(&combined.specification.title));
                 source.citation = format!("{publishers}. {}{dated}. {page}", source.heading);
-                source.identity.push(format!("Version {}", combined.version));
                 source.warnings = gaps(frame, combined);
                 warnings.extend(
                     combined.warnings.iter().filter(|it| it.is(WarningCode::NoLicence)).cloned(),
@@ -145,12 +144,6 @@ impl Source {
         self.heading = table.map_or_else(|| title.clone(), |it| format!("{title}: {}", cut(it)));
         self.id = view.summary.id.to_string();
         self.citation = citation_text(&view, &file.name, edition.issued_at, &self.link, language);
-        self.identity.push(format!(
-            "{} {}. BLAKE3 {}",
-            frame.text(msg::FILE),
-            shared.name,
-            edition.file.short()
-        ));
         let parts = edition.tables.get(index).and_then(|it| extract(frame, it));
         self.warnings.extend(parts.map(|it| format!("{}: {it}.", frame.text(links::PART))));
         Ok(credit(frame, &view, publishers, edition.issued_at))
@@ -173,7 +166,7 @@ impl Source {
         }
         self.citation =
             citation_text(&view, &table.name, table.issued_at, &self.link, frame.language);
-        self.identity.push(format!("{} Version {}", files::count(frame, table), merged.version));
+        self.identity.push(files::count(frame, table));
         Ok(credit(frame, &view, publishers, table.issued_at))
     }
 }

@@ -67,7 +67,7 @@ impl DetailsForm<'_> {
         let (mode, autocomplete) = match field {
             Field::Name => ("text", "organization"),
             Field::Email => ("email", "off"),
-            Field::Contact | Field::Domain | Field::Tiles => ("url", "off"),
+            Field::Contact | Field::Domain => ("url", "off"),
             _ => ("text", "off"),
         };
         html! {

@@ -17,6 +17,9 @@ const MARGIN: f64 = 28.0;
 /// The closest fitted views: of one place, of a few, and of many. The first two keep towns in view.
 const FIT_ZOOM_MAX: [f64; 3] = [9.5, 12.0, 17.0];
 
+/// The same with streets, which give a close view something to go by.
+const STREETS_FIT_ZOOM_MAX: [f64; 3] = [15.0, 16.0, 17.0];
+
 /// The most places that are few: their shapes get a marker.
 const FEW: usize = 30;
 
@@ -72,6 +75,10 @@ pub(crate) struct MapData {
     pub(super) regions: Option<super::regions::Regions>,
     /// The sentence with the filters.
     pub(crate) selection: Option<String>,
+    /// The position in the table of the row that the visitor has tapped.
+    pub(super) place: Option<u32>,
+    /// The titles and the values of that row.
+    pub(crate) card: Vec<(String, String)>,
 }
 
 /// A place or a cluster.
@@ -137,6 +144,11 @@ impl MapData {
         self.view.is_some()
     }
 
+    /// Returns the view, unless it is the fitted one.
+    pub(super) fn chosen_view(&self) -> Option<View> {
+        self.view.filter(|_| self.is_chosen)
+    }
+
     pub(super) fn new(
         locator: &Locator<'_>,
         query: &Query,
@@ -148,13 +160,15 @@ impl MapData {
             *position = project(*position);
         }
         let spots: Vec<Point> = clusters::spots(&mut points).map(|spot| spot.at).collect();
-        let (whole, fitted) = fit(&spots, &shapes).unzip();
+        let closest = if state.has_streets { STREETS_FIT_ZOOM_MAX } else { FIT_ZOOM_MAX };
+        let (whole, fitted) = fit(&spots, &shapes, closest).unzip();
         let mut data = Self {
             counts: plot.counts,
             places: spots.len() + shapes.len(),
             view: fitted.map(|fitted| state.view.unwrap_or(fitted)),
             is_chosen: state.view.is_some(),
             whole,
+            place: state.place,
             ..Self::default()
         };
         let Some(view) = data.view else { return Ok(data) };
@@ -220,11 +234,10 @@ impl MapData {
 }
 
 /// Returns the view of all places, and that of their bulk.
-fn fit(spots: &[Point], shapes: &[Shape]) -> Option<(View, View)> {
+fn fit(spots: &[Point], shapes: &[Shape], [one, few, many]: [f64; 3]) -> Option<(View, View)> {
     let areas = || spots.iter().copied().map(Area::at).chain(shapes.iter().map(|it| it.area));
     let view = |bulk: Option<Area>| {
         let inside = || areas().filter(|area| bulk.is_none_or(|bulk| bulk.meets(*area)));
-        let [one, few, many] = FIT_ZOOM_MAX;
         let zoom_max = match inside().count() {
             _ if !shapes.is_empty() => many,
             1 => one,

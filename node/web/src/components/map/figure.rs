@@ -13,8 +13,9 @@ use super::content::{MapData, Marker, Target};
 use super::labels::{Labels, Style};
 use super::links::Links;
 use super::path::UNITS;
+use super::regions::Regions;
 use super::view::{Area, SIDE, SIZE, View, ZOOM_MAX, percentages, whole};
-use super::{basemap, notes};
+use super::{basemap, card, notes};
 use crate::components::layout::Frame;
 use crate::i18n::map as msg;
 use crate::i18n::picture::MAP;
@@ -40,17 +41,25 @@ pub(crate) fn figure(frame: &Frame, data: &MapData, links: Option<&Links>) -> Ma
         return html! { div #map { (undrawn) } };
     };
     let (title, details) = data.texts(frame);
-    let is_list = data.leads_with_list(frame);
+    let offered = frame.site().tiles().zip(links).filter(|_| data.regions.is_none());
+    let tiles = offered.filter(|(_, links)| links.has_streets).map(|(tiles, _)| tiles);
+    let is_list = data.needs_streets() && offered.is_none();
+    let has_links = links.is_some();
+    let drill = data.regions.as_ref().and_then(Regions::drill);
+    let area_rows = drill.zip(links.filter(|links| links.window.is_none()));
+    let area_rows = area_rows.map(|((name, shared), links)| (name, links.rows_with(shared)));
     let map = html! {
-        div.map-view {
+        div.map-view id=[has_links.then_some("map-view")] {
             @if let Some(links) = links {
+                (card::show(frame, data, view, links))
                 (controls(frame, data, view, links))
                 a.skip-part href="#map-notes" { (frame.text(msg::SKIP)) }
             }
-            div.map-box data-view=[links.map(|it| it.view(Some(*view)))] {
+            div.map-box data-view=[links.map(|it| it.view(Some(*view)))]
+                data-rows=[area_rows.as_ref().map(|(_, link)| link)] data-column=[area_rows.as_ref().map(|(name, _)| name)] {
                 svg.map role=(if links.is_some() { "group" } else { "img" })
                     aria-label=(format!("{}: {title}", frame.text(MAP))) {
-                    (drawing(frame, data, view, links, frame.site().tiles()))
+                    (drawing(frame, data, view, links, tiles))
                 }
             }
         }
@@ -59,8 +68,7 @@ pub(crate) fn figure(frame: &Frame, data: &MapData, links: Option<&Links>) -> Ma
                 @if !is_list { (undrawn) }
                 (notes::outside(frame, data, links))
                 @if let Some(regions) = &data.regions { (regions.list(frame)) }
-                @if let Some(links) = links.filter(|_| !is_list) { (notes::street_links(frame, data, view, links)) }
-                (notes::view(frame, data, view))
+                (notes::view(frame, data, view, tiles))
                 (notes::credit(frame))
             }
             @if view.zoom >= OVERVIEW_ZOOM_MIN { (overview(frame, view)) }
@@ -74,12 +82,13 @@ pub(crate) fn figure(frame: &Frame, data: &MapData, links: Option<&Links>) -> Ma
                 @if data.regions.is_some() { ul.legend { @for (colour, text) in data.legend(frame) {
                     li { svg width="14" height="14" aria-hidden="true" { rect width="14" height="14" fill=(colour) {} } (text) }
                 } } }
+                @if let Some((tiles, links)) = offered { (notes::streets_button(frame, data, tiles, links)) }
             }
             @if is_list {
                 div.listed {
                     (notes::list(frame, data, view, links))
                     (undrawn)
-                    details { summary { (frame.text(msg::SHOW_SKETCH)) } div.places { (map) } }
+                    details open[data.card_row().is_some()] { summary { (frame.text(msg::SHOW_SKETCH)) } div.places { (map) } }
                 }
             } @else {
                 (map)
@@ -166,11 +175,11 @@ fn drawing(
             @if links.is_some() { (basemap::background(&wide, tiles)) }
             (basemap::scaled(&wide, &shapes))
         }
-        (places(frame, view, &data.markers, links, tiles))
+        (places(frame, data, view, &data.markers, links, tiles))
         @if links.is_some() {
             @for ((side, markers), x) in view.sides().iter().zip(&data.sides).zip([-SIDE, 1.0]) {
                 svg.with-sides x=(percent(x)) width=(percent(SIDE)) {
-                    (places(frame, side, markers, links, tiles))
+                    (places(frame, data, side, markers, links, tiles))
                 }
             }
         }
@@ -180,6 +189,7 @@ fn drawing(
 /// Draws the markers and the names of a view, or of one of its sides.
 fn places(
     frame: &Frame,
+    data: &MapData,
     view: &View,
     markers: &[Marker],
     links: Option<&Links>,
@@ -213,11 +223,17 @@ fn places(
     html! {
         (labels.markup())
         (scale)
-        g.markers { @for one in markers { (marker(frame, view, one, links)) } }
+        g.markers { @for one in markers { (marker(frame, data, view, one, links)) } }
     }
 }
 
-fn marker(frame: &Frame, view: &View, marker: &Marker, links: Option<&Links>) -> Markup {
+fn marker(
+    frame: &Frame,
+    data: &MapData,
+    view: &View,
+    marker: &Marker,
+    links: Option<&Links>,
+) -> Markup {
     let ((x, y), name) = (percentages(marker.pixel, view.size), notes::name(frame, marker));
     let shape = html! {
         title { (name) }
@@ -231,7 +247,11 @@ fn marker(frame: &Frame, view: &View, marker: &Marker, links: Option<&Links>) ->
     };
     html! {
         @if let Some(links) = links {
-            a href=(links.target(&marker.target)) target=[links.window.filter(|_| matches!(marker.target, Target::Rows { .. }))] rel="nofollow" aria-label=(name) { (shape) }
+            @let link = match marker.target {
+                Target::Rows { first, .. } => links.card(data.chosen_view(), Some(first)),
+                Target::Closer(_) => links.target(&marker.target),
+            };
+            a class=[data.is_tapped(marker).then_some("tapped")] href=(link) rel="nofollow" aria-label=(name) { (shape) }
         } @else {
             g { (shape) }
         }

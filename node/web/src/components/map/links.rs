@@ -1,25 +1,34 @@
-//! Builds the links of a map: to another view of it, and to the rows of a marker.
+//! Builds the links of a figure: to another view of a map, and to the rows of a marker or a bar.
 //!
 //! Invariant: a link keeps the visitor's language, table and filters.
 
+use dela_http::middleware::security_headers::STREETS;
 use dela_http::request::table::TableRequest;
 use dela_http::url;
 
 use super::content::Target;
 use super::view::View;
+use crate::components::drill::{Drill, Parameter};
 
 /// The parameter with the view.
 pub(crate) const PARAMETER: &str = "_map";
 
+/// The parameter with the row whose card is open.
+pub(super) const PLACE: &str = "_place";
+
 /// The page of a table, with its current parameters.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct Links {
     /// The URL of the unfiltered table. It has a query.
     table: String,
     kept: Vec<(String, String)>,
     /// The URL of the page with the map, if it has other parameters or another path.
     own: Option<String>,
-    /// The `target` of the links that leave the map.
+    /// The URL of the same rows without grouping, if it is not `table`.
+    rows: Option<String>,
+    /// Whether the visitor has asked for streets.
+    pub(crate) has_streets: bool,
+    /// The `target` of the links that leave the figure.
     pub(crate) window: Option<&'static str>,
 }
 
@@ -34,12 +43,12 @@ impl Links {
             .non_empty_pairs()
             .filter(|(name, _)| !["lang", "_edition", PARAMETER].contains(name));
         let kept = kept.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
-        Self { table: url::with_query(page, pairs), kept, own: None, window: None }
+        Self { table: url::with_query(page, pairs), kept, ..Self::default() }
     }
 
     /// Links to a page whose URL already names the language and the table.
-    pub(super) fn to_page(page: &str) -> Self {
-        Self { table: page.to_owned(), kept: Vec::new(), own: None, window: None }
+    pub(crate) fn to_page(page: &str) -> Self {
+        Self { table: page.to_owned(), ..Self::default() }
     }
 
     /// Makes other views of the map open at this URL.
@@ -48,20 +57,63 @@ impl Links {
     }
 
     fn with<'a>(&self, pairs: impl Iterator<Item = &'a (String, String)>, anchor: &str) -> String {
-        let query = url::query(pairs.map(|(name, value)| (name.as_str(), value.as_str())));
-        format!("{}{}{query}#{anchor}", self.table, if query.is_empty() { "" } else { "&" })
+        append(&self.table, pairs, anchor)
+    }
+
+    /// Makes marks lead to the rows at this URL.
+    pub(crate) fn with_rows_at(self, rows: String) -> Self {
+        Self { rows: Some(rows), ..self }
+    }
+
+    /// Returns the URL of the figure with further parameters.
+    fn figure(&self, added: &[Parameter], anchor: &str) -> String {
+        match &self.own {
+            Some(own) => append(own, added.iter(), anchor),
+            None => self.with(self.kept.iter().chain(added), anchor),
+        }
+    }
+
+    fn map(
+        &self,
+        view: Option<View>,
+        has_streets: bool,
+        place: Option<u32>,
+        anchor: &str,
+    ) -> String {
+        let mut added = Vec::from_iter(view.map(|view| (PARAMETER.to_owned(), view.parameter())));
+        added.extend(has_streets.then(|| (STREETS.0.to_owned(), STREETS.1.to_owned())));
+        added.extend(place.map(|place| (PLACE.to_owned(), place.to_string())));
+        self.figure(&added, anchor)
     }
 
     /// Returns the URL of a view, or of the fitted one.
     pub(super) fn view(&self, view: Option<View>) -> String {
-        let added = view.map(|view| (PARAMETER.to_owned(), view.parameter()));
-        if let Some(own) = &self.own {
-            return added.map_or_else(
-                || format!("{own}#map"),
-                |(name, value)| format!("{own}&{}#map", url::query([(&*name, &*value)])),
-            );
-        }
-        self.with(self.kept.iter().chain(&added), "map")
+        self.map(view, self.has_streets, None, "map")
+    }
+
+    /// Like [`Self::view`], with the card of a row open, or with none.
+    pub(super) fn card(&self, view: Option<View>, place: Option<u32>) -> String {
+        self.map(view, self.has_streets, place, "map-view")
+    }
+
+    /// Returns the URL that shows the streets, or hides them if they are shown.
+    pub(super) fn other_background(&self, view: Option<View>, place: Option<u32>) -> String {
+        self.map(view, !self.has_streets, place, "map")
+    }
+
+    /// Returns the URL of the rows behind a mark.
+    pub(crate) fn rows(&self, drill: &Drill) -> Option<String> {
+        (!drill.selecting.is_empty()).then(|| self.rows_with(&drill.selecting))
+    }
+
+    pub(super) fn rows_with(&self, filters: &[Parameter]) -> String {
+        append(self.rows.as_ref().unwrap_or(&self.table), filters.iter(), "result")
+    }
+
+    /// Returns the URL of the figure without a mark. An embed shows what its author chose.
+    pub(crate) fn without(&self, drill: &Drill) -> Option<String> {
+        let filter = drill.excluding.clone().filter(|_| self.window.is_none())?;
+        Some(self.figure(&[filter], "result"))
     }
 
     pub(super) fn target(&self, target: &Target) -> String {
@@ -79,4 +131,10 @@ impl Links {
             }
         }
     }
+}
+
+/// Adds parameters and an anchor to a URL that has a query.
+fn append<'a>(page: &str, pairs: impl Iterator<Item = &'a Parameter>, anchor: &str) -> String {
+    let query = url::query(pairs.map(|(name, value)| (name.as_str(), value.as_str())));
+    format!("{page}{}{query}#{anchor}", if query.is_empty() { "" } else { "&" })
 }

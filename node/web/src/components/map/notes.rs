@@ -3,6 +3,7 @@
 
 use crate::components::text::shorten;
 use dela_catalogue::language::Words;
+use dela_core::site::Tiles;
 use maud::{Markup, html};
 
 use super::basemap::{self, Accuracy};
@@ -16,9 +17,6 @@ use crate::i18n::{general, map as msg};
 /// The zoom level from which the nearest town is named, and its greatest distance in kilometres.
 const NEAR_ZOOM_MIN: f64 = 10.0;
 const NEAR_KILOMETRES_MAX: f64 = 100.0;
-
-/// The zoom level from which places are linked to a street map.
-const TOWN_ZOOM_MIN: f64 = 8.0;
 
 /// Returns a number with the singular or the plural of a text.
 pub(super) fn counted(frame: &Frame, count: usize, noun: [Words; 2]) -> String {
@@ -86,9 +84,9 @@ impl MapData {
             .collect()
     }
 
-    /// Returns whether its places are listed first, because the map would be dots on a blank ground.
-    pub(crate) fn leads_with_list(&self, frame: &Frame) -> bool {
-        !self.listed.is_empty() && frame.site().tiles().is_none()
+    /// Returns whether it would be dots on a blank ground without streets.
+    pub(crate) const fn needs_streets(&self) -> bool {
+        !self.listed.is_empty()
     }
 
     /// States everything that a picture of it leaves out.
@@ -104,7 +102,7 @@ impl MapData {
 }
 
 /// Returns the URL of a place on a street map.
-fn street_map(view: &View, place: &Marker) -> String {
+pub(super) fn street_map(view: &View, place: &Marker) -> String {
     let offset = (place.pixel.0 / view.size.0 - 0.5, place.pixel.1 / view.size.1 - 0.5);
     let (x, y) = view.panned(offset).position();
     format!("https://www.openstreetmap.org/?mlat={y:.5}&mlon={x:.5}&zoom=17")
@@ -125,20 +123,6 @@ pub(super) fn list(frame: &Frame, data: &MapData, view: &View, links: Option<&Li
         @if data.places > data.listed.len() {
             p.rests { (counted(frame, data.places - data.listed.len(), [msg::NOT_LISTED; 2])) }
         }
-    }
-}
-
-/// Links each single place in view to a street map, if the view is that of a town.
-pub(super) fn street_links(frame: &Frame, data: &MapData, view: &View, links: &Links) -> Markup {
-    let places: Vec<_> =
-        data.markers.iter().filter(|it| it.places == 1 && view.zoom >= TOWN_ZOOM_MIN).collect();
-    html! {
-        @if !places.is_empty() { details.numbers open[places.len() == 1] {
-            summary { (frame.text(msg::STREET_MAP)) }
-            ul.strays { @for place in places {
-                li { a href=(street_map(view, place)) target=[links.window] { (name(frame, place)) } }
-            } }
-        } }
     }
 }
 
@@ -179,8 +163,8 @@ pub(super) fn outside(frame: &Frame, data: &MapData, links: Option<&Links>) -> M
 }
 
 /// States where a close view is, and warns if the coast is imprecise or shapes are omitted.
-pub(super) fn view(frame: &Frame, data: &MapData, view: &View) -> Markup {
-    let accuracy = frame.site().tiles().is_none().then(|| basemap::accuracy(view));
+pub(super) fn view(frame: &Frame, data: &MapData, view: &View, tiles: Option<&Tiles>) -> Markup {
+    let accuracy = tiles.is_none().then(|| basemap::accuracy(view));
     let near = basemap::nearest_town(view)
         .filter(|(_, distance)| view.zoom >= NEAR_ZOOM_MIN && *distance <= NEAR_KILOMETRES_MAX);
     html! {
@@ -203,10 +187,32 @@ pub(super) fn view(frame: &Frame, data: &MapData, view: &View) -> Markup {
 
 /// Credits the sources of the background.
 pub(super) fn credit(frame: &Frame) -> Markup {
+    html! { p.quiet.credit { (frame.text(msg::CREDIT)) } }
+}
+
+fn tile_credit(tiles: &Tiles) -> Markup {
+    html! { @match tiles.licence_url() {
+        Some(url) => a href=(url) target="_blank" { (tiles.attribution()) },
+        None => (tiles.attribution()),
+    } }
+}
+
+/// Shows the button that loads or hides the streets, and says where they come from.
+pub(super) fn streets_button(
+    frame: &Frame,
+    data: &MapData,
+    tiles: &Tiles,
+    links: &Links,
+) -> Markup {
+    let (_, host) = tiles.origin().split_once("//").unwrap_or_default();
     html! {
-        p.quiet.credit {
-            @if let Some(tiles) = frame.site().tiles() { (tiles.attribution()) " · " }
-            (frame.text(msg::CREDIT))
+        p.streets {
+            a.button.second[links.has_streets] href=(links.other_background(data.chosen_view(), data.card_row())) rel="nofollow" {
+                (frame.text(if links.has_streets { msg::HIDE_STREETS } else { msg::SHOW_STREETS }))
+            }
+            small.quiet {
+                @if links.has_streets { (tile_credit(tiles)) } @else { (frame.text(msg::LOADED_FROM)) " " (host) }
+            }
         }
     }
 }

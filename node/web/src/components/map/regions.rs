@@ -13,6 +13,7 @@ use super::MapState;
 use super::content::MapData;
 use super::path::{Line, Path};
 use super::view::{Area, SIZE, View, project};
+use crate::components::drill::Parameter;
 use crate::components::layout::Frame;
 use crate::components::ranking::{Bar, Ranking};
 use crate::i18n::map as msg;
@@ -68,6 +69,8 @@ pub(super) struct Regions {
     classes: Vec<(Bar, Bar)>,
     /// Whether the values are stages, and not amounts.
     has_stages: bool,
+    /// Whether a filter has left out the other municipalities.
+    is_selection: bool,
 }
 
 impl MapData {
@@ -113,6 +116,7 @@ impl MapData {
             placed,
             unplaced,
             has_stages: false,
+            is_selection: false,
         };
         Some(Self {
             view: Some(view),
@@ -120,6 +124,14 @@ impl MapData {
             regions: Some(regions),
             ..Self::default()
         })
+    }
+
+    /// Says whether the municipalities without a colour were left out by the reader.
+    pub(crate) fn selected(mut self, is_selection: bool) -> Self {
+        if let Some(regions) = &mut self.regions {
+            regions.is_selection = is_selection;
+        }
+        self
     }
 
     pub(crate) fn ranking(&self) -> Option<&Ranking> {
@@ -139,10 +151,16 @@ impl MapData {
                 },
             )
         });
+        let has_gaps = regions.ranking.bars.len() > regions.placed.len();
+        let uncoloured = match (regions.is_selection, has_gaps) {
+            (false, _) => msg::NO_VALUE,
+            (true, false) => msg::NOT_SELECTED,
+            (true, true) => msg::NOT_SELECTED_OR_NO_VALUE,
+        };
         classes
             .chain(
                 (regions.placed.len() < BORDERS.len())
-                    .then(|| (NO_COLOUR, frame.text(msg::NO_VALUE).to_owned())),
+                    .then(|| (NO_COLOUR, frame.text(uncoloured).to_owned())),
             )
             .collect()
     }
@@ -181,6 +199,17 @@ impl Regions {
             (class * (COLOURS.len() - 1)).checked_div(self.classes.len().saturating_sub(1));
         let only = if bar.value == Some(0.0) { 0 } else { 2 };
         COLOURS.get(spread.unwrap_or(only)).unwrap_or(&NO_COLOUR)
+    }
+
+    /// Returns the parameter that selects an area by its label, and the filters that all areas share. A link
+    /// on each of 290 areas would make the page too large, so the script follows these. Without it, a
+    /// reader picks from the list below the map.
+    pub(super) fn drill(&self) -> Option<(&str, &[Parameter])> {
+        if self.placed.values().any(|bar| bar.drill.selecting.is_empty()) {
+            return None;
+        }
+        let ((name, _), shared) = self.placed.values().next()?.drill.selecting.split_first()?;
+        Some((name, shared))
     }
 
     pub(super) fn shapes(&self, view: &View) -> Markup {

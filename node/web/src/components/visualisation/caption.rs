@@ -3,11 +3,12 @@
 //! Invariant: a caption names the operation, the unit, the fixed values, the filters and everything
 //! that is left out, so that the chart can be quoted without its page.
 
+use crate::components::drill::{Drill, any_case_text};
 use crate::components::ranking::{Bar, Ranking};
 use crate::i18n::quote;
 use dela_catalogue::calendar::Day;
 use dela_catalogue::language::Words;
-use dela_core::basis::period_names;
+use dela_core::basis::{Basis, period_names};
 use dela_tables::basis::DaySet;
 use dela_tables::redaction::MASK;
 use dela_tables::schema::Operation;
@@ -36,6 +37,27 @@ const PERIODS: [(usize, &[&str]); 3] = [
     (10, &["", " 00:00"]),
 ];
 
+/// The days that the rows of a chart cover.
+#[derive(Default)]
+pub(crate) struct Coverage {
+    days: DaySet,
+    is_stated: bool,
+}
+
+impl Coverage {
+    pub(crate) fn of(basis: &Basis) -> Self {
+        let stated = basis.stated_days();
+        Self {
+            is_stated: stated.is_some(),
+            days: stated.cloned().unwrap_or_else(|| basis.periods.all()),
+        }
+    }
+
+    pub(crate) fn into_days(self) -> DaySet {
+        self.days
+    }
+}
+
 /// A sound chart, with the language and the filters that it is shown with.
 pub(crate) struct Caption {
     pub(super) language: Language,
@@ -50,6 +72,12 @@ pub(crate) struct Caption {
     names_periods: bool,
     /// The periods that it covers, if the publisher has stated them.
     stated_periods: Option<String>,
+    /// The days that the rows' dates cover.
+    observed_periods: Option<String>,
+    /// The filters behind each bar.
+    drills: Vec<Drill>,
+    /// Whether the last line was replaced by that of the site's own municipality.
+    has_home_line: bool,
 }
 
 impl Caption {
@@ -59,7 +87,13 @@ impl Caption {
     }
 
     /// Like [`Self::new`], for a chart that this node computed, which may have any number of bars.
-    pub(crate) fn of_own(language: Language, chart: Chart, query: Option<&Query>) -> Self {
+    pub(crate) fn of_own(language: Language, mut chart: Chart, query: Option<&Query>) -> Self {
+        for key in [&mut chart.along].into_iter().chain(&mut chart.by) {
+            if key == columns::FILE {
+                general::FILE.text(language).clone_into(key);
+            }
+        }
+        chart.constants.retain(|(key, _)| key != columns::FILE);
         Self {
             language,
             decimals: decimals(&chart, chart.operation),
@@ -69,12 +103,28 @@ impl Caption {
             query: query.cloned(),
             grouped_rows: None,
             stated_periods: None,
+            observed_periods: None,
+            drills: Vec::new(),
+            has_home_line: false,
         }
     }
 
-    /// Names the stated days that it covers, in place of the first and the last date in the rows.
-    pub(crate) fn covering(self, days: Option<&DaySet>) -> Self {
-        Self { stated_periods: days.map(period_names), ..self }
+    /// Names the days that it covers. Stated ones take the place of the first and the last date in the rows.
+    pub(crate) fn covering(self, days: &Coverage) -> Self {
+        let names = (!days.days.is_empty()).then(|| period_names(&days.days));
+        if days.is_stated {
+            Self { stated_periods: names, ..self }
+        } else {
+            Self { observed_periods: names, ..self }
+        }
+    }
+
+    pub(crate) fn leading_to(self, drills: Vec<Drill>) -> Self {
+        Self { drills, ..self }
+    }
+
+    pub(crate) fn with_home_line(self, has_home_line: bool) -> Self {
+        Self { has_home_line, ..self }
     }
 
     /// Returns its bars with their texts.
@@ -91,6 +141,8 @@ impl Caption {
             } else {
                 String::new()
             },
+            drill: self.drills.get(index).cloned().unwrap_or_default(),
+            is_home: false,
         };
         Ranking {
             title: self.title(),
@@ -196,7 +248,10 @@ impl Caption {
         }
         let joined = chart.joined_dates.iter().map(|(first, last)| (&chart.along, first, last));
         let mixed = chart.mixed_periods.iter().map(|(column, first, last)| (column, first, last));
-        if let Some(periods) = &self.stated_periods {
+        // Bars of sums have no other word about time.
+        let is_undated = chart.step.is_none() && chart.mixed_periods.is_none() && self.has_sums;
+        let observed = self.observed_periods.as_ref().filter(|_| is_undated);
+        if let Some(periods) = self.stated_periods.as_ref().or(observed) {
             sentences.push(format!("{} {periods}.", self.text(multi_file::PERIODS)));
         } else {
             for (column, first, last) in joined.chain(mixed) {
@@ -249,6 +304,7 @@ impl Caption {
             Some(_) if chart.series.iter().any(|line| line.name.is_none()) => {
                 (msg::LINES_SHOWN, chart.found)
             }
+            Some(_) if self.has_home_line => (msg::LINES_WITH_HOME, chart.series.len()),
             Some(_) => (msg::LINES_SHOWN, chart.series.len()),
             None if chart.is_ascending => (msg::SMALLEST, chart.labels.len()),
             None => (msg::LARGEST, chart.labels.len()),
@@ -424,7 +480,12 @@ pub(crate) fn condition(language: Language, filter: &Filter) -> String {
             return format!("{column}: {}", name(&listed));
         }
         Comparison::NotIn => msg::IS_NONE_OF.text(language),
-        Comparison::Matches => msg::MATCHES.text(language),
+        Comparison::Matches => match any_case_text(&filter.value) {
+            Some(text) => {
+                return format!("{column} = {} ({})", name(&text), groups::ANY_CASE.text(language));
+            }
+            None => msg::MATCHES.text(language),
+        },
         Comparison::IsNull => return format!("{column} {}", msg::IS_EMPTY.text(language)),
         Comparison::IsNotNull => return format!("{column} {}", msg::HAS_VALUE.text(language)),
     };

@@ -4,19 +4,20 @@
 
 use dela_core::basis::Basis;
 use dela_core::tables::OpenTable;
-use dela_tables::basis::DaySet;
 use dela_tables::schema::Operation;
 use dela_tables::{
     Aggregate, Batch, Chart, ChartSeries, Field, Function, How, Kind, Query, QueryError, Request,
     Role, Wish, bars_shown,
 };
 
-use super::caption::Caption;
+use super::caption::{Caption, Coverage};
 use crate::components::aggregate::{self, plain_number};
+use crate::components::drill::Drill;
 use crate::i18n::general;
 use crate::i18n::language::Language;
 use crate::i18n::reading::EMPTY;
 use crate::public::table::cut;
+use crate::public::table::listing::KEPT_CHARS_MAX;
 use crate::public::table::sheet::TableView;
 
 /// All groups of an answer.
@@ -47,8 +48,9 @@ pub(crate) struct GroupChart {
     rows: usize,
     /// Whether dates were grouped into months or other periods.
     is_by_period: bool,
-    /// The days that the groups cover, if they are stated.
-    stated_days: Option<DaySet>,
+    coverage: Coverage,
+    /// The filters behind each bar.
+    drills: Vec<Drill>,
 }
 
 impl GroupChart {
@@ -82,7 +84,8 @@ impl GroupChart {
             .sort
             .as_ref()
             .is_some_and(|(key, descends)| key == measure.key() && !descends);
-        let mut chart = lines(table, groups, &keys, measure)
+        let (mut chart, drills) = lines(table, groups, &keys, measure)
+            .map(|chart| (chart, Vec::new()))
             .or_else(|| bars(sheet, groups, &keys, measure, is_ascending))?;
         let drawn = measure.aggregate()?;
         let is_by_period = request.groups.iter().any(|group| group.period.is_some());
@@ -100,14 +103,15 @@ impl GroupChart {
             Function::Sum | Function::Count | Function::Distinct => Operation::Sum,
             _ => Operation::Each,
         };
-        let stated_days = groups.basis.stated_days().cloned();
-        Some((Self { chart, query, operation, rows, is_by_period, stated_days }, drawn))
+        let coverage = Coverage::of(groups.basis);
+        Some((Self { chart, query, operation, rows, is_by_period, coverage, drills }, drawn))
     }
 
     /// Returns its caption, or `None` if there is nothing to compare.
     pub(crate) fn caption(&self, language: Language) -> Option<Caption> {
         let caption = Caption::new(language, &self.chart, Some(&self.query))?
-            .covering(self.stated_days.as_ref());
+            .covering(&self.coverage)
+            .leading_to(self.drills.clone());
         Some(caption.of_groups(self.rows, self.operation, self.is_by_period))
     }
 }
@@ -163,7 +167,7 @@ fn bars(
     keys: &[&Field],
     measure: &Field,
     is_ascending: bool,
-) -> Option<Chart> {
+) -> Option<(Chart, Vec<Drill>)> {
     let language = sheet.language;
     let groups = answer.batch.table();
     let numbers = groups.column(measure.key())?;
@@ -201,5 +205,15 @@ fn bars(
     chart.found = found;
     chart.is_ascending = is_ascending;
     chart.rows_without_number = groups.rows() - found;
-    Some(chart)
+
+    let drill = |row: usize| {
+        let parts = columns.iter().map(|(field, column)| {
+            let group = aggregate::group_of(&sheet.table, answer.request, field)?;
+            let value =
+                Some(column.value(row)).filter(|it| it.chars().count() <= KEPT_CHARS_MAX)?;
+            Some(aggregate::drill(field, group, value))
+        });
+        parts.collect::<Option<_>>().map(Drill::of_all).unwrap_or_default()
+    };
+    Some((chart, bars.iter().map(|(row, _)| drill(*row)).collect()))
 }

@@ -65,6 +65,7 @@ pub(crate) fn draw(
             canvas.bars(&ranking.largest(frame.language).rounded(frame.language));
         }
         Figure::Map(data) => canvas.map(frame, data),
+        Figure::Cross(_) => {}
     }
     canvas.bottom += 8.0;
     for note in notes {

@@ -8,12 +8,18 @@ use dela_tables::{Chart, How, Role, Wish};
 use maud::{Markup, html};
 
 use crate::components::layout::Frame;
-use crate::i18n::{general, picture as msg};
+use crate::i18n::{general, groups, picture as msg};
 
 /// The parameter with the [`View`].
 pub(crate) const VIEW: &str = "_view";
 
-const PARAMETERS: [&str; 5] = ["_along", "_measure", "_how", "_by", VIEW];
+/// The parameter that shows all columns, even if they do not fit the screen.
+pub(crate) const WIDE: &str = "_wide";
+
+/// The parameter with the column whose sum opens a list of rows.
+pub(crate) const TOTAL: &str = "_total";
+
+const PARAMETERS: [&str; 7] = ["_along", "_measure", "_how", "_by", VIEW, WIDE, TOTAL];
 
 /// The parameter value for no column.
 const NONE: &str = "-";
@@ -34,6 +40,7 @@ const OFFERED_MAX: usize = 60;
 pub(crate) enum View {
     Chart,
     Map,
+    Cross,
     Table,
 }
 
@@ -42,6 +49,7 @@ impl View {
         match self {
             Self::Chart => "chart",
             Self::Map => "map",
+            Self::Cross => "cross",
             Self::Table => "table",
         }
     }
@@ -50,6 +58,7 @@ impl View {
         frame.text(match self {
             Self::Chart => general::CHART,
             Self::Map => msg::MAP,
+            Self::Cross => groups::CROSS_TABLE,
             Self::Table => msg::TABLE,
         })
     }
@@ -102,9 +111,17 @@ impl ChartOptions {
 
     /// Returns the only view to show, if one is chosen.
     pub(crate) fn view(&self) -> Option<View> {
-        [View::Chart, View::Map, View::Table]
+        [View::Chart, View::Map, View::Cross, View::Table]
             .into_iter()
             .find(|it| self.pairs().any(|pair| pair == (VIEW, it.word())))
+    }
+
+    pub(crate) fn totalled(&self) -> Option<&str> {
+        self.pairs().find(|(name, _)| *name == TOTAL).map(|(_, column)| column)
+    }
+
+    pub(crate) fn is_wide(&self) -> bool {
+        self.pairs().any(|(name, _)| name == WIDE)
     }
 
     pub(crate) fn wish(&self) -> Wish<'_> {

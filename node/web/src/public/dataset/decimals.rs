@@ -1,7 +1,8 @@
 //! Shows a table's numbers in the notation of the page's language, and reads them back from forms.
 //!
-//! Invariant: only the marks of numbers change, and only on the page. Digits are never added,
-//! dropped or rounded, and codes, years and odd cells stay as written.
+//! Invariant: only the marks of numbers change, and only on the page. Digits are never dropped
+//! or rounded, and codes, years and odd cells stay as written. Only an amount gets zeros, so that its
+//! column has one number of decimals.
 
 mod notation;
 
@@ -12,7 +13,7 @@ use dela_core::tables::OpenTable;
 use dela_protocol::edition::TableOutline;
 use dela_tables::limits::SEARCH_WORDS_MAX;
 use dela_tables::schema::{ColumnRole, ColumnSchema, TableSchema};
-use dela_tables::{Comparison, Field, Filter, Kind, QueryError, Table};
+use dela_tables::{Comparison, Field, Filter, Kind, QueryError, Table, ValueType};
 
 pub(crate) use self::notation::localised;
 use self::notation::{Number, evident_mark, is_digits};
@@ -21,6 +22,9 @@ use crate::i18n::language::Language;
 /// The most columns in which a number from a search is looked up. Each costs up to two queries.
 const COLUMNS_SEARCHED: usize = 100;
 
+/// A column with more decimals has measurements or the noise of floats, which zeros would make harder to read.
+const FILLED_DECIMALS_MAX: u8 = 3;
+
 /// How the numbers of a column are written in the file, and shown.
 #[derive(Debug, Clone, Copy)]
 struct Style {
@@ -28,6 +32,8 @@ struct Style {
     mark: Option<char>,
     /// Whether thousands are separated even where the file does not separate them.
     is_quantity: bool,
+    /// The number of decimals that shorter numbers are filled to.
+    decimals: usize,
 }
 
 /// The columns of numbers that a page shows in its own notation.
@@ -55,7 +61,15 @@ impl Decimals {
         let is_number = |it: &&ColumnSchema| it.kind == Some(Kind::Number) && !is_label(it);
         let styles = table.schema().columns.iter().filter(is_number).map(|column| {
             let is_quantity = quantities.contains(column.name.as_str());
-            (column.name.clone(), Style { mark: stated_mark(column), is_quantity })
+            let decimals = match table.field(&column.name).map(Field::value_type) {
+                Some(ValueType::Decimal { scale, .. })
+                    if is_quantity && scale <= FILLED_DECIMALS_MAX =>
+                {
+                    scale.into()
+                }
+                _ => 0,
+            };
+            (column.name.clone(), Style { mark: stated_mark(column), is_quantity, decimals })
         });
         Ok(Self { language, styles: styles.collect() })
     }
@@ -79,13 +93,17 @@ impl Decimals {
                 continue;
             }
             let values = outline.first_rows.iter().filter_map(|row| row.get(place));
-            let mark = stated.and_then(stated_mark).or_else(|| evident_mark(values));
+            let mark = stated.and_then(stated_mark).or_else(|| evident_mark(values.clone()));
             let is_measure = stated.is_some_and(|it| it.meaning.role == Some(ColumnRole::Measure));
             let is_quantity =
                 quantities.as_ref().map_or(is_measure || !column.unit.is_empty(), |all| {
                     all.contains(&column.name.as_str())
                 });
-            styles.insert(column.name.clone(), Style { mark, is_quantity });
+            let numbers = values.filter_map(|value| Number::parse(value, mark?));
+            let most = numbers.map(|number| number.decimal_count()).max().unwrap_or_default();
+            let is_filled = is_quantity && most <= FILLED_DECIMALS_MAX.into();
+            let decimals = if is_filled { most } else { 0 };
+            styles.insert(column.name.clone(), Style { mark, is_quantity, decimals });
         }
         Self { language, styles }
     }
@@ -95,9 +113,20 @@ impl Decimals {
         let converted = self.styles.get(column).filter(|_| !is_odd).and_then(|style| {
             // A number without a comma or a point has one reading.
             let mark = style.mark.or_else(|| (!value.contains(['.', ','])).then_some('.'))?;
-            Some(Number::parse(value, mark)?.show(self.language, style.is_quantity))
+            Some(
+                Number::parse(value, mark)?
+                    .filled(style.decimals)
+                    .show(self.language, style.is_quantity),
+            )
         });
         converted.map_or(Cow::Borrowed(value), Cow::Owned)
+    }
+
+    /// Returns the sum of the named column, a plain number, with as many decimals as its cells.
+    pub(crate) fn show_sum(&self, column: &str, sum: &str) -> String {
+        let decimals = self.styles.get(column).map_or(0, |style| style.decimals);
+        let shown = Number::parse(sum, '.').map(|it| it.filled(decimals).show(self.language, true));
+        shown.unwrap_or_else(|| sum.to_owned())
     }
 
     /// Translates a parameter with numbers in the page's notation to the notation of the file.
@@ -181,7 +210,8 @@ impl Decimals {
             let plain = number.write(mark);
             // 7 is equal to 7.0, but a search for it would find every other 7.
             let has_digits = |cell: &String| {
-                Number::parse(cell, mark).is_some_and(|it| it.write(mark).contains(&plain))
+                Number::parse(cell, mark)
+                    .is_some_and(|it| it.filled(style.decimals).write(mark).contains(&plain))
             };
             let equal = first_match(table, field, Comparison::Exact, &plain)?.filter(has_digits);
             if equal.is_some() {

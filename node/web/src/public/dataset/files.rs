@@ -20,7 +20,7 @@ use dela_protocol::api::DatasetView;
 use dela_protocol::edition::{ColumnOutline, DataFile, Edition, TableOutline};
 use dela_tables::Warning;
 use dela_tables::schema::{ChartChoice, Status, TableSchema};
-use dela_tables::{Chart, Field, Table};
+use dela_tables::{Chart, Field, Kind, Table};
 use maud::{Markup, html};
 
 use super::code_samples::{examples, row_examples};
@@ -29,10 +29,14 @@ use super::distributions::size;
 use super::origin::{Origins, lacking, own_name};
 use super::{changes, multi_file, reading, url};
 use crate::components::data_table::{Cell, Column, DataTable, Flow};
+use crate::components::drill::Drill;
 use crate::components::file_pages::{self, FilePage};
 use crate::components::layout::Frame;
 use crate::components::text::shorten;
 use crate::components::time;
+use crate::components::visualisation::Figure;
+use crate::components::visualisation::caption::Caption;
+use crate::components::visualisation::home::Home;
 use crate::components::{external_link, map, visualisation};
 use crate::i18n::dataset::ISSUED;
 use crate::i18n::links::READ;
@@ -237,12 +241,37 @@ impl Glance<'_> {
     /// the table's page.
     pub(super) fn figures(&self, frame: &Frame, page: Option<&str>) -> Markup {
         let map = self.table.and_then(|table| map::glance(frame, table, page)).unwrap_or_default();
-        let chart = self.chart.map(|it| visualisation::figure(frame, it)).unwrap_or_default();
+        let chart = self.chart.map(|it| self.drawn(frame, it, page)).unwrap_or_default();
         if self.schema.is_some_and(|it| matches!(it.chart, ChartChoice::Chosen(_))) {
             html! { (chart) (map) }
         } else {
             html! { (map) (chart) }
         }
+    }
+
+    fn drawn(&self, frame: &Frame, chart: &Chart, page: Option<&str>) -> Markup {
+        let (Some(page), Some(schema)) = (page, self.schema) else {
+            return visualisation::figure(frame, chart);
+        };
+        let home = Home::of(frame).zip(self.table);
+        let with_home = home.and_then(|(home, table)| home.with_line_of(chart, table));
+        let chart = with_home.as_ref().unwrap_or(chart);
+
+        let is_column = |key: &str| schema.columns.iter().any(|column| column.name == key);
+        let along = self.table.and_then(|table| table.column(&chart.along));
+        let has_texts =
+            schema.columns.iter().any(|it| it.name == chart.along && it.kind == Some(Kind::Text));
+        let is_value = |label: &str| match along {
+            Some(along) => along.different().any(|value| value.trim() == label),
+            None => has_texts && !label.ends_with('…'),
+        };
+        let drills = Drill::of_bars(chart, is_column, is_value);
+        let caption = Caption::new(frame.language, chart, None);
+        let caption = caption.map(|it| it.leading_to(drills).with_home_line(with_home.is_some()));
+        html! { @if let Some(caption) = caption {
+            (reading::warnings(frame, &chart.warnings))
+            (Figure::from(caption).show(frame, Some(&map::Links::to_page(page))))
+        } }
     }
 
     fn rows(&self, frame: &Frame) -> Markup {

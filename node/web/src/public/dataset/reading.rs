@@ -3,6 +3,8 @@
 //!
 //! Invariant: warnings are never folded away, and appear above the table that they concern.
 
+use std::collections::BTreeSet;
+
 use dela_core::publish::in_language;
 use dela_tables::schema::Status;
 use dela_tables::{Refusal, Sentence, Table, Warning, WarningCode};
@@ -30,12 +32,28 @@ pub(crate) fn warnings(frame: &Frame, warnings: &[Warning]) -> Markup {
     html! { (doubts(frame, warnings)) (masking(frame, warnings)) }
 }
 
-/// States only what the publisher has hidden.
+/// States in a short line that the publisher has hidden something, and folds the details. That rows are
+/// missing changes every sum, so it is never folded.
 pub(crate) fn masking(frame: &Frame, warnings: &[Warning]) -> Markup {
+    let messages = |code| -> BTreeSet<String> {
+        warnings.iter().filter(|it| it.is(code)).map(|it| message(frame, &it.message)).collect()
+    };
+    let details = messages(WarningCode::Redacted);
     html! {
-        @for note in warnings.iter().filter(|it| is_about_masking(it)) {
-            p.quiet.rests.masking { (message(frame, &note.message)) }
-        }
+        @if !details.is_empty() { details.remarks.masking {
+            summary { (frame.text(msg::MASKED)) }
+            @for text in details { p.quiet.rests { (text) } }
+        } }
+        @for text in messages(WarningCode::RowsRedacted) { p.quiet.rests.masking { (text) } }
+    }
+}
+
+/// Returns the text of a warning beside a quoted figure, which has no room for the details of masking.
+pub(crate) fn brief(frame: &Frame, warning: &Warning) -> String {
+    if warning.is(WarningCode::Redacted) {
+        frame.text(msg::MASKED).to_owned()
+    } else {
+        message(frame, &warning.message)
     }
 }
 

@@ -79,7 +79,7 @@ impl Leads {
                     @for value in values {
                         @let ValueHit { found, combined, .. } = value;
                         li {
-                            a.value href={ "/dataset/" (hit.id) "/table?" (rows_query(value)) "&lang=" (lang) } rel="nofollow" {
+                            a.value href={ "/dataset/" (hit.id) "/table?" (rows_query(value)) "&lang=" (lang) "#result" } rel="nofollow" {
                                 mark { (found.value) } " " (frame.text(msg::IN_COLUMN)) " "
                                 (found.column) ": "
                                 @if value.may_have_more_rows { (frame.text(multi_file::AT_LEAST)) " " }

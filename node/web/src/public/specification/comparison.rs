@@ -193,7 +193,7 @@ pub(crate) fn page(
     let actions = picture.actions(frame, sheet, &html! {
         (folded("extras", frame.text(msg::MEASURES), view.is_none(), &measures))
         (filters::form(frame, sheet, &comparison.choices))
-        @if let Some(view) = view.as_ref().filter(|it| !it.figures.all.is_empty()) { (view.downloads()) }
+        @if let Some(view) = view.as_ref().filter(|it| !it.figures.all.is_empty()) { (view.downloads(picture)) }
     });
     let content = html! {
         @if source.table.rows() == 0 {
@@ -208,7 +208,7 @@ pub(crate) fn page(
                     _ => div.errors role="alert" { p { (frame.text(msg::UNKNOWN_MEASURE)) } },
                 }
             }
-            (filters::search(frame, sheet))
+            (filters::search(frame, sheet, false))
         }
     };
     let lead = lead(frame, source);
@@ -279,6 +279,7 @@ impl View<'_> {
                 h2 { (title) }
                 p.quiet.rests { (self.details()) " " (frame.text(msg::CHOOSE_BAR)) }
             }
+            (self.home_line())
             (self.relation.source(frame, &figures.population))
             (self.period_warning())
             (reading::warnings(frame, &figures.basis.warnings))
@@ -463,7 +464,7 @@ impl View<'_> {
         }
     }
 
-    fn downloads(&self) -> Markup {
+    fn downloads(&self, picture: &Picture) -> Markup {
         let (group, key, count) =
             (format!("{PUBLISHER}__groupby"), self.measure.key(), row_count().key());
         let mut options = vec![(group.as_str(), ""), (key.as_str(), "")];
@@ -476,6 +477,6 @@ impl View<'_> {
             is_grouped: true,
             has_places: false,
         };
-        downloads.action(self.frame)
+        downloads.action(self.frame, &picture.download_link(self.frame, self.sheet))
     }
 }

@@ -10,6 +10,7 @@ use crate::components::text::shorten;
 use crate::i18n::language::Localised as _;
 use crate::public::dataset::reading;
 use crate::public::specification::{Tab, gaps, names};
+use crate::public::table::fit::{is_name, is_technical};
 use crate::public::table::listing::Listing;
 use crate::public::table::picture::{Picture, Purpose};
 use crate::public::table::sheet::TableView;
@@ -272,7 +273,7 @@ impl Candidate<'_> {
                 MapData::read(&table, &Request::from(Query::default()), &MapState::default())
                     .ok()??;
             Some(map::figure(frame, &data, None))
-                .filter(|it| data.has_view() && !data.leads_with_list(frame) && fits(it))
+                .filter(|it| data.has_view() && !data.needs_streets() && fits(it))
         };
         Ok((chart.or_else(map), first_rows(frame, outline, schema)))
     }
@@ -329,16 +330,7 @@ fn columns(outline: &TableOutline) -> Vec<(usize, &ColumnOutline)> {
         column.kind != "geometry" && (1..=limit).contains(&longest)
     };
     let mut columns: Vec<_> = outline.columns.iter().enumerate().filter(fits).collect();
-    let rank = |column: &ColumnOutline| {
-        let name = column.name.to_lowercase();
-        let has = |list: &str| {
-            name.split([' ', '_', '-']).any(|word| list.split(' ').any(|it| it == word))
-        };
-        let is_technical = has(
-            "id fid objectid uuid source x y lat lon latitud longitud latitude longitude uppdaterad updated",
-        );
-        (is_technical, !(name.ends_with("namn") || has("name titel title")))
-    };
+    let rank = |column: &ColumnOutline| (is_technical(&column.name), !is_name(&column.name));
     columns.sort_by_key(|(_, column)| rank(column));
     let preferred = ["text", "date", "number"].map(|kind| {
         columns.iter().find(|(_, column)| column.kind == kind && !rank(column).0).map(|(at, _)| *at)

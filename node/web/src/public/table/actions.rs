@@ -3,18 +3,18 @@
 use dela_tables::{Chart, Wish};
 use maud::{Markup, html};
 
-use super::filters;
 use super::picture::Picture;
 use super::sheet::{TableView, is_sort};
+use super::{filters, grouping};
 use crate::components::layout::Frame;
 use crate::components::map::{self, Links};
 use crate::components::visualisation::{Figure, VIEW, View, options, thumbnail};
-use crate::i18n::{picture as msg, quote};
+use crate::i18n::{groups, picture as msg, quote};
 use crate::public::dataset::reading;
 
 /// Links to the page on which a figure is embedded and cited.
 pub(crate) fn quote_link(frame: &Frame, link: &str) -> Markup {
-    html! { a #quote href=(link) rel="nofollow" { (frame.text(quote::QUOTE)) span.wordy { " " (frame.text(quote::OR_EMBED)) } } }
+    html! { a #quote href=(link) rel="nofollow" { (frame.text(quote::QUOTE)) " " (frame.text(quote::OR_EMBED)) } }
 }
 
 /// Returns an action that unfolds.
@@ -99,7 +99,32 @@ impl Picture {
 
     /// Returns a frame whose link preview is its first figure.
     pub(crate) fn previewed(&self, frame: &Frame, sheet: &TableView) -> Frame {
-        frame.with_image(self.link(frame, sheet, "chart.png", ""))
+        frame
+            .with_image(self.link(frame, sheet, "chart.png", "").filter(|_| !self.is_cross_table()))
+    }
+
+    /// Links to its first figure as a file: a picture, or the numbers of a cross-table.
+    pub(crate) fn download_link(&self, frame: &Frame, sheet: &TableView) -> Markup {
+        let (form, name) = if self.is_cross_table() {
+            ("chart.csv", groups::CROSS_TABLE_CSV)
+        } else {
+            ("chart.png", quote::PNG)
+        };
+        html! { @if let Some(link) = self.link(frame, sheet, form, "") {
+            p.buttons { a.button.second href=(link) download rel="nofollow" { (frame.text(name)) } }
+        } }
+    }
+
+    /// Returns the links of its figures on the table's page.
+    pub(crate) fn links(&self, frame: &Frame, sheet: &TableView) -> Links {
+        let request = sheet.request().unwrap_or_default();
+        let total = grouping::total_of(&request);
+        let rows = sheet.link(frame, |name, _| grouping::leads_to_rows(sheet, name), total);
+        let mut links = Links::new(frame.language.tag(), sheet.path(), &sheet.question)
+            .with_rows_at(rows)
+            .at(sheet.link(frame, |_, _| true, None));
+        links.has_streets = self.state.has_streets();
+        links
     }
 
     /// Shows the links to its views, if it has several.
@@ -117,12 +142,7 @@ impl Picture {
 
     /// Shows its figures and their warnings.
     pub(crate) fn show(&self, frame: &Frame, sheet: &TableView) -> Markup {
-        let links = Links::new(frame.language.tag(), sheet.path(), &sheet.question);
-        let links = if sheet.chart.pairs().next().is_some() {
-            links.at(sheet.link(frame, |_, _| true, None))
-        } else {
-            links
-        };
+        let links = self.links(frame, sheet);
         html! {
             (reading::warnings(frame, &self.warnings))
             (filters::remedies(frame, sheet, &self.warnings))

@@ -9,10 +9,10 @@ use maud::{Markup, html};
 
 use super::listing::{self, Listing};
 use super::sheet::{THEN_ORDER, THEN_SORT, TableView, is_sort};
-use super::{combined, cut, grouping, kind_name};
+use super::{column_chooser, combined, cut, fit, grouping, kind_name, opened};
 use crate::components::aggregate::{self, plain_number};
 use crate::components::chart::amount;
-use crate::components::data_table::{Cell, Column, DataTable, Flow};
+use crate::components::data_table::{Cell, Column, DataTable, Flow, Screen};
 use crate::components::layout::Frame;
 use crate::i18n::language::Language;
 use crate::i18n::reading::EMPTY;
@@ -23,19 +23,53 @@ use crate::public::dataset::reading;
 /// The most decimals of an average. Smaller ones are shown in full.
 const DECIMALS_MAX: usize = 12;
 
-/// Shows a page of rows or groups, with odd cells marked.
-pub(super) fn table(frame: &Frame, sheet: &TableView, listing: &Listing) -> Markup {
+/// Shows a page of rows or groups, with odd cells marked. `options` are links above them.
+pub(super) fn table(
+    frame: &Frame,
+    sheet: &TableView,
+    listing: &Listing,
+    options: &Markup,
+) -> Markup {
+    let is_grouped = listing.request.is_grouped();
     let links: Vec<_> =
         listing.rows.iter().map(|row| grouping::link_to_rows(frame, sheet, listing, row)).collect();
-    let rows = links.iter().enumerate();
-    let rows = rows.map(|(number, link)| row(frame, sheet, listing, number, link.as_deref()));
-    let columns = listing.fields.iter().map(|field| heading(frame, sheet, listing, field));
-    let shown = DataTable::new(sheet.name(), columns.collect(), rows.collect());
+    let fitted = fit::screens(sheet, listing);
+    let screens = fitted.clone().unwrap_or_else(|| vec![Some(Screen::Phone); listing.fields.len()]);
+
+    let headings = listing.fields.iter().zip(&screens).filter_map(|(field, screen)| {
+        Some(heading(frame, sheet, listing, field).shown_from((*screen)?))
+    });
+    let mut columns: Vec<_> = headings.collect();
+    let mut rows = Vec::new();
+    for (number, link) in links.iter().enumerate() {
+        let all = row(frame, sheet, listing, number, link.as_deref()).into_iter().zip(&screens);
+        let mut cells: Vec<_> = all.filter_map(|(cell, screen)| screen.and(Some(cell))).collect();
+        if !is_grouped {
+            cells.push(Cell::new(opened::button(frame, sheet, listing.after + number)));
+        }
+        rows.push(cells);
+    }
+    if !is_grouped {
+        columns.push(Column::new(html! { span.hidden { (frame.text(words::OPEN)) } }, Flow::Text));
+    }
+
+    let open = sheet.open_row.filter(|_| !is_grouped).and_then(|open| {
+        let number = open.checked_sub(listing.after)?;
+        Some((number, opened::values(frame, sheet, listing, listing.rows.get(number)?)))
+    });
+    let mut shown = DataTable::new(sheet.name(), columns, rows).with_opened(open).show();
+    if !is_grouped {
+        shown = opened::form(frame, sheet, listing, &shown);
+    }
     let mut aggregates = listing.fields.iter().filter_map(Field::aggregate);
     let has_average = aggregates.any(|one| matches!(one.function, Function::Avg | Function::Per));
     html! {
         @if links.iter().any(Option::is_some) { p.quiet.rests { (frame.text(groups::CHOOSE_GROUP)) } }
-        div.groups[listing.request.is_grouped()].combined[!listing.origins.is_empty()] #rows { (shown.show()) }
+        div.row-options {
+            (options)
+            @if let Some(screens) = &fitted { (column_chooser::fitted(frame, sheet, screens)) }
+        }
+        div.groups[is_grouped].openable[!is_grouped].fitted[fitted.is_some()].combined[!listing.origins.is_empty()] #rows { (shown) }
         (combined::legend(frame, sheet, &listing.origins))
         @if listing.origins.is_empty() && listing.rows.iter().flatten().any(|cell| cell.is_odd) {
             (reading::odd_legend(frame))
@@ -135,6 +169,7 @@ pub(crate) fn aggregate_text(sheet: &TableView, field: &Field, cell: &str) -> Op
         Function::Avg | Function::Per => rounded(language, &number),
         // The first and the last year are not amounts.
         Function::Min | Function::Max if !is_measure() => localised(language, &number, false),
+        Function::Sum => sheet.decimals.show_sum(&aggregate.column, &number),
         _ => localised(language, &number, true),
     })
 }
@@ -170,7 +205,8 @@ fn heading(frame: &Frame, sheet: &TableView, listing: &Listing, field: &Field) -
     let name = column_name(sheet, field);
     let note = period.map(|it| frame.text(aggregate::period_name(it))).or(field.column().unit());
     let link = html! {
-        a href=(format!("{link}#rows")) {
+        // The browser scrolls a wide table sideways to the heading with this id.
+        a id=[descends.map(|_| "sorted")] href={ (link) "#sorted" } {
             span.hidden { (frame.text(general::SORT_LABEL)) " " } (name)
             @if let Some(descends) = descends {
                 span aria-hidden="true" { (if descends { " ▼" } else { " ▲" }) }

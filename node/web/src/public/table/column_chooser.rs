@@ -8,7 +8,9 @@ use maud::{Markup, html};
 use super::listing::Listing;
 use super::sheet::{TableView, is_column_choice};
 use super::{COLUMNS_SHOWN, number};
+use crate::components::data_table::Screen;
 use crate::components::layout::Frame;
+use crate::components::visualisation::options::WIDE;
 use crate::i18n::{general, table as msg};
 
 /// A table with at most this many columns needs no choice.
@@ -17,7 +19,7 @@ const FEW: usize = 4;
 /// The most columns that the form offers. The URL can name all of them.
 const OFFERED_MAX: usize = 2 * COLUMNS_SHOWN;
 
-fn has_choice(sheet: &TableView) -> bool {
+pub(super) fn has_choice(sheet: &TableView) -> bool {
     sheet.non_empty_pairs().any(|(name, _)| is_column_choice(name))
 }
 
@@ -68,6 +70,22 @@ pub(super) fn shown(frame: &Frame, sheet: &TableView, listing: &Listing) -> Mark
                     " " a href=(format!("{link}#rows")) { (frame.text(msg::ALL_COLUMNS)) }
                 }
             }
+        }
+    }
+}
+
+/// States how many columns fit each screen that has no room for all, and links to all of them.
+pub(super) fn fitted(frame: &Frame, sheet: &TableView, screens: &[Option<Screen>]) -> Markup {
+    let link = sheet.link(frame, |_, _| true, [(WIDE, "on")]);
+    let widths =
+        [(Screen::Phone, "on-phone"), (Screen::Tablet, "on-tablet"), (Screen::Laptop, "on-laptop")];
+    html! {
+        @for (width, class) in widths {
+            @let shown = screens.iter().flatten().filter(|screen| **screen <= width).count();
+            @if shown < screens.len() { p class=(class) {
+                a href={ (link) "#rows" } rel="nofollow" { (frame.text(msg::ALL_COLUMNS)) }
+                " (" (shown) " " (frame.text(general::OF)) " " (screens.len()) " " (frame.text(msg::ARE_SHOWN)) ")"
+            } }
         }
     }
 }

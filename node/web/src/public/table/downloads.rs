@@ -45,12 +45,14 @@ impl Downloads<'_> {
         }
     }
 
-    /// Shows all formats as one action, with a link to the licences of a combined table.
-    pub(crate) fn action(&self, frame: &Frame) -> Markup {
+    /// Shows all formats as one action, with a link to the licences of a combined table. `figure`
+    /// links to the download of the figure.
+    pub(crate) fn action(&self, frame: &Frame, figure: &Markup) -> Markup {
         let licences = self.sheet.combined().map(|it| {
             frame.path(&format!("/specification/{}/coverage#licences", it.specification.id))
         });
         let content = html! {
+            (figure)
             (self.section(frame))
             @if let Some(link) = licences { p.rests { a href=(link) { (frame.text(general::LICENCES)) } } }
         };

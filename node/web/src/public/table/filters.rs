@@ -8,11 +8,11 @@ use dela_tables::{Field, Kind, Query, QueryError, Remedy, Warning};
 use maud::{Markup, html};
 
 use super::sheet::{TableView, is_sort};
-use super::{CELL_CHARS_MAX, combined, cut, kind_name};
+use super::{CELL_CHARS_MAX, amounts, combined, cut};
+use crate::components::drill;
 use crate::components::layout::Frame;
 use crate::components::visualisation::caption::condition;
-use crate::i18n::{files as msg, general, groups};
-use crate::public::dataset::files::kind;
+use crate::i18n::{files as msg, general, groups, picture};
 
 /// The most columns that the form can filter. The URL can filter all of them.
 const FILTERED_MAX: usize = 24;
@@ -38,11 +38,13 @@ pub(crate) fn choices(sheet: &TableView) -> Result<Vec<Option<Vec<String>>>, Que
     sheet.fields().take(FILTERED_MAX).map(read).collect()
 }
 
-/// Shows the field that searches all columns. A search keeps the rest of the query.
-pub(crate) fn search(frame: &Frame, sheet: &TableView) -> Markup {
+/// Shows the field that searches all columns. A search keeps the rest of the query, and opens at
+/// the rows unless the result has a total or a map before them.
+pub(crate) fn search(frame: &Frame, sheet: &TableView, has_map: bool) -> Markup {
     let kept = sheet.non_empty_pairs().filter(|(name, _)| *name != "_search");
     let is_grouped = sheet.non_empty_pairs().any(|(name, _)| sheet.is_grouping(name));
-    let shows_rows = !is_grouped && sheet.combined().is_none();
+    let has_total = !amounts::summed(sheet, sheet.table.fields()).is_empty();
+    let shows_rows = !is_grouped && !has_total && !has_map && sheet.combined().is_none();
     let action = format!("{}#{}", sheet.path(), if shows_rows { "rows" } else { "result" });
     html! {
         form.search role="search" method="get" action=(action) {
@@ -174,20 +176,17 @@ fn fieldset(
             }
         }
     } else {
-        input("contains", general::CONTAINS)
+        html! { (input("contains", general::CONTAINS)) (input("notcontains", picture::LACKS)) }
     };
     html! {
-        fieldset.range[is_range(field)] {
-            legend { (sheet.title(field)) " " span.quiet { (frame.text(kind(kind_name(field.column().kind())))) } }
+        fieldset.range[choices.is_none()] {
+            legend { (sheet.title(field)) }
             (controls)
         }
     }
 }
 
-/// Returns the parameter that selects one value of a column. It is the column's key, unless that
-/// could be taken for another parameter.
+/// Returns the parameter that selects one value of a column.
 pub(crate) fn equal_to(field: &Field) -> String {
-    let key = field.key();
-    let is_plain = key != "lang" && !key.starts_with('_') && !key.contains("__");
-    if is_plain { key.to_owned() } else { format!("{key}__exact") }
+    drill::equal_to(field.key())
 }

@@ -6,15 +6,15 @@
 use dela_catalogue::language::Words;
 use dela_http::request::table::TableRequest;
 use dela_tables::schema::Summing;
-use dela_tables::{Aggregate, Field, Function, Kind, Period, Role, ValueType};
+use dela_tables::{Aggregate, Field, Function, GroupBy, Kind, Period, Request, Role, ValueType};
 use maud::{Markup, html};
 
 use super::COLUMNS_SHOWN;
-use super::filters::equal_to;
 use super::listing::{Cell, Listing};
 use super::sheet::TableView;
-use crate::components::aggregate::{function_name, group_of, period_name};
+use crate::components::aggregate::{drill, function_name, group_of, period_name};
 use crate::components::layout::Frame;
+use crate::components::visualisation::options::TOTAL;
 use crate::i18n::{general, groups as msg};
 
 /// The form's parameters. A group is written `PERIOD:COLUMN`, with an empty period for plain values.
@@ -22,6 +22,7 @@ const GROUPS: [&str; 2] = ["_group", "_then_group"];
 const FUNCTION: &str = "_calculate";
 const COLUMN: &str = "_of";
 const DIVISOR: &str = "_per";
+const ANY_CASE: &str = "_any_case";
 
 /// The value of [`FUNCTION`] that only counts rows.
 const ROWS_ONLY: &str = "rows";
@@ -35,6 +36,7 @@ pub(crate) struct Choice {
     function: Option<Function>,
     column: Option<String>,
     divisor: Option<String>,
+    ignores_case: bool,
 }
 
 impl Choice {
@@ -46,6 +48,7 @@ impl Choice {
             function: Function::named(&word),
             column: question.take(COLUMN).filter(|column| !column.is_empty()),
             divisor: question.take(DIVISOR).filter(|column| !column.is_empty()),
+            ignores_case: question.take(ANY_CASE).is_some(),
         })
     }
 
@@ -61,8 +64,13 @@ impl Choice {
             let is_time = |it: &Field| it.column().kind() == Kind::Date || it.role() == Role::Time;
             sheet.table.field(column).is_some_and(is_time)
         };
-        let mut added: Vec<(String, &str)> =
-            groups.iter().map(|(period, column)| (format!("{column}__groupby"), *period)).collect();
+        let mut added: Vec<(String, &str)> = Vec::new();
+        for (period, column) in &groups {
+            let is_text =
+                sheet.table.field(column).is_some_and(|it| it.column().kind() == Kind::Text);
+            let how = if self.ignores_case && is_text { GroupBy::IGNORE_CASE } else { period };
+            added.push((format!("{column}__groupby"), how));
+        }
         let rows = Aggregate::new("", Function::Count).key();
         let mut chosen = None;
         if let Some((column, divisor)) = self.column.as_deref().zip(self.divisor.as_deref()) {
@@ -206,17 +214,34 @@ pub(super) fn form(frame: &Frame, sheet: &TableView) -> Markup {
                     (select(frame, (COLUMN, msg::OF_COLUMN), &columns, chosen_column.as_ref()))
                     @if divisors.len() > 2 { (select(frame, (DIVISOR, msg::DIVIDED_BY), &divisors, divisor.as_ref())) }
                 }
+                label.tick {
+                    input type="checkbox" name=(ANY_CASE) checked[request.groups.iter().any(|group| group.ignores_case)];
+                    (frame.text(msg::IGNORE_CASE))
+                }
                 button.button type="submit" { (frame.text(msg::SUBMIT)) }
             }
         }
     }
 }
 
+/// Returns whether a link from a figure or a group to its rows keeps a parameter.
+pub(crate) fn leads_to_rows(sheet: &TableView, name: &str) -> bool {
+    sheet.selects_rows(name) && sheet.chart.pairs().all(|(own, _)| own != name)
+}
+
+/// Returns the parameter that makes a group's rows open with the sum that the result leads with.
+pub(super) fn total_of(request: &Request) -> Option<(&'static str, &str)> {
+    let sorted_by = request.query.sort.as_ref().map(|(key, _)| key);
+    let sums = request.aggregates.iter().filter(|one| one.function == Function::Sum);
+    let leading = sums.min_by_key(|one| Some(&one.key()) != sorted_by)?;
+    Some((TOTAL, &leading.column))
+}
+
 /// Links to the same rows without grouping, if they are grouped.
 pub(super) fn back_to_rows(frame: &Frame, sheet: &TableView) -> Markup {
     html! {
         @if sheet.non_empty_pairs().any(|(name, _)| sheet.is_grouping(name)) {
-            @let link = sheet.link(frame, |name, _| sheet.selects_rows(name), None);
+            @let link = sheet.link(frame, |name, _| leads_to_rows(sheet, name), None);
             p.back { a href=(format!("{link}#result")) { (frame.text(msg::BACK)) } }
         }
     }
@@ -231,19 +256,19 @@ pub(super) fn link_to_rows(
     row: &[Cell],
 ) -> Option<String> {
     let request = &listing.request;
-    let mut added: Vec<(String, &str)> = Vec::new();
+    let mut added = Vec::new();
     for group in &request.groups {
         let is_its = |field: &Field| group_of(&sheet.table, request, field) == Some(group);
         let (field, cell) = listing.fields.iter().zip(row).find(|(field, _)| is_its(field))?;
-        added.push(match cell.text.trim() {
-            _ if !cell.is_whole => return None,
-            "" => (format!("{}__isnull", field.key()), ""),
-            _ => (equal_to(field), cell.text.as_str()),
-        });
+        if !cell.is_whole {
+            return None;
+        }
+        added.extend(drill(field, group, &cell.text).selecting);
     }
     let is_kept = |name: &str, value: &str| {
-        sheet.selects_rows(name) && !added.iter().any(|(one, its)| one == name && *its == value)
+        leads_to_rows(sheet, name) && !added.iter().any(|(one, its)| one == name && its == value)
     };
-    let pairs = added.iter().map(|(name, value)| (name.as_str(), *value));
+    let pairs =
+        added.iter().map(|(name, value)| (name.as_str(), value.as_str())).chain(total_of(request));
     (!added.is_empty()).then(|| format!("{}#result", sheet.link(frame, is_kept, pairs)))
 }

@@ -4,11 +4,13 @@
 
 use dela_core::tables::{Answer, TableError};
 use dela_protocol::api::PublisherBasis;
+use dela_tables::basis::DaySet;
 use dela_tables::{Field, QueryError, Request, Table, Warning};
 
 use super::COLUMNS_SHOWN;
 use super::combined::{self, Origin};
 use super::sheet::TableView;
+use crate::components::visualisation::caption::Coverage;
 use crate::components::visualisation::groups::{GroupChart, Groups};
 
 /// Returns the number of rows on a page. Wide rows are fewer, so that the page stays below 100 kB,
@@ -38,10 +40,10 @@ fn fit_to_page(sheet: &TableView, request: &mut Request) -> usize {
 
 /// The most characters of a cell that are kept. A link to a group's rows needs its whole value,
 /// and fifty longer links would make the page too large.
-const KEPT_CHARS_MAX: usize = 300;
+pub(crate) const KEPT_CHARS_MAX: usize = 300;
 
 /// The most bytes of groups that a chart is drawn from: 250,000 names with their sums.
-const GROUPS_BYTES_MAX: usize = 16 * 1024 * 1024;
+pub(crate) const GROUPS_BYTES_MAX: usize = 16 * 1024 * 1024;
 
 /// A cell of a listed row.
 pub(super) struct Cell {
@@ -55,7 +57,7 @@ pub(super) struct Cell {
 pub(crate) struct Listing {
     pub(crate) request: Request,
     /// The columns that are shown.
-    pub(super) fields: Vec<Field>,
+    pub(crate) fields: Vec<Field>,
     pub(super) rows: Vec<Vec<Cell>>,
     /// The origin of each row, if they are rows of a combined table.
     pub(super) origins: Vec<Origin>,
@@ -66,7 +68,7 @@ pub(crate) struct Listing {
     /// The number of rows or groups in the result.
     pub(crate) total: usize,
     /// The number of the table's rows that pass the filters.
-    pub(super) matching_rows: usize,
+    pub(crate) matching_rows: usize,
     pub(crate) left_out: usize,
     /// The warnings about the aggregates, and about a combined table.
     pub(crate) warnings: Vec<Warning>,
@@ -77,6 +79,8 @@ pub(crate) struct Listing {
     /// The sums, ratios and counts of all groups together.
     pub(super) totals: Vec<(Field, String)>,
     pub(super) basis: Vec<PublisherBasis>,
+    /// The days that the result covers.
+    pub(crate) days: DaySet,
     /// The chart of all groups.
     pub(crate) chart: Option<GroupChart>,
 }
@@ -122,6 +126,7 @@ impl Listing {
             notes: [&basis.notes, cursor.notes()].concat(),
             totals: cursor.totals().to_vec(),
             basis: basis.publishers.clone(),
+            days: Coverage::of(&basis).into_days(),
             chart: None,
             request,
         };
@@ -162,7 +167,7 @@ impl Listing {
     }
 
     /// Returns whether it has a warning with the same cause.
-    pub(super) fn warns_like(&self, warning: &Warning) -> bool {
+    pub(crate) fn warns_like(&self, warning: &Warning) -> bool {
         let mut own = self.table_warnings.iter().chain(&self.warnings);
         own.any(|own| own.code == warning.code && own.column == warning.column)
     }

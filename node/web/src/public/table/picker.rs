@@ -60,7 +60,7 @@ impl Picker {
         });
         html! {
             details.picker name="actions" {
-                summary { (frame.text(msg::SELECT)) span.wordy { " " (sheet.title(&self.field)) } }
+                summary { (frame.text(msg::SELECT)) " " (sheet.title(&self.field)) }
                 form method="get" action=(sheet.path()) {
                     (sheet.hidden_fields(frame, kept.chain(self.chart.iter().map(|it| (&*it.0, &*it.1))).chain([(COLUMN, self.field.key())])))
                     fieldset data-find=(frame.text(msg::FIND)) {

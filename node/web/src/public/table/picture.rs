@@ -5,24 +5,30 @@
 //! - Its warnings are those of the answer to its request.
 
 use dela_core::tables::{DefaultChart, TableError};
-use dela_tables::basis::DaySet;
 use dela_tables::schema::{ChartChoice, Summing};
 use dela_tables::specification::columns::PUBLISHER;
 use dela_tables::{
-    Aggregate, Chart, Field, Function, GroupBy, How, Kind, Period, Query, QueryError, Request,
-    Role, RowSet, Warning, WarningCode, Wish,
+    Aggregate, BETWEEN, Chart, Comparison, Field, Filter, Function, GroupBy, How, Kind, Period,
+    Query, QueryError, Request, Role, RowSet, Warning, WarningCode, Wish,
 };
 
-use super::keep_refusal;
 use super::listing::Listing;
 use super::picker::{self, Picker};
 use super::sheet::TableView;
+use super::{keep_refusal, opened};
+use crate::components::drill::Drill;
 use crate::components::map::{MapData, MapState, are_municipalities};
-use crate::components::visualisation::caption::{Caption, selection};
+use crate::components::ranking::Ranking;
+use crate::components::visualisation::caption::{Caption, Coverage, selection};
+use crate::components::visualisation::cross::CrossTable;
 use crate::components::visualisation::{Figure, View};
+use crate::public::dataset::reading;
 
 /// The most rows of a combined table that are summed for a page that has not asked for a chart.
 const UNASKED_ROWS_MAX: usize = 500_000;
+
+/// The most values on the card of a place.
+const CARD_VALUES_MAX: usize = 20;
 
 /// The use of a result's figures.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -50,8 +56,8 @@ pub(crate) struct Picture {
     /// The columns from which another chart can be made.
     pub(super) columns: Vec<(String, Role)>,
     pub(super) has_places: bool,
-    /// The days that its chart covers, if they are stated.
-    stated_days: Option<DaySet>,
+    /// The days that its chart covers.
+    coverage: Coverage,
 }
 
 impl Picture {
@@ -74,6 +80,7 @@ impl Picture {
         }
         if listing.request.is_grouped() {
             picture.add_groups(sheet, listing);
+            picture.add_cross_table(sheet, listing, purpose)?;
             picture.warnings = listing.all_warnings();
             let keys = listing.request.groups.iter().rev().map(|it| &*it.column);
             picture.picker = Picker::new(sheet, keys, None)?;
@@ -94,13 +101,37 @@ impl Picture {
         picture.views.push(View::Table);
         picture.figures.retain(|it| sheet.chart.view().is_none_or(|view| view == it.view()));
         match purpose {
-            Purpose::Page => picture.warnings.retain(|warning| !listing.warns_like(warning)),
+            Purpose::Page => picture.warnings.retain(|warning| {
+                let is_noted =
+                    reading::is_about_masking(warning) && listing.notes.contains(warning);
+                !listing.warns_like(warning) && !is_noted
+            }),
             Purpose::Quote if picture.is_map_of_rows() => {
                 picture.warn_about_places(sheet, listing)?;
             }
             Purpose::Quote => {}
         }
         Ok(picture)
+    }
+
+    pub(crate) fn is_cross_table(&self) -> bool {
+        matches!(self.figures.first(), Some(Figure::Cross(_)))
+    }
+
+    /// Offers the cross-table of two groupings. A page opens with it, and an embed with the chart.
+    fn add_cross_table(
+        &mut self,
+        sheet: &TableView,
+        listing: &Listing,
+        purpose: Purpose,
+    ) -> Result<(), TableError> {
+        let Some(table) = CrossTable::new(sheet, listing)? else { return Ok(()) };
+        self.views.insert(0, View::Cross);
+        let is_default = purpose == Purpose::Page && listing.after == 0;
+        if sheet.chart.view().map_or(is_default, |view| view == View::Cross) {
+            self.figures = vec![Figure::Cross(table.into())];
+        }
+        Ok(())
     }
 
     fn is_map_of_rows(&self) -> bool {
@@ -134,7 +165,7 @@ impl Picture {
             return Ok(());
         };
 
-        self.stated_days = answer.basis.stated_days().cloned();
+        self.coverage = Coverage::of(&answer.basis);
         self.warnings = answer.warnings();
         // Only the plan knows whether a total has a mark, and whether the publisher chose the sum.
         self.warnings.retain(|warning| {
@@ -164,11 +195,14 @@ impl Picture {
         );
     }
 
-    fn add_places(&mut self, sheet: &TableView, request: &Request) -> Result<(), QueryError> {
+    fn add_places(&mut self, sheet: &TableView, request: &Request) -> Result<(), TableError> {
         if sheet.quote_path().is_some()
             && let Some(mut data) = MapData::read(&sheet.table, request, &self.state)?
         {
             data.selection = selection(sheet.language, &[], Some(&sheet.labelled_query(request)));
+            if let Some(row) = data.card_row() {
+                data.card = card(sheet, row)?;
+            }
             self.has_places = true;
             self.add(Some(Figure::Map(data.into())));
         }
@@ -220,7 +254,7 @@ impl Picture {
         let choice = &table.schema().chart;
         let is_wanted = match sheet.chart.view() {
             Some(View::Chart) => true,
-            Some(View::Table) => false,
+            Some(View::Table | View::Cross) => false,
             Some(View::Map) => !self.has_places,
             None => purpose == Purpose::Quote && !self.has_places,
         };
@@ -303,6 +337,69 @@ impl Picture {
         Ok(())
     }
 
+    /// Returns the figure of the chart that was chosen.
+    fn figure(
+        &self,
+        sheet: &TableView,
+        query: &Query,
+        rows: &RowSet,
+        has_home_line: bool,
+    ) -> Result<Option<Figure>, TableError> {
+        if let Some(ranking) = self.bars_with_home(sheet, query, rows)? {
+            return Ok(Some(Figure::Bars(ranking)));
+        }
+        let Some(chart) = &self.chart else { return Ok(None) };
+        let Some(caption) = Caption::new(sheet.language, chart, Some(query)) else {
+            return Ok(None);
+        };
+        let caption = caption.covering(&self.coverage).leading_to(drills(sheet, chart)?);
+        Ok(Some(caption.with_home_line(has_home_line).into()))
+    }
+
+    /// Returns any number of bars with their texts and filters.
+    fn ranking(
+        &self,
+        sheet: &TableView,
+        bars: Chart,
+        query: &Query,
+    ) -> Result<Ranking, TableError> {
+        let drills = drills(sheet, &bars)?;
+        let caption = Caption::of_own(sheet.language, bars, Some(query));
+        Ok(caption.covering(&self.coverage).leading_to(drills).ranking())
+    }
+
+    /// Returns all bars, if the chart has only the largest municipalities and the site's own is among all.
+    fn bars_with_home(
+        &self,
+        sheet: &TableView,
+        query: &Query,
+        rows: &RowSet,
+    ) -> Result<Option<Ranking>, TableError> {
+        let is_cut = |chart: &&Chart| {
+            chart.step.is_none() && !chart.is_ascending && chart.labels.len() < chart.found
+        };
+        let (Some(home), Some(chart)) = (sheet.home, self.chart.as_ref().filter(is_cut)) else {
+            return Ok(None);
+        };
+        if municipal_column(sheet)? != Some(&chart.along) {
+            return Ok(None);
+        }
+        let Some(mut all) = sheet.table.ranking(rows, &chart.spec())? else { return Ok(None) };
+        all.title.clone_from(&chart.title);
+        all.is_automatic = chart.is_automatic;
+
+        let labels: Vec<&str> = all.labels.iter().map(String::as_str).collect();
+        let own = home.among(&all.along, &labels);
+        let Some(place) = labels.iter().position(|label| Some(*label) == own) else {
+            return Ok(None);
+        };
+        let mut ranking = self.ranking(sheet, all, query)?;
+        if let Some(bar) = ranking.bars.get_mut(place) {
+            bar.is_home = true;
+        }
+        Ok(Some(ranking))
+    }
+
     /// Adds the chart that was chosen, and the map of its values by municipality.
     fn add_chart(
         &mut self,
@@ -312,21 +409,21 @@ impl Picture {
         rows: &RowSet,
     ) -> Result<(), TableError> {
         let (table, wish) = (&sheet.table, sheet.chart.wish());
+        let mut has_home_line = false;
         if sheet.chart.view() != Some(View::Table)
             && let Some(mut chart) = self.chart.take()
         {
+            if let Some(with_home) = with_home_line(sheet, &chart, query)? {
+                chart = with_home;
+                has_home_line = true;
+            }
             self.answer(sheet, listing, &mut chart)?;
             self.chart = Some(chart);
         }
         if table.outline().is_whole() && (rows.count() > 1 || self.chart.is_some()) {
             self.columns = table.chart_columns();
         }
-        self.add(
-            self.chart
-                .as_ref()
-                .and_then(|it| Caption::new(sheet.language, it, Some(query)))
-                .map(|caption| Figure::from(caption.covering(self.stated_days.as_ref()))),
-        );
+        self.add(self.figure(sheet, query, rows, has_home_line)?);
         if wish != Wish::default() || matches!(table.schema().chart, ChartChoice::Chosen(_)) {
             self.figures.reverse();
             self.views.reverse();
@@ -359,14 +456,74 @@ impl Picture {
             spec.only.retain(|name, _| count(name) != count(key));
             if let Some(mut bars) = table.ranking(rows, &spec)? {
                 self.answer(sheet, listing, &mut bars)?;
-                let caption = Caption::of_own(sheet.language, bars, Some(query));
-                let ranking = caption.covering(self.stated_days.as_ref()).ranking();
-                let map = MapData::of_regions(ranking, &self.state);
+                let map = MapData::of_regions(self.ranking(sheet, bars, query)?, &self.state);
+                let map = map.map(|map| map.selected(sheet.filters_by(key)));
                 self.figures.extend(map.map(|it| Figure::Map(it.into())));
             }
         }
         Ok(())
     }
+}
+
+/// Returns the filters behind the bars of a chart.
+fn drills(sheet: &TableView, chart: &Chart) -> Result<Vec<Drill>, TableError> {
+    let table = &sheet.table;
+    let Some(along) = table.field(&chart.along).filter(|_| chart.step.is_none()) else {
+        return Ok(Vec::new());
+    };
+    let mut values = Vec::new();
+    if along.distinct() <= picker::VALUES_MAX {
+        values = table.values(along.key(), picker::VALUES_MAX)?;
+    } else {
+        for label in &chart.labels {
+            let column = along.key().to_owned();
+            let filter = Filter { column, comparison: Comparison::Exact, value: label.clone() };
+            values.extend(keep_refusal(table.first_cell(filter))?.ok().flatten());
+        }
+    }
+    let is_value = |label: &str| values.iter().any(|value| value.trim() == label.trim());
+    Ok(Drill::of_bars(chart, |key| table.field(key).is_some(), is_value))
+}
+
+/// Draws a chart of some municipalities again with the site's own, if it lacks that.
+fn with_home_line(
+    sheet: &TableView,
+    chart: &Chart,
+    query: &Query,
+) -> Result<Option<Chart>, QueryError> {
+    let by = chart.by.as_deref().and_then(|by| sheet.table.field(by));
+    let by =
+        by.filter(|by| chart.found > chart.series.len() && by.distinct() <= picker::VALUES_MAX);
+    let (Some(home), Some(by)) = (sheet.home, by) else { return Ok(None) };
+    let values = sheet.table.values(by.key(), picker::VALUES_MAX)?;
+    let values: Vec<&str> = values.iter().map(String::as_str).collect();
+
+    home.with_line(chart, &values, |names, wish| {
+        let filter = |column: &str, comparison, value| Filter {
+            column: column.to_owned(),
+            comparison,
+            value,
+        };
+        let mut query = query.clone();
+        query.filters.push(filter(by.key(), Comparison::In, names.join(&BETWEEN.to_string())));
+        for (key, value) in chart.only.iter().filter(|(key, _)| sheet.table.field(key).is_some()) {
+            query.filters.push(filter(key, Comparison::Exact, value.clone()));
+        }
+        sheet.table.chart(&sheet.table.matching_rows(&query)?, wish)
+    })
+}
+
+/// Reads the titles and the values of a row for its card on the map, without its coordinates.
+fn card(sheet: &TableView, row: u32) -> Result<Vec<(String, String)>, TableError> {
+    let position = sheet.table.locator()?.map(|it| it.column_keys()).unwrap_or_default();
+    let listing =
+        Listing::of(sheet, Request::from(Query { after: row as usize, ..Query::default() }))?;
+    let cells = listing.fields.iter().zip(listing.rows.first().into_iter().flatten());
+    let shown = cells.filter(|(field, cell)| {
+        !cell.text.trim().is_empty() && position.iter().all(|key| key != field.key())
+    });
+    let values = shown.map(|(field, cell)| (sheet.title(field), opened::text(sheet, field, cell)));
+    Ok(values.take(CARD_VALUES_MAX).collect())
 }
 
 /// Finds the column with municipalities. Names are preferred to codes.

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use dela_core::combined::CombinedTable;
 use dela_core::tables::{Conditions, OpenTable};
 use dela_http::error::ApiResult;
+use dela_http::middleware::security_headers::STREETS;
 use dela_http::request::table::{COMPLETE, EDITION, STRICT, TableRequest};
 use dela_http::tables::urls::{Extent, download};
 use dela_http::url;
@@ -20,6 +21,7 @@ use super::{combined, cut};
 use crate::components::aggregate;
 use crate::components::layout::Frame;
 use crate::components::visualisation::ChartOptions;
+use crate::components::visualisation::home::Home;
 use crate::i18n::language::Language;
 use crate::i18n::specification as msg;
 use crate::i18n::{general, multi_file};
@@ -50,6 +52,12 @@ pub(crate) struct TableView {
     /// Set if the table's parts are snapshots.
     pub(crate) snapshots: Option<Snapshots>,
     pub(super) decimals: Decimals,
+    /// The position in the result of the row that is opened.
+    pub(super) open_row: Option<usize>,
+    /// The municipality whose site this is.
+    pub(crate) home: Option<Home>,
+    /// Whether the visitor has asked for streets. Forms keep that, but links that may be shared do not.
+    pub(crate) has_streets: bool,
     /// The values for queries, by the names and values of parameters with numbers that were typed
     /// in the page's notation. Links and forms keep them as typed.
     translated: BTreeMap<(String, String), String>,
@@ -80,9 +88,11 @@ impl TableView {
                 }
             }
         }
+        let mut open_row = question.take(super::opened::OPEN).and_then(|row| row.parse().ok());
         if question.take(super::PAGED_FROM).is_some_and(|pin| pin != super::paging_pin(&table)) {
             // The rows of the previous page are gone, so the visitor starts from the first page.
             question.take("_after");
+            open_row = None;
         }
         let conditions = question.take_conditions(Some(&table))?;
         table.require(&conditions)?;
@@ -115,6 +125,9 @@ impl TableView {
             conditions,
             chart,
             decimals,
+            open_row,
+            home: None,
+            has_streets: false,
             translated,
         })
     }
@@ -181,7 +194,8 @@ impl TableView {
     /// Returns the name of a column in filters and captions. A file's columns keep their keys, and
     /// those of a combined table have their titles.
     pub(crate) fn label(&self, key: &str) -> String {
-        let field = self.combined().and_then(|_| self.table.field(key));
+        let has_title = self.combined().is_some() || key == columns::FILE;
+        let field = self.table.field(key).filter(|_| has_title);
         field.map_or_else(|| key.to_owned(), |field| self.title(field))
     }
 
@@ -273,6 +287,11 @@ impl TableView {
         });
         let bare = bare.map(|(name, _)| (name.as_str(), ""));
         self.table.request(self.queried().chain(bare).filter(|(name, _)| *name != "_edition"))
+    }
+
+    /// Returns whether a filter tests a column.
+    pub(crate) fn filters_by(&self, key: &str) -> bool {
+        self.request().is_ok_and(|it| it.query.filters.iter().any(|filter| filter.column == key))
     }
 
     /// Returns the value of a parameter, or an empty text.
@@ -376,6 +395,7 @@ impl TableView {
         html! {
             input type="hidden" name="lang" value=(frame.language.tag());
             @for (name, value) in self.identity() { input type="hidden" name=(name) value=(value); }
+            @if self.has_streets { input type="hidden" name=(STREETS.0) value=(STREETS.1); }
             @for (name, value) in more { input type="hidden" name=(name) value=(value); }
         }
     }

@@ -1,23 +1,23 @@
-//! The line of totals below groups, and below rows that a reader has filtered.
+//! The sentence with the totals of rows that a reader has filtered, and the line of totals below groups.
 //!
 //! Invariant: a total covers all matching rows, and not only those on the page.
 
+use dela_core::basis::period_names;
 use dela_core::tables::TableError;
-use dela_tables::schema::Summing;
-use dela_tables::{Aggregate, Field, Function, Query, Request, Warning, WarningCode};
+use dela_tables::basis::DaySet;
+use dela_tables::{
+    Aggregate, Comparison, Field, Filter, Function, Kind, Query, Request, Warning, WarningCode,
+};
 use maud::{Markup, html};
 
 use super::listing::Listing;
 use super::sheet::TableView;
-use super::{cells, filters, keep_refusal};
+use super::{amounts, cells, keep_refusal};
 use crate::components::aggregate;
+use crate::components::drill::{Drill, Parameter};
 use crate::components::layout::Frame;
 use crate::i18n::groups as msg;
 use crate::public::dataset::files::rows;
-use crate::public::dataset::reading;
-
-/// The most columns that are summed without being asked for.
-const SUMMED_MAX: usize = 4;
 
 /// The warnings that a sum has no meaning, so that it is not shown unasked.
 const MEANINGLESS: [WarningCode; 2] = [WarningCode::MixedCategories, WarningCode::SumOverPeriods];
@@ -27,26 +27,68 @@ const MEANINGLESS: [WarningCode; 2] = [WarningCode::MixedCategories, WarningCode
 pub(crate) struct Totals {
     cells: Vec<(Field, String)>,
     /// The warnings that only they have.
-    warnings: Vec<Warning>,
+    pub(super) warnings: Vec<Warning>,
+    /// The days that filtered rows cover. Groups have `None`.
+    days: Option<DaySet>,
+    spelling: Option<Spelling>,
+}
+
+/// The rows that have a filter's name in other letter case.
+struct Spelling {
+    column: String,
+    rows: usize,
+    /// The filter that selects all spellings.
+    any_case: Parameter,
+}
+
+impl Spelling {
+    fn show(&self, frame: &Frame, sheet: &TableView) -> Markup {
+        let exact = [self.column.clone(), format!("{}__exact", self.column)];
+        let (name, pattern) = &self.any_case;
+        let link =
+            sheet.link(frame, |own, _| exact.iter().all(|it| it != own), [(&**name, &**pattern)]);
+        html! { p.rests #spellings {
+            (frame.text(msg::OTHER_SPELLING)) " " (rows(frame, self.rows as u64)) ". "
+            a href={ (link) "#result" } rel="nofollow" { (frame.text(msg::COUNT_THEM)) }
+        } }
+    }
+}
+
+/// Counts the rows that a filter on a name misses only because of their letter case.
+fn other_spelling(sheet: &TableView, listing: &Listing) -> Result<Option<Spelling>, TableError> {
+    let Query { mut filters, search, .. } = listing.request.query.clone();
+    let is_name = |filter: &&mut Filter| {
+        let field = sheet.table.field(&filter.column);
+        filter.comparison == Comparison::Exact
+            && field.is_some_and(|field| field.column().kind() == Kind::Text)
+    };
+    let Some(filter) = filters.iter_mut().rfind(is_name) else { return Ok(None) };
+    let column = filter.column.clone();
+    let Some(any_case) = Drill::of_any_case(&column, &filter.value).selecting.pop() else {
+        return Ok(None);
+    };
+    filter.comparison = Comparison::Matches;
+    filter.value.clone_from(&any_case.1);
+
+    // A very long name is refused as a pattern.
+    let query = Query { filters, search, ..Query::default() };
+    let Ok(all) = keep_refusal(sheet.table.matching_rows(&query))? else { return Ok(None) };
+    let rows = all.count().saturating_sub(listing.matching_rows);
+    Ok((rows > 0).then_some(Spelling { column, rows, any_case }))
 }
 
 impl Totals {
     /// Takes those of a grouped result, or sums the amounts in filtered rows. It reads the disk.
     pub(super) fn new(sheet: &TableView, listing: &Listing) -> Result<Self, TableError> {
         if listing.request.is_grouped() {
-            return Ok(Self { cells: listing.totals.clone(), warnings: Vec::new() });
+            return Ok(Self { cells: listing.totals.clone(), ..Self::default() });
         }
         let Query { filters, search, .. } = listing.request.query.clone();
         let is_filtered = !filters.is_empty() || !search.trim().is_empty();
-        if !is_filtered || listing.total < 2 || sheet.table.sql().is_some() {
+        if !is_filtered || listing.total == 0 || sheet.table.sql().is_some() {
             return Ok(Self::default());
         }
-        let status = sheet.table.outline().status();
-        let is_summed = |field: &&Field| match field.column().meaning().stated_summing(status) {
-            Some(summing) => summing != Summing::Never,
-            None => field.has_payments(),
-        };
-        let summed = listing.fields.iter().filter(is_summed).take(SUMMED_MAX);
+        let summed = amounts::summed(sheet, &listing.fields).into_iter();
         let mut request = Request::from(Query { filters, search, ..Query::default() });
         request.aggregates =
             summed.map(|field| Aggregate::new(field.key(), Function::Sum)).collect();
@@ -62,11 +104,48 @@ impl Totals {
             return Ok(Self::default());
         }
         sums.warnings.retain(|warning| !listing.warns_like(warning));
+        sums.warnings.retain(|warning| !listing.notes.contains(warning));
         let cells = sums.rows.into_iter().flatten().map(|cell| cell.text);
-        Ok(Self { cells: sums.fields.into_iter().zip(cells).collect(), warnings: sums.warnings })
+        let cells = sums.fields.into_iter().zip(cells).filter(|(_, sum)| !sum.trim().is_empty());
+        Ok(Self {
+            cells: cells.collect(),
+            warnings: sums.warnings,
+            days: Some(sums.days),
+            spelling: other_spelling(sheet, listing)?,
+        })
     }
 
-    /// Shows them below a result of this many matching rows.
+    /// Returns whether they are the sums of filtered rows, which open the result.
+    pub(super) const fn is_answer(&self) -> bool {
+        self.days.is_some() && !self.cells.is_empty()
+    }
+
+    /// States the sums, the number of rows and the period in one sentence.
+    pub(super) fn answer(&self, frame: &Frame, sheet: &TableView, matching_rows: usize) -> Markup {
+        let sums = self.cells.iter().filter_map(|(field, cell)| {
+            let summed = sheet.table.field(&field.aggregate()?.column)?;
+            Some((
+                sheet.title(summed),
+                cells::aggregate_text(sheet, field, cell)?,
+                field.column().unit(),
+            ))
+        });
+        let days = self.days.as_ref().filter(|days| !days.is_empty());
+        html! {
+            p.total.answer #total {
+                @for (index, (name, number, unit)) in sums.enumerate() {
+                    @if index > 0 { "; " }
+                    (name) ": " strong { (number) @if let Some(unit) = unit { " " (unit) } }
+                }
+                " " (frame.text(msg::IN_ALL_ON)) " " (rows(frame, matching_rows as u64))
+                @if let Some(days) = days { ", " (period_names(days)) }
+                "."
+            }
+            @if let Some(spelling) = &self.spelling { (spelling.show(frame, sheet)) }
+        }
+    }
+
+    /// Shows them below the groups of this many matching rows.
     pub(super) fn show(&self, frame: &Frame, sheet: &TableView, matching_rows: usize) -> Markup {
         let figures = self.cells.iter().filter_map(|(field, cell)| {
             // The line itself states the number of rows.
@@ -83,8 +162,6 @@ impl Totals {
                         " " (name) ": " strong { (number) @if let Some(unit) = unit { " " (unit) } } "."
                     }
                 }
-                (reading::warnings(frame, &self.warnings))
-                (filters::remedies(frame, sheet, &self.warnings))
             }
         }
     }

@@ -19,6 +19,8 @@ pub(super) struct Number<'a> {
     whole: String,
     is_grouped: bool,
     decimals: Option<&'a str>,
+    /// The number of zeros that are shown after the decimals.
+    zeros: usize,
     /// The exponent and the unit.
     suffix: &'a str,
 }
@@ -68,7 +70,14 @@ impl<'a> Number<'a> {
             && !suffix.starts_with([':', '/'])
             && !suffix.strip_prefix(MINUS_SIGNS).is_some_and(|it| it.starts_with(is_numeric));
         let is_valid = is_one && (!is_grouped || has_thousands) && decimals.is_none_or(is_digits);
-        is_valid.then(|| Self { prefix, whole: groups.concat(), is_grouped, decimals, suffix })
+        is_valid.then(|| Self {
+            prefix,
+            whole: groups.concat(),
+            is_grouped,
+            decimals,
+            zeros: 0,
+            suffix,
+        })
     }
 
     /// Parses a number that is typed as the pages of a language show it, without a unit.
@@ -80,6 +89,17 @@ impl<'a> Number<'a> {
                 && number.prefix.trim_start_matches(MINUS_SIGNS).is_empty()
                 && matches!(number.suffix.trim(), "" | "%")
         })
+    }
+
+    pub(super) fn decimal_count(&self) -> usize {
+        self.decimals.map_or(0, str::len)
+    }
+
+    /// Fills it with zeros to a number of decimals, unless it has an exponent.
+    pub(super) fn filled(self, decimals: usize) -> Self {
+        let has_exponent = self.suffix.starts_with(['e', 'E']);
+        let zeros = if has_exponent { 0 } else { decimals.saturating_sub(self.decimal_count()) };
+        Self { zeros, ..self }
     }
 
     /// Formats it for display. Thousands stay separated if they were.
@@ -102,9 +122,10 @@ impl<'a> Number<'a> {
             }
             text.push(digit);
         }
-        if let Some(decimals) = self.decimals {
+        if self.decimals.is_some() || self.zeros > 0 {
             text.push(mark);
-            text.push_str(decimals);
+            text.push_str(self.decimals.unwrap_or_default());
+            text.push_str(&"0".repeat(self.zeros));
         }
         text.push_str(self.suffix);
         text

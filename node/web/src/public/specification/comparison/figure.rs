@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use dela_catalogue::municipalities;
 use dela_core::tables::comparison::ComparedAs;
 use dela_tables::specification::columns::PUBLISHER;
-use dela_tables::{Function, QueryError};
+use dela_tables::{Function, QueryError, bars_shown};
+use maud::{Markup, html};
 
 use crate::components::map::{MapData, MapState};
 use crate::components::ranking::{Bar, Ranking};
@@ -56,6 +57,24 @@ impl super::View<'_> {
         parts.join(" ")
     }
 
+    /// Returns the publisher that is the municipality whose site this is.
+    fn home(&self) -> Option<&str> {
+        let home = self.sheet.home?;
+        let mut organisations = self.source.organisations().into_iter();
+        let found =
+            organisations.find(|(_, own)| own.municipal_code().is_some_and(|it| home.has_code(it)));
+        found.map(|(name, _)| name)
+    }
+
+    /// States the value of that publisher, if its bar may be out of sight.
+    pub(super) fn home_line(&self) -> Markup {
+        let all = &self.figures.all;
+        let home = self.home().filter(|_| bars_shown(all.len()) < all.len());
+        html! { @if let Some(own) = all.iter().find(|figure| Some(&*figure.publisher) == home) {
+            p.total #home { (cut(&own.publisher)) ": " strong { (self.text(own)) } }
+        } }
+    }
+
     pub(super) fn cautions(&self) -> Vec<String> {
         let Self { frame, figures, .. } = *self;
         let periods =
@@ -67,11 +86,14 @@ impl super::View<'_> {
     pub(super) fn picture(&self, state: MapState) -> Result<Picture, QueryError> {
         let Self { frame, sheet, figures, .. } = *self;
         let has_periods = figures.basis.periods.differ();
+        let home = self.home();
         let bars = figures.all.iter().map(|it| Bar {
             label: cut(&it.publisher),
             value: it.value,
             text: self.text(it),
             note: self.notes(it, has_periods).join(" · "),
+            is_home: Some(&*it.publisher) == home,
+            ..Bar::default()
         });
         let filters =
             selection(frame.language, &[], Some(&sheet.labelled_query(&sheet.request()?)));
@@ -98,7 +120,7 @@ impl super::View<'_> {
             .then(|| MapData::of_located(ranking.clone(), &picture.state, locate));
         picture.figures.extend(
             map.flatten()
-                .map(|it| Figure::Map(it.into()))
+                .map(|it| Figure::Map(it.selected(sheet.filters_by(PUBLISHER)).into()))
                 .or_else(|| (!ranking.bars.is_empty()).then_some(Figure::Bars(ranking))),
         );
         Ok(picture)

@@ -1,0 +1,363 @@
+//! The cross-table of a result with two groupings.
+//!
+//! Invariant: each total is the answer to a query of its own, so an average or a median is that of the
+//! rows. A total that would add unlike things is left out.
+
+use std::collections::HashMap;
+
+use dela_core::basis::period_names;
+use dela_core::tables::{Answer, TableError};
+use dela_tables::{
+    Aggregate, Field, Function, GroupBy, Kind, Query, Request, Warning, WarningCode,
+};
+use maud::{Markup, html};
+
+use super::caption::selection;
+use crate::components::aggregate::{self, plain_number};
+use crate::components::data_table::{Cell, Column, DataTable, Flow};
+use crate::components::drill::Drill;
+use crate::components::layout::Frame;
+use crate::components::map::Links;
+use crate::i18n::language::{Language, Localised as _};
+use crate::i18n::reading::EMPTY;
+use crate::i18n::{general, groups as msg, multi_file, picture};
+use crate::public::table::cells::aggregate_text;
+use crate::public::table::listing::{GROUPS_BYTES_MAX, Listing};
+use crate::public::table::sheet::TableView;
+use crate::public::table::{cut, keep_refusal};
+
+/// The most columns: five years of months.
+const COLUMNS_MAX: usize = 60;
+
+/// The most cells and rows on a page, which keep it below 100 kB. The download has all.
+const CELLS_SHOWN_MAX: usize = 900;
+const ROWS_SHOWN_MAX: usize = 50;
+
+/// The most cells of a whole cross-table.
+const CELLS_MAX: usize = 500_000;
+
+/// The longest value that a heading links to.
+const LINKED_BYTES_MAX: usize = 300;
+
+/// The warnings that a total adds things that do not belong together.
+const MEANINGLESS: [WarningCode; 3] =
+    [WarningCode::MixedCategories, WarningCode::SumOverPeriods, WarningCode::IncludesTotals];
+
+/// The value of one group.
+#[derive(Clone)]
+struct Amount {
+    shown: String,
+    /// The number with all its digits, and a decimal point.
+    plain: String,
+    is_incomplete: bool,
+}
+
+/// A row or a column.
+struct Heading {
+    value: String,
+    label: String,
+    drill: Drill,
+    total: Option<Amount>,
+}
+
+/// The groups of one query, each with its values of the grouping columns.
+struct Answered {
+    groups: Vec<(Vec<String>, Option<Amount>)>,
+    is_meaningful: bool,
+}
+
+pub(crate) struct CrossTable {
+    title: String,
+    details: String,
+    /// The name of the column that the rows are grouped by.
+    corner: String,
+    total_name: &'static str,
+    rows: Vec<Heading>,
+    columns: Vec<Heading>,
+    cells: HashMap<(usize, usize), Amount>,
+    total: Option<Amount>,
+}
+
+/// The request of a cross-table, without its groups.
+struct Source<'a> {
+    sheet: &'a TableView,
+    listing: &'a Listing,
+    aggregate: &'a Aggregate,
+}
+
+impl Source<'_> {
+    fn is_time(&self, group: &GroupBy) -> bool {
+        self.sheet.table.field(&group.column).is_some_and(Field::is_time)
+    }
+
+    /// Returns `None` if the groups are too many. Those by one column that is no time come largest first.
+    fn answer(&self, groups: &[&GroupBy]) -> Result<Option<Answered>, TableError> {
+        let Query { filters, search, .. } = self.listing.request.query.clone();
+        let is_ranked = matches!(groups, [only] if !self.is_time(only));
+        let sort = is_ranked.then(|| (self.aggregate.key(), true));
+        let mut request =
+            Request::from(Query { filters, search, sort, limit: usize::MAX, ..Query::default() });
+        request.groups = groups.iter().copied().cloned().collect();
+        request.aggregates = vec![self.aggregate.clone()];
+        let answer = keep_refusal(self.sheet.table.answer(&request, &self.sheet.conditions))?;
+        let Ok(answer) = answer else { return Ok(None) };
+
+        let is_new_doubt = |warning: &Warning| {
+            warning.is_any_of(&MEANINGLESS) && !self.listing.warns_like(warning)
+        };
+        let is_meaningful = !answer.warnings().iter().any(is_new_doubt);
+        let Answer { cursor, .. } = answer;
+        let Some(measure) = cursor.fields().get(groups.len()).cloned() else { return Ok(None) };
+        let Some(batch) = cursor.into_batch(GROUPS_BYTES_MAX)? else { return Ok(None) };
+
+        let read = |row: usize| {
+            let mut cells: Vec<String> = batch.table().row(row).map(str::to_owned).collect();
+            let cell = cells.pop().unwrap_or_default();
+            let is_incomplete =
+                batch.places().get(row).is_some_and(|it| measure.is_incomplete_at(*it));
+            let texts =
+                aggregate_text(self.sheet, &measure, &cell).zip(plain_number(&measure, &cell));
+            (cells, texts.map(|(shown, plain)| Amount { shown, plain, is_incomplete }))
+        };
+        Ok(Some(Answered { groups: (0..batch.table().rows()).map(read).collect(), is_meaningful }))
+    }
+
+    fn headings(&self, group: &GroupBy) -> Result<Option<Vec<Heading>>, TableError> {
+        let Some(field) = self.sheet.table.field(&group.column) else { return Ok(None) };
+        let Some(Answered { groups, is_meaningful }) = self.answer(&[group])? else {
+            return Ok(None);
+        };
+        let heading = |(values, total): (Vec<String>, Option<Amount>)| {
+            let value = values.concat();
+            let label = match value.trim() {
+                "" => EMPTY.text(self.sheet.language),
+                filled => self.sheet.wording(field, filled),
+            };
+            let is_linked = value.len() <= LINKED_BYTES_MAX;
+            Heading {
+                label: label.to_owned(),
+                drill: if is_linked {
+                    aggregate::drill(field, group, &value)
+                } else {
+                    Drill::default()
+                },
+                total: total.filter(|_| is_meaningful),
+                value,
+            }
+        };
+        Ok(Some(groups.into_iter().map(heading).collect()))
+    }
+
+    fn name(&self, group: &GroupBy) -> String {
+        match (group.period, self.sheet.table.field(&group.column)) {
+            (Some(period), _) => {
+                aggregate::period_name(period).text(self.sheet.language).to_owned()
+            }
+            (None, Some(field)) => self.sheet.title(field),
+            (None, None) => cut(&group.column),
+        }
+    }
+
+    fn details(&self) -> String {
+        let Self { sheet, listing, .. } = *self;
+        let language = sheet.language;
+        let query = sheet.labelled_query(&listing.request);
+        let mut sentences = Vec::from_iter(selection(language, &[], Some(&query)));
+        if !listing.days.is_empty() {
+            let label = multi_file::PERIODS.text(language);
+            sentences.push(format!("{label} {}.", period_names(&listing.days)));
+        }
+        let rows = language.number(listing.matching_rows as u64);
+        let label = picture::RESTS_ON.text(language);
+        sentences.push(format!("{label} {rows} {}.", general::ROWS.text(language)));
+        sentences.join(" ")
+    }
+}
+
+/// Returns the column of a result that its cross-table would show, if it can have one.
+pub(crate) fn measure(listing: &Listing) -> Option<&Field> {
+    let Request { query, groups, aggregates, .. } = &listing.request;
+    // A filter on an aggregate would leave out cells that the totals include.
+    let filters_groups =
+        query.filters.iter().any(|filter| aggregates.iter().any(|it| it.key() == filter.column));
+    if groups.len() != 2 || filters_groups {
+        return None;
+    }
+    let sorted_by = query.sort.as_ref().map(|(column, _)| column.as_str());
+    let is_amount = |it: &&Field| it.aggregate().is_some() && it.column().kind() == Kind::Number;
+    listing.fields.iter().filter(is_amount).min_by_key(|field| Some(field.key()) != sorted_by)
+}
+
+impl CrossTable {
+    /// Returns `None` unless a result has two groupings, of which one has few values. It reads the disk.
+    pub(crate) fn new(sheet: &TableView, listing: &Listing) -> Result<Option<Self>, TableError> {
+        let Some(measure) = measure(listing) else { return Ok(None) };
+        let (Some(aggregate), [first, second]) = (measure.aggregate(), &*listing.request.groups)
+        else {
+            return Ok(None);
+        };
+        let source = Source { sheet, listing, aggregate };
+        let Some((mut rows, mut columns)) = source.headings(first)?.zip(source.headings(second)?)
+        else {
+            return Ok(None);
+        };
+
+        // Time runs across, if it fits.
+        let (mut down, mut across) = (first, second);
+        let prefers_turned = source.is_time(first) && !source.is_time(second);
+        if columns.len() > COLUMNS_MAX || (prefers_turned && rows.len() <= COLUMNS_MAX) {
+            core::mem::swap(&mut rows, &mut columns);
+            core::mem::swap(&mut down, &mut across);
+        }
+        if columns.len() > COLUMNS_MAX || rows.len() * columns.len() > CELLS_MAX {
+            return Ok(None);
+        }
+        let Some(answered) = source.answer(&[down, across])? else { return Ok(None) };
+        let whole = source.answer(&[])?.filter(|whole| whole.is_meaningful);
+
+        let language = sheet.language;
+        let name = aggregate::name(language, &sheet.table, aggregate);
+        let unit = measure.column().unit().map(|unit| format!(" ({})", cut(unit)));
+        let adds_up = matches!(aggregate.function, Function::Sum | Function::Count);
+        Ok(Some(Self {
+            title: format!(
+                "{name}{} {} {} {} {}",
+                unit.filter(|unit| !name.contains(unit)).unwrap_or_default(),
+                picture::BY.text(language),
+                source.name(down),
+                general::AND.text(language),
+                source.name(across)
+            ),
+            details: source.details(),
+            corner: source.name(down),
+            total_name: if adds_up { msg::TOTAL } else { msg::ALL }.text(language),
+            cells: place(answered, &rows, &columns),
+            total: whole.and_then(|mut whole| whole.groups.pop()?.1),
+            rows,
+            columns,
+        }))
+    }
+
+    fn rows_shown(&self) -> usize {
+        (CELLS_SHOWN_MAX / self.columns.len().max(1)).min(ROWS_SHOWN_MAX).min(self.rows.len())
+    }
+
+    /// Returns how many rows it takes on a page, with its headings and totals.
+    pub(crate) fn height_in_rows(&self) -> usize {
+        self.rows_shown() + 2
+    }
+
+    /// Returns its title and the sentences below it.
+    pub(crate) fn texts(&self, language: Language) -> (String, String) {
+        let mut details = self.details.clone();
+        if self.rows_shown() < self.rows.len() {
+            details = format!(
+                "{details} {} {} {} {}. {}",
+                msg::ROWS_SHOWN.text(language),
+                self.rows_shown(),
+                general::OF.text(language),
+                language.number(self.rows.len() as u64),
+                msg::TOTALS_HAVE_ALL.text(language)
+            );
+        }
+        (self.title.clone(), details)
+    }
+
+    fn has_row_totals(&self) -> bool {
+        self.rows.iter().any(|row| row.total.is_some())
+    }
+
+    /// Returns the amounts of a row, with its total first.
+    fn row(&self, row: usize) -> Vec<Option<&Amount>> {
+        let total = self.rows.get(row).and_then(|heading| heading.total.as_ref());
+        let cells = (0..self.columns.len()).map(|column| self.cells.get(&(row, column)));
+        self.has_row_totals().then_some(total).into_iter().chain(cells).collect()
+    }
+
+    fn column_totals(&self) -> Option<Vec<Option<&Amount>>> {
+        if self.columns.iter().all(|column| column.total.is_none()) {
+            return None;
+        }
+        let totals = self.columns.iter().map(|column| column.total.as_ref());
+        Some(
+            self.has_row_totals()
+                .then_some(self.total.as_ref())
+                .into_iter()
+                .chain(totals)
+                .collect(),
+        )
+    }
+
+    /// Returns all its numbers below their headings, with the decimal mark of a language.
+    pub(crate) fn numbers(&self, language: Language) -> Vec<Vec<String>> {
+        let mark = language.decimal_mark().to_string();
+        let line = |label: &str, amounts: Vec<Option<&Amount>>| {
+            let number = |amount: Option<&Amount>| amount.map(|it| it.plain.replace('.', &mark));
+            let numbers = amounts.into_iter().map(|amount| number(amount).unwrap_or_default());
+            [label.to_owned()].into_iter().chain(numbers).collect()
+        };
+
+        let mut headings = vec![self.corner.clone()];
+        headings.extend(self.has_row_totals().then(|| self.total_name.to_owned()));
+        headings.extend(self.columns.iter().map(|column| column.label.clone()));
+        let mut lines = vec![headings];
+        lines.extend(self.rows.iter().enumerate().map(|(at, row)| line(&row.label, self.row(at))));
+        lines.extend(self.column_totals().map(|totals| line(self.total_name, totals)));
+        lines
+    }
+
+    /// Draws it for a page. With `links`, the headings lead to their rows.
+    pub(crate) fn show(&self, frame: &Frame, links: Option<&Links>) -> Markup {
+        let label = |heading: &Heading| {
+            let link = links.and_then(|links| Some((links.rows(&heading.drill)?, links.window)));
+            html! { @match link {
+                Some((link, window)) => a href=(link) target=[window] rel="nofollow" { (cut(&heading.label)) },
+                None => (cut(&heading.label)),
+            } }
+        };
+        let line = |label: Markup, amounts: Vec<Option<&Amount>>| -> Vec<Cell> {
+            let cell = |amount: Option<&Amount>| {
+                Cell::new(
+                    html! { @if let Some(it) = amount { (it.shown) @if it.is_incomplete { "*" } } },
+                )
+            };
+            [Cell::new(label).heading()].into_iter().chain(amounts.into_iter().map(cell)).collect()
+        };
+
+        let mut columns = vec![Column::new(&self.corner, Flow::Text)];
+        columns.extend(self.has_row_totals().then(|| Column::new(self.total_name, Flow::Amount)));
+        columns.extend(self.columns.iter().map(|column| Column::new(label(column), Flow::Amount)));
+        let shown = self.rows.iter().enumerate().take(self.rows_shown());
+        let mut rows: Vec<_> = shown.map(|(at, row)| line(label(row), self.row(at))).collect();
+        let totals = self.column_totals().map(|totals| line(html! { (self.total_name) }, totals));
+        let has_column_totals = totals.is_some();
+        rows.extend(totals);
+
+        let (title, details) = self.texts(frame.language);
+        html! {
+            figure.chart.cross.row-totals[self.has_row_totals()].column-totals[has_column_totals] {
+                figcaption { (title) p.quiet.rests { (details) } }
+                (DataTable::new(&title, columns, rows).show())
+                @if self.cells.values().any(|amount| amount.is_incomplete) {
+                    p.quiet.rests { "* " (frame.text(picture::INCOMPLETE)) }
+                }
+            }
+        }
+    }
+}
+
+/// Finds the row and the column of each group.
+fn place(
+    answered: Answered,
+    rows: &[Heading],
+    columns: &[Heading],
+) -> HashMap<(usize, usize), Amount> {
+    let positions = |headings: &[Heading]| -> HashMap<String, usize> {
+        headings.iter().enumerate().map(|(at, heading)| (heading.value.clone(), at)).collect()
+    };
+    let (rows, columns) = (positions(rows), positions(columns));
+    let placed = answered.groups.into_iter().filter_map(|(values, amount)| {
+        Some(((*rows.get(values.first()?)?, *columns.get(values.get(1)?)?), amount?))
+    });
+    placed.collect()
+}

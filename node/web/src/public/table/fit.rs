@@ -1,0 +1,100 @@
+//! Chooses the columns that a table page shows on each width of screen. A row opens to show the rest.
+//!
+//! Invariant: the columns keep the order of the file, and the one that the rows are sorted by is shown.
+
+use dela_tables::{Comparison, Field, Kind, Role};
+
+use super::amounts::{PAYEES, is_tax, summed};
+use super::column_chooser::has_choice;
+use super::listing::Listing;
+use super::sheet::TableView;
+use crate::components::data_table::Screen;
+
+/// The number of columns that fit each width.
+const FITTING: [(usize, Screen); 3] =
+    [(3, Screen::Phone), (5, Screen::Tablet), (8, Screen::Laptop)];
+
+/// Returns whether a heading has one of some words in lower case, which spaces separate.
+pub(super) fn has_word(heading: &str, words: &str) -> bool {
+    let heading = heading.to_lowercase();
+    let mut own = heading.split(|character: char| !character.is_alphanumeric());
+    own.any(|word| words.split(' ').any(|one| one == word))
+}
+
+/// Returns whether a heading is that of identifiers, coordinates or dates of editing.
+pub(crate) fn is_technical(heading: &str) -> bool {
+    let words = "id fid objectid uuid source x y lat lon latitud longitud latitude longitude uppdaterad updated";
+    has_word(heading, words)
+}
+
+/// Returns whether a heading is that of the rows' names.
+pub(crate) fn is_name(heading: &str) -> bool {
+    heading.to_lowercase().ends_with("namn")
+        || has_word(heading, "name titel title")
+        || has_word(heading, PAYEES)
+}
+
+/// Returns the narrowest screen that shows each column of a listing, or `None` if only an opened row has
+/// it. Returns nothing if all columns are to be shown.
+pub(super) fn screens(sheet: &TableView, listing: &Listing) -> Option<Vec<Option<Screen>>> {
+    let is_chosen = has_choice(sheet) || sheet.table.sql().is_some();
+    if sheet.chart.is_wide() || is_chosen || listing.request.is_grouped() {
+        return None;
+    }
+    let mut screens = vec![None; listing.fields.len()];
+    for (rank, column) in ranked(sheet, listing).into_iter().enumerate() {
+        let fitting = FITTING.iter().find(|(count, _)| rank < *count);
+        if let Some(screen) = screens.get_mut(column) {
+            *screen = fitting.map(|(_, screen)| *screen);
+        }
+    }
+    Some(screens)
+}
+
+/// Returns the positions of the columns, the most telling first.
+fn ranked(sheet: &TableView, listing: &Listing) -> Vec<usize> {
+    let fields = &listing.fields;
+    let is_fixed = |field: &Field| {
+        let mut filters = listing.request.query.filters.iter();
+        listing.total > 1
+            && field.column().kind() != Kind::Date
+            && filters.any(|it| it.comparison == Comparison::Exact && it.column == field.key())
+    };
+    let texts =
+        |at: usize| listing.rows.iter().filter_map(move |row| Some(row.get(at)?.text.trim()));
+    // Invoice numbers such as `D1201` are read as text.
+    let is_code = |at: usize, field: &Field| match field.column().kind() {
+        Kind::Text => texts(at).all(|text| !text.contains(' ') && text.contains(char::is_numeric)),
+        kind => kind == Kind::Code,
+    };
+    let is_dull = |at: usize, field: &Field| {
+        texts(at).all(str::is_empty)
+            || is_fixed(field)
+            || (field.distinct() == 1 && sheet.table.rows() > 1)
+            || field.column().kind() == Kind::Geometry
+            || is_technical(field.key())
+    };
+    let first = |is_wanted: &dyn Fn(&Field) -> bool| {
+        let is_telling = |at, field| !is_dull(at, field) && !is_code(at, field);
+        fields.iter().enumerate().position(|(at, field)| is_wanted(field) && is_telling(at, field))
+    };
+    let is_text = |field: &Field| field.column().kind() == Kind::Text;
+    let is_measure = |field: &Field| field.role() == Role::Measure && !is_tax(field.key());
+    let amount = summed(sheet, fields).first().map(|field| field.key());
+
+    let leading = [
+        fields.iter().position(|field| listing.descends(field).is_some()),
+        // It has the publisher, and the link to the row's source.
+        (!listing.origins.is_empty()).then_some(0),
+        fields.iter().position(|field| Some(field.key()) == amount).or_else(|| first(&is_measure)),
+        first(&|field| is_text(field) && is_name(&sheet.title(field))).or_else(|| first(&is_text)),
+        first(&Field::is_time),
+    ];
+    let rank = |(at, field): (usize, &Field)| {
+        let place = leading.iter().position(|leader| *leader == Some(at));
+        (place.unwrap_or(leading.len()), is_dull(at, field), is_code(at, field), at)
+    };
+    let mut ranks: Vec<_> = fields.iter().enumerate().map(rank).collect();
+    ranks.sort_unstable();
+    ranks.into_iter().map(|(.., at)| at).collect()
+}
