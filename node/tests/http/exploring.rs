@@ -170,7 +170,7 @@ async fn the_answer_is_what_was_paid_unless_a_bar_measured_something_else() {
 async fn a_total_tells_of_the_same_name_in_other_letter_case() {
     let (node, dataset) = node_with_ledger().await;
     let shown = page(&node, &format!("{dataset}/table?lang=en&Leverant%C3%B6r=Alfa+AB")).await;
-    assert_has(&shown, &["in other letter case, in 1 row."]);
+    assert_has(&shown, &["in other letter case, in 1 row. With them, the sum is <strong>260.50<"]);
     let all = page(&node, &link(&shown, "Include them")).await;
     assert!(answer(&all).starts_with("Belopp: 260.50 in total for 4 rows"));
     assert!(!all.contains("id=\"spellings\""));

@@ -90,7 +90,7 @@ async fn a_total_stands_under_groups_and_above_filtered_rows() {
     let (node, base) = sharing(SCHOOLS).await;
     for (query, expected) in [
         ("L%C3%A4n__groupby&Kostnad__sum", "Total of 5 rows. Sum of Kostnad: <strong>7,900<"),
-        ("L%C3%A4n=Syd", "Kostnad: <strong>1,900</strong> in total for 3 rows"),
+        ("L%C3%A4n=Syd", "Kostnad: <strong>1,900</strong></span> in total for 3 rows"),
     ] {
         assert_has(&page(&node, &format!("{base}/table?lang=en&{query}")).await, &[expected]);
     }

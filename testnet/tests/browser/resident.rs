@@ -150,6 +150,7 @@ fn an_embedded_cross_table_and_bars_fit_their_frames() {
         browser.post("/frame", &json!({ "id": 0 }));
         browser
             .wait_until("Math.abs(document.querySelector('main').offsetHeight - innerHeight) <= 1");
+        browser.wait_until("innerHeight - document.querySelector('main > .credit').getBoundingClientRect().bottom < 2");
         let scrolls = "return document.documentElement.scrollHeight > innerHeight";
         assert_eq!(browser.run(scrolls, &[]), false, "{figure}");
     }

@@ -121,6 +121,23 @@
       address.searchParams.append(box.dataset.column, title.slice(0, title.lastIndexOf(": ")));
       location.assign(address);
     });
+    // A tap on the name of a place opens its card.
+    box.addEventListener("click", ({ target, x, y }) => {
+      if (isMoved || target.closest("a")) return;
+      const label = [...box.querySelectorAll(".labels .name")].find((one) => {
+        const { left, right, top, bottom } = one.getBoundingClientRect();
+        return x >= left && x <= right && y >= top - 4 && y <= bottom + 4;
+      });
+      if (!label) return;
+      const distance = (link) => {
+        const { left, top } = link.getBoundingClientRect();
+        return Math.hypot(left - x, top - y);
+      };
+      const name = label.textContent.replace(/…$/, "");
+      const named = [...box.querySelectorAll(".markers a")].filter((link) => link.ariaLabel.startsWith(name));
+      const [nearest] = named.sort((one, other) => distance(one) - distance(other));
+      if (nearest) location.assign(nearest.getAttribute("href"));
+    });
     box.addEventListener("dragstart", (event) => event.preventDefault());
   };
   makeMovable();

@@ -73,3 +73,4 @@ pub(crate) const OTHER_SPELLING: Words = words(
     "The name also occurs in other letter case, in",
 );
 pub(crate) const COUNT_THEM: Words = words("Räkna med dem", "Include them");
+pub(crate) const WITH_THEM: Words = words("Med dem blir summan", "With them, the sum is");

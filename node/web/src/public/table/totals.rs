@@ -37,6 +37,8 @@ pub(crate) struct Totals {
 struct Spelling {
     column: String,
     rows: usize,
+    /// The first sum, with those rows.
+    sum: String,
     /// The filter that selects all spellings.
     any_case: Parameter,
 }
@@ -49,14 +51,15 @@ impl Spelling {
             sheet.link(frame, |own, _| exact.iter().all(|it| it != own), [(&**name, &**pattern)]);
         html! { p.rests #spellings {
             (frame.text(msg::OTHER_SPELLING)) " " (rows(frame, self.rows as u64)) ". "
+            (frame.text(msg::WITH_THEM)) " " strong { (self.sum) } ". "
             a href={ (link) "#result" } rel="nofollow" { (frame.text(msg::COUNT_THEM)) }
         } }
     }
 }
 
 /// Counts the rows that a filter on a name misses only because of their letter case.
-fn other_spelling(sheet: &TableView, listing: &Listing) -> Result<Option<Spelling>, TableError> {
-    let Query { mut filters, search, .. } = listing.request.query.clone();
+fn other_spelling(sheet: &TableView, sums: &Listing) -> Result<Option<Spelling>, TableError> {
+    let Query { mut filters, search, .. } = sums.request.query.clone();
     let is_name = |filter: &&mut Filter| {
         let field = sheet.table.field(&filter.column);
         filter.comparison == Comparison::Exact
@@ -70,11 +73,14 @@ fn other_spelling(sheet: &TableView, listing: &Listing) -> Result<Option<Spellin
     filter.comparison = Comparison::Matches;
     filter.value.clone_from(&any_case.1);
 
+    let mut request = Request::from(Query { filters, search, ..Query::default() });
+    request.aggregates.extend(sums.request.aggregates.first().cloned());
     // A very long name is refused as a pattern.
-    let query = Query { filters, search, ..Query::default() };
-    let Ok(all) = keep_refusal(sheet.table.matching_rows(&query))? else { return Ok(None) };
-    let rows = all.count().saturating_sub(listing.matching_rows);
-    Ok((rows > 0).then_some(Spelling { column, rows, any_case }))
+    let Ok(all) = keep_refusal(Listing::of(sheet, request))? else { return Ok(None) };
+    let rows = all.matching_rows.saturating_sub(sums.matching_rows);
+    let cell = all.fields.first().zip(all.rows.first().and_then(|row| row.first()));
+    let sum = cell.and_then(|(field, cell)| cells::aggregate_text(sheet, field, &cell.text));
+    Ok(sum.filter(|_| rows > 0).map(|sum| Spelling { column, rows, sum, any_case }))
 }
 
 impl Totals {
@@ -105,13 +111,14 @@ impl Totals {
         }
         sums.warnings.retain(|warning| !listing.warns_like(warning));
         sums.warnings.retain(|warning| !listing.notes.contains(warning));
+        let spelling = other_spelling(sheet, &sums)?;
         let cells = sums.rows.into_iter().flatten().map(|cell| cell.text);
         let cells = sums.fields.into_iter().zip(cells).filter(|(_, sum)| !sum.trim().is_empty());
         Ok(Self {
             cells: cells.collect(),
             warnings: sums.warnings,
             days: Some(sums.days),
-            spelling: other_spelling(sheet, listing)?,
+            spelling,
         })
     }
 
@@ -135,10 +142,10 @@ impl Totals {
             p.total.answer #total {
                 @for (index, (name, number, unit)) in sums.enumerate() {
                     @if index > 0 { "; " }
-                    (name) ": " strong { (number) @if let Some(unit) = unit { " " (unit) } }
+                    span { (name) ": " strong { (number) @if let Some(unit) = unit { " " (unit) } } }
                 }
                 " " (frame.text(msg::IN_ALL_ON)) " " (rows(frame, matching_rows as u64))
-                @if let Some(days) = days { ", " (period_names(days)) }
+                @if let Some(days) = days { ", " span { (period_names(days)) } }
                 "."
             }
             @if let Some(spelling) = &self.spelling { (spelling.show(frame, sheet)) }
