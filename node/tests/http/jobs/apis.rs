@@ -166,7 +166,11 @@ async fn pages_without_a_total_or_a_link_are_requested_until_one_is_empty() {
     {
         steward.site.serve(&format!("/bad?page={page}"), "application/json", body.to_string());
     }
+
+    // A new address schedules a run.
+    let runs = || steward.jobs.log(&steward.id).unwrap().runs.len();
+    let before = runs();
     steward.change(json!({"from": steward.site.address("/bad?page=1")}));
-    assert_eq!(steward.run().await.state, "published");
+    poll_until(|| runs() > before).await;
     assert_eq!(steward.public_rows().await, rows(1..=22));
 }
