@@ -31,7 +31,7 @@ http {{
   }}
 }}"""
 
-ASSETS = {"/style.css", "/script.js", "/icon.svg"}
+ASSETS = {"/style.css", "/script.js", "/embed.js", "/icon.svg"}
 SIGN_OUT = 'action="/share/sign-out'
 REMOVED, HELD, WITHDRAWN = "Gråvargsudden", "Blåmesviken", "Rödhakeskäret"
 
