@@ -28,7 +28,7 @@ const SCALE: u64 = 24;
 /// How long a sum may take to include a new month.
 const WAIT_MAX: Duration = Duration::from_secs(30 * 60);
 
-const SUM: &str = "_sum=belopp&_complete=true";
+const SUM: &str = "belopp__sum=&_complete=true";
 
 /// A table at a node, with its files on the disk for DuckDB.
 struct LongTable {
@@ -50,8 +50,9 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
     let (last_year, _) = table.checked_sum()?;
     let citation = last_year["citation_url"].as_str().context("the sum has no citation")?;
     let (_, citation) = citation.split_once('?').context("the citation has no parameters")?;
-    let cited: Vec<&str> = citation.split('&').filter(|pair| !pair.starts_with("_sum=")).collect();
-    let cited = format!("{}&_sum=belopp", cited.join("&"));
+    let cited: Vec<&str> =
+        citation.split('&').filter(|pair| !pair.starts_with("belopp__sum")).collect();
+    let cited = format!("{}&belopp__sum=", cited.join("&"));
     table.grow_to(MONTHS)?;
     table.checked_sum()?;
 
