@@ -376,3 +376,5 @@ pub(crate) const AUTHORS_REMOVED: Words = words(
     "The author's name has been removed from the file's document properties.",
 );
 pub(crate) const SAME_COLUMNS_AS: Words = words("Samma kolumner som", "The same columns as");
+pub(crate) const MAY_NAME_AUTHOR: Words =
+    words("Där kan författarens namn stå.", "They may include the author's name.");

@@ -68,6 +68,7 @@ pub(super) fn show(form: &Form<'_>) -> Markup {
                 (texts.join(" · "))
                 @if has_more { " " (form.text(msg::MORE_OUTSIDE)) }
                 @if has_properties { @if !texts.is_empty() { " · " } (form.text(msg::PROPERTIES)) }
+                @if has_properties && !form.file.has_lost_authors() { ". " (form.text(msg::MAY_NAME_AUTHOR)) }
                 @if let Some(range) = range {
                     " … " (form.text(msg::BESIDE_RANGE).replace("{}", &range.to_string()))
                 }
