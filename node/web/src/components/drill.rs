@@ -9,7 +9,7 @@ use super::visualisation::options::TOTAL;
 /// The name and the value of a URL parameter.
 pub(crate) type Parameter = (String, String);
 
-/// What a pattern begins and ends with when it matches one text in any letter case.
+/// The prefix and the suffix of a pattern that matches one text, ignoring letter case.
 const ANY_CASE: (&str, &str) = ("(?i)^\\s*", "\\s*$");
 
 /// The characters that have a meaning in a pattern.

@@ -63,7 +63,7 @@ impl Check<'_> {
         })
     }
 
-    /// Returns whether a lister is told that its rows count beside the owner's.
+    /// Returns whether the lister has a problem about rows that may be counted twice.
     fn listers_have_problem(self) -> anyhow::Result<bool> {
         let mut told = Vec::new();
         for lister in self.model.active_listers() {
