@@ -1,7 +1,8 @@
 //! The audit log: records each action on this node, its user and its result.
 //!
 //! Invariants:
-//! - The log is append-only. Entries are numbered, so a deleted entry leaves a visible gap.
+//! - The log is append-only. Entries are numbered, so a deleted entry leaves a visible gap. So do
+//!   the entries that a restore has lost.
 //! - The log contains no secrets, and no request content other than names.
 //! - Its size is limited: when the newer of its two files is full, the older one is deleted.
 //!   Entries for rejected requests have a rate limit, so that they cannot push out other entries.
@@ -16,9 +17,11 @@ use std::sync::Arc;
 
 use dela_catalogue::language::words;
 use dela_os::atomic_file::unless_missing;
+use dela_os::data_folder::went_back::WentBack;
 use dela_os::data_folder::{self, damage};
 use dela_protocol::api::{Deed, Extended, Trace as Answer};
 use dela_protocol::bucket::Bucket;
+use dela_protocol::time::Timestamp;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
@@ -31,6 +34,10 @@ const SEGMENT_BYTES_MAX: u64 = 2 * 1024 * 1024;
 /// The most rejected requests recorded per user and hour, which is enough to reveal someone probing
 /// a token. The node's log has all of them.
 const REJECTIONS_PER_HOUR: u64 = 100;
+
+/// The numbers that are skipped after going back in time, in addition to one for each second since the
+/// last entry. A second restore of the same backup therefore skips those of the first as well.
+const SKIPPED_MIN: u64 = 100_000;
 
 /// The extension of the older file.
 const OLDER_EXTENSION: &str = "before";
@@ -119,7 +126,7 @@ impl AuditLog {
         damage::repair_log(&path);
         damage::repair_log(&path.with_extension(OLDER_EXTENSION));
         let segment = LogSegment::open(path)?;
-        let last = segment.last()?;
+        let last = last_used_number(segment.last()?.as_ref(), WentBack::read(data)?.since);
         Ok(Self {
             state: Arc::new(Mutex::new(LogState {
                 open: Some(segment),
@@ -198,6 +205,18 @@ impl AuditLog {
     }
 }
 
+/// Returns the highest number that may have been used, also by entries that the log has lost.
+fn last_used_number(last: Option<&AuditEntry>, went_back_at: Option<Timestamp>) -> u64 {
+    match (last, went_back_at) {
+        (Some(last), Some(at)) if last.at < at => {
+            last.number.saturating_add(SKIPPED_MIN + at.since(last.at).as_secs())
+        }
+        (Some(last), _) => last.number,
+        (None, Some(_)) => SKIPPED_MIN,
+        (None, None) => 0,
+    }
+}
+
 /// Reads the entries in a file. Malformed lines, which a crash can leave, are skipped.
 fn deeds(file: File) -> impl Iterator<Item = io::Result<AuditEntry>> {
     let lines = BufReader::new(file).split(b'\n');
@@ -215,14 +234,14 @@ impl LogSegment {
         self.path.with_extension(OLDER_EXTENSION)
     }
 
-    /// Returns the number of the last entry, or 0.
-    fn last(&self) -> io::Result<u64> {
+    /// Returns the last entry.
+    fn last(&self) -> io::Result<Option<AuditEntry>> {
         for path in [self.path.clone(), self.before()] {
             if let Some(last) = unless_missing(File::open(path))?.and_then(|it| deeds(it).last()) {
-                return Ok(last?.number);
+                return last.map(Some);
             }
         }
-        Ok(0)
+        Ok(None)
     }
 
     fn write(&mut self, deed: &AuditEntry) -> io::Result<()> {
@@ -242,8 +261,6 @@ impl LogSegment {
 
 #[cfg(test)]
 mod tests {
-    use dela_protocol::time::Timestamp;
-
     use super::*;
 
     fn deed(about: String) -> Deed {
@@ -279,6 +296,22 @@ mod tests {
         assert_eq!(last.deeds[0].about.as_deref(), Some("5"));
         let rest = trace.read(last.next, 3).unwrap();
         assert_eq!((numbers(&rest), rest.next), (vec![3, 2, 1], None));
+    }
+
+    #[test]
+    fn numbers_that_may_have_been_used_are_skipped_once_after_a_restore() {
+        let folder = tempfile::tempdir().unwrap();
+        let note = || {
+            let log = AuditLog::open(folder.path()).unwrap();
+            log.note(Deed { at: dela_os::clock::now(), ..deed("all".to_owned()) });
+            log.read(None, 1).unwrap().deeds[0].number
+        };
+        AuditLog::open(folder.path()).unwrap().note(deed("before the backup".to_owned()));
+
+        data_folder::went_back::set(folder.path(), None).unwrap();
+        let first = note();
+        assert!(first > SKIPPED_MIN);
+        assert_eq!(note(), first + 1);
     }
 
     #[test]
