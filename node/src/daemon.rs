@@ -156,6 +156,17 @@ enum Command {
     },
 }
 
+impl Command {
+    /// Returns whether the command leaves no files in a data folder that is another user's.
+    const fn only_reads(&self) -> bool {
+        match self {
+            Self::Config { .. } | Self::Man { .. } | Self::Completions { .. } => true,
+            Self::Backup(args) => args.verify,
+            _ => false,
+        }
+    }
+}
+
 #[derive(Debug, clap::Args)]
 struct JoinArgs {
     /// The invitation, or any text that contains it, such as an email; `-` reads it from stdin
@@ -215,16 +226,14 @@ pub fn main_until(
             return ExitCode::from(if error.use_stderr() { EXIT_USAGE } else { 0 });
         }
     };
-    let full = match FullConfig::load(arguments.config.as_deref(), &arguments.flags) {
+    let full = match load_settings(arguments.config.as_deref(), &arguments.flags) {
         Ok(config) => config,
         Err(error) => return refuse_settings(&arguments, &error),
     };
     let config = &full.base;
-    let only_prints = matches!(
-        arguments.command,
-        Some(Command::Config { .. } | Command::Man { .. } | Command::Completions { .. })
-    );
-    if !only_prints && is_of_another_user(&config.data) {
+    if !arguments.command.as_ref().is_some_and(Command::only_reads)
+        && is_of_another_user(&config.data)
+    {
         let data = config.data.display();
         let error = format!("cannot run as root: the data folder {data} belongs to another user");
         return fail(EXIT_USAGE, &error, &[HINT_OWNER]);
@@ -257,7 +266,7 @@ pub fn main_until(
             let places = config::places(arguments.config.as_deref(), &arguments.flags);
             back_up(program, &full, places.ok().map(|(_, file)| file), &args)
         }
-        Some(Command::Restore(args)) => print(backup::restore(config, &args)),
+        Some(Command::Restore(args)) => print_outcome(backup::restore(config, &args)),
         Some(Command::WentBack) => print(offline_commands::went_back(config)),
         Some(Command::Compact) => print(offline_commands::compact(config)),
         Some(Command::Keys { what }) => print(keys::run(config, what.as_ref())),
@@ -281,6 +290,11 @@ fn back_up(
     settings: Option<PathBuf>,
     args: &BackupArgs,
 ) -> ExitCode {
+    if args.verify {
+        let data = Some(full.base.data.as_path()).filter(|data| !is_of_another_user(data));
+        return print_outcome(backup::verify(&args.file, data));
+    }
+
     if let Some(warning) = dela_os::subprocess::sandbox_warning() {
         tracing::warn!("{warning}");
     }
@@ -288,6 +302,16 @@ fn back_up(
     let settings = settings.filter(|file| file.is_file());
     let surroundings = backup::Surroundings { settings, files: full.outside_files() };
     print(backup::backup(Some(program), &full.base, &surroundings, args))
+}
+
+/// Loads the settings that apply to the data folder, which for a rehearsal are not all that are set.
+fn load_settings(file: Option<&Path>, flags: &Flags) -> Result<FullConfig, config::ConfigError> {
+    let mut config = FullConfig::load(file, flags)?;
+    if data_folder::is_rehearsal(&config.base.data) {
+        config = node::rehearsal::isolated_settings(config);
+        config.base.http = flags.http.unwrap_or(node::rehearsal::HTTP);
+    }
+    Ok(config)
 }
 
 /// The sources of the settings, for reloading them while the node runs.
@@ -299,7 +323,7 @@ struct Settings {
 impl Settings {
     /// Reloads the settings. Logs an error and returns `None` if they cannot be applied.
     fn reload(&self, present: &FullConfig) -> Option<FullConfig> {
-        let new = FullConfig::load(self.file.as_deref(), &self.flags).map_err(StartError::from);
+        let new = load_settings(self.file.as_deref(), &self.flags).map_err(StartError::from);
         match new.and_then(|new| node::check_full(&new).map(|()| new)) {
             // Another data folder is another agency, and so another node.
             Ok(new) if new.base.data != present.base.data => {
@@ -323,12 +347,12 @@ fn is_of_another_user(data: &Path) -> bool {
 
 /// Fails for invalid settings. If they prevent a backup, the running node learns of that too.
 fn refuse_settings(arguments: &Arguments, error: &config::ConfigError) -> ExitCode {
-    if matches!(arguments.command, Some(Command::Backup(_)))
+    if let Some(Command::Backup(args)) = &arguments.command
         && let Ok((data, _)) = config::places(arguments.config.as_deref(), &arguments.flags)
         && Identity::exists(&data)
     {
         // The error itself may quote a secret, and anyone can read the record.
-        backup::note_failure(&data, "the settings are invalid; see `delad config --check`");
+        backup::note_failure(&data, args, "the settings are invalid; see `delad config --check`");
     }
     fail(EXIT_USAGE, error, &["`delad config` prints the settings"])
 }
@@ -346,6 +370,18 @@ fn print(result: Result<String, impl core::fmt::Display>) -> ExitCode {
         Ok(text) => write_out(&text),
         Err(error) => fail(EXIT_USAGE, &error, &[]),
     }
+}
+
+/// Like [`print`], for a command that has read a backup. Damage gives the exit code 1.
+fn print_outcome(result: Result<backup::Outcome, impl core::fmt::Display>) -> ExitCode {
+    let outcome = match result {
+        Ok(outcome) => outcome,
+        Err(error) => return fail(EXIT_USAGE, &error, &[]),
+    };
+    let code = write_out(&outcome.text);
+    outcome
+        .failure
+        .map_or(code, |failure| fail(1, &failure, &["use an earlier backup, or make a new one"]))
 }
 
 fn write_out(text: &str) -> ExitCode {

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::thread;
 
-use dela_core::config::{Config, ConfigError, FullConfig, HubSettings, LogFormat};
+use dela_core::config::{Config, FullConfig, HubSettings, LogFormat};
 use dela_core::control::command::Command;
 use dela_core::control::status::DriverStatus;
 use dela_core::driver::startup_publish::StartupPublication;
@@ -28,7 +28,6 @@ use dela_core::query::hidden::Hidden;
 use dela_core::query::statistics::daily;
 use dela_core::query::statistics::history::History;
 use dela_core::query::{Index, IndexParts, SearchSource, VisibleReader};
-use dela_core::replicas::courier;
 use dela_core::site::profile;
 use dela_core::tables::sql::SqlSettings;
 use dela_core::tasks::Tasks;
@@ -37,6 +36,7 @@ use dela_core::usage::UsageCounter;
 use dela_http::{Access, App};
 use dela_os::clock::now;
 use dela_os::data_folder::restore_point::RestorePoint;
+use dela_os::data_folder::twin::Provenance;
 use dela_os::data_folder::went_back;
 use dela_os::disk::Disk;
 use dela_os::panics::OnPanic;
@@ -60,6 +60,7 @@ mod error;
 mod file_services;
 mod first_publication;
 mod handover;
+pub(crate) mod rehearsal;
 mod wiring;
 
 pub use error::StartError;
@@ -128,8 +129,10 @@ impl Node {
         beginning: Beginning,
         before: Option<&Handover>,
     ) -> Result<Self, StartError> {
+        let is_rehearsal = data_folder::is_rehearsal(&config.base.data);
+        let config = if is_rehearsal { rehearsal::isolated_settings(config) } else { config };
         let (outbound, room) = (config.outbound()?, (config.replicas()?, config.search));
-        let (site, oidc) = (config.site()?, config.oidc()?);
+        let (site, oidc) = (config.site()?.with_rehearsal(is_rehearsal), config.oidc()?);
         // Bind first: this fails most often, and a failed start should not create an agency.
         let (listener, address) =
             before.map_or_else(|| listen(config.base.http), Handover::resume)?;
@@ -164,7 +167,7 @@ impl Node {
         let (publisher, copies, replicas) =
             file_services::start(program, &config, room, &index, &mut network, &commands, &tasks)?;
         wiring.start_link_checker(&links, &index, &publisher)?;
-        courier::start(&index, &outbound, config.discover, &tasks);
+        wiring.start_courier(&index);
         let counting = UsageCounter::start_in(&config, publisher.clone(), &tasks);
         tasks.spawn("monthly summaries", publisher.clone().follow_months(stop.clone()));
         let scheduler = wiring.start_scheduler(publisher.clone(), agency)?;
@@ -228,7 +231,8 @@ impl Node {
         }
         let notice =
             if self.is_new { new_agency_message(&self.agency, &self.data) } else { String::new() };
-        let text = format!("{notice}serving http://{}\n", self.http);
+        let kind = if data_folder::is_rehearsal(&self.data) { " as a rehearsal" } else { "" };
+        let text = format!("{notice}serving http://{}{kind}\n", self.http);
         // A closed stderr is not an error.
         drop(io::stderr().write_all(text.as_bytes()));
     }
@@ -368,6 +372,7 @@ struct StartupIdentity {
     identity: Identity,
     home: CurrentFederation,
     has_published: bool,
+    provenance: Provenance,
 }
 
 /// Carries out a scheduled move, and loads the identity and the federation, creating any that is
@@ -385,7 +390,19 @@ fn begin(config: &Config) -> Result<StartupIdentity, StartError> {
     let has_published = mark.published > Position::START;
     let identity = open_identity(config, has_published)?;
     let home = home.map_or_else(|| found_alone(config, &identity), Ok)?;
-    Ok(StartupIdentity { identity, home, has_published })
+    let provenance = record_provenance(&config.data)?;
+    Ok(StartupIdentity { identity, home, has_published, provenance })
+}
+
+/// Records where the data folder is now, so that a copy of it will know that it is one.
+fn record_provenance(data: &Path) -> Result<Provenance, StartError> {
+    let provenance = Provenance::read(data).map_err(system("reading the folder's provenance"))?;
+    match provenance.write(data) {
+        // A full disk must not keep the node from starting. It is reported as a problem of its own.
+        Err(error) if error.kind() == io::ErrorKind::StorageFull => {}
+        written => written.map_err(system("recording the folder's provenance"))?,
+    }
+    Ok(provenance)
 }
 
 /// Founds a federation of this agency alone. A node with no configured federation starts in its
@@ -503,7 +520,11 @@ fn network_config(
     config: &Config,
     identity: &Identity,
     home: &CurrentFederation,
-) -> Result<NetworkConfig, ConfigError> {
+) -> Result<NetworkConfig, StartError> {
+    if data_folder::is_rehearsal(&config.data) {
+        return Ok(rehearsal::isolated_network().map_err(IdentityError::from)?);
+    }
+
     let mut peers = config.peers.clone();
     peers.extend(home.peers.iter().filter(|peer| !config.peers.contains(peer)).cloned());
     Ok(NetworkConfig {
@@ -578,7 +599,7 @@ fn start_driver(
 fn open_replica(
     config: &Config,
     store: SledStore,
-    StartupIdentity { identity, home, has_published }: &StartupIdentity,
+    StartupIdentity { identity, home, has_published, provenance }: &StartupIdentity,
     opening: &StartupPublication,
     network: &NetworkConfig,
     beginning: Beginning,
@@ -619,6 +640,9 @@ fn open_replica(
                 .map_err(system("recording that the other nodes are gone"))?;
         }
         replica.begin_anew()?;
+    }
+    if *provenance == Provenance::Held {
+        replica.pause_signing();
     }
     Ok(replica)
 }

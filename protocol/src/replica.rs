@@ -39,6 +39,7 @@ mod fetch;
 mod gate;
 mod heads;
 mod membership;
+mod pause;
 mod peer_budget;
 mod policy;
 mod prefetch;
@@ -371,6 +372,8 @@ struct Own {
     has_doubtful_records: bool,
     /// Whether the last position in the key's range has been used.
     is_key_used_up: bool,
+    /// Whether the gate must stay closed, because another node may be using the agency's keys.
+    is_paused: bool,
 }
 
 impl Own {
@@ -384,6 +387,7 @@ impl Own {
             stored_through: catalogue.map_or(Position::START, |catalogue| catalogue.cursor),
             has_doubtful_records: false,
             is_key_used_up: false,
+            is_paused: false,
         }
     }
 }

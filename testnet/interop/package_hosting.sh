@@ -221,9 +221,8 @@ try_backup() {
   on sh -ec "systemctl is-active dela-backup@$name.timer
     systemctl start dela-backup@$name.service
     systemctl stop dela@$name
-    mv $data /tmp/before
-    install -d -o dela-$name -g dela-$name -m 0700 $data
-    cat /var/backups/dela-$name/*.tar | dela-agency $name delad restore -
+    cat /var/backups/dela-$name/*.tar | dela-agency $name delad restore --replace -
+    rm -r $data/before-restore-*
     systemctl start dela@$name" >/dev/null
   eventually on dela-agency "$name" dela search djup
   eventually prints 200000 on dela-agency "$name" dela rows --count --csv \

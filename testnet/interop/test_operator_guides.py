@@ -43,7 +43,7 @@ def test_backing_up_restoring_and_moving(server):
 
 
 def test_going_back_undoes_only_the_latest_upgrade(server):
-    upgrade, delete_copy, go_back = read_guide("upgrade").values()
+    upgrade, delete_backup, go_back = read_guide("upgrade").values()
     require(server.type("touch dela_1.deb && sha256sum dela_1.deb >SHA256SUMS"))
 
     for number in rounds(server):
@@ -52,11 +52,12 @@ def test_going_back_undoes_only_the_latest_upgrade(server):
         after = server.publish(f"After {number}")
         server.follow(go_back)
         assert server.has_rows(before) and not server.has_rows(after)
-        # This copy is forgotten.
+        # This backup is forgotten.
         server.follow(upgrade)
 
-    server.follow(delete_copy)
-    assert not list(server.root.glob("var/lib/dela.before*"))
+    server.follow(delete_backup)
+    assert not list(server.root.glob("var/backups/dela/*.tar"))
+    assert not list(server.root.glob("var/lib/dela/before-restore-*"))
 
 
 def test_taking_something_down(server):

@@ -14,6 +14,7 @@ use dela_testnet::cluster::Cluster;
 use dela_testnet::{sample, up};
 
 mod damage;
+mod twin;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
 const FIRST: &str = "Plats;Halt\nÅviken;1\n";
@@ -200,7 +201,7 @@ fn no_check_is_green_for_a_backup_or_a_node_with_a_replaced_key() {
     let newer = scene.tar.with_extension("newer");
     fs::write(&newer, "a letter").unwrap();
     assert!(!scene.delad("backup", &newer).status.success());
-    scene.assert_doctor(1, &["attempt to make a backup failed", "is not a Dela backup"]);
+    scene.assert_doctor(1, &["backup.newer failed", "is not a Dela backup"]);
     fs::remove_file(&newer).unwrap();
     assert!(scene.delad("backup", &newer).status.success());
     scene.assert_doctor(0, &["backup ✓"]);

@@ -64,6 +64,11 @@ impl Client {
         self.call(Method::POST, &["resume"], &[])
     }
 
+    /// `POST /api/v1/resume/only-node`: confirms that no other node has the agency's keys.
+    pub(crate) fn confirm_only_node(&self) -> ApiResult<Resumed> {
+        self.call(Method::POST, &["resume", "only-node"], &[])
+    }
+
     /// `GET /api/v1/sessions`: lists the sessions and tokens of all users, or of one.
     pub(crate) fn sessions(&self, user: Option<&str>) -> ApiResult<SessionList> {
         self.call(Method::GET, &["sessions"], &present(&[("user", user)]))

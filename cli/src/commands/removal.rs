@@ -2,7 +2,7 @@
 
 use clap::Args;
 use dela_catalogue::calendar::Day;
-use dela_protocol::api::{FormerFederation, JobState, KeptBackup, PausedLinkList};
+use dela_protocol::api::{FormerFederation, JobState, KeptBackup, PausedLinkList, TroubleKind};
 use dela_protocol::id::FederationId;
 
 use super::federation::confirm::ConfirmArgs;
@@ -94,6 +94,7 @@ impl RemovalArgs {
         if self.personal_data {
             consequences.push("also delete the same bytes from your other datasets and the trash");
         }
+        confirm_despite_twin(client, confirm, output)?;
         confirm.ask(&consequences, None, output)?;
         let report = client.remove_file(dataset, name, edition, self.personal_data, to_trash)?;
         if report.is_in_trash {
@@ -142,6 +143,21 @@ impl RemovalArgs {
         }
         Ok(())
     }
+}
+
+/// Asks before a removal, or warns of it, if a peer reports a second node with the agency's keys.
+pub(super) fn confirm_despite_twin(
+    client: &Client,
+    confirm: &ConfirmArgs,
+    output: &mut Output,
+) -> Result<(), Error> {
+    let status = client.status()?.value;
+    if !status.troubles.iter().any(|trouble| trouble.kind == TroubleKind::Identity) {
+        return Ok(());
+    }
+    let consequence = "a peer has seen a second node with this node's identity, and a removal \
+                       deletes the file there too; make sure that this is the original";
+    confirm.ask_or_warn(&[consequence], output)
 }
 
 fn warn_of_backups(backups: &[KeptBackup], output: &mut Output) {

@@ -13,13 +13,26 @@ use crate::output::{Output, clean};
 /// disabled until you run `dela token enable`. Requires a token with the govern role.
 #[derive(Debug, Args)]
 pub(crate) struct ResumeArgs {
+    /// Only confirm that no other node runs with the agency's keys
+    ///
+    /// A restored or copied node publishes and removes nothing once a peer has seen a second node
+    /// with its identity. Stop that node for good first.
+    #[arg(long)]
+    only_node: bool,
     #[command(flatten)]
     token: TokenArgs,
 }
 
 impl ResumeArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
-        let answer = global.writing_client(&self.token, output).resume()?;
+        let client = global.writing_client(&self.token, output);
+        if self.only_node {
+            let answer = client.confirm_only_node()?;
+            return Ok(output
+                .json_or_done(&answer.json, "Confirmed that this is the agency's only node")?);
+        }
+
+        let answer = client.resume()?;
         let resumed = &answer.value;
         let message =
             if resumed.had_gone_back { "The node continues" } else { "Nothing was waiting" };

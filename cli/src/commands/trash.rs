@@ -256,6 +256,7 @@ pub(super) fn save_new(
 
 impl EmptyArgs {
     fn run(&self, client: &Client, output: &mut Output) -> Result<(), Error> {
+        super::removal::confirm_despite_twin(client, &self.confirm, output)?;
         let (deleted, json) = if let Some(file) = &self.file {
             self.confirm_deletion(&clean(file), output)?;
             let answer = client.delete_trashed(file)?;

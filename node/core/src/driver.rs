@@ -32,7 +32,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 use tokio_util::sync::CancellationToken;
 
 use crate::control::command::{Command, CommandRefused, PublishRefused, Published};
-use crate::control::status::DriverStatus;
+use crate::control::status::{DriverStatus, HELD_FOR_TWIN};
 use crate::driver::startup_publish::StartupPublication;
 use crate::federation::own_details::Introduction;
 use crate::ops::alerts;
@@ -50,6 +50,7 @@ mod listing_changes;
 mod lone_start;
 mod rollback;
 pub mod startup_publish;
+mod twin;
 
 /// The longest time between two status snapshots. Changes in traffic counters alone do not trigger
 /// an earlier one.
@@ -272,12 +273,17 @@ impl Driver {
                 () = tokio::time::sleep_until(self.eraser.check_at) => {
                     self.check_removals()?;
                     self.check_agencies()?;
-                    self.recover_without_erased_records()?;
-                    self.end_lone_wait();
+                    if !self.replica.is_paused() {
+                        self.recover_without_erased_records()?;
+                        self.end_lone_wait();
+                    }
                     continue;
                 }
                 Some(verified) = self.verified.1.recv() => Some(verified),
                 event = self.network.next_gated(|peer| self.replica.may_read(peer)) => {
+                    if matches!(event, NetworkEvent::Reflected) {
+                        self.hold_if_twin()?;
+                    }
                     self.translate(event)
                 }
                 () = tokio::time::sleep(status_due_in), if self.is_status_stale => continue,
@@ -366,6 +372,7 @@ impl Driver {
         let now = self.now();
         match command {
             Command::Turn { reply } => {
+                self.release_if_confirmed()?;
                 self.save_removals()?;
                 reply.send(()).ok();
                 Ok(())
@@ -402,6 +409,10 @@ impl Driver {
             Command::Piece { node, question, reply } => {
                 self.network.ask_piece(node, question, reply);
                 Ok(())
+            }
+            Command::Act { reply, .. } if self.replica.is_paused() => {
+                let refusal = CommandRefused::NotYet(HELD_FOR_TWIN.to_owned());
+                self.answer(Err(CommandFailure::Refused(refusal)), reply)
             }
             Command::Act { acts, reply } => {
                 let (taken, outputs) = self.replica.take_acts(&acts, now)?;
@@ -777,6 +788,7 @@ impl Driver {
         let reflection = self.network.reflection();
         let room = self.disk.room();
         let turned_away = self.replica.turned_away();
+        self.troubles.set_held_for_twin(self.replica.is_paused());
         self.troubles.update(&Findings { reflection, room, turned_away }, self.clock.0);
         self.live.send_replace(DriverStatus {
             troubles: self.troubles.list().to_vec(),

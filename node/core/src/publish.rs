@@ -68,6 +68,7 @@ mod state;
 mod statistics;
 pub mod storage;
 mod transaction;
+mod twin;
 
 pub use community::notes::NoteError;
 pub use community::notes::NoteOutcome;
@@ -595,6 +596,15 @@ impl Publisher {
             (!files.is_empty()).then(|| DatasetFiles::new(id, title_of(description), files));
         let trashed = named.map(|named| file_warnings::trashed(&named, dry_run, language));
         Ok(trashed.into_iter().chain(self.missing_warnings(vec![id], language).await?).collect())
+    }
+
+    /// Fails while a restored or copied node waits for a person because of a twin. A removal needs
+    /// no open gate, and would delete the twin's files too.
+    pub(crate) fn refuse_while_held_for_twin(&self) -> Result<(), PublishRefused> {
+        if self.index.driver_status().is_held_for_twin() {
+            return self.refuse_while_recovering();
+        }
+        Ok(())
     }
 
     /// Fails while the agency's catalogue is being recovered. A plan based on an incomplete

@@ -191,9 +191,23 @@ pub struct Site {
     welcome: Option<String>,
     /// A short hash of a logo that was uploaded in the web UI.
     logo_version: Option<String>,
+    is_rehearsal: bool,
 }
 
 impl Site {
+    /// States whether the node is a rehearsal, which every page then says.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_rehearsal(self, is_rehearsal: bool) -> Self {
+        Self { is_rehearsal, ..self }
+    }
+
+    /// Returns whether the node is a rehearsal.
+    #[doc(hidden)]
+    pub const fn is_rehearsal(&self) -> bool {
+        self.is_rehearsal
+    }
+
     /// Returns the agency's own greeting for the start page.
     #[doc(hidden)]
     pub fn welcome(&self) -> Option<&str> {
@@ -248,6 +262,7 @@ impl Site {
             authority: Authority::default(),
             welcome: None,
             logo_version: None,
+            is_rehearsal: false,
         })
     }
 

@@ -78,16 +78,20 @@ pub fn unless_missing<T>(result: io::Result<T>) -> io::Result<Option<T>> {
     }
 }
 
-/// The folder that a file system keeps at the top of a volume. Only root can read it.
-pub(crate) const LOST_AND_FOUND: &str = "lost+found";
+/// Returns whether a folder at the top of a volume is no part of the node's data: the file system's
+/// own, which only root can read, or the contents that a restore has replaced.
+pub(crate) fn is_foreign(path: &Path) -> bool {
+    let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
+    name == "lost+found" || name.starts_with(crate::data_folder::BEFORE_RESTORE)
+}
 
-/// Returns the paths in a folder, in no particular order and without `lost+found`. A missing folder
-/// counts as empty.
+/// Returns the paths in a folder, in no particular order, without `lost+found` and the contents that
+/// a restore has replaced. A missing folder counts as empty.
 #[doc(hidden)]
 pub fn list_folder(folder: &Path) -> io::Result<Vec<PathBuf>> {
     let entries = unless_missing(fs::read_dir(folder))?.into_iter().flatten();
     let mut paths = entries.map(|entry| Ok(entry?.path())).collect::<io::Result<Vec<_>>>()?;
-    paths.retain(|path| !path.ends_with(LOST_AND_FOUND));
+    paths.retain(|path| !is_foreign(path));
     Ok(paths)
 }
 

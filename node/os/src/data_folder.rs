@@ -1,7 +1,7 @@
 //! The layout of the data folder: the registry of its names, and constants for those that several
 //! modules use.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use crate::atomic_file::unless_missing;
@@ -11,11 +11,12 @@ mod declaration;
 mod lookup;
 mod registry;
 pub mod restore_point;
+pub mod twin;
 pub mod went_back;
 
 pub use declaration::{Backup, Cells, Declaration, OnDamage};
 pub(crate) use lookup::declared;
-pub use lookup::{declaration_of, folders, is_unfinished};
+pub use lookup::{declaration_of, folders, is_declared_at_top, is_unfinished};
 pub use registry::REGISTRY;
 
 /// The store.
@@ -102,6 +103,26 @@ pub const EXPECTED_MEMBERS: &str = "expected-members";
 pub const JOBS: &str = "jobs";
 /// The last error output of each command that jobs run.
 pub const COMMAND_ERRORS: &str = "command-errors";
+
+/// Exists in a folder that was restored for a rehearsal.
+pub const REHEARSAL: &str = "rehearsal";
+/// The start of the name of a folder with the contents that a restore has replaced. Each volume has
+/// its own.
+pub const BEFORE_RESTORE: &str = "before-restore-";
+
+/// Returns whether a folder was restored for a rehearsal.
+pub fn is_rehearsal(data: &Path) -> bool {
+    data.join(REHEARSAL).exists()
+}
+
+/// Returns the folders with contents that restores have replaced.
+pub fn replaced_contents(data: &Path) -> Vec<PathBuf> {
+    let entries = folders(data).into_iter().flat_map(fs::read_dir).flatten().flatten();
+    let is_replaced = |entry: &fs::DirEntry| {
+        entry.file_name().to_str().is_some_and(|name| name.starts_with(BEFORE_RESTORE))
+    };
+    entries.filter(is_replaced).map(|entry| entry.path()).collect()
+}
 
 /// Deletes the names of [`Cells::Deleted`], which no service can clean of removed files.
 pub fn delete_leftovers(data: &Path) -> io::Result<()> {

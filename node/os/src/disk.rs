@@ -216,7 +216,7 @@ pub fn folder_bytes(folder: &Path) -> io::Result<u64> {
     let mut bytes = 0;
     for entry in fs::read_dir(folder)? {
         let entry = entry?;
-        if entry.file_name() == crate::atomic_file::LOST_AND_FOUND || entry.file_name() == RESERVE {
+        if crate::atomic_file::is_foreign(&entry.path()) || entry.file_name() == RESERVE {
             continue;
         }
         let metadata = entry.metadata()?;

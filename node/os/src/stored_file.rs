@@ -7,7 +7,7 @@
 //! Invariant: no upload is mistaken for a compressed file, because no file contains its own hash.
 
 use std::fs::File;
-use std::io::{self, Write};
+use std::io::{self, Read, Write};
 use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 
@@ -43,6 +43,44 @@ fn number_at(file: &File, offset: u64) -> io::Result<u64> {
 /// Returns the hash that a file is named by.
 pub fn hash_in_name(path: &Path) -> Option<FileId> {
     path.file_name()?.to_str()?.parse().ok()
+}
+
+/// Returns whether a stream is a stored file, plain or compressed, whose content has this hash.
+pub fn stream_has_hash(mut stream: impl Read, hash: &FileId) -> io::Result<bool> {
+    let mut start = Vec::new();
+    stream.by_ref().take(LENGTH_AT).read_to_end(&mut start)?;
+    let is_compressed = start.ends_with(&[SIGNATURE.as_slice(), hash.as_bytes()].concat());
+    let whole = start.as_slice().chain(stream);
+
+    let mut hasher = blake3::Hasher::new();
+    if !is_compressed {
+        hasher.update_reader(whole)?;
+    } else if hasher
+        .update_reader(zstd::Decoder::new(whole)?.take(PIECES_MAX * PIECE_BYTES))
+        .is_err()
+    {
+        return Ok(false);
+    }
+    Ok(hasher.finalize() == *hash.as_bytes())
+}
+
+/// Reads the plain content of a stored file, one piece at a time.
+struct PlainReader<'a> {
+    stored: &'a StoredFile,
+    next_piece: u64,
+    piece: io::Cursor<Vec<u8>>,
+}
+
+impl Read for PlainReader<'_> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let count = self.piece.read(buffer)?;
+        if count > 0 || buffer.is_empty() {
+            return Ok(count);
+        }
+        self.piece = io::Cursor::new(self.stored.piece(self.next_piece)?);
+        self.next_piece += 1;
+        self.piece.read(buffer)
+    }
 }
 
 /// An open file. It stays readable if it is compressed or removed meanwhile.
@@ -109,6 +147,11 @@ impl StoredFile {
         let plain =
             zstd::bulk::decompress(&frame, usize::try_from(length).map_err(io::Error::other)?);
         plain.ok().filter(|plain| plain.len() as u64 == length).ok_or_else(damaged)
+    }
+
+    /// Returns a reader of its plain content.
+    pub fn plain(&self) -> impl Read + '_ {
+        PlainReader { stored: self, next_piece: 0, piece: io::Cursor::default() }
     }
 
     /// Writes its plain content.

@@ -4,6 +4,8 @@
 //! key rotation; its records and its state are from the same moment; and it never replaces another
 //! agency's backup, or one that contains keys, records, files or state which it lacks.
 
+use std::collections::BTreeMap;
+use std::ffi::OsString;
 use std::fmt::Write as _;
 use std::fs::{self, File};
 use std::io::{self, Read as _, Write as _};
@@ -12,8 +14,8 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use dela_core::config::Config;
 use dela_core::identity::key_file::{KeyFileError, Passphrase};
-use dela_core::identity::{Identity, IdentityError, key_check, key_file};
-use dela_core::ops::backup::{self as receipts, BackupReceipt};
+use dela_core::identity::{Identity, key_check, key_file};
+use dela_core::ops::backup::{self as receipts, BackupReceipt, Destination};
 use dela_core::publish::own_records::BackupRecords;
 use dela_core::{config, identity};
 use dela_os::atomic_file::unless_missing;
@@ -27,20 +29,29 @@ use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
 mod archive;
+mod command;
 mod contents;
+mod draft;
+mod error;
 mod generations;
+mod inspection;
 mod legacy;
 mod overwrite;
+mod reader;
 mod records;
 mod restore;
 mod snapshot;
+mod unpack;
+mod verify;
 
 use contents::BackupContents;
+use error::BackupError;
 use generations::Generations;
 use records::ExportedCatalogue;
 pub(super) use records::{address_of, connectable};
 pub(super) use restore::{RestoreArgs, restore};
 use snapshot::{Snapshot, is_left_out};
+pub(super) use verify::verify;
 
 /// The first entry of a backup, with its [`BackupMetadata`].
 const LABEL: &str = "dela-backup.json";
@@ -54,9 +65,6 @@ const CATALOGUE: &str = "catalogue.ttl";
 /// The name that the named tokens have in a backup, so that only a restore which disables them finds
 /// them.
 const SAVED_TOKENS: &str = "saved-tokens";
-
-/// The staging folder of a restore.
-const RESTORING: &str = "restoring";
 
 const UNPUBLISHED_REMOVAL: &str = "warning: the node has not yet published a removal of personal data, \
     so the backup still has the file's first rows; back up again when `dela status` shows `ready`\n";
@@ -76,12 +84,21 @@ const TRIES_MAX: usize = 100;
 ///
 /// Name a folder to get a dated backup at each run. The oldest are deleted, unless they have
 /// something that the node has lost.
-#[derive(Debug, Args)]
+///
+/// To keep backups on another machine, add a command: `delad backup FOLDER -- restic backup .`
+#[derive(Debug, Default, Args)]
 pub(super) struct BackupArgs {
     /// The folder for dated backups; or the archive to write, which replaces this agency's earlier
     /// backup with that name; or `-` for stdout
     #[arg(value_name = "FILE")]
-    file: PathBuf,
+    pub(super) file: PathBuf,
+    /// Check the backup FILE, or the newest in a folder, instead of making one; exit with status 1 if
+    /// it is damaged
+    #[arg(long, conflicts_with_all = ["keep", "every", "new_passphrase_file", "command"])]
+    pub(super) verify: bool,
+    /// Stop expecting backups at FILE, instead of making one; nothing is deleted
+    #[arg(long, conflicts_with_all = ["keep", "every", "new_passphrase_file", "command", "verify"])]
+    forget: bool,
     /// Keep this many dated backups in the folder, which is created if necessary [default: 14]
     #[arg(long, value_name = "COUNT", value_parser = clap::value_parser!(u32).range(1..=1000))]
     keep: Option<u32>,
@@ -92,6 +109,17 @@ pub(super) struct BackupArgs {
     /// encrypted
     #[arg(long, value_name = "FILE")]
     new_passphrase_file: Option<PathBuf>,
+    /// Write the backup as separate files below the folder FILE, run this command among them, and
+    /// delete them again; the backup fails if the command does
+    #[arg(last = true, value_name = "COMMAND", conflicts_with = "keep")]
+    command: Vec<OsString>,
+}
+
+impl BackupArgs {
+    fn names_folder(&self) -> bool {
+        let ends_with_slash = self.file.to_string_lossy().ends_with('/');
+        self.file.is_dir() || ends_with_slash || self.keep.is_some() || !self.command.is_empty()
+    }
 }
 
 /// The files that the node needs from outside its data folder.
@@ -103,134 +131,17 @@ pub(super) struct Surroundings {
     pub(super) files: Vec<PathBuf>,
 }
 
-/// Why a backup or a restore failed.
-#[derive(Debug, thiserror::Error)]
-pub(super) enum BackupError {
-    /// The agency's identity cannot be read.
-    #[error(transparent)]
-    Identity(#[from] IdentityError),
-    /// A key file or a passphrase is unusable.
-    #[error(transparent)]
-    Key(#[from] KeyFileError),
-    /// The keys changed during every attempt to read them.
-    #[error("the agency's keys are being replaced: try again in a moment")]
-    Changing,
-    /// The data folder has no agency to back up.
-    #[error("there is no agency in {0}: specify the node's data folder with --data")]
-    NoAgency(PathBuf),
-    /// The data folder to restore into already has an agency.
-    #[error(
-        "cannot restore into {0}, which already contains an agency: choose an empty folder with \
-         --data, or move this one away"
-    )]
-    Occupied(PathBuf),
-    /// The target exists and is not a backup.
-    #[error("{0} already exists and is not a Dela backup: choose another name")]
-    Taken(PathBuf),
-    /// The file is a backup of another agency.
-    #[error(
-        "{path} is a backup of agency {owner}, but the data folder contains agency {own}; the file \
-         was not changed. If the data folder was lost and created again, restore the backup with \
-         `delad restore`. Otherwise choose another name"
-    )]
-    OtherAgency {
-        /// The earlier backup.
-        path: PathBuf,
-        /// Its agency.
-        owner: AgencyId,
-        /// The agency in the data folder.
-        own: AgencyId,
-    },
-    /// The file is a backup whose label is damaged.
-    #[error(
-        "{0} is a damaged backup that may belong to another agency; it was not changed. Move it \
-         away, or choose another name"
-    )]
-    UnknownOwner(PathBuf),
-    /// The file is a backup from after a key change that the data folder lacks.
-    #[error(
-        "{0} has newer keys than the data folder, and was not changed. Restore it with `delad \
-         restore`, or choose another name"
-    )]
-    NewerKeys(PathBuf),
-    /// The file is newer than the backup that the node was restored from.
-    #[error(
-        "{0} is newer than the state to which this node was restored or reset, so it may have data \
-         that the node lacks; it was not changed. Restore it with `delad restore`, or move it away"
-    )]
-    NotRestored(PathBuf),
-    /// The file is a backup with entries that the node has lost.
-    #[error(
-        "{path} has entries that the node lacks, or has older versions of ({count}); the file was \
-         not changed. Restore it with `delad restore` to get them back, or move it away"
-    )]
-    NewerRecords {
-        /// The earlier backup.
-        path: PathBuf,
-        /// The number of those entries.
-        count: usize,
-    },
-    /// The keys are unusable, and an earlier backup would be replaced.
-    #[error(
-        "the agency's keys are unusable: {why}. {path} was not changed; to save the records and \
-         files now, choose another file name"
-    )]
-    WouldLoseKeys {
-        /// The earlier backup.
-        path: PathBuf,
-        /// The problem with the keys.
-        why: String,
-    },
-    /// The backup was written with unusable keys.
-    #[error("the backup was written, but its keys are unusable: {0}")]
-    WithoutKeys(String),
-    /// The records are unavailable, and an earlier backup would be replaced.
-    #[error(
-        "cannot read the agency's records: {why}. {path} was not changed; to save the keys and \
-         files now, choose another file name"
-    )]
-    WouldLoseRecords {
-        /// The earlier backup.
-        path: PathBuf,
-        /// Why the records are unavailable.
-        why: String,
-    },
-    /// The backup was written without the records.
-    #[error("the backup contains the keys and files, but not the agency's records: {0}")]
-    WithoutRecords(String),
-    /// A dated backup would leave too little free space.
-    #[error(
-        "no backup was written, because it would nearly fill the disk of {path}: {} MB are needed, \
-         and {} MB are free. Free some space, or lower --keep", needed / 1_000_000, free / 1_000_000
-    )]
-    NoRoom {
-        /// The folder.
-        path: PathBuf,
-        /// The size of the backup, with the space that must stay free.
-        needed: u64,
-        /// The free bytes.
-        free: u64,
-    },
-    /// The file is not a backup that can be restored.
-    #[error("cannot restore {path}: {why}; nothing was restored")]
-    Unreadable {
-        /// The file.
-        path: PathBuf,
-        /// The reason.
-        why: String,
-    },
-    /// A file cannot be read or written.
-    #[error("{path}: {source}")]
-    File {
-        /// The file.
-        path: PathBuf,
-        /// The underlying error.
-        source: io::Error,
-    },
+/// The result of a restore or a verification that has read a whole backup.
+#[derive(Debug, Default)]
+pub(super) struct Outcome {
+    /// The text for stdout.
+    pub(super) text: String,
+    /// The error, if the backup is damaged.
+    pub(super) failure: Option<String>,
 }
 
 /// The label of a backup.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 struct BackupMetadata {
     version: u32,
     agency: AgencyId,
@@ -239,13 +150,27 @@ struct BackupMetadata {
     /// The files outside the data folder that the node needs.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     outside: Vec<String>,
+    /// About how much room each folder at the top needs. The other files have the empty name.
+    #[serde(default)]
+    bytes: BTreeMap<String, u64>,
+    /// Whether the archive ends with a seal.
+    #[serde(default)]
+    is_sealed: bool,
 }
 
 impl BackupMetadata {
     fn new(agency: AgencyId, surroundings: &Surroundings) -> Self {
         let outside = surroundings.files.iter().map(|file| file.display().to_string()).collect();
         let software = dela_os::VERSION.to_owned();
-        Self { version: VERSION, agency, made_at: now(), software, outside }
+        Self {
+            version: VERSION,
+            agency,
+            made_at: now(),
+            software,
+            outside,
+            bytes: BTreeMap::new(),
+            is_sealed: true,
+        }
     }
 }
 
@@ -260,17 +185,37 @@ pub(super) fn backup(
     if !Identity::exists(data) {
         return Err(BackupError::NoAgency(data.clone()));
     }
+    if data_folder::is_rehearsal(data) {
+        return Err(BackupError::Rehearsal(data.clone()));
+    }
+    if args.forget {
+        return forget(data, &args.file);
+    }
+
     let made = make(program, config, surroundings, args);
     if let Err(error) = &made {
-        note_failure(data, &error.to_string());
+        note_failure(data, args, &error.to_string());
     }
     made
 }
 
+fn forget(data: &Path, path: &Path) -> Result<String, BackupError> {
+    let destination = Destination::open(data, path);
+    if !destination.is_known() {
+        return Err(BackupError::UnknownDestination(path.to_owned()));
+    }
+    destination.forget(data).map_err(at(data))?;
+    Ok(format!("backups to {} are no longer expected\n", path.display()))
+}
+
 /// Records a failed attempt for `dela doctor`.
-pub(super) fn note_failure(data: &Path, error: &str) {
+pub(super) fn note_failure(data: &Path, args: &BackupArgs, error: &str) {
+    if args.verify || args.forget {
+        return;
+    }
+    let save = || Destination::open(data, &args.file).save_failure(data, now(), error);
     // The first error is the one to report.
-    drop(dela_os::disk::with_reserve(data, || receipts::save_failure(data, now(), error)));
+    drop(dela_os::disk::with_reserve(data, save));
 }
 
 fn make(
@@ -284,7 +229,7 @@ fn make(
     let (agency, label) = (&keys.agency, BackupMetadata::new(keys.agency.id(), surroundings));
     let settings = surroundings.settings.as_deref();
     let mut folder = Generations::open(args, &label)?;
-    let target = target_of(folder.as_ref(), &args.file)?;
+    let target = target_of(folder.as_ref(), args)?;
     let target = target.as_deref();
     let replaces = target.map_or(Ok(false), |file| overwrite::check(file, agency))?;
     let replaced = target.filter(|_| replaces);
@@ -327,14 +272,12 @@ fn make(
         earlier,
         editions,
         snapshot,
+        is_uncompressed: !args.command.is_empty(),
     };
     if let Some(folder) = &folder {
         folder.make_room(parts.bytes(), data, &supersedes)?;
     }
-    let mut warnings = match target {
-        Some(file) => parts.write_file(file)?,
-        None => parts.write(io::stdout().lock()).map_err(at(&args.file))?.1,
-    };
+    let mut warnings = write(&parts, target, args)?;
     exported.records.map_err(BackupError::WithoutRecords)?;
     if let Some(why) = &keys.fault {
         return Err(BackupError::WithoutKeys(why.clone()));
@@ -346,10 +289,27 @@ fn make(
     if let Some(folder) = &folder {
         warnings += &folder.prune(data, &supersedes, &mut receipt)?;
     }
-    warnings += &save_receipt(&receipt, data);
+    warnings += &save_receipt(receipt, data, label.made_at, args);
     // If stderr is closed, `dela doctor` still reports the same files.
     drop(io::stderr().write_all(warnings.as_bytes()));
-    Ok(target.map(|file| summary(file, &keys, &label)).unwrap_or_default())
+    Ok(summary(target, args, &keys, &label))
+}
+
+/// Writes the backup to the archive `target`, to the command or to stdout. Returns the warnings.
+fn write(
+    parts: &BackupContents<'_>,
+    target: Option<&Path>,
+    args: &BackupArgs,
+) -> Result<String, BackupError> {
+    if let Some(file) = target {
+        return parts.write_file(file);
+    }
+    if let [program, arguments @ ..] = args.command.as_slice() {
+        return command::hand_over(parts, &args.file, program, arguments);
+    }
+    let (mut stdout, warnings) = parts.write(io::stdout().lock()).map_err(at(&args.file))?;
+    stdout.flush().map_err(at(&args.file))?;
+    Ok(warnings)
 }
 
 fn read_keys(config: &Config, args: &BackupArgs) -> Result<Keys, BackupError> {
@@ -359,8 +319,15 @@ fn read_keys(config: &Config, args: &BackupArgs) -> Result<Keys, BackupError> {
     Keys::read(&config.data, current.as_ref(), new.as_ref())
 }
 
-/// Returns the archive to write, or `None` for stdout.
-fn target_of(folder: Option<&Generations>, file: &Path) -> Result<Option<PathBuf>, BackupError> {
+/// Returns the archive to write, or `None` for stdout and for a command.
+fn target_of(
+    folder: Option<&Generations>,
+    args: &BackupArgs,
+) -> Result<Option<PathBuf>, BackupError> {
+    let file = args.file.as_path();
+    if !args.command.is_empty() {
+        return Ok(None);
+    }
     if let Some(folder) = folder {
         return Ok(Some(folder.next().to_owned()));
     }
@@ -372,8 +339,21 @@ fn target_of(folder: Option<&Generations>, file: &Path) -> Result<Option<PathBuf
 }
 
 /// Records a complete backup. Returns a warning if that fails.
-fn save_receipt(receipt: &BackupReceipt, data: &Path) -> String {
-    let Err(error) = receipt.save(data) else { return String::new() };
+fn save_receipt(
+    mut receipt: BackupReceipt,
+    data: &Path,
+    made_at: Timestamp,
+    args: &BackupArgs,
+) -> String {
+    if !args.command.is_empty() {
+        // A removal of personal data then names this destination. Only the command knows its backups.
+        receipt.note_kept(&args.file, made_at, None);
+    }
+    let destination = Destination::open(data, &args.file);
+    let saved = receipt
+        .save(data)
+        .and_then(|()| destination.save_success(data, made_at, args.every, args.names_folder()));
+    let Err(error) = saved else { return String::new() };
     format!(
         "warning: the backup is complete, but `dela doctor` will not know of it, because {} cannot \
          be written: {error}\n",
@@ -427,12 +407,22 @@ fn passphrase_warnings(config: &Config, args: &BackupArgs) -> String {
     })
 }
 
-fn summary(file: &Path, keys: &Keys, label: &BackupMetadata) -> String {
-    let mut text = format!("wrote a backup of the agency to {}\n", file.display());
+fn summary(
+    target: Option<&Path>,
+    args: &BackupArgs,
+    keys: &Keys,
+    label: &BackupMetadata,
+) -> String {
+    let mut text = match (target, args.command.first()) {
+        (Some(file), _) => format!("wrote a backup of the agency to {}\n", file.display()),
+        (None, Some(program)) => format!("gave a backup of the agency to {}\n", program.display()),
+        // The backup itself is on stdout.
+        (None, None) => return String::new(),
+    };
     for outside in &label.outside {
         let _ = writeln!(text, "the node also needs {outside}, which is not in the backup");
     }
-    if keys.are_plain {
+    if keys.are_plain && target.is_some() {
         text.push_str(
             "the keys are not encrypted, so anyone who can read the file can publish as the \
              agency. Restrict access to it, or use --new-passphrase-file\n",

@@ -12,6 +12,7 @@ use dela_core::membership;
 use dela_core::membership::{CurrentFederation, Invitation, Membership, MembershipError, moving};
 use dela_os::clock::now;
 use dela_os::data_folder;
+use dela_os::data_folder::twin::Provenance;
 use dela_protocol::api::NewFederation;
 use dela_protocol::federation::card::CardError;
 use dela_protocol::id::FederationId;
@@ -160,6 +161,10 @@ pub(super) fn went_back(config: &Config) -> Result<String, CommandError> {
         other => other,
     })?;
     data_folder::went_back::set(&config.data, None).map_err(at(&config.data))?;
+    // A machine that was started from a snapshot may run beside the original.
+    if Provenance::read(&config.data).map_err(at(&config.data))? == Provenance::Original {
+        Provenance::Copy.write(&config.data).map_err(at(&config.data))?;
+    }
     Ok("jobs and sources now wait, and named tokens are disabled\nstart the node, and run `dela \
         doctor` to see what to check\nif the node has run since the snapshot, a job may already have \
         published: see `dela job log`\n"

@@ -7,6 +7,7 @@ use dela_core::membership::moving::Carry;
 use dela_core::publish::own_records::Restored;
 use dela_core::site::details::{Details, Field};
 use dela_core::site::profile;
+use dela_os::data_folder;
 use dela_p2p::NetworkConfig;
 use dela_protocol::agency::profile_iri;
 use dela_protocol::id::{AgencyId, EntityId};
@@ -16,7 +17,7 @@ use dela_store::{Reader, SledStore};
 use super::{Beginning, StartError, StartupIdentity, system};
 
 /// Returns the first publication, and how the node begins: one that was restored from a backup
-/// and has never had peers does not wait for any.
+/// and has never had peers does not wait for any. Nor does a rehearsal.
 pub(super) fn prepare(
     config: &Config,
     StartupIdentity { identity, home, .. }: &StartupIdentity,
@@ -27,7 +28,8 @@ pub(super) fn prepare(
     let restored = Restored::pending(&config.data, &identity.agency, home.federation.id());
     let restored = restored.map_err(system("reading the records of the restored backup"))?;
     if let Some(restored) = &restored {
-        if !(restored.may_be_outdated() || network.knows_others()) {
+        let has_had_peers = restored.may_be_outdated() || network.knows_others();
+        if !has_had_peers || data_folder::is_rehearsal(&config.data) {
             beginning = Beginning::Anew;
         }
         if beginning == Beginning::Anew {

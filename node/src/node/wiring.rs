@@ -16,6 +16,7 @@ use dela_core::publish::community::inbox::Inbox;
 use dela_core::publish::descriptions::postponed;
 use dela_core::publish::{Publisher, Withdrawals};
 use dela_core::query::Index;
+use dela_core::replicas::courier;
 use dela_core::tasks::Tasks;
 use dela_http::App;
 use dela_os::clock::now;
@@ -56,6 +57,14 @@ impl Wiring<'_> {
             .with_outbound(outbound.clone())
             .start_in(tasks);
         Ok(())
+    }
+
+    /// Starts to deliver removals to former federations, unless the node is a rehearsal.
+    pub(super) fn start_courier(self, index: &Index) {
+        let Self { config, outbound, tasks } = self;
+        if !data_folder::is_rehearsal(&config.data) {
+            courier::start(index, outbound, config.discover, tasks);
+        }
     }
 
     /// Opens the harvest sources, and starts their scheduler.

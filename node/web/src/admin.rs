@@ -66,6 +66,7 @@ mod specifications;
 mod suggestions;
 mod tokens;
 mod trash;
+mod twin;
 mod unpublished;
 mod updating;
 mod waiting;
@@ -194,7 +195,7 @@ pub(crate) fn routes() -> Router<App> {
         .merge(campaigns::routes())
         .route(trash::PATH, get(trash::list))
         .route("/share/trash/file", get(trash::download))
-        .route("/share/trash/delete", post(trash::delete))
+        .route(trash::DELETE_PATH, post(trash::delete))
         .route("/share/import", get(import::form))
         .route("/share/import/difference", get(import::difference))
         .route(import::INVENTORY_PATH, get(import::download_inventory))
@@ -210,6 +211,7 @@ pub(crate) fn routes() -> Router<App> {
         .route("/share/access/revoke", post(tokens::revoke))
         .route("/share/access/enable", post(tokens::enable))
         .route(went_back::PATH, get(went_back::page).post(went_back::resume))
+        .route(twin::CONFIRM_PATH, post(twin::confirm))
         .route(notes::PATH, get(notes::inbox::list).post(notes::inbox::settle))
         .route(notes::edit::PATH, get(notes::edit::form).post(notes::edit::save))
         .route(notes::edit::WITHDRAW_PATH, post(notes::edit::withdraw))

@@ -9,6 +9,7 @@ use crate::time::Timestamp;
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub struct RemovalReport {
     /// The deleted editions. For personal data, they include the same bytes in the agency's other
     /// datasets and in the trash.
@@ -26,6 +27,9 @@ pub struct RemovalReport {
     /// For personal data, the known backups that may still have them, oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub backups: Vec<KeptBackup>,
+    /// Whether a peer reports a second node with the agency's keys, which then deletes the file too.
+    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    pub has_twin: bool,
 }
 
 /// A backup that existed when the latest one was made.

@@ -373,6 +373,9 @@ impl<S: Store> Replica<S> {
     /// Opens the gate once enough peers have responded and all obtainable records have arrived.
     pub(super) fn check_gate(&mut self) -> Result<(), S::Error> {
         self.mark_recovered_head()?;
+        if self.is_paused() {
+            return Ok(());
+        }
         let Some(own) = self.own.as_ref() else { return Ok(()) };
         let (gate, agency) = (&own.gate, own.signer.agency());
         if gate.is_open() {

@@ -24,11 +24,14 @@ pub(super) fn missing_records(catalogue: &Catalogue, head: &Head) -> Option<u64>
 }
 
 impl<S: Store> Replica<S> {
-    /// Signs our own agency's removals, unless this node's key has been replaced. A removal takes
-    /// no position, so this does not wait for the gate.
+    /// Signs our own agency's removals, unless this node's key has been replaced or signing is
+    /// paused. A removal takes no position, so this does not wait for the gate.
     #[doc(hidden)]
     pub fn sign_removals(&self, set: &mut RemovalSet) {
-        if let Some(own) = self.own.as_ref().filter(|_| !self.is_superseded())
+        if self.is_superseded() || self.is_paused() {
+            return;
+        }
+        if let Some(own) = &self.own
             && let Some(held) = self.catalogues.get(&own.signer.agency())
             && held.id() == set.agency().id()
         {

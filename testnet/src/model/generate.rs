@@ -87,7 +87,9 @@ const fn companions(kind: Kind) -> &'static [Kind] {
         Kind::OwnerJoins | Kind::OwnerRemoves | Kind::Confirm => {
             &[Kind::List, Kind::OwnerJoins, Kind::Confirm, Kind::OwnerRemoves, Kind::Revoke]
         }
-        Kind::BackUp | Kind::Restore => &[Kind::BackUp, Kind::Restore],
+        Kind::BackUp | Kind::Restore | Kind::Rehearse => {
+            &[Kind::BackUp, Kind::Restore, Kind::Rehearse]
+        }
         Kind::Snapshot | Kind::RollBack => {
             &[Kind::Snapshot, Kind::RollBack, Kind::Edit, Kind::AddToken]
         }

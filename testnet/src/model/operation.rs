@@ -125,8 +125,10 @@ pub enum Kind {
     BackUp,
     /// Make a backup while the job publishes
     BackUpDuringRun,
-    /// Lose the data folder, and restore the backup
+    /// Restore the backup in place, and delete the old contents
     Restore,
+    /// Start a rehearsal from the backup, and erase all its files
+    Rehearse,
     /// Take a snapshot of a running node's disk
     Snapshot,
     /// Take a snapshot of a leaf's disk and memory

@@ -46,6 +46,7 @@ impl Model {
             Kind::Ask => is_idle && node.local.submissions.len() < SUBMISSIONS_MAX,
             Kind::RenameAgency => self.is_calm() && node.standing == Standing::Member,
             Kind::NextHour => self.is_calm(),
+            Kind::Rehearse => node.backup.is_some() && node.saved_as == SavedAs::Backup,
             Kind::HandOver => self.is_calm() && self.allows_handover(operation),
             Kind::NextMonth | Kind::WrongMonth => self.is_calm() && !self.has_changed_month,
             Kind::WrongYear | Kind::BackUpAhead => self.is_calm() && is_usable,

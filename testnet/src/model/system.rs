@@ -12,6 +12,7 @@ mod jobs;
 mod listings;
 pub mod machine;
 mod publishing;
+mod rehearsals;
 mod snapshots;
 mod storage;
 mod tokens;
@@ -201,6 +202,7 @@ impl System {
             Kind::BackUp => self.back_up(step)?,
             Kind::BackUpDuringRun => self.back_up_during_run(step)?,
             Kind::Restore => self.restore(step)?,
+            Kind::Rehearse => self.rehearse(step)?,
             Kind::Snapshot => self.take_snapshot(node)?,
             Kind::SnapshotMemory => self.take_snapshot_with_memory(step)?,
             Kind::RollBack => self.roll_back(step)?,

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use dela_protocol::api::{AgencyThrottled, CutOff, Peer, Trouble};
+use dela_protocol::api::{AgencyThrottled, CutOff, Peer, Trouble, TroubleKind};
 use dela_protocol::federation::Federation;
 use dela_protocol::federation::card::Card;
 use dela_protocol::id::{AgencyId, Digest, NodeId};
@@ -14,6 +14,11 @@ use dela_protocol::replica::{GateState, Policy, Recovery};
 use dela_protocol::time::Timestamp;
 
 use crate::telemetry::Counts;
+
+/// The message of the identity alert while a restored or copied node waits for a person.
+pub(crate) const HELD_FOR_TWIN: &str = "this node was restored or copied, and a peer has seen a \
+    second node with its identity, so it publishes and removes nothing until a person confirms \
+    with `dela resume --only-node` that the other is gone";
 
 /// A snapshot of the driver's state.
 #[derive(Debug, Clone)]
@@ -78,6 +83,9 @@ impl DriverStatus {
 
     /// Returns the reason why the node cannot publish, if it cannot.
     pub fn reason(&self) -> Option<String> {
+        if self.is_held_for_twin() {
+            return Some(HELD_FOR_TWIN.to_owned());
+        }
         let recovery = self.recovery?;
         Some(match recovery.state {
             GateState::Open => return None,
@@ -130,6 +138,19 @@ impl DriverStatus {
                 )
             }
         })
+    }
+
+    /// Returns whether a peer reports a second node with this node's identity.
+    #[doc(hidden)]
+    pub fn has_twin(&self) -> bool {
+        self.troubles.iter().any(|trouble| trouble.kind == TroubleKind::Identity)
+    }
+
+    /// Returns whether the node signs nothing until a person confirms that it has no twin.
+    #[doc(hidden)]
+    pub fn is_held_for_twin(&self) -> bool {
+        // This struct is released, so it cannot get a field for that.
+        self.troubles.iter().any(|trouble| trouble.message == HELD_FOR_TWIN)
     }
 
     /// Returns whether the agency's catalogue is complete, and confirmed to be the newest.

@@ -183,6 +183,10 @@ impl Jobs {
         mut run: RunHandle,
         work: impl FnOnce(Self, RunHandle) -> F + Send + 'static,
     ) -> Result<T, JobError> {
+        if dela_os::data_folder::is_rehearsal(&self.0.access.data) {
+            return Err(Reason::Forbidden.because("this node is a rehearsal, which runs no jobs"));
+        }
+
         // The thread may be stuck in a read, so it is cancelled and not awaited.
         let jobs = self.clone();
         let outer = run.stop;

@@ -71,12 +71,13 @@ impl Jobs {
     fn begin_next(&self) -> Option<(JobEntry, RunHandle)> {
         let now = now();
         let may_publish = self.0.publisher.refuse_while_recovering().is_ok();
+        let is_rehearsal = dela_os::data_folder::is_rehearsal(&self.0.access.data);
         let entries = self.0.entries.lock();
         let mut running = self.0.running.lock();
         if running.len() >= RUNS_MAX {
             return None;
         }
-        let starts_scheduled = may_publish && running.len() < SCHEDULED_MAX;
+        let starts_scheduled = may_publish && !is_rehearsal && running.len() < SCHEDULED_MAX;
         let is_due = |job: &JobEntry| starts_scheduled && job.is_due(now) && !self.is_stopped(job);
         let job = entries
             .values()

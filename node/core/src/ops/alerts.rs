@@ -13,6 +13,7 @@ use dela_protocol::presence::Clock;
 use dela_protocol::replica::TurnedAway;
 use dela_protocol::time::Timestamp;
 
+use crate::control::status::HELD_FOR_TWIN;
 use crate::publish::{HINT_CLOCK, HINT_DISK};
 
 /// How long the alert about the agency limit lasts after the last rejected agency.
@@ -35,17 +36,21 @@ pub struct Findings {
 
 /// The active alerts.
 #[derive(Debug, Default)]
-pub struct Alerts(Vec<Trouble>);
+pub struct Alerts {
+    active: Vec<Trouble>,
+    is_held_for_twin: bool,
+}
 
 impl Alerts {
     /// Recomputes the alerts, and logs those that start or end.
     pub fn update(&mut self, found: &Findings, now: Timestamp) {
-        let current = [clock(found), disk(found), identity(found), agencies(found, now)];
+        let twin = if self.is_held_for_twin { Some(held_for_twin()) } else { identity(found) };
+        let current = [clock(found), disk(found), twin, agencies(found, now)];
         let current: Vec<Trouble> = current
             .into_iter()
             .flatten()
             .map(|(kind, message, hint)| {
-                let known = self.0.iter().find(|known| known.kind == kind);
+                let known = self.active.iter().find(|known| known.kind == kind);
                 let since = known.map_or(now, |known| known.since);
                 if known.is_none() {
                     tracing::error!(trouble = kind.name(), "{message}: {hint}");
@@ -53,17 +58,22 @@ impl Alerts {
                 Trouble { kind, message, hint, since }
             })
             .collect();
-        for ended in &self.0 {
+        for ended in &self.active {
             if !current.iter().any(|trouble| trouble.kind == ended.kind) {
                 tracing::info!(trouble = ended.kind.name(), "alert resolved: {}", ended.message);
             }
         }
-        self.0 = current;
+        self.active = current;
+    }
+
+    /// States whether the node waits for a person because of a twin. The next update shows that.
+    pub(crate) const fn set_held_for_twin(&mut self, is_held: bool) {
+        self.is_held_for_twin = is_held;
     }
 
     /// Returns the active alerts.
     pub fn list(&self) -> &[Trouble] {
-        &self.0
+        &self.active
     }
 }
 
@@ -118,6 +128,12 @@ fn identity(found: &Findings) -> Option<DetectedAlert> {
     let hint = "stop the copy, but keep its data folder: records published there may exist \
                 nowhere else, and must be published again on the original";
     found.reflection.is_double.then(|| (TroubleKind::Identity, message.to_owned(), hint.to_owned()))
+}
+
+fn held_for_twin() -> DetectedAlert {
+    let hint = "stop the other node for good and confirm that, or stop this one; to try a backup \
+                beside the original, use `delad restore --rehearsal`";
+    (TroubleKind::Identity, HELD_FOR_TWIN.to_owned(), hint.to_owned())
 }
 
 fn agencies(found: &Findings, now: Timestamp) -> Option<DetectedAlert> {

@@ -18,11 +18,15 @@ use serde::{Deserialize, Serialize};
 
 use crate::membership::CurrentFederation;
 
+mod destination;
+
+pub use destination::Destination;
+
 /// The file with the [`BackupReceipt`]. A backup contains its own receipt.
 pub const RECEIPT: &str = "backup-receipt";
 
-/// The file that exists while the latest attempt has failed, with its time and its error.
-pub const FAILURE: &str = "backup-failed";
+/// The file in which releases up to 0.5.0 recorded the time and the error of a failed attempt.
+const FAILURE: &str = "backup-failed";
 
 /// The file with the time of a backup that was once seen to be in the future.
 const MISDATED: &str = "backup-misdated";
@@ -66,6 +70,18 @@ fn hours(count: u32) -> Duration {
     Duration::from_secs(60 * 60) * count
 }
 
+/// Returns the interval of the backups at these times, newest first. Two equal gaps show a schedule,
+/// whose interval is its longest gap.
+fn observed_interval(times: &[Timestamp]) -> Option<Duration> {
+    let gaps = times.iter().zip(times.iter().skip(1)).map(|(later, earlier)| later.since(*earlier));
+    let mut gaps: Vec<Duration> = gaps.filter(|gap| *gap >= INTERVAL_MIN).collect();
+    gaps.sort_unstable();
+
+    let mut neighbours = gaps.iter().zip(gaps.iter().skip(1));
+    let is_regular = neighbours.any(|(short, long)| *long <= *short * 11 / 10);
+    if is_regular { gaps.last().copied() } else { None }
+}
+
 impl BackupReceipt {
     /// Describes a backup of a data folder that has this agency's keys.
     pub fn new(folder: &Path, agency: &Agency, made_at: Timestamp) -> Self {
@@ -100,16 +116,10 @@ impl BackupReceipt {
         Self { every_hours: hours.or(self.every_hours), ..self }
     }
 
-    /// Returns the stated interval. Without one, two equal gaps between backups show a schedule, whose
-    /// interval is its longest gap.
+    /// Returns the stated interval, or else the one that the backups show.
     pub(crate) fn interval(&self) -> Option<Duration> {
-        let later = [&self.made_at].into_iter().chain(&self.earlier);
-        let gaps = later.zip(&self.earlier).map(|(later, earlier)| later.since(*earlier));
-        let mut gaps: Vec<Duration> = gaps.filter(|gap| *gap >= INTERVAL_MIN).collect();
-        gaps.sort_unstable();
-        let mut neighbours = gaps.iter().zip(gaps.iter().skip(1));
-        let is_regular = neighbours.any(|(short, long)| *long <= *short * 11 / 10);
-        self.every_hours.map(hours).or_else(|| gaps.last().copied().filter(|_| is_regular))
+        let times = [&[self.made_at], self.earlier.as_slice()].concat();
+        self.every_hours.map(hours).or_else(|| observed_interval(&times))
     }
 
     /// Notes a backup that exists, and how many more are made before it is deleted or replaced.
@@ -175,17 +185,23 @@ fn unrecorded(known: &[KeptBackup]) -> Option<Vec<KeptBackup>> {
         let is_dated =
             entry.file_name().to_str()?.starts_with(&prefix) && path.extension()? == "tar";
         let is_known = known.iter().any(|backup| Path::new(&backup.path) == path);
-        let written = entry.metadata().ok()?.modified().ok()?.duration_since(UNIX_EPOCH).ok()?;
-        let made_at = Timestamp::default().after(written);
-        (is_dated && !is_known).then(|| KeptBackup::new(path.display().to_string(), made_at, None))
+        if is_dated && !is_known { found_at(&path) } else { None }
     };
     Some(fs::read_dir(folder).ok()?.filter_map(describe).take(KEPT_MAX).collect())
 }
 
-/// Returns the known backups that were made at or after a time, oldest first.
+/// Describes a copy of the agency's data that no receipt lists, by the time it was written.
+fn found_at(path: &Path) -> Option<KeptBackup> {
+    let written = path.metadata().ok()?.modified().ok()?.duration_since(UNIX_EPOCH).ok()?;
+    Some(KeptBackup::new(path.display().to_string(), Timestamp::default().after(written), None))
+}
+
+/// Returns the known backups that were made at or after a time, oldest first. They include the
+/// contents that a restore has set aside.
 pub fn kept_since(folder: &Path, time: Timestamp) -> Vec<KeptBackup> {
     let mut kept = BackupReceipt::read(folder).map(|receipt| receipt.kept).unwrap_or_default();
     kept.extend(unrecorded(&kept).unwrap_or_default());
+    kept.extend(data_folder::replaced_contents(folder).iter().filter_map(|path| found_at(path)));
     kept.retain(|backup| backup.made_at >= time);
     kept.sort_by_key(|backup| backup.made_at);
     kept
@@ -206,12 +222,7 @@ pub(crate) fn is_misdated(folder: &Path, made_at: Timestamp) -> bool {
     fs::read_to_string(folder.join(MISDATED)).is_ok_and(|time| time == made_at.to_string())
 }
 
-/// Records a failed attempt, because nobody may read the output of a scheduled backup.
-pub fn save_failure(folder: &Path, at: Timestamp, error: &str) -> io::Result<()> {
-    atomic_file::replace(&folder.join(FAILURE), format!("{at}\n{error}\n").as_bytes())
-}
-
-/// Returns the time and the error of the latest attempt, if it failed.
+/// Returns the time and the error of a failed attempt by a release up to 0.5.0.
 pub(crate) fn last_failure(folder: &Path) -> Option<(Timestamp, String)> {
     let text = fs::read_to_string(folder.join(FAILURE)).ok()?;
     let (at, error) = text.split_once('\n')?;

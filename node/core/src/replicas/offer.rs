@@ -7,7 +7,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use dela_catalogue::language::words;
-use dela_protocol::api::TroubleKind;
 use dela_protocol::federation::Admittance;
 use dela_protocol::file_replicas::{Offer, Scope};
 use dela_protocol::id::AgencyId;
@@ -69,8 +68,8 @@ pub(super) async fn publish(shared: Arc<Shared>) {
             tokio::time::timeout_at(at, inputs.changed()).await.ok();
             continue;
         }
-        let is_double = live.borrow().troubles.iter().any(|it| it.kind == TroubleKind::Identity);
-        if is_double {
+        let has_twin = live.borrow().has_twin();
+        if has_twin {
             if live.changed().await.is_err() {
                 return;
             }

@@ -179,6 +179,10 @@ impl HealthReporter<'_> {
             survey.found.extend(self.tracker.damage.find(data, depth, say));
             survey.found.extend(problems::membership::incomplete_move(data, say));
             survey.found.extend(problems::went_back::find(data, say));
+            survey.found.extend(problems::went_back::rehearsal(data, say));
+        }
+        if self.index.driver_status().is_held_for_twin() {
+            survey.found.push(problems::went_back::twin(say));
         }
         let sources =
             self.scheduler.map(|scheduler| scheduler.sources().list()).unwrap_or_default();

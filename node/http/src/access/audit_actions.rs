@@ -45,6 +45,11 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
         "let|let the node continue after a restore",
     ),
     (
+        &["POST /share/went-back/only-node", "POST /api/v1/resume/only-node"],
+        "bekräftade|bekräfta att det här är organisationens enda webbplats",
+        "confirmed|confirm that this is the agency's only node",
+    ),
+    (
         &["POST /share/access/revoke-links"],
         "spärrade|spärra de oanvända engångslänkarna",
         "revoked|revoke the unused one-time links",

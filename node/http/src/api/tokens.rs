@@ -102,6 +102,7 @@ pub(crate) fn api() -> OpenApiRouter<App> {
         .routes(routes!(revoke))
         .routes(routes!(enable))
         .routes(routes!(resume))
+        .routes(routes!(confirm_only_node))
         .routes(routes!(sessions, end_sessions))
         .routes(routes!(trace))
 }
@@ -278,6 +279,23 @@ pub(crate) async fn enable(
 pub(crate) async fn resume(app: App, _: NoParameters) -> ApiResult<Json<Resumed>> {
     let resume = move || resume_node(&app.reporter()).map_err(|error| ApiError::internal(&error));
     blocking(resume).await.map(Json)
+}
+
+/// Confirm that this is the agency's only node
+///
+/// A node that was restored or copied publishes and removes nothing once a peer has seen a second node
+/// with its identity. It then has the problem `restore-twin`. Stop the other node for good first.
+#[utoipa::path(
+    post,
+    path = "/api/v1/resume/only-node",
+    operation_id = "confirm_only_node",
+    tag = "node",
+    security(("token" = ["govern"])),
+    responses((status = 200, body = Resumed, description = "The node is confirmed"))
+)]
+async fn confirm_only_node(app: App, _: NoParameters) -> ApiResult<Json<Resumed>> {
+    app.publisher.confirm_only_node().await?;
+    Ok(Json(Resumed::default()))
 }
 
 /// List the sessions of the web UI

@@ -30,6 +30,13 @@ pub fn declaration_of(relative: &Path) -> Option<&'static Declaration> {
     }
 }
 
+/// Returns whether a name at the top of the data folder is the node's, and not the operator's own.
+pub fn is_declared_at_top(name: &str) -> bool {
+    let original = name.strip_suffix(DAMAGED).or(name.strip_suffix(OLD_MARKER)).unwrap_or(name);
+    let mut tops = REGISTRY.iter().filter_map(|entry| entry.pattern.split('/').next());
+    is_unfinished(Path::new(name)) || tops.any(|top| matches(top, original))
+}
+
 /// Returns the data folder, and the declared folders at its top. Each may be on its own volume.
 pub fn folders(data: &Path) -> Vec<PathBuf> {
     let names: BTreeSet<&str> =

@@ -349,7 +349,27 @@ pub const REGISTRY: &[Name] = &[
     Name::new("backup-misdated", "The time of a backup that a wrong clock has dated", NONE)
         .rebuilt()
         .left_out(),
-    Name::new("backup-failed", "The error of the latest attempt", NONE).rebuilt().left_out(),
+    Name::new("backup-to-*", "The latest backups to one destination, and its error", NONE)
+        .encoded(Json)
+        .rebuilt()
+        .left_out(),
+    Name::new("backup-failed", "Up to 0.5.0: the error of the latest attempt", NONE)
+        .rebuilt()
+        .left_out(),
+    Name::new("before-restore-*", "The contents that `delad restore --replace` has set aside", NONE)
+        .rebuilt()
+        .left_out(),
+    Name::new("rehearsal", "Exists if the folder was restored for a rehearsal", NONE)
+        .rebuilt()
+        .left_out(),
+    Name::new(
+        "provenance",
+        "Whether the folder is a copy, and whether it has heard of a twin",
+        "A node that was restored counts as a copy, and any other as the original.",
+    )
+    .sealed("dela provenance 1")
+    .rebuilt()
+    .left_out(),
     Name::new("restoring", "A backup that is being unpacked", NONE)
         .rebuilt()
         .left_out()

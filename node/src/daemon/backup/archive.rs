@@ -1,6 +1,8 @@
-//! The tar archive of a backup, whose last entry lists the hash of every file in it.
+//! Writes the tar archive of a backup.
 //!
-//! That entry is empty in the backups of releases up to 0.3.0, which ignore its content.
+//! After the files comes an entry with the hash of each, which tells which one is damaged. It is empty
+//! in the backups of releases up to 0.3.0. The last entry is a seal with the hash of all bytes before
+//! it, including headers and padding. Releases up to 0.5.0 write no seal, and stop reading before it.
 
 use std::collections::BTreeMap;
 use std::fs::{File, Metadata};
@@ -9,27 +11,27 @@ use std::path::{Path, PathBuf};
 
 use dela_protocol::id::FileId;
 use dela_protocol::time::Timestamp;
-use tar::{Archive, Builder, Header};
+use tar::{Builder, Header};
 
-/// The last entry of a backup, which a truncated one lacks.
+/// The entry with the hashes, which a truncated backup lacks.
 pub(super) const END: &str = "dela-backup.end";
 
-/// The size limit of that entry. It fits a million files.
-const END_BYTES_MAX: u64 = 256 * 1024 * 1024;
+/// The last entry.
+pub(super) const SEAL: &str = "dela-backup.seal";
 
 /// The hashes of the files in a backup, by name. A later entry replaces one of the same name.
 pub(super) type Hashes = BTreeMap<PathBuf, FileId>;
 
 /// Writes an archive, and hashes what it writes.
 pub(super) struct ArchiveWriter<W: Write> {
-    builder: Builder<W>,
+    builder: Builder<Hashing<W>>,
     made_at: Timestamp,
     pub(super) hashes: Hashes,
 }
 
 impl<W: Write> ArchiveWriter<W> {
     pub(super) fn new(out: W, made_at: Timestamp) -> Self {
-        Self { builder: Builder::new(out), made_at, hashes: Hashes::new() }
+        Self { builder: Builder::new(Hashing::new(out)), made_at, hashes: Hashes::new() }
     }
 
     /// Adds a new file with the permissions `mode`.
@@ -39,10 +41,7 @@ impl<W: Write> ArchiveWriter<W> {
         content: &[u8],
         mode: u32,
     ) -> io::Result<()> {
-        let mut header = Header::new_gnu();
-        header.set_mode(mode);
-        header.set_mtime(self.made_at.as_millis() / 1_000);
-        self.append(header, name.as_ref(), content, content.len() as u64)
+        self.append(new_header(mode, self.made_at), name.as_ref(), content, content.len() as u64)
     }
 
     /// Adds an open file, from its current position, which must be its start.
@@ -79,30 +78,68 @@ impl<W: Write> ArchiveWriter<W> {
         bytes: u64,
     ) -> io::Result<()> {
         header.set_size(bytes);
-        let mut reader =
-            HashingReader { inner: content.take(bytes), hasher: blake3::Hasher::new() };
+        let mut reader = Hashing::new(content.take(bytes));
         self.builder.append_data(&mut header, name, &mut reader)?;
-        if reader.hasher.count() != bytes {
+        if reader.count() != bytes {
             return Err(io::Error::other(format!("{} shrank while it was read", name.display())));
         }
-        self.hashes.insert(name.to_owned(), FileId::from_bytes(reader.hasher.finalize().into()));
+        self.hashes.insert(name.to_owned(), reader.hash());
         Ok(())
     }
 
-    /// Writes the last entry, and returns the output.
+    /// Writes the hashes and the seal, and returns the output.
     pub(super) fn finish(mut self) -> io::Result<W> {
         let hashes = serde_json::to_vec(&self.hashes)?;
         self.add(END, &hashes, 0o644)?;
-        self.builder.into_inner()
+
+        let hash = self.builder.get_ref().hash();
+        append_seal(&mut self.builder, hash, self.made_at)?;
+        Ok(self.builder.into_inner()?.inner)
     }
 }
 
-struct HashingReader<R> {
-    inner: R,
+fn new_header(mode: u32, made_at: Timestamp) -> Header {
+    let mut header = Header::new_gnu();
+    header.set_mode(mode);
+    header.set_mtime(made_at.as_millis() / 1_000);
+    header
+}
+
+fn append_seal(out: &mut Builder<impl Write>, hash: FileId, made_at: Timestamp) -> io::Result<()> {
+    let text = hash.to_string();
+    let mut header = new_header(0o644, made_at);
+    header.set_size(text.len() as u64);
+    out.append_data(&mut header, SEAL, text.as_bytes())
+}
+
+/// Returns the bytes with which an archive must end, if those before its seal have this hash.
+pub(super) fn ending(hash: FileId, made_at: Timestamp) -> io::Result<Vec<u8>> {
+    let mut builder = Builder::new(Vec::new());
+    append_seal(&mut builder, hash, made_at)?;
+    builder.into_inner()
+}
+
+/// A reader or a writer that hashes and counts the bytes that pass.
+pub(super) struct Hashing<T> {
+    pub(super) inner: T,
     hasher: blake3::Hasher,
 }
 
-impl<R: Read> Read for HashingReader<R> {
+impl<T> Hashing<T> {
+    pub(super) fn new(inner: T) -> Self {
+        Self { inner, hasher: blake3::Hasher::new() }
+    }
+
+    pub(super) fn hash(&self) -> FileId {
+        FileId::from_bytes(self.hasher.finalize().into())
+    }
+
+    pub(super) fn count(&self) -> u64 {
+        self.hasher.count()
+    }
+}
+
+impl<R: Read> Read for Hashing<R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let count = self.inner.read(buffer)?;
         self.hasher.update(&buffer[..count]);
@@ -110,30 +147,14 @@ impl<R: Read> Read for HashingReader<R> {
     }
 }
 
-/// Reads the hashes in the last entry. Returns `None` if they are damaged.
-pub(super) fn read_hashes(end: impl Read) -> io::Result<Option<Hashes>> {
-    let mut bytes = Vec::new();
-    end.take(END_BYTES_MAX).read_to_end(&mut bytes)?;
-    Ok(if bytes.is_empty() { Some(Hashes::new()) } else { serde_json::from_slice(&bytes).ok() })
-}
-
-/// Reads a new archive back, and fails unless it has exactly the files that it lists.
-pub(super) fn verify(path: &Path) -> io::Result<()> {
-    let mut archive = Archive::new(io::BufReader::new(File::open(path)?));
-    let mut found = Hashes::new();
-    for entry in archive.entries()? {
-        let entry = entry?;
-        let name = entry.path()?.into_owned();
-        if name == Path::new(END) {
-            if read_hashes(entry)?.is_some_and(|listed| listed == found) {
-                return Ok(());
-            }
-            break;
-        }
-        if entry.header().entry_type().is_file() {
-            let hash = blake3::Hasher::new().update_reader(entry)?.finalize();
-            found.insert(name, FileId::from_bytes(hash.into()));
-        }
+impl<W: Write> Write for Hashing<W> {
+    fn write(&mut self, buffer: &[u8]) -> io::Result<usize> {
+        let count = self.inner.write(buffer)?;
+        self.hasher.update(&buffer[..count]);
+        Ok(count)
     }
-    Err(io::Error::other("the backup differs from what was written; check the disk"))
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.inner.flush()
+    }
 }

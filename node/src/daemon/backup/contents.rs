@@ -15,8 +15,9 @@ use dela_os::data_folder;
 use dela_os::stored_file::{StoredFile, hash_in_name};
 use dela_protocol::id::FileId;
 
-use super::archive::{self, ArchiveWriter};
+use super::archive::ArchiveWriter;
 use super::overwrite::{self, RescuedEdition};
+use super::reader::{Discard, Source};
 use super::snapshot::{Content, Item, Snapshot};
 use super::{BackupError, BackupMetadata, CATALOGUE, Keys, LABEL, SAVED_TOKENS, at};
 
@@ -34,17 +35,42 @@ pub(super) struct BackupContents<'a> {
     /// The editions that the records name, with the names of their files.
     pub(super) editions: BTreeMap<FileId, String>,
     pub(super) snapshot: Snapshot,
+    /// Whether compressed editions are written as their plain bytes.
+    pub(super) is_uncompressed: bool,
 }
 
 impl BackupContents<'_> {
     /// Returns about how large the backup will be.
     pub(super) fn bytes(&self) -> u64 {
+        self.bytes_by_folder().values().sum()
+    }
+
+    /// Returns about how much room each folder at the top takes. The other files have the empty name.
+    fn bytes_by_folder(&self) -> BTreeMap<String, u64> {
         /// The header of an entry, and the padding after it.
         const ENTRY_BYTES: u64 = 1024;
+
         let exports =
             self.records.iter().chain(&self.catalogue).filter_map(|file| file.metadata().ok());
-        let items = self.snapshot.items.iter().map(|item| item.metadata.len());
-        exports.map(|metadata| metadata.len()).chain(items).map(|bytes| bytes + ENTRY_BYTES).sum()
+        let exported_bytes = exports.map(|metadata| metadata.len() + ENTRY_BYTES).sum();
+        let mut by_folder = BTreeMap::from([(String::new(), exported_bytes)]);
+
+        for item in &self.snapshot.items {
+            let name = item.name.to_string_lossy();
+            let folder = name.split_once('/').map_or("", |(folder, _)| folder);
+            *by_folder.entry(folder.to_owned()).or_default() += self.bytes_of(item) + ENTRY_BYTES;
+        }
+        by_folder
+    }
+
+    fn bytes_of(&self, item: &Item) -> u64 {
+        if self.is_uncompressed
+            && let Some(hash) = hash_in_name(&item.name)
+            && let Ok(stored) = StoredFile::open(&self.data.join(&item.name), &hash)
+        {
+            return stored.length();
+        }
+        item.metadata.len()
     }
 
     /// Writes the backup atomically to a file that only its owner can read. Returns the warnings.
@@ -54,7 +80,11 @@ impl BackupContents<'_> {
         let out = lock_draft(&draft).map_err(at(file))?;
         let write = || {
             let (_, warnings) = self.write(&out).map_err(at(file))?;
-            out.sync_all().and_then(|()| archive::verify(&draft)).map_err(at(file))?;
+            out.sync_all().map_err(at(file))?;
+            if !Source::open(&draft)?.read(&mut Discard).is_ok_and(|read| read.is_intact()) {
+                let why = "the backup differs from what was written; check the disk";
+                return Err(at(file)(io::Error::other(why)));
+            }
             // Writing may have taken hours.
             overwrite::check(file, &self.keys.agency)?;
             fs::rename(&draft, file).map_err(at(file))?;
@@ -68,7 +98,8 @@ impl BackupContents<'_> {
     /// Writes the backup. Returns the output and the warnings.
     pub(super) fn write<W: Write>(&self, out: W) -> io::Result<(W, String)> {
         let mut archive = ArchiveWriter::new(out, self.label.made_at);
-        archive.add(LABEL, &serde_json::to_vec(self.label)?, 0o644)?;
+        let label = BackupMetadata { bytes: self.bytes_by_folder(), ..self.label.clone() };
+        archive.add(LABEL, &serde_json::to_vec(&label)?, 0o644)?;
         for (name, content) in &self.keys.files {
             archive.add(name, content, if name.contains(".key") { 0o600 } else { 0o644 })?;
         }
@@ -133,14 +164,15 @@ impl BackupContents<'_> {
             Content::Closed => unless_missing(File::open(self.data.join(name)))?,
         };
         let Some(file) = file else { return Ok(()) };
-        archive.add_file(name, &file)?;
-        if let Some(Ok(stored)) = hash_in_name(name).map(|hash| StoredFile::new(file, &hash))
-            && stored.is_compressed()
-            && stored.verify().is_ok()
-        {
-            compressed.insert(name.clone());
+
+        let Some(edition) = intact_compressed_edition(name, &file) else {
+            return archive.add_file(name, &file);
+        };
+        if self.is_uncompressed {
+            return archive.add_copy(name, metadata, edition.plain(), edition.length());
         }
-        Ok(())
+        compressed.insert(name.clone());
+        archive.add_file(name, &file)
     }
 
     /// Adds the earlier backup's copies of the editions that the archive has no intact bytes of.
@@ -216,8 +248,14 @@ impl BackupContents<'_> {
     }
 }
 
+fn intact_compressed_edition(name: &Path, file: &File) -> Option<StoredFile> {
+    let hash = hash_in_name(name)?;
+    let stored = StoredFile::new(file.try_clone().ok()?, &hash).ok()?;
+    if stored.is_compressed() && stored.verify().is_ok() { Some(stored) } else { None }
+}
+
 /// Opens an empty draft, unless another backup is writing it.
-fn lock_draft(draft: &Path) -> io::Result<File> {
+pub(super) fn lock_draft(draft: &Path) -> io::Result<File> {
     let file = File::options().write(true).create(true).truncate(false).mode(0o600).open(draft)?;
     // Some network file systems have no locks. The verification then finds an overlap.
     let is_taken = matches!(file.try_lock(), Err(fs::TryLockError::WouldBlock));

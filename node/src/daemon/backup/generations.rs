@@ -6,6 +6,7 @@
 //! - Nothing is deleted while the node has gone back in time, and no other agency's backup ever is.
 //! - The order comes from the numbers in the names, so a wrong clock cannot change it.
 
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::fs;
 use std::os::unix::fs::DirBuilderExt as _;
@@ -44,8 +45,7 @@ impl Generations {
         label: &BackupMetadata,
     ) -> Result<Option<Self>, BackupError> {
         let folder = args.file.clone();
-        let ends_with_slash = folder.to_string_lossy().ends_with('/');
-        if !(folder.is_dir() || args.keep.is_some() || ends_with_slash) {
+        if !args.names_folder() || !args.command.is_empty() {
             return Ok(None);
         }
         if folder == Path::new("-") || folder.is_file() {
@@ -53,14 +53,15 @@ impl Generations {
         }
         fs::DirBuilder::new().recursive(true).mode(0o700).create(&folder).map_err(at(&folder))?;
 
-        let prefix = format!("dela-{}-", label.agency.short());
+        let own = label.agency.short();
+        let prefix = format!("dela-{own}-");
         let mut numbered: Vec<(u64, String)> = Vec::new();
         for name in names(&folder).map_err(at(&folder))? {
-            let Some(rest) = name.strip_prefix(&prefix) else { continue };
-            if let Some(rest) = rest.strip_suffix(".tar") {
-                let number = rest.split('-').next().and_then(|number| number.parse().ok());
-                numbered.extend(number.map(|number| (number, name.clone())));
-            } else if rest.ends_with(&format!(".tar.{}.new", label.agency.short())) {
+            if let Some((agency, number)) = parse_name(&name)
+                && agency == own
+            {
+                numbered.push((number, name));
+            } else if name.starts_with(&prefix) && name.ends_with(&format!(".tar.{own}.new")) {
                 delete_abandoned(&folder.join(&name)).map_err(at(&folder))?;
             }
         }
@@ -111,12 +112,7 @@ impl Generations {
         data: &Path,
         supersedes: Supersedes<'_>,
     ) -> Result<(), BackupError> {
-        let check = || {
-            let (free, total) = disk::space(&self.folder).map_err(at(&self.folder))?;
-            let needed = bytes.saturating_add(FREE_BYTES_MIN.min(total / 10));
-            let path = self.folder.clone();
-            if free >= needed { Ok(()) } else { Err(BackupError::NoRoom { path, needed, free }) }
-        };
+        let check = || require_room(&self.folder, bytes);
         if check().is_err() && !has_gone_back(data) {
             let older = self.surplus().filter(|path| self.newest() != Some(path));
             for path in older.filter(|path| supersedes(path).is_ok()) {
@@ -165,6 +161,35 @@ impl Generations {
         }
         Ok(warnings)
     }
+}
+
+/// Fails unless a folder's disk has room for a backup of this size, without becoming nearly full.
+pub(super) fn require_room(folder: &Path, bytes: u64) -> Result<(), BackupError> {
+    let (free, total) = disk::space(folder).map_err(at(folder))?;
+    let needed = bytes.saturating_add(FREE_BYTES_MIN.min(total / 10));
+    if free < needed {
+        return Err(BackupError::NoRoom { path: folder.to_owned(), needed, free });
+    }
+    Ok(())
+}
+
+/// Returns the short id of the agency, and the number, in the name of a dated backup.
+fn parse_name(name: &str) -> Option<(&str, u64)> {
+    let mut parts = name.strip_prefix("dela-")?.strip_suffix(".tar")?.split('-');
+    Some((parts.next()?, parts.next()?.parse().ok()?))
+}
+
+/// Returns the newest dated backup of each agency in a folder, by the agency's short id.
+pub(super) fn newest_of_each_agency(folder: &Path) -> std::io::Result<BTreeMap<String, PathBuf>> {
+    let names = names(folder)?;
+    let mut dated: Vec<_> =
+        names.iter().filter_map(|name| Some((parse_name(name)?, name))).collect();
+    // The last one of an agency stays in the map.
+    dated.sort_unstable();
+    Ok(dated
+        .into_iter()
+        .map(|((agency, _), name)| (agency.to_owned(), folder.join(name)))
+        .collect())
 }
 
 fn has_gone_back(data: &Path) -> bool {

@@ -9,14 +9,23 @@ use tar::{Builder, Header};
 
 use super::*;
 
+mod restoring;
+mod verifying;
+
 /// Returns an example of every name that the registry leaves out.
 fn left_out() -> impl Iterator<Item = String> {
     let entries = REGISTRY.iter().filter(|entry| entry.backup == Backup::LeftOut);
+    // A rehearsal is not backed up at all.
+    let entries = entries.filter(|entry| entry.pattern != data_folder::REHEARSAL);
     entries.map(|entry| entry.pattern.replace('*', "example"))
 }
 
 fn to(file: PathBuf) -> BackupArgs {
-    BackupArgs { file, keep: None, every: None, new_passphrase_file: None }
+    BackupArgs { file, ..BackupArgs::default() }
+}
+
+fn from(file: PathBuf) -> RestoreArgs {
+    RestoreArgs { file, ..RestoreArgs::default() }
 }
 
 /// A machine with a data folder, and room for a backup beside it.
@@ -65,8 +74,21 @@ impl Machine {
         names.iter().filter_map(|name| name.split('-').nth(2)?.parse().ok()).collect()
     }
 
+    /// Returns a machine whose data folder has no malformed file.
+    fn sound() -> Self {
+        let machine = Self(tempfile::tempdir().unwrap());
+        Identity::open(&machine.path("data"), false, None, now()).unwrap();
+        dela_store::SledStore::begin(&machine.path("data/high-water"), false).unwrap();
+        atomic_file::replace(&machine.path("data/files/one"), b"1;2").unwrap();
+        machine
+    }
+
+    fn verify(&self, backup: &str) -> Outcome {
+        verify(&self.path(backup), Some(&self.path("data"))).unwrap()
+    }
+
     fn restore(&self, data: &str) -> Result<String, BackupError> {
-        restore(&self.config(data), &RestoreArgs { file: self.path("backup.tar"), resume: false })
+        restore(&self.config(data), &from(self.path("backup.tar"))).map(|outcome| outcome.text)
     }
 }
 
@@ -137,8 +159,8 @@ fn a_damaged_state_file_does_not_replace_its_good_copy() {
     assert!(told.contains("wait for a person") && told.contains("jobs (1)"), "{told}");
     assert!(went_back::waits(&machine.path("new"), "jobs/0123"));
 
-    let args = RestoreArgs { file: machine.path("backup.tar"), resume: true };
-    assert!(!restore(&machine.config("moved"), &args).unwrap().contains("wait for a person"));
+    let args = RestoreArgs { resume: true, ..from(machine.path("backup.tar")) };
+    assert!(!restore(&machine.config("moved"), &args).unwrap().text.contains("wait for a person"));
     assert!(!went_back::waits(&machine.path("moved"), "jobs/0123"));
 }
 
@@ -164,7 +186,7 @@ fn a_changed_byte_in_the_archive_is_detected() {
     let at = bytes.windows(9).position(|text| text == b"beslut 17").unwrap();
     bytes[at + 8] = b'8';
     fs::write(machine.path("backup.tar"), bytes).unwrap();
-    assert!(archive::verify(&machine.path("backup.tar")).is_err());
+    assert!(machine.verify("backup.tar").text.contains("hidden.json is damaged"));
     let told = machine.restore("new").unwrap();
     assert!(told.contains("warning: hidden.json is damaged in the backup"), "{told}");
 }
@@ -448,7 +470,7 @@ fn dated_backups_are_pruned_unless_the_node_has_gone_back_or_one_has_more() {
     };
     assert_eq!(listed.iter().map(days).collect::<Vec<_>>(), [1, 2]);
 
-    let older = RestoreArgs { file: PathBuf::from(&listed[0].path), resume: false };
+    let older = from(PathBuf::from(&listed[0].path));
     restore(&machine.config("new"), &older).unwrap();
     assert_eq!(receipts::kept_since(&machine.path("new"), listed[0].made_at).len(), 2);
     assert_eq!(machine.back_up_dated("new"), [2, 3, 4]);
@@ -505,7 +527,7 @@ fn named_tokens_are_disabled_by_a_restore_and_kept_by_a_move() {
     Tokens::open(&machine.path("new")).unwrap().enable("script", now()).unwrap();
     assert!(works("new"));
 
-    let args = RestoreArgs { file: machine.path("backup.tar"), resume: true };
-    assert!(restore(&machine.config("moved"), &args).unwrap().contains("valid: script"));
+    let args = RestoreArgs { resume: true, ..from(machine.path("backup.tar")) };
+    assert!(restore(&machine.config("moved"), &args).unwrap().text.contains("valid: script"));
     assert!(works("moved"));
 }

@@ -18,8 +18,8 @@ use maud::{Markup, html};
 
 use super::auth::{SignedIn, Submitted, csrf_failure};
 use super::layout::redirect;
-use super::trash;
 use super::{AdminUi, files, replicas};
+use super::{trash, twin};
 use crate::admin::Workspaces as _;
 use crate::components::time::{day, moment};
 use crate::i18n::admin;
@@ -251,6 +251,10 @@ pub(super) async fn next_steps(app: App, signed: SignedIn) -> Response {
 
 /// Removes a file, or some of its editions.
 pub(super) async fn remove(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
+    if twin::must_ask(&app, &fields) {
+        return Ok(twin::ask(app, signed, PATH, fields).await);
+    }
+
     let (language, dataset) = (signed.language(), fields.one("dataset"));
     let id = dataset.parse::<DatasetName>()?;
     let hashes = fields.pairs().filter(|(field, hash)| *field == "edition" && !hash.is_empty());

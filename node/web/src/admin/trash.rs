@@ -20,6 +20,7 @@ use crate::page::PageResult;
 use crate::public::dataset::size;
 
 pub(super) const PATH: &str = "/share/trash";
+pub(super) const DELETE_PATH: &str = "/share/trash/delete";
 
 pub(super) const NAME: Words = words("Papperskorg", "Trash");
 pub(super) const TEXT: Words = words(
@@ -203,7 +204,7 @@ fn entry(ui: &AdminUi<'_>, file: &TrashedFile, is_grouped: bool, failure: &str) 
             }))
             details {
                 summary { (ui.text(DELETE)) span.hidden { " " (name) } }
-                (ui.form("/share/trash/delete", &[("id", &file.id)], &html! {
+                (ui.form(DELETE_PATH, &[("id", &file.id)], &html! {
                     p { (ui.text(DELETE_TEXT)) }
                     p { (ui.delete_button(DELETE_FOR_GOOD, &name)) }
                 }))
@@ -250,6 +251,9 @@ pub(super) async fn restore(app: App, Submitted { signed, fields }: Submitted) -
 
 /// Deletes a file for good.
 pub(super) async fn delete(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
+    if super::twin::must_ask(&app, &fields) {
+        return Ok(super::twin::ask(app, signed, DELETE_PATH, fields).await);
+    }
     app.publisher.delete_trashed(Some(fields.one("id"))).await?;
     redirect(signed.language(), PATH, [("done", "deleted")], "")
 }

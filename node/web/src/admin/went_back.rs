@@ -12,7 +12,7 @@ use maud::html;
 use super::auth::{SignedIn, Submitted, run_blocking};
 use super::findings::technical::before_commands;
 use super::layout::redirect;
-use super::{jobs, sources, tokens};
+use super::{jobs, sources, tokens, twin};
 use crate::page::PageResult;
 
 pub(super) const PATH: &str = "/share/went-back";
@@ -26,19 +26,21 @@ const CONTINUE: Words = words("Låt webbplatsen fortsätta", "Let the node conti
 
 pub(super) async fn page(app: App, signed: SignedIn) -> Response {
     let data = app.reporter().folder.path().map(ToOwned::to_owned);
-    let shown = signed.show(app, move |_, ui| {
+    let shown = signed.show(app, move |index, ui| {
         let flag = data.as_deref().map(WentBack::read).transpose();
         let flag = flag.map_err(|error| ApiError::internal(&error))?.unwrap_or_default();
         let [cause, remedy] = describe(&flag, ui.language());
+        let is_held_for_twin = index.live().borrow().is_held_for_twin();
         let link = |path, label| html! { a href=(ui.path(path)) { (ui.text(label)) } };
         let main = html! {
             h1 { (ui.text(TITLE)) }
+            @if is_held_for_twin { (twin::confirmation(ui)) }
             @if flag.since.is_some() {
                 p { (cause) }
                 p { (before_commands(&remedy)) "." }
                 p.actions { (link(jobs::PATH, SEE_JOBS)) (link(sources::PATH, SEE_SOURCES)) }
                 (ui.form(PATH, &[], &html! { p { button.button { (ui.text(CONTINUE)) } } }))
-            } @else {
+            } @else if !is_held_for_twin {
                 (ui.success(NOTHING_WAITS))
             }
             @if !flag.disabled_tokens.is_empty() { p { (link(tokens::PATH, SEE_TOKENS)) } }

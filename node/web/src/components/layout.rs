@@ -356,6 +356,7 @@ impl Masthead {
             if is_for_staff { ("/", general::PUBLIC_SITE) } else { ("/share", admin::NAME) };
         html! {
             header.site {
+                (rehearsal_notice(&self.site, language))
                 div.wide {
                     a.brand href=(self.path("/")) {
                         @match self.site.logo {
@@ -411,6 +412,11 @@ impl Masthead {
             }
         }
     }
+}
+
+/// Returns the notice on every page of a rehearsal.
+pub(crate) fn rehearsal_notice(site: &Site, language: Language) -> Markup {
+    html! { @if site.is_rehearsal() { p.warning.rehearsal { (general::REHEARSAL.text(language)) } } }
 }
 
 /// Returns a compact form that searches all datasets, with `query` filled in.

@@ -6,6 +6,10 @@ pub(crate) const TAGLINE: Words = words(
     "Öppna data, direkt från dem som publicerar dem",
     "Open data, straight from the agencies that publish it",
 );
+pub(crate) const REHEARSAL: Words = words(
+    "Övning: det här är en återställd säkerhetskopia. Inget som görs här når den riktiga webbplatsen.",
+    "Rehearsal: this is a restored backup. Nothing that is done here reaches the real site.",
+);
 pub(crate) const SKIP: Words = words("Hoppa till innehållet", "Skip to main content");
 pub(crate) const DATASETS: Words = words("Datamängder", "Datasets");
 pub(crate) const DATASETS_SHORT: Words = words("Data", "Data");

@@ -53,6 +53,7 @@ pub(super) fn embed(quoted: &Quoted, title: &str) -> Result<Markup, ApiError> {
     let mut links = picture.links(frame, sheet).at(own);
     links.window = Some("_blank");
     let main = html! {
+        (crate::components::layout::rehearsal_notice(frame.site(), frame.language))
         @if let Some(snapshots) = quoted.period_choice() {
             (snapshots.form(frame, sheet, &format!("{}/embed", sheet.quote_path().unwrap_or_default())))
         }

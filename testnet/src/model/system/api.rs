@@ -56,6 +56,11 @@ impl Api {
         }
     }
 
+    /// Returns the API of a copy of this node, which has another address and data folder.
+    pub(super) fn of_copy(&self, url: String, data: &std::path::Path) -> Self {
+        Self { url, token_file: data.join("token"), agent: self.agent.clone(), ..*self }
+    }
+
     /// Sends a visitor's request, and follows redirects within the node.
     pub fn get(&self, path: &str) -> anyhow::Result<Response> {
         let mut response = self.send("GET", path, &[], b"")?;

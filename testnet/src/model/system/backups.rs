@@ -2,7 +2,7 @@
 
 use std::fs;
 use std::io::Read as _;
-use std::process::Stdio;
+use std::process::{Output, Stdio};
 
 use anyhow::{Context as _, ensure};
 
@@ -16,19 +16,37 @@ use crate::model::violation::Invariant;
 /// The size of a file that keeps a backup waiting for its reader: several times a pipe's buffer.
 const ATTACHMENT_BYTES: usize = 400_000;
 
+/// The file with the warnings of a node's latest backup.
+const MESSAGES: &str = "backup.log";
+
 impl System {
+    /// Fails unless a restore or a verification has succeeded, or has found only the damage of which
+    /// the backup itself warned.
+    pub(super) fn require_restored(&self, node: usize, output: &Output) -> anyhow::Result<()> {
+        let warnings = fs::read_to_string(self.outside(node, MESSAGES)).unwrap_or_default();
+        let is_expected = output.status.code() == Some(1) && warnings.contains("no intact copy");
+        let findings = String::from_utf8_lossy(&output.stdout).into_owned();
+        if is_expected { Ok(()) } else { require_success(output).context(findings) }
+    }
+
     pub(super) fn back_up(&self, step: Step<'_>) -> anyhow::Result<()> {
         let node = step.operation.node;
         let path = self.outside(node, "backup.tar");
         self.wait_until_ready(node)?;
         let output = self.delad(node, &["backup", &path.to_string_lossy()])?;
+        let messages = String::from_utf8_lossy(&output.stderr);
+        if output.status.success() {
+            fs::write(self.outside(node, MESSAGES), &output.stderr)?;
+        }
         if step.before.nodes[node].is_damaged() {
-            let messages = String::from_utf8_lossy(&output.stderr);
             let is_reported = !output.status.success() || messages.contains("damaged");
             return Invariant::NoFalseGreen
                 .require(is_reported, || format!("a backup ignores damaged state: {messages}"));
         }
         require_success(&output)?;
+        let verified = self.delad(node, &["backup", "--verify", &path.to_string_lossy()])?;
+        self.require_restored(node, &verified)?;
+
         let mut saved = markers(&fs::read(path)?).into_iter();
         let private = saved.find(|edition| {
             *edition == REDACTED || step.before.editions[*edition].shape == Shape::Private
@@ -56,6 +74,7 @@ impl System {
         let output = backup.wait_with_output()?;
         require_success(&output)?;
         begun?;
+        fs::write(self.outside(node, MESSAGES), &output.stderr)?;
         archive.extend(output.stdout);
         fs::write(self.outside(node, "backup.tar"), archive)?;
         self.finish_run(step, &job?)
@@ -65,10 +84,20 @@ impl System {
         let node = step.operation.node;
         self.wait_for_replicas(step)?;
         self.cluster.members[node].kill()?;
-        self.store_volumes.remove(&node);
-        fs::remove_dir_all(self.data(node))?;
         let path = self.outside(node, "backup.tar");
-        require_success(&self.delad(node, &["restore", &path.to_string_lossy()])?)?;
+        let path = path.to_string_lossy();
+
+        // A store on a volume of its own is lost with the disk. Otherwise the folder is still there.
+        if self.store_volumes.remove(&node).is_some() {
+            fs::remove_dir_all(self.data(node))?;
+        }
+        self.require_restored(node, &self.delad(node, &["restore", "--replace", &path])?)?;
+        for entry in fs::read_dir(self.data(node))? {
+            let entry = entry?;
+            if entry.file_name().to_string_lossy().starts_with("before-restore-") {
+                fs::remove_dir_all(entry.path())?;
+            }
+        }
         self.launch(node, step.after)?;
         self.continue_after_going_back(step)
     }

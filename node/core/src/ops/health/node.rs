@@ -375,9 +375,11 @@ impl Examined<'_> {
             return Observation::Advice(problems::backup::never(say), hint);
         };
         let ago = say.ago(now.since(at));
+        let destinations = self.folder.path().map(|data| problems::backup::ages(data, now, say));
+        let destinations = destinations.unwrap_or_default();
         say.good(
-            format!("Datamappen säkerhetskopierades för {ago} sedan."),
-            format!("The data folder was backed up {ago} ago."),
+            format!("Datamappen säkerhetskopierades för {ago} sedan.{destinations}"),
+            format!("The data folder was backed up {ago} ago.{destinations}"),
         )
     }
 

@@ -1,4 +1,4 @@
-//! Problems with the latest backup.
+//! Problems with the latest backup, and with each destination.
 
 use core::time::Duration;
 use std::path::Path;
@@ -7,10 +7,10 @@ use dela_os::clock::SteadyClock;
 use dela_protocol::agency::Agency;
 use dela_protocol::time::Timestamp;
 
-use super::{Problem, day};
+use super::{Problem, day, quoted};
 use crate::identity;
 use crate::membership::CurrentFederation;
-use crate::ops::backup::{self, BackupReceipt};
+use crate::ops::backup::{self, BackupReceipt, Destination};
 use crate::ops::health::Localiser;
 
 pub(crate) const KIND: &str = "backup";
@@ -36,6 +36,18 @@ pub(crate) fn never(say: Localiser) -> String {
     say.of("Datamappen har aldrig säkerhetskopierats.", "The data folder has never been backed up.")
 }
 
+/// Returns a sentence for each destination with a schedule, if there are several.
+pub(crate) fn ages(folder: &Path, now: Timestamp, say: Localiser) -> String {
+    let describe = |destination: &Destination| {
+        destination.overdue_at()?;
+        let ago = say.ago(now.since(destination.made_at()?));
+        let path = quoted(&destination.path);
+        Some(say.of(format!(" {path}: för {ago} sedan."), format!(" {path}: {ago} ago.")))
+    };
+    let ages: Vec<String> = Destination::all(folder, now).iter().filter_map(describe).collect();
+    if ages.len() > 1 { ages.concat() } else { String::new() }
+}
+
 /// Returns the reasons why the latest backup is useless or out of date. `known` has the key
 /// statements in the store, which may be newer than those in the data folder.
 pub(crate) fn find(
@@ -46,7 +58,7 @@ pub(crate) fn find(
 ) -> Vec<Problem> {
     let local = identity::stated(folder).ok();
     let agency = local.iter().chain(known).max_by(|one, other| one.preferred(other));
-    let mut found: Vec<Problem> = failed(folder, say).into_iter().collect();
+    let mut found = of_destinations(folder, now, say);
     let Some(made_at) = backup::made_at(folder) else {
         let founded = agency.and_then(|agency| Some(agency.history().next()?.0.issued_at));
         let due = founded.map(|at| at.after(FIRST_BACKUP_WITHIN)).filter(|due| now > *due);
@@ -88,17 +100,65 @@ pub(crate) fn find(
     found
 }
 
-fn failed(folder: &Path, say: Localiser) -> Option<Problem> {
-    let (at, error) = backup::last_failure(folder)?;
+/// Returns the problems of the places to which backups are written.
+fn of_destinations(folder: &Path, now: Timestamp, say: Localiser) -> Vec<Problem> {
+    let destinations = Destination::all(folder, now);
+    let latest = destinations.iter().filter_map(Destination::made_at).max();
+    let mut found = Vec::new();
+
+    for destination in &destinations {
+        if let Some((at, error)) = &destination.failure {
+            // Programs know the id that a node with one destination has always given.
+            let subject = match destinations.len() {
+                1 => "failed".to_owned(),
+                _ => format!("failed {}", destination.key()),
+            };
+            found.push(failed(&subject, &destination.path, *at, say).with_detail(error.clone()));
+        } else if destination.made_at() != latest {
+            // The age of the latest backup has a problem of its own.
+            found.extend(overdue(destination, now, say));
+        }
+    }
+
+    if let Some((at, error)) = backup::last_failure(folder)
+        && found.is_empty()
+    {
+        found.push(failed("failed", "…", at, say).with_detail(error));
+    }
+    found
+}
+
+fn failed(subject: &str, path: &str, at: Timestamp, say: Localiser) -> Problem {
+    let path = quoted(path);
     let cause = say.of(
-        format!("Det senaste försöket att säkerhetskopiera misslyckades ({}).", day(at)),
-        format!("The latest attempt to make a backup failed ({}).", day(at)),
+        format!(
+            "Det senaste försöket att säkerhetskopiera till {path} misslyckades ({}).",
+            day(at)
+        ),
+        format!("The latest attempt to make a backup to {path} failed ({}).", day(at)),
     );
-    let remedy = say.of(
-        "Rätta felet och kör `delad backup` igen.",
-        "Fix the error and run `delad backup` again.",
+    Problem::new(KIND, subject, cause, destination_remedy(say)).since(at)
+}
+
+fn overdue(destination: &Destination, now: Timestamp, say: Localiser) -> Option<Problem> {
+    let overdue_at = destination.overdue_at().filter(|at| *at < now)?;
+    let ago = say.ago(now.since(destination.made_at()?));
+    let path = quoted(&destination.path);
+    let cause = say.of(
+        format!("Den senaste säkerhetskopian till {path} gjordes för {ago} sedan."),
+        format!("The latest backup to {path} was made {ago} ago."),
     );
-    Some(Problem::new(KIND, "failed", cause, remedy).since(at).with_detail(error))
+    let subject = format!("stale {}", destination.key());
+    Some(Problem::new(KIND, &subject, cause, destination_remedy(say)).since(overdue_at))
+}
+
+fn destination_remedy(say: Localiser) -> String {
+    say.of(
+        "Rätta felet och säkerhetskopiera dit igen. Om platsen inte används längre: kör `delad \
+         backup --forget PLATS`.",
+        "Fix the error, and make a backup there again. If the destination is no longer used, run \
+         `delad backup --forget DESTINATION`.",
+    )
 }
 
 fn ahead(receipt: &BackupReceipt, say: Localiser) -> Option<Problem> {
@@ -174,6 +234,32 @@ mod tests {
             let time = made_at.after(Duration::from_secs(hours * 60 * 60));
             assert_eq!(find(data.path(), None, time, Localiser(Language::English)).len(), problems);
         }
+    }
+
+    #[test]
+    fn a_good_destination_hides_neither_a_failing_nor_a_silent_one() {
+        let folder = tempfile::tempdir().unwrap();
+        let data = folder.path();
+        let open = |path: &str| Destination::open(data, Path::new(path));
+        let first_night = now();
+        let third_night = first_night.after(Duration::from_secs(48 * 60 * 60));
+        let causes = || {
+            let found = of_destinations(data, third_night, Localiser(Language::English));
+            found.iter().map(|problem| problem.view().cause.clone()).collect::<Vec<_>>()
+        };
+
+        for path in ["/local", "/share/", "/tape"] {
+            open(path).save_success(data, first_night, Some(24), true).unwrap();
+        }
+        open("/share").save_failure(data, third_night, "not mounted").unwrap();
+        open("/local").save_success(data, third_night, Some(24), true).unwrap();
+        let [share, tape] = causes().try_into().unwrap();
+        assert!(share.contains("backup to /share failed"), "{share}");
+        assert!(tape.starts_with("The latest backup to /tape was made"), "{tape}");
+
+        open("/share").save_success(data, third_night, None, true).unwrap();
+        open("/tape").forget(data).unwrap();
+        assert_eq!(causes(), [""; 0]);
     }
 
     #[test]

@@ -1,10 +1,11 @@
-//! The one problem of a node that has gone back in time, and the tokens that stay disabled after it.
+//! The problems of a node that has gone back in time: the flag itself, the tokens that stay disabled
+//! after it, a twin, and a rehearsal.
 
 use std::path::Path;
 
 use dela_catalogue::language::Language;
 use dela_os::data_folder::went_back::WentBack;
-use dela_os::data_folder::{EXPECTED_MEMBERS, JOBS, LINKS, SOURCES};
+use dela_os::data_folder::{self, EXPECTED_MEMBERS, JOBS, LINKS, SOURCES};
 
 use super::{Problem, day};
 use crate::ops::health::Localiser;
@@ -29,6 +30,46 @@ pub(crate) fn find(data: &Path, say: Localiser) -> Option<Problem> {
          `dela token enable NAME` and `dela token revoke NAME`.",
     );
     Some(Problem::new(KIND, TOKENS, disabled_tokens(&flag, say)?, remedy))
+}
+
+/// Returns the problem of a restored or copied node that has heard of a twin.
+pub(crate) fn twin(say: Localiser) -> Problem {
+    let [cause, remedy] = describe_twin(say.0);
+    Problem::new(KIND, "twin", cause, remedy).urgent()
+}
+
+/// Returns why a node with a twin waits, and what a person should do.
+pub fn describe_twin(language: Language) -> [String; 2] {
+    let say = Localiser(language);
+    let cause = say.of(
+        "Den här webbplatsen är återställd eller kopierad, och en annan med samma identitet har \
+         setts i nätverket. Inget publiceras eller raderas här, eftersom det skulle gälla båda.",
+        "This node was restored or copied, and another with the same identity has been seen in the \
+         federation. Nothing is published or removed here, because it would apply to both.",
+    );
+    let remedy = say.of(
+        "Stäng av den ena för gott. Om det är den här som ska fortsätta, bekräfta det. Kommandot \
+         är `dela resume --only-node`.",
+        "Stop one of them for good. If this is the one to keep, confirm that. The command is `dela \
+         resume --only-node`.",
+    );
+    [cause, remedy]
+}
+
+/// Returns a reminder if the data folder was restored for a rehearsal.
+pub(crate) fn rehearsal(data: &Path, say: Localiser) -> Option<Problem> {
+    if !data_folder::is_rehearsal(data) {
+        return None;
+    }
+    let cause = say.of(
+        "Det här är en övning med en säkerhetskopia, utan nätverk, e-post, webhook och hämtningar.",
+        "This is a rehearsal with a backup. It has no peers, mail, webhook or jobs.",
+    );
+    let remedy = say.of(
+        "Radera datamappen efter övningen. Den innehåller organisationens nycklar.",
+        "Delete the data folder after the rehearsal. It has the agency's keys.",
+    );
+    Some(Problem::new(KIND, "rehearsal", cause, remedy))
 }
 
 fn disabled_tokens(flag: &WentBack, say: Localiser) -> Option<String> {

@@ -97,6 +97,7 @@ struct Unsigned {
 impl PublishGuard {
     /// Applies events, and performs their effects.
     pub(crate) async fn transact(&self, mut changes: Vec<Change>) -> Result<(), PublishError> {
+        self.publisher.refuse_while_held_for_twin()?;
         let datasets: Vec<EntityId> = changes.iter().map(|change| change.dataset).collect();
         let decided = async {
             let (unsigned, changes) = self

@@ -88,6 +88,7 @@ impl Publisher {
         request: RemovalRequest,
         disposal: Disposal,
     ) -> Result<RemovalReport, PublishError> {
+        self.refuse_while_held_for_twin()?;
         let disposal = match disposal {
             _ if request.is_personal_data => dela_dataset::Disposal::PersonalData,
             Disposal::Erase => dela_dataset::Disposal::Erase,
@@ -108,6 +109,7 @@ impl Publisher {
         report.is_pending = is_pending;
         report.is_in_trash = disposal == dela_dataset::Disposal::Trash;
         report.backups = backups;
+        report.has_twin = self.index.driver_status().has_twin();
         Ok(report)
     }
 

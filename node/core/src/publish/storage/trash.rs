@@ -128,6 +128,7 @@ impl Publisher {
     /// withdrawn and restricted datasets get signed removals, so that other nodes erase their rows.
     pub async fn delete_trashed(&self, name: Option<&str>) -> Result<TrashList, TrashError> {
         let locked = self.lock().await;
+        self.refuse_while_held_for_twin().map_err(PublishError::from)?;
         let entries = match name {
             Some(name) => vec![self.trashed(name).await?],
             None => self.blocking(|this| Ok(this.own_files.trashed()?)).await?,
