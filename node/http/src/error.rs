@@ -5,6 +5,7 @@
 //! once, and their details are not sent to the client.
 
 mod cause;
+mod io_hint;
 mod services;
 mod tables;
 
@@ -22,12 +23,12 @@ use dela_core::publish::{
     CommitError, HINT_CLOCK, HINT_DISK, NoteError, PublishError, in_language,
 };
 use dela_core::query::IndexError;
-use dela_core::sandbox::NOT_STARTED_HINT;
 use dela_protocol::api::{Finding, Problem, Severity};
 use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
 use tokio::task::JoinError;
 
 pub use self::cause::{Cause, ParameterFault, Situation};
+use self::io_hint::{io_hint, parser_hint};
 pub(crate) use self::tables::refused;
 
 /// The media type of a [`Problem`].
@@ -455,11 +456,11 @@ impl From<PublishError> for ApiError {
             PublishError::NoDataset(_) | PublishError::OtherFile => {
                 Self::new(Kind::BadContent, detail, "name one of your agency's datasets")
             }
-            PublishError::Disk(_) => Self::unavailable(detail, HINT_DISK),
+            PublishError::Disk(cause) => Self::unavailable(detail, io_hint(&cause)),
             PublishError::Upload(error) => error.into(),
             PublishError::Index(index) => index.into(),
             PublishError::Refused(refused) => refused.into(),
-            PublishError::Reader(_) => Self::new(Kind::Unavailable, detail, NOT_STARTED_HINT),
+            PublishError::Reader(cause) => Self::unavailable(detail, parser_hint(&cause)),
             PublishError::Stopped => Self::unavailable(detail, "retry when the node has started"),
         }
     }
@@ -545,7 +546,7 @@ impl From<UploadError> for ApiError {
             UploadError::Others => {
                 (Kind::BadContent, "the file changed during the upload; start a new upload")
             }
-            UploadError::Disk(_) => (Kind::Unavailable, HINT_DISK),
+            UploadError::Disk(cause) => (Kind::Unavailable, io_hint(cause)),
         };
         let refusal = Self::new(kind, error.to_string(), hint);
         match error {
@@ -586,7 +587,7 @@ impl From<CacheError> for ApiError {
             CacheError::Disk(cause) if cause.kind() == std::io::ErrorKind::FileTooLarge => {
                 "download the file from its agency's node, which has a higher limit than this one"
             }
-            CacheError::Disk(_) => HINT_DISK,
+            CacheError::Disk(cause) => io_hint(cause),
             CacheError::Stopped => "retry when the node has started",
         };
         Self::new(Kind::Unavailable, error.to_string(), hint)

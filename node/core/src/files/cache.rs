@@ -80,7 +80,10 @@ impl CacheError {
             Self::Nowhere(nodes) => Self::Nowhere(*nodes),
             Self::Coming => Self::Coming,
             Self::TakenBack => Self::TakenBack,
-            Self::Disk(error) => Self::Disk(std::io::Error::new(error.kind(), error.to_string())),
+            Self::Disk(error) => Self::Disk(match error.raw_os_error() {
+                Some(code) => std::io::Error::from_raw_os_error(code),
+                None => std::io::Error::new(error.kind(), error.to_string()),
+            }),
             Self::Stopped => Self::Stopped,
         }
     }
