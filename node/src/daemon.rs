@@ -15,6 +15,7 @@ use clap_complete::Shell;
 use dela_core::config::{Flags, FullConfig};
 use dela_core::driver::ExitReason;
 use dela_core::identity::Identity;
+use dela_core::membership::{CurrentFederation, MembershipError};
 use dela_core::ops::health::DataFolder;
 use dela_core::{config, telemetry};
 use dela_os::data_folder;
@@ -254,10 +255,7 @@ pub fn main_until(
         Some(Command::SignInLink) => {
             print(sign_in_link::link(&full, backup::address_of(config)).map(|link| link + "\n"))
         }
-        Some(Command::Config { check: true }) => match node::check_full(&full) {
-            Ok(()) => write_out("the settings are valid\n"),
-            Err(error) => fail(EXIT_USAGE, &error, error.hint().as_deref().as_slice()),
-        },
+        Some(Command::Config { check: true }) => check_config(&full),
         Some(Command::Config { check: false }) => print_config(&full),
         Some(Command::Card) => print(offline_commands::card(config)),
         Some(Command::Found(found)) => print(offline_commands::found(config, &found)),
@@ -355,6 +353,34 @@ fn refuse_settings(arguments: &Arguments, error: &config::ConfigError) -> ExitCo
         backup::note_failure(&data, args, "the settings are invalid; see `delad config --check`");
     }
     fail(EXIT_USAGE, error, &["`delad config` prints the settings"])
+}
+
+/// Validates the settings, and compares them with the data folder. Unlike a start or a reload, it
+/// also refuses the faults that a node can run with.
+fn check_config(config: &FullConfig) -> ExitCode {
+    if let Err(error) = node::check_full(config) {
+        return fail(EXIT_USAGE, &error, error.hint().as_deref().as_slice());
+    }
+    if let Some(fault) = config.faults().first() {
+        return fail(EXIT_USAGE, fault, &[]);
+    }
+
+    let base = &config.base;
+    match CurrentFederation::check(&base.data, base.federation.as_deref(), !base.peers.is_empty()) {
+        Ok(()) => {}
+        // Any user may check the settings, but only the node's user can read the data folder.
+        Err(MembershipError::File { path, source })
+            if source.kind() == io::ErrorKind::PermissionDenied =>
+        {
+            let path = path.display();
+            drop(writeln!(
+                io::stderr(),
+                "warning: the federation was not checked: {path}: {source}"
+            ));
+        }
+        Err(error) => return fail(EXIT_USAGE, &error, &[]),
+    }
+    write_out("the settings are valid\n")
 }
 
 fn print_config(config: &FullConfig) -> ExitCode {
@@ -548,7 +574,7 @@ async fn restart(
 ) -> Result<Node, StartError> {
     let begun = Instant::now();
     loop {
-        match Node::start_after(program, config.clone(), beginning, handover.as_ref()) {
+        match Node::start_after(program, config, beginning, handover.as_ref()) {
             Err(error) if error.is_held() && begun.elapsed() < STORE_RELEASE_TIMEOUT => {
                 tokio::time::sleep(STORE_RELEASE_POLL).await;
             }

@@ -33,6 +33,7 @@ use dela_core::tables::sql::SqlSettings;
 use dela_core::tasks::Tasks;
 use dela_core::telemetry::{Counts, Metrics};
 use dela_core::usage::UsageCounter;
+use dela_http::access::staff_networks::StaffNetworks;
 use dela_http::{Access, App};
 use dela_os::clock::now;
 use dela_os::data_folder::restore_point::RestorePoint;
@@ -114,30 +115,32 @@ impl Node {
     }
 
     /// Like [`Self::start`], with all settings.
+    #[expect(clippy::needless_pass_by_value, reason = "the signature is released")]
     pub fn start_with(
         program: Program,
         config: FullConfig,
         beginning: Beginning,
     ) -> Result<Self, StartError> {
-        Self::start_after(program, config, beginning, None)
+        let is_rehearsal = data_folder::is_rehearsal(&config.base.data);
+        let config = if is_rehearsal { rehearsal::isolated_settings(config) } else { config };
+        Self::start_after(program, &config, beginning, None)
     }
 
-    /// Like [`Self::start_with`], with the socket and the sessions from before a move.
+    /// Like [`Self::start_with`], with the socket and the sessions from before a move. The settings
+    /// of a rehearsal must already be isolated.
     pub(crate) fn start_after(
         program: Program,
-        config: FullConfig,
+        full: &FullConfig,
         beginning: Beginning,
         before: Option<&Handover>,
     ) -> Result<Self, StartError> {
-        let is_rehearsal = data_folder::is_rehearsal(&config.base.data);
-        let config = if is_rehearsal { rehearsal::isolated_settings(config) } else { config };
-        let (outbound, room) = (config.outbound()?, (config.replicas()?, config.search));
-        let (site, oidc) = (config.site()?.with_rehearsal(is_rehearsal), config.oidc()?);
+        let (outbound, room) = (full.outbound()?, full.replicas()?);
+        let (site, oidc) = (full.site()?, full.oidc()?);
         // Bind first: this fails most often, and a failed start should not create an agency.
         let (listener, address) =
-            before.map_or_else(|| listen(config.base.http), Handover::resume)?;
-        let (jobs, mailer) = (config.job_access()?, config.mailer(address)?);
-        let FullConfig { combined, hub, listing, sql, population, base: config, .. } = config;
+            before.map_or_else(|| listen(full.base.http), Handover::resume)?;
+        let (jobs, mailer) = (full.job_access()?, full.mailer(address)?);
+        let FullConfig { combined, hub, listing, sql, population, base: config, .. } = full.clone();
         let starting = begin(&config)?;
         let mut store = open_store(program, &config, starting.home.federation.id())?;
         record_address(&config.data, address);
@@ -165,20 +168,20 @@ impl Node {
         let council = Council::new(index.clone(), commands.clone(), keys, place.clone(), domains);
         let details = OwnDetails::open(&config, site.clone(), council.clone());
         let (publisher, copies, replicas) =
-            file_services::start(program, &config, room, &index, &mut network, &commands, &tasks)?;
+            file_services::start(program, full, room, &index, &mut network, &commands, &tasks)?;
         wiring.start_link_checker(&links, &index, &publisher)?;
         wiring.start_courier(&index);
         let counting = UsageCounter::start_in(&config, publisher.clone(), &tasks);
-        tasks.spawn("monthly summaries", publisher.clone().follow_months(stop.clone()));
         let scheduler = wiring.start_scheduler(publisher.clone(), agency)?;
         let withdrawals = wiring.open_withdrawals(publisher.clone());
-        let (access, metrics) = (access(&config, &identity, address)?, Metrics::new());
-        let app = App::new(index, publisher, access, metrics, stop.clone()).with_oidc(oidc);
+        let access = access(full, &identity, address)?;
+        let app = App::new(index, publisher, access, Metrics::new(), stop.clone()).with_oidc(oidc);
         let app = app.with_inbound_peers(caller).with_scheduler(scheduler).with_council(council);
         let app = app.with_withdrawals(withdrawals).with_file_cache(copies).with_replicas(replicas);
         let app = app.with_links(links).with_usage_counter(counting.clone()).with_site(site);
         let app = app.with_combined_settings(combined).with_analysis(as_built(sql), population);
-        let app = wiring.complete(app.with_mailer(mailer), &details, (jobs, program))?;
+        let app = app.with_mailer(mailer).reporting_on(full);
+        let app = wiring.complete(app, &details, (jobs, program))?;
         let (server, handover) = handover::serve(listener, app, before, live.clone(), &stop)?;
         let (search, disk) = (indexer.notifier(), Disk::of(&config.data));
         let driver = start_driver(&details, &tasks, |stop| {
@@ -321,6 +324,7 @@ pub fn check(config: &Config) -> Result<(), StartError> {
 
 /// Like [`check`], with all settings.
 pub fn check_full(config: &FullConfig) -> Result<(), StartError> {
+    config.staff_networks()?;
     config.outbound()?;
     config.replicas()?;
     config.site()?;
@@ -354,7 +358,12 @@ fn record_address(data: &Path, address: SocketAddr) {
 }
 
 /// Builds the access control for the HTTP server.
-fn access(config: &Config, identity: &Identity, address: SocketAddr) -> Result<Access, StartError> {
+fn access(
+    full: &FullConfig,
+    identity: &Identity,
+    address: SocketAddr,
+) -> Result<Access, StartError> {
+    let config = &full.base;
     // Peers that dial a WebSocket address send its host name.
     let origins = config.external_addresses.iter().filter_map(|it| dela_p2p::web_origin(it));
     let dialled =
@@ -364,7 +373,8 @@ fn access(config: &Config, identity: &Identity, address: SocketAddr) -> Result<A
     let access = Access::new(&identity.token, identity.token_file.clone(), hosts);
     let trace = AuditLog::open(&config.data).map_err(system("opening the audit log"))?;
     let access = access.shared_by(Tokens::open(&config.data)?, trace);
-    Ok(access.at_public_url(config.public_url.clone()).behind(config.proxies()?))
+    let staff = full.staff_networks()?.map(|listed| StaffNetworks::new(listed, address.ip()));
+    Ok(access.at_public_url(config.public_url.clone()).behind(config.proxies()?).confined_to(staff))
 }
 
 /// The identity and the federation with which a node starts.

@@ -87,6 +87,7 @@ mod sources;
 mod specification_pages;
 mod specifications;
 mod spellings;
+mod staff_networks;
 mod strict;
 mod suggestions;
 mod table_downloads;

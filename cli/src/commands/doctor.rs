@@ -15,9 +15,9 @@ const SHOWN_PER_KIND_MAX: usize = 10;
 /// Check the node's health and suggest fixes
 ///
 /// Checks the clock, disk, peers, replication of your agency's catalogue, sources, keys, backup,
-/// version, votes, uploaded files, the trash and replicas. Then lists the problems that need a
-/// person, such as broken links, failing sources and overdue datasets, each with its remedy and
-/// start time. Exits with 1 if a problem is urgent.
+/// version, votes, uploaded files, the trash and replicas, and shows what takes the disk space.
+/// Then lists the problems that need a person, such as broken links, failing sources and overdue
+/// datasets, each with its remedy and start time. Exits with 1 if a problem is urgent.
 #[derive(Debug, Args)]
 pub(crate) struct DoctorArgs {
     /// Only send a test e-mail to the recipients in the node's settings

@@ -19,11 +19,13 @@ use crate::ops::webhook::{Webhook, WebhookSettings};
 use crate::site::details::{Details, Field};
 use crate::site::{Site, SiteSettings};
 
+mod disk_budget;
 mod error;
 mod flags;
 mod full;
 mod sources;
 
+pub use self::disk_budget::DiskBudget;
 pub use self::error::ConfigError;
 pub use self::flags::Flags;
 pub use self::full::{FullConfig, HubSettings};
@@ -47,8 +49,8 @@ pub struct Config {
     /// Additional host names that clients may use in the `Host` header, such as `dela.example.org`.
     /// Loopback names and the listening address are always allowed.
     pub hosts: Vec<String>,
-    /// The trusted reverse proxies, whose `X-Forwarded-For` identifies the client for rate limits.
-    /// The default is loopback.
+    /// The trusted reverse proxies, whose `X-Forwarded-For` identifies the client for rate limits
+    /// and staff networks. The default is loopback.
     pub proxies: Vec<String>,
     /// The node's public URL behind a reverse proxy, such as `https://data.example.org`. Links in
     /// feeds and catalogues begin with it, and its host is allowed like those in `hosts`.
@@ -283,6 +285,11 @@ fn is_web_address(url: &str) -> bool {
     let host = rest.and_then(|rest| rest.split('/').next()).unwrap_or_default();
     let is_plain = |c: char| c.is_ascii_graphic() && !"?#@<>\"{}|\\^`".contains(c);
     !host.is_empty() && !host.starts_with(':') && url.chars().all(is_plain)
+}
+
+/// Returns whether a web address has more than a slash after its host.
+fn has_path(url: &str) -> bool {
+    url.trim_end_matches('/').split('/').count() > "https://host".split('/').count()
 }
 
 #[cfg(test)]

@@ -180,13 +180,45 @@ impl CurrentFederation {
         setting: Option<&str>,
         has_peers: bool,
     ) -> Result<Option<Self>, MembershipError> {
-        let asked = setting.map(Membership::parse);
-        let Some(home) = Self::of(folder)? else {
-            let Some(begun) = asked.map(Self::new) else {
-                return if has_peers { Err(MembershipError::PeersOfWhat) } else { Ok(None) };
-            };
+        let recorded = Self::of(folder)?;
+        let is_first_start = recorded.is_none();
+        let home = Self::choose(folder, recorded, setting, has_peers)?;
+        if is_first_start && let Some(begun) = &home {
             begun.note(folder)?;
-            return Ok(Some(begun));
+        }
+        Ok(home)
+    }
+
+    /// Fails as [`Self::settled`] would at the next start, after any scheduled move. It writes
+    /// nothing.
+    #[doc(hidden)]
+    pub fn check(
+        folder: &Path,
+        setting: Option<&str>,
+        has_peers: bool,
+    ) -> Result<(), MembershipError> {
+        if setting.is_none() && !has_peers {
+            return Ok(());
+        }
+        let next = match moving::destination(folder)? {
+            Some(destination) => Some(destination),
+            None => Self::of(folder)?,
+        };
+        Self::choose(folder, next, setting, has_peers).map(drop)
+    }
+
+    fn choose(
+        folder: &Path,
+        recorded: Option<Self>,
+        setting: Option<&str>,
+        has_peers: bool,
+    ) -> Result<Option<Self>, MembershipError> {
+        let asked = setting.map(Membership::parse);
+        let Some(home) = recorded else {
+            if asked.is_none() && has_peers {
+                return Err(MembershipError::PeersOfWhat);
+            }
+            return Ok(asked.map(Self::new));
         };
         match asked {
             Some(asked) if asked != home.federation => Err(MembershipError::Elsewhere {
@@ -254,6 +286,22 @@ mod tests {
         assert_eq!(settled(None).unwrap(), Some(open("prov")));
         let error = settled(Some("annan")).unwrap_err().to_string();
         assert!(error.contains("prov") && error.contains("annan"), "{error}");
+    }
+
+    #[test]
+    fn a_check_foresees_the_next_start_and_writes_nothing() {
+        let folder = tempfile::tempdir().unwrap();
+        let passes = |setting, has_peers| {
+            CurrentFederation::check(folder.path(), setting, has_peers).is_ok()
+        };
+        assert!(passes(Some("annan"), true) && !passes(None, true));
+        assert_eq!(CurrentFederation::of(folder.path()).unwrap(), None);
+
+        open("prov").note(folder.path()).unwrap();
+        assert!(passes(Some("prov"), false) && passes(None, true) && !passes(Some("annan"), false));
+
+        moving::ask(folder.path(), None, &open("annan")).unwrap();
+        assert!(passes(Some("annan"), false) && !passes(Some("prov"), false));
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! Operations: health checks, the list of problems, alerts and webhook notifications.
 
 pub mod alerts;
+pub mod disk_usage;
 pub mod freshness;
 pub mod health;
 #[doc(hidden)]

@@ -26,13 +26,16 @@ use tracing_subscriber::filter::ParseError;
 use tracing_subscriber::util::{SubscriberInitExt as _, TryInitError};
 
 pub mod combined;
+pub mod disk;
 mod log_filter;
+mod log_level;
 mod moved_modules;
 mod problems;
 pub mod replicas;
 mod samples;
 
 use combined::CombinedFigures;
+use disk::{DiskFigures, DiskMetrics};
 use problems::ProblemMetrics;
 use replicas::{ReplicaFigures, ReplicaMetrics};
 use samples::{Sample, SampledMetrics, register};
@@ -67,9 +70,18 @@ pub enum LogError {
     Begun(#[from] TryInitError),
 }
 
+fn parse_filter(filter: &str) -> Result<EnvFilter, ParseError> {
+    EnvFilter::try_new(log_filter::with_current_paths(&log_level::with_level(filter)))
+}
+
+/// Returns whether a log filter can be parsed, and has no unknown level.
+pub(crate) fn is_valid_filter(filter: &str) -> bool {
+    log_level::unknown_level(filter).is_none() && parse_filter(filter).is_ok()
+}
+
 /// Starts logging to stderr with a filter such as `info` or `info,dela_p2p=debug`.
 pub fn start_logging(filter: &str, format: LogFormat) -> Result<(), LogError> {
-    let parsed = EnvFilter::try_new(log_filter::with_current_paths(filter))
+    let parsed = parse_filter(filter)
         .map_err(|source| LogError::Filter { filter: filter.to_owned(), source })?;
     // At `trace`, this module prints the bytes of requests, with the credentials for sources.
     let parsed = parsed.add_directive("ureq_proto::util=off".parse().expect("a valid directive"));
@@ -178,6 +190,7 @@ pub struct Metrics {
     sources: SourceGauges,
     replicas: ReplicaMetrics,
     combined: SampledMetrics,
+    disk: DiskMetrics,
     problems: ProblemMetrics,
 }
 
@@ -286,6 +299,7 @@ impl Metrics {
             sources: SourceGauges::register(&mut registry),
             replicas: ReplicaMetrics::register(&mut registry),
             combined: SampledMetrics::register(&mut registry, &zero.gauges(), &zero.counters()),
+            disk: DiskMetrics::register(&mut registry),
             problems: ProblemMetrics::register(&mut registry),
             registry: Arc::new(Mutex::new(registry)),
         }
@@ -300,6 +314,12 @@ impl Metrics {
     /// Sets the metrics of combined tables.
     pub fn set_combined(&self, figures: &CombinedFigures) {
         self.combined.set(&figures.gauges(), &figures.counters());
+    }
+
+    /// Sets the metrics of the data folder's size.
+    #[doc(hidden)]
+    pub fn set_disk(&self, figures: &DiskFigures) {
+        self.disk.set(figures);
     }
 
     /// Sets the metrics of replicas.

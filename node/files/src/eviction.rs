@@ -11,6 +11,7 @@ use std::time::SystemTime;
 use dela_os::disk;
 use dela_protocol::id::FileId;
 
+use crate::exports::EXPORTS_BYTES_MAX;
 use crate::{Files, NOTE, with_suffix};
 
 const GIB: u64 = 1024 * 1024 * 1024;
@@ -18,10 +19,32 @@ const GIB: u64 = 1024 * 1024 * 1024;
 /// The smallest budget. It holds a few hundred ordinary tables, and a small server can spare it.
 const BUDGET_BYTES_MIN: u64 = 2 * GIB;
 
-/// The largest budget: four files of the maximum size with the largest possible tables.
+/// The default for the largest budget: four files of the maximum size with the largest possible tables.
 const BUDGET_BYTES_MAX: u64 = 16 * GIB;
 
+/// The most disk space for the two caches.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct CacheLimits {
+    /// The space for other agencies' files, with their tables.
+    pub file_bytes: u64,
+    /// The space for exports.
+    pub export_bytes: u64,
+}
+
+impl Default for CacheLimits {
+    fn default() -> Self {
+        Self { file_bytes: BUDGET_BYTES_MAX, export_bytes: EXPORTS_BYTES_MAX }
+    }
+}
+
 impl Files {
+    /// Replaces the default limits of the caches.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_cache_limits(self, limits: CacheLimits) -> Self {
+        Self { limits, ..self }
+    }
+
     /// Records that a cached file was used. The time is kept on its note, because a change to the
     /// file's own metadata would cause it to be hashed again.
     pub fn mark_used(&self, file: &FileId) {
@@ -36,9 +59,9 @@ impl Files {
     }
 
     /// Evicts files other than `spared`, until the cache takes at most half of the space that is
-    /// available to it. The budget is between 2 and 16 GiB.
+    /// available to it. The budget is at least 2 GiB, but never above the cache's limit.
     pub fn shrink_to_budget(&self, spared: &FileId) -> io::Result<()> {
-        let budget = (self.available()? / 2).clamp(BUDGET_BYTES_MIN, BUDGET_BYTES_MAX);
+        let budget = (self.available()? / 2).max(BUDGET_BYTES_MIN).min(self.limits.file_bytes);
         self.evict(budget, Some(spared))
     }
 
@@ -128,6 +151,16 @@ mod tests {
         cached(&files, 2, 100);
         files.shrink_to_budget(&large).unwrap();
         assert_eq!(files.all().unwrap(), BTreeSet::from([large]));
+    }
+
+    #[test]
+    fn a_limit_below_the_smallest_budget_applies() {
+        let folder = tempfile::tempdir().unwrap();
+        let limits = CacheLimits { file_bytes: 200, ..CacheLimits::default() };
+        let files = Files::copies(folder.path()).unwrap().with_cache_limits(limits);
+        let [_, second, third] = [1, 2, 3].map(|number| cached(&files, number, 100));
+        files.shrink_to_budget(&third).unwrap();
+        assert_eq!(files.all().unwrap(), BTreeSet::from([second, third]));
     }
 
     #[test]

@@ -19,9 +19,9 @@ use dela_protocol::id::FileId;
 
 use crate::{Draft, Files};
 
-/// The disk space for exports. The least recently used are removed beyond it. A ledger of 1 GiB is
+/// The default space for exports. The least recently used are removed beyond it. A ledger of 1 GiB is
 /// about 100 MB as Parquet.
-const EXPORTS_BYTES_MAX: u64 = 2 * 1024 * 1024 * 1024;
+pub(crate) const EXPORTS_BYTES_MAX: u64 = 2 * 1024 * 1024 * 1024;
 
 /// The most exports. Each filter can give another, and the folder is listed for every new one.
 const EXPORTS_MAX: usize = 1_000;
@@ -69,7 +69,9 @@ impl Files {
         draft: &Draft,
     ) -> io::Result<PathBuf> {
         let path = self.export_path(file, key);
-        self.shrink_exports(EXPORTS_BYTES_MAX.saturating_sub(draft.path().metadata()?.len()))?;
+        self.shrink_exports(
+            self.limits.export_bytes.saturating_sub(draft.path().metadata()?.len()),
+        )?;
         fs::rename(draft.path(), &path)?;
         // The file may have been removed while the export was written.
         if self.find(file).is_none() {

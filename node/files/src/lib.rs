@@ -37,6 +37,7 @@ mod unparsed;
 
 pub use checksums::{CheckedFile, ChecksumWriter, ContentReader, verify_checksums};
 pub use contents::Contents;
+pub use eviction::CacheLimits;
 use integrity::Verdicts;
 pub use integrity::{Condition, has_hash};
 pub use piece::{Piece, is_damage};
@@ -70,6 +71,7 @@ pub struct Files {
     /// Held while a file is replaced or removed, so that a compaction cannot bring it back.
     replacing: Arc<parking_lot::Mutex<()>>,
     parsing: Parsing,
+    limits: CacheLimits,
 }
 
 /// When the files of a folder are parsed into tables.
@@ -171,7 +173,16 @@ impl Files {
         }
         let (drafts, table_cache, verdicts, replacing) = Default::default();
         exports::clear(&folder)?;
-        Ok(Self { folder: Arc::new(folder), drafts, table_cache, verdicts, replacing, parsing })
+        let limits = CacheLimits::default();
+        Ok(Self {
+            folder: Arc::new(folder),
+            drafts,
+            table_cache,
+            verdicts,
+            replacing,
+            parsing,
+            limits,
+        })
     }
 
     /// Returns the folder that holds the files.

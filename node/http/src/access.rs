@@ -1,4 +1,4 @@
-//! Access rules: the host names, API tokens and trusted reverse proxies of this node.
+//! Access rules: the host names, API tokens, trusted reverse proxies and staff networks of this node.
 //!
 //! The authentication middleware applies these rules to each request.
 
@@ -7,6 +7,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use axum::http::header::{AUTHORIZATION, WWW_AUTHENTICATE};
+use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
 use dela_core::fetch::Networks;
 use dela_core::identity::audit_log::AuditLog;
@@ -14,11 +15,13 @@ use dela_core::identity::tokens::{DatasetToken, OPERATOR, TokenHolder, Tokens};
 use dela_os::clock::now;
 use dela_protocol::api::{Deed, Role};
 
+use self::staff_networks::{Outside, StaffNetworks};
 use crate::error::{ApiError, ApiResult, HINT_TOKEN, Kind};
 use crate::session::Credential;
 
 mod audit_actions;
 pub mod audit_sentence;
+pub mod staff_networks;
 pub mod users;
 
 /// The address of the peer of a connection.
@@ -40,6 +43,7 @@ struct Inner {
     hosts: Vec<String>,
     public_url: Option<String>,
     proxies: Networks,
+    staff_networks: Option<StaffNetworks>,
 }
 
 impl Access {
@@ -55,6 +59,7 @@ impl Access {
             hosts: hosts.into_iter().map(|host| host.to_ascii_lowercase()).collect(),
             public_url: None,
             proxies: Networks::default(),
+            staff_networks: None,
         };
         Self { inner: Arc::new(inner) }
     }
@@ -84,6 +89,24 @@ impl Access {
     pub fn behind(mut self, proxies: Networks) -> Self {
         Arc::make_mut(&mut self.inner).proxies = proxies;
         self
+    }
+
+    /// Accepts credentials only from the staff networks, if there are any.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn confined_to(mut self, staff_networks: Option<StaffNetworks>) -> Self {
+        Arc::make_mut(&mut self.inner).staff_networks = staff_networks;
+        self
+    }
+
+    /// Checks whether credentials are accepted in a request on a connection from `peer`.
+    pub(crate) fn check_staff_network(
+        &self,
+        peer: Option<IpAddr>,
+        request: &Parts,
+    ) -> Result<(), Outside> {
+        let Some(staff_networks) = &self.inner.staff_networks else { return Ok(()) };
+        staff_networks.check(peer, request, self.proxies())
     }
 
     /// Returns the addresses of the trusted reverse proxies.
@@ -173,14 +196,45 @@ impl Access {
     /// Returns whether `host`, with or without a port, is an accepted host name. Every IP address
     /// is accepted, because DNS rebinding needs a name.
     pub(crate) fn is_known_host(&self, host: &str) -> bool {
-        let name = without_port(host);
-        let bare = name.strip_prefix('[').and_then(|name| name.strip_suffix(']')).unwrap_or(name);
-        if bare.parse::<IpAddr>().is_ok() {
-            return true;
-        }
-        let name = name.trim_end_matches('.').to_ascii_lowercase();
-        name == "localhost" || name.ends_with(".localhost") || self.inner.hosts.contains(&name)
+        is_address_or_localhost(host) || self.inner.hosts.contains(&host_name(host))
     }
+}
+
+/// Returns a host without its port and its final dot, in lower case.
+fn host_name(host: &str) -> String {
+    without_port(host).trim_end_matches('.').to_ascii_lowercase()
+}
+
+fn is_address_or_localhost(host: &str) -> bool {
+    let name = without_port(host);
+    let bare = name.strip_prefix('[').and_then(|name| name.strip_suffix(']')).unwrap_or(name);
+    let name = host_name(host);
+    bare.parse::<IpAddr>().is_ok() || name == "localhost" || name.ends_with(".localhost")
+}
+
+/// Returns whether a request has a header that proxies add.
+pub(crate) fn is_forwarded(headers: &HeaderMap) -> bool {
+    ["forwarded", "x-forwarded-for", "x-forwarded-host", "x-real-ip", "via"]
+        .iter()
+        .any(|name| headers.contains_key(*name))
+}
+
+/// Returns the client's address in a request from a trusted proxy: the last one in `X-Forwarded-For`
+/// that is not a trusted proxy, or the first if all are. The client may have forged earlier ones.
+pub(crate) fn reported_client_ip(headers: &HeaderMap, proxies: &Networks) -> Option<IpAddr> {
+    let lines = headers.get_all("x-forwarded-for").iter().rev();
+    let mut client = None;
+    for entry in lines.flat_map(|line| line.as_bytes().rsplit(|byte| *byte == b',')) {
+        let entry = str::from_utf8(entry).ok()?.trim();
+        // Some proxies, such as Microsoft's, add the client's port.
+        let with_port = || entry.parse().map(|address: SocketAddr| address.ip());
+        let address = entry.parse().or_else(|_| with_port()).ok()?;
+        client = Some(address);
+        if !proxies.contains(address) {
+            break;
+        }
+    }
+    client
 }
 
 /// Returns the error for any other use of a token for one dataset.

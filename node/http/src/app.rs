@@ -12,6 +12,7 @@ use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use dela_catalogue::language::Language;
 use dela_core::combined::{CombinedSettings, Combiner};
+use dela_core::config::FullConfig;
 use dela_core::erased::Erased;
 use dela_core::federation::council::Council;
 use dela_core::federation::own_details::OwnDetails;
@@ -21,9 +22,11 @@ use dela_core::harvest::source::Scheduler;
 use dela_core::jobs::Jobs;
 use dela_core::links::Links;
 use dela_core::oidc::Provider;
+use dela_core::ops::disk_usage::DiskMeter;
 use dela_core::ops::health::DataFolder;
 use dela_core::ops::mail::Mailer;
 use dela_core::ops::problems::ProblemTracker;
+use dela_core::ops::problems::settings::SettingFault;
 use dela_core::ops::webhook::{Notice, Notifications};
 use dela_core::publish::community::inbox::Inbox;
 use dela_core::publish::storage::edition_files::EditionFiles;
@@ -112,6 +115,8 @@ pub struct AppState {
     pub own_details: Option<OwnDetails>,
     pub oidc: Option<Arc<Provider>>,
     pub(crate) folder: DataFolder,
+    pub(crate) disk: Option<DiskMeter>,
+    setting_faults: Vec<SettingFault>,
     pub problems: ProblemTracker,
     task_monitor: TaskMonitor,
     pub(crate) inbound_peers: Option<mpsc::Sender<Call>>,
@@ -156,6 +161,8 @@ impl App {
             own_details: None,
             oidc: None,
             folder: DataFolder::default(),
+            disk: None,
+            setting_faults: Vec::new(),
             problems: ProblemTracker::default(),
             task_monitor: TaskMonitor::default(),
             inbound_peers: None,
@@ -215,6 +222,16 @@ impl App {
     pub fn with_data_folder(self, folder: DataFolder) -> Self {
         self.changed(|state| {
             (state.problems, state.folder) = (ProblemTracker::open(&folder), folder);
+        })
+    }
+
+    /// Reports the faults of the settings, and the use of the disk against their limits.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn reporting_on(self, config: &FullConfig) -> Self {
+        self.changed(|state| {
+            state.disk = Some(DiskMeter::new(&config.base.data, config.disk_limits()));
+            state.setting_faults = config.faults();
         })
     }
 
@@ -317,6 +334,8 @@ impl App {
             index: &self.index,
             publisher: &self.publisher,
             folder: &self.folder,
+            disk: self.disk.as_ref(),
+            setting_faults: &self.setting_faults,
             tracker: &self.problems,
             tasks: &self.task_monitor,
             oidc: self.oidc.as_deref(),

@@ -16,5 +16,6 @@ pub mod request_context;
 pub(crate) mod request_log;
 pub mod security_headers;
 pub mod signed_in;
+pub(crate) mod staff_networks;
 pub mod usage;
 pub(crate) mod websocket;

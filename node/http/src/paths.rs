@@ -15,6 +15,11 @@ pub fn is_admin_path(path: &str) -> bool {
     path == "/share" || path.starts_with("/share/")
 }
 
+/// Returns whether a path needs no token, but is for the operator and for monitoring.
+pub(crate) fn is_for_operator(path: &str) -> bool {
+    matches!(path, "/metrics" | "/api/v1/peers" | "/api/v1/nodes")
+}
+
 /// Returns whether a path is that of an embedded chart, which other sites may show in a frame.
 pub(crate) fn is_embed_path(path: &str) -> bool {
     path.ends_with("/embed")

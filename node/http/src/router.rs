@@ -27,7 +27,8 @@ use crate::compat::{ckan, data_json, rowstore};
 use crate::feeds::{atom, hydra, ldes, sitemap};
 use crate::limits::IMPORT_TIMEOUT;
 use crate::middleware::{
-    auth, compression, cors, request_context, request_log, security_headers, websocket,
+    auth, compression, cors, request_context, request_log, security_headers, staff_networks,
+    websocket,
 };
 use crate::{error, mcp, middleware, paths};
 
@@ -220,10 +221,12 @@ pub fn router(app: App, web: WebUi) -> Router {
         .layer(from_fn_with_state(app.clone(), request_log::trace))
         .layer(from_fn_with_state(app.clone(), security_headers::set))
         .layer(from_fn(cors::allow_public_reads))
+        .layer(from_fn_with_state(app.clone(), staff_networks::drop_outside_credentials))
         .layer(from_fn_with_state(app.clone(), web.error_pages))
         .layer(from_fn(error::explain))
         .layer(from_fn(middleware::panics::recover))
         .layer(from_fn_with_state(app.clone(), auth::check_host))
+        .layer(from_fn(staff_networks::refuse_outsiders))
         .layer(from_fn_with_state(app.clone(), request_context::limit_per_client))
         .layer(from_fn_with_state((app.clone(), requirements), auth::authorise))
         .layer(from_fn_with_state(app.clone(), middleware::usage::count))

@@ -1,7 +1,7 @@
 //! Starts the services that store and transfer files: the publisher, the cache, the replicas and
 //! the searchable values.
 
-use dela_core::config::Config;
+use dela_core::config::FullConfig;
 use dela_core::control::command::Command;
 use dela_core::files::cache::FileCache;
 use dela_core::publish::Publisher;
@@ -9,7 +9,7 @@ use dela_core::query::Index;
 use dela_core::replicas::{self, ReplicaSettings, Replicas, ReplicasParts};
 use dela_core::sandbox::Sandbox;
 use dela_core::tasks::Tasks;
-use dela_core::values::{self, SearchSettings};
+use dela_core::values;
 use dela_files::Files;
 use dela_os::subprocess::Program;
 use dela_p2p::Network;
@@ -20,21 +20,23 @@ use super::{StartError, system};
 /// Opens the three folders of files, serves them to peers, and starts their background tasks.
 pub(super) fn start(
     program: Program,
-    config: &Config,
-    (settings, search): (ReplicaSettings, SearchSettings),
+    config: &FullConfig,
+    settings: ReplicaSettings,
     index: &Index,
     network: &mut Network,
     commands: &mpsc::Sender<Command>,
     tasks: &Tasks,
 ) -> Result<(Publisher, FileCache, Replicas), StartError> {
-    let data = config.data.as_path();
+    let data = config.base.data.as_path();
     let open = || Ok((Files::own(data)?, Files::copies(data)?, Files::replicas(data)?));
     let (own, copies, files) = open().map_err(system("opening the shared files"))?;
+    let own = own.with_cache_limits(config.cache_limits());
+    let copies = copies.with_cache_limits(config.cache_limits());
     let readers = Sandbox::new(program);
     let cache = FileCache::new(copies, index.clone(), readers.clone(), commands.clone());
     let cache = cache.with_replicas(files.clone()).with_tasks(tasks);
     let sources = (index.clone(), own.clone(), cache.clone());
-    values::start(data, search, sources, readers.clone(), tasks)
+    values::start(data, config.search, sources, readers.clone(), tasks)
         .map_err(system("deleting the searchable values"))?;
     let publisher = Publisher::new(index.clone(), readers, own, commands.clone()).with_tasks(tasks);
     let parts = ReplicasParts {

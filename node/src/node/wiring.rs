@@ -106,6 +106,7 @@ impl Wiring<'_> {
         tasks.spawn("inbox cleanup", inbox.clone().tidy(tasks.token()));
         let app = app.with_inbox(inbox).with_data_folder(DataFolder::new(&config.data));
         let app = app.with_own_details(details.clone()).with_task_monitor(tasks.monitor().clone());
+        tasks.spawn("monthly summaries", app.publisher.clone().follow_months(tasks.token()));
         let damage = app.problems.damage.clone();
         tasks.spawn("verification", damage.follow(config.data.clone(), tasks.token()));
         tasks.spawn(

@@ -4,13 +4,13 @@
 use core::time::Duration;
 use std::collections::BTreeMap;
 use std::ffi::OsString;
-use std::path::Path;
 use std::sync::{Arc, Mutex};
 
 use axum::Router;
 use dela_catalogue::import::{self, ImportOptions};
 use dela_catalogue::rdf::Format;
 use dela_core::federation::own_details::OwnDetails;
+use dela_http::access::staff_networks::StaffNetworks;
 use dela_node::FullConfig;
 use dela_node::belonging::{Belonging, Home};
 use dela_node::command::{Command, CommandRefused, PublishRefused, Published};
@@ -570,10 +570,15 @@ fn reaches(pause: Duration) -> (Reach, LinkReach) {
 }
 
 /// Returns the access rules: [`TOKEN`] for the operator, plus the named tokens in the data folder.
-fn access(data: &Path, public_url: Option<String>) -> Access {
+fn access(config: &FullConfig) -> Access {
+    let data = &config.base.data;
+    let own_address = config.base.http.ip();
+    let staff = config.staff_networks().unwrap().map(|it| StaffNetworks::new(it, own_address));
     Access::new(TOKEN, "/var/lib/dela/token".into(), vec!["data.example.org".into()])
         .shared_by(Tokens::open(data).unwrap(), Trace::open(data).unwrap())
-        .at_public_url(public_url)
+        .at_public_url(config.base.public_url.clone())
+        .behind(config.base.proxies().unwrap())
+        .confined_to(staff)
 }
 
 fn inbox(dir: &TempDir) -> Inbox {
@@ -632,7 +637,7 @@ fn start_at(
     let world = Arc::new(Mutex::new(world));
     let (commands, received) = mpsc::channel(8);
     tokio::spawn(drive(world.clone(), received));
-    let access = access(dir.path(), config.base.public_url.clone());
+    let access = access(&config);
     let stop = CancellationToken::new();
     let home = Home::new(Belonging::Open("test".to_owned()));
     home.note(dir.path()).unwrap();

@@ -6,6 +6,7 @@ use super::fixture::node;
 use super::{get, write};
 
 mod problems;
+mod settings;
 
 #[tokio::test]
 async fn each_health_check_has_a_hint_and_a_metric() {

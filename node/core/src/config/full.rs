@@ -10,16 +10,18 @@ use figment::providers::{Format as _, Toml};
 use serde::{Deserialize, Serialize};
 
 use super::sources::{places, table, variables};
-use super::{Config, ConfigError, Flags};
+use super::{Config, ConfigError, DiskBudget, Flags, has_path, networks};
 use crate::combined::CombinedSettings;
-use crate::fetch::{Outbound, OutboundSettings};
+use crate::fetch::{Networks, Outbound, OutboundSettings};
 use crate::jobs::{JobAccess, JobSettings};
 use crate::links::listed::ListingBudget;
 use crate::oidc::OidcSettings;
 use crate::ops::mail::{MailSettings, Mailer};
+use crate::ops::problems::settings::SettingFault;
 use crate::replicas::ReplicaSettings;
 use crate::site::{AccessibilitySettings, Authority, MapSettings, Site, Tiles};
 use crate::tables::sql::SqlSettings;
+use crate::telemetry;
 use crate::values::SearchSettings;
 
 /// All settings of a node: [`Config`], whose fields are fixed by its release, and the later ones.
@@ -29,6 +31,10 @@ pub struct FullConfig {
     /// The settings of the first release.
     #[serde(flatten)]
     pub base: Config,
+    /// The only networks from which credentials are accepted, besides the node's own machine.
+    pub staff_networks: Option<Vec<String>>,
+    /// The disk space for the data folder. The quotas that are not set follow from it.
+    pub disk_budget: Option<DiskBudget>,
     /// The proxy, certificate authorities and credentials for requests to other machines.
     pub outbound: OutboundSettings,
     /// The room that the node offers for other agencies' files, and how it audits holders.
@@ -77,8 +83,10 @@ impl FullConfig {
     pub fn load(file: Option<&Path>, flags: &Flags) -> Result<Self, ConfigError> {
         let base = Config::load(file, flags)?;
         let sources = Figment::from(Toml::file(places(file, flags)?.1)).merge(variables());
-        let config = Self {
+        let mut config = Self {
             base,
+            staff_networks: table(&sources, "staff_networks")?,
+            disk_budget: table(&sources, "disk_budget")?,
             outbound: table(&sources, "outbound")?,
             replicas: table(&sources, "replicas")?,
             search: table(&sources, "search")?,
@@ -93,15 +101,40 @@ impl FullConfig {
             oidc: table(&sources, "oidc")?,
             accessibility: table(&sources, "accessibility")?,
         };
+        config.apply_disk_budget(&sources);
+
+        config.staff_networks()?;
         config.replicas()?;
         config.site()?;
         Ok(config)
     }
 
+    /// Returns the staff networks, unless credentials are accepted from anywhere.
+    #[doc(hidden)]
+    pub fn staff_networks(&self) -> Result<Option<Networks>, ConfigError> {
+        self.staff_networks.as_deref().map(|texts| networks("staff_networks", texts)).transpose()
+    }
+
+    /// Returns the wrong settings that do not stop a running node.
+    #[doc(hidden)]
+    pub fn faults(&self) -> Vec<SettingFault> {
+        let mut faults = Vec::new();
+        if let Some(url) = &self.base.public_url
+            && has_path(url)
+        {
+            faults.push(SettingFault::PublicUrlPath(url.clone()));
+        }
+        if !telemetry::is_valid_filter(&self.base.log) {
+            faults.push(SettingFault::Log(self.base.log.clone()));
+        }
+        faults
+    }
+
     /// Validates the `site`, `map` and `accessibility` settings, and reads the files they name.
     pub fn site(&self) -> Result<Site, ConfigError> {
         let authority = Authority::read(&self.accessibility).map_err(invalid)?;
-        let site = self.base.site()?.with_tiles(self.tiles()?);
+        let is_rehearsal = dela_os::data_folder::is_rehearsal(&self.base.data);
+        let site = self.base.site()?.with_tiles(self.tiles()?).with_rehearsal(is_rehearsal);
         Ok(site.forbidding_tiles(self.map.forbids_tiles()).with_authority(authority))
     }
 

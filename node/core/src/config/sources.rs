@@ -16,8 +16,10 @@ use super::{Config, ConfigError, FILE_NAME, Flags, FullConfig};
 /// The settings file that a package installs. It names the data folder.
 const PACKAGE_FILE: &str = "/etc/dela/delad.toml";
 
-/// The keys of the tables that [`Config`] does not have.
-const LATER_TABLES: [&str; 13] = [
+/// The keys, mostly of tables, that [`Config`] does not have.
+const LATER_KEYS: [&str; 15] = [
+    "staff_networks",
+    "disk_budget",
     "listing",
     "outbound",
     "replicas",
@@ -44,19 +46,34 @@ impl<P: Provider> Provider for BaseOnly<P> {
     fn data(&self) -> Result<Map<Profile, Dict>, figment::Error> {
         let mut profiles = self.0.data()?;
         for settings in profiles.values_mut() {
-            settings.retain(|key, _| !LATER_TABLES.contains(&key.as_str()));
+            settings.retain(|key, _| !LATER_KEYS.contains(&key.as_str()));
         }
         Ok(profiles)
     }
 }
 
-/// Extracts one of the [`LATER_TABLES`], with defaults for the keys that `sources` lack.
+/// Extracts one of the [`LATER_KEYS`], with defaults for the keys that `sources` lack.
 pub(super) fn table<T>(sources: &Figment, key: &str) -> Result<T, ConfigError>
 where
     T: Default + Serialize + DeserializeOwned,
 {
     let merged = Figment::from(Serialized::default(key, T::default())).merge(sources.clone());
-    Ok(merged.extract_inner(key).map_err(Box::new)?)
+    merged.extract_inner(key).map_err(|mut error| {
+        // figment appends the table's key to the path within the table.
+        if error.path.last().is_some_and(|last| last == key) {
+            error.path.rotate_right(1);
+        }
+        without_profile(error).into()
+    })
+}
+
+/// Makes an error name a key as the settings file has it, without figment's profile `default`.
+fn without_profile(mut error: figment::Error) -> Box<figment::Error> {
+    // The environment has no source, and names its keys in upper case.
+    if let Some(metadata) = error.metadata.take_if(|metadata| metadata.source.is_some()) {
+        error.metadata = Some(metadata.interpolater(|_: &Profile, keys: &[&str]| keys.join(".")));
+    }
+    Box::new(error)
 }
 
 pub(super) fn variables() -> Env {
@@ -69,9 +86,9 @@ pub(super) fn with_all_keys(mut error: figment::Error) -> Box<figment::Error> {
     if let Kind::UnknownField(_, keys) = &mut error.kind
         && keys.contains(&"webhook")
     {
-        *keys = KEYS.get_or_init(|| keys.iter().copied().chain(LATER_TABLES).collect()).as_slice();
+        *keys = KEYS.get_or_init(|| keys.iter().copied().chain(LATER_KEYS).collect()).as_slice();
     }
-    Box::new(error)
+    without_profile(error)
 }
 
 /// Returns the data folder and the path of the settings file, which need not exist.

@@ -133,3 +133,85 @@ fn a_named_file_must_be_there() {
     let missing = Path::new("no-such-file.toml");
     assert!(matches!(Config::load(Some(missing), &Flags::default()), Err(ConfigError::NoFile(_))));
 }
+
+fn load_text(text: &str) -> Result<FullConfig, String> {
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::write(folder.path().join(FILE_NAME), text).unwrap();
+    let flags = Flags { data: Some(folder.path().to_owned()), ..Flags::default() };
+    FullConfig::load(None, &flags).map_err(|error| error.to_string())
+}
+
+#[test]
+fn an_error_names_the_key_as_it_is_written() {
+    for (text, key) in [
+        ("[replicas]\nroom_bytes = \"many\"", "replicas.room_bytes"),
+        ("[jobs.databases.gis]\nurl = 1", "jobs.databases.gis.url"),
+        ("[site]\nname = []", "site.name"),
+        ("mdns = 7", "mdns"),
+        ("staff_networks = \"192.0.2.0/24\"", "staff_networks"),
+    ] {
+        let error = load_text(text).unwrap_err();
+        assert!(error.contains(&format!("for key \"{key}\" in ")), "{error}");
+    }
+}
+
+#[test]
+fn staff_networks_are_validated_and_an_empty_list_is_not_the_default() {
+    let networks = |text| load_text(text).map(|config| config.staff_networks().unwrap());
+    assert_eq!(networks(""), Ok(None));
+    assert!(networks("staff_networks = []").unwrap().is_some());
+    let error = networks("staff_networks = [\"office\"]").unwrap_err();
+    assert!(error.starts_with("`staff_networks`: office is not a network"), "{error}");
+}
+
+#[test]
+fn wrong_settings_with_which_a_release_started_load_with_a_fault() {
+    for (text, faults) in [
+        ("public_url = \"https://provby.example/data\"", 1),
+        ("public_url = \"https://provby.example:8443/data/\"", 1),
+        ("public_url = \"https://provby.example:8443/\"", 0),
+        ("log = \"warning\"", 1),
+        ("log = \"dela=loud\"", 1),
+        ("log = \"dela_p2p=debug\"", 0),
+        ("", 0),
+    ] {
+        assert_eq!(load_text(text).unwrap().faults().len(), faults, "{text}");
+    }
+}
+
+/// Returns the five quotas and the limits of the two caches.
+fn quotas(text: &str) -> [u64; 7] {
+    let config = load_text(text).unwrap();
+    [
+        config.combined.room_bytes,
+        config.combined.multi_file_room_bytes,
+        config.replicas.room_bytes,
+        config.base.link_bytes,
+        config.listing.disk_bytes,
+        config.cache_limits().file_bytes,
+        config.cache_limits().export_bytes,
+    ]
+}
+
+#[test]
+fn quotas_follow_the_disk_budget_unless_they_are_set() {
+    const GB: u64 = 1_000_000_000;
+    assert_eq!(quotas(""), [40, 10, 10, 4, 4, 16, 2].map(|gibibytes| gibibytes << 30));
+    assert_eq!(quotas("disk_budget = \"100 GB\""), [30, 10, 10, 5, 5, 15, 5].map(|it| it * GB));
+
+    // A value that equals its default is still set.
+    let text = "disk_budget = \"100 GB\"\nlink_bytes = 4294967296\nlisting.disk_bytes = 3\n\
+                replicas.room_bytes = 0\ncombined = { room_bytes = 1, multi_file_room_bytes = 2 }";
+    assert_eq!(quotas(text), [1, 2, 0, 4 << 30, 3, 15 * GB, 5 * GB]);
+}
+
+#[test]
+fn a_disk_budget_has_a_unit_or_is_in_bytes() {
+    let budget =
+        |value: &str| load_text(&format!("disk_budget = {value}")).map(|it| it.disk_budget);
+    assert_eq!(budget("\"2GiB\"").unwrap(), budget("2147483648").unwrap());
+    for wrong in ["50", "-1", "\"50\"", "\"1.5 GB\"", "\"50 G\"", "\"99999999999 TB\"", "true"] {
+        let error = budget(wrong).unwrap_err();
+        assert!(error.contains("\"50 GB\"") && error.contains("disk_budget"), "{wrong}: {error}");
+    }
+}

@@ -112,6 +112,11 @@ pub fn prepare(
     Ok(CurrentFederation::new(federation))
 }
 
+/// Returns the destination of the scheduled move, if there is one.
+pub(super) fn destination(folder: &Path) -> Result<Option<CurrentFederation>, MembershipError> {
+    CurrentFederation::read(&folder.join(MOVING))
+}
+
 /// Carries out a scheduled move, if there is one. The store must not be open.
 pub fn carry_out(folder: &Path) -> Result<(), MembershipError> {
     let mark = folder.join(MOVING);

@@ -28,6 +28,7 @@ pub(crate) mod links;
 mod node;
 pub(crate) mod records;
 pub mod replicas;
+pub(crate) mod space;
 
 pub use node::Examined;
 

@@ -44,6 +44,7 @@ pub(crate) mod membership;
 pub mod overdue;
 pub(crate) mod periods;
 pub(crate) mod redaction;
+pub mod settings;
 pub(crate) mod sign_in;
 pub(crate) mod sources;
 pub mod state;
@@ -53,7 +54,7 @@ pub mod went_back;
 pub(crate) mod withdrawals;
 
 /// The kinds whose metrics are exported even at zero.
-pub const KINDS: [&str; 24] = [
+pub const KINDS: [&str; 25] = [
     backup::KIND,
     health::KIND,
     council::KIND,
@@ -71,6 +72,7 @@ pub const KINDS: [&str; 24] = [
     overdue::KIND,
     periods::KIND,
     redaction::KIND,
+    settings::KIND,
     sign_in::KIND,
     sources::KIND,
     state::KIND,

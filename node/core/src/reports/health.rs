@@ -14,8 +14,10 @@ use crate::federation::own_details::OwnDetails;
 use crate::harvest::source::Scheduler;
 use crate::jobs::Jobs;
 use crate::oidc::Provider;
-use crate::ops::health::{DataFolder, Examined, Localiser, files, links, records, replicas};
+use crate::ops::disk_usage::DiskMeter;
+use crate::ops::health::{DataFolder, Examined, Localiser, files, links, records, replicas, space};
 use crate::ops::mail::Mailer;
+use crate::ops::problems::settings::SettingFault;
 use crate::ops::problems::{self, CurrentProblems, ProblemTracker, Survey};
 use crate::publish::community::inbox::{Inbox, Received};
 use crate::publish::storage::own_files::Depth;
@@ -53,6 +55,10 @@ pub struct HealthReporter<'a> {
     pub publisher: &'a Publisher,
     /// The data folder.
     pub folder: &'a DataFolder,
+    /// The service that measures the data folder, if the node has one.
+    pub disk: Option<&'a DiskMeter>,
+    /// The wrong settings that the node runs with.
+    pub setting_faults: &'a [SettingFault],
     /// The start times of the problems.
     pub tracker: &'a ProblemTracker,
     /// The results of background work.
@@ -175,6 +181,7 @@ impl HealthReporter<'_> {
     /// Adds the problems of the services. A new source of problems is one more line here.
     fn survey(&self, survey: &mut Survey, now: Timestamp, depth: Depth, say: Localiser) {
         problems::tasks::survey(self.tasks, survey, say);
+        survey.found.extend(problems::settings::find(self.setting_faults, say));
         if let Some(data) = self.folder.path() {
             survey.found.extend(self.tracker.damage.find(data, depth, say));
             survey.found.extend(problems::membership::incomplete_move(data, say));
@@ -281,5 +288,9 @@ impl HealthReporter<'_> {
         }
         links::observe(survey, self.index.links(), say);
         records::observe(survey, self.index, say);
+        if let Some(disk) = self.disk {
+            let usage = if matches!(depth, Depth::Thorough) { disk.fresh() } else { disk.recent() };
+            space::observe(survey, &usage, say);
+        }
     }
 }

@@ -72,6 +72,9 @@ pub(crate) async fn metrics(app: App) -> ApiResult<Response> {
         if let Some(figures) = app.reporter().replica_figures() {
             app.metrics.set_replicas(&figures);
         }
+        if let Some(disk) = &app.disk {
+            app.metrics.set_disk(&disk.figures());
+        }
         app.metrics.set_combined(&app.combiner().figures());
         Ok::<_, ApiError>(app.metrics.encode(&status, &app.index.counts(), &sources, &health))
     });

@@ -66,6 +66,7 @@ pub enum Situation {
     FileUnreachable,
     FileRemoved,
     EditionRemoved,
+    OutsideStaffNetworks,
 }
 
 impl From<Situation> for Cause {

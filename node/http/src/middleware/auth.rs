@@ -28,7 +28,7 @@ pub use super::audit::About;
 use super::audit::PendingAuditEntry;
 use super::dataset_token;
 use super::signed_in::signed_in_user;
-use crate::access::{ClientAddress, lacks, without_port};
+use crate::access::{ClientAddress, is_forwarded, lacks, without_port};
 use crate::app::App;
 use crate::error::{ApiError, Kind};
 use crate::paths;
@@ -188,9 +188,6 @@ fn is_dry_run(parts: &Parts) -> bool {
 /// Returns whether the client is on this machine, and not behind a proxy that
 /// is.
 pub fn is_local(client: Option<ClientAddress>, headers: &HeaderMap) -> bool {
-    let proxied = ["forwarded", "x-forwarded-for", "x-forwarded-host", "x-real-ip", "via"]
-        .iter()
-        .any(|name| headers.contains_key(*name));
     client.is_some_and(|ClientAddress(address)| address.ip().to_canonical().is_loopback())
-        && !proxied
+        && !is_forwarded(headers)
 }

@@ -24,7 +24,7 @@ use parking_lot::Mutex;
 
 use super::auth::is_same_origin;
 use super::signed_in::signed_in_user;
-use crate::access::ClientAddress;
+use crate::access::{ClientAddress, reported_client_ip};
 use crate::app::App;
 use crate::connection::{Activity, Paced, Peer};
 use crate::error::{ApiError, Kind};
@@ -119,19 +119,10 @@ fn needs_csrf_check(request: &Parts) -> bool {
 /// Returns the client's IP address. Behind trusted reverse proxies, that is the last address in
 /// `X-Forwarded-For` that is not one of them.
 pub fn forwarded_client_ip(peer: IpAddr, headers: &HeaderMap, proxies: &Networks) -> IpAddr {
-    let is_proxy = |address: &IpAddr| proxies.contains(address.to_canonical());
-    if !is_proxy(&peer) {
+    if !proxies.contains(peer) {
         return peer;
     }
-    let lines = headers.get_all("x-forwarded-for").iter().filter_map(|value| value.to_str().ok());
-    let mut named: Vec<Option<IpAddr>> =
-        lines.flat_map(|line| line.split(',')).map(|name| name.trim().parse().ok()).collect();
-    while let Some(Some(address)) = named.pop() {
-        if !is_proxy(&address) {
-            return address;
-        }
-    }
-    peer
+    reported_client_ip(headers, proxies).filter(|client| !proxies.contains(*client)).unwrap_or(peer)
 }
 
 /// The memory permit for the part of a request body that has arrived.

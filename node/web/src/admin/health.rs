@@ -159,6 +159,7 @@ fn title<'a>(ui: &AdminUi<'_>, check: &'a str) -> &'a str {
         None if check == "holding" => ui.text(replicas::THEIRS),
         None if check == "removals" => ui.text(replicas::REMOVALS),
         None if check == "records" => ui.text(words("Uppgifter som saknas", "Missing records")),
+        None if check == "space" => ui.text(words("Utrymme", "Space used")),
         None => check,
     }
 }

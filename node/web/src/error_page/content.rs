@@ -237,7 +237,8 @@ impl Failure {
         if let Some(entry) = withdrawn {
             links.push((to(&format!("/agency/{}", entry.agency)), msg::TO_AGENCY));
         }
-        if is_admin_path(self.uri.path()) || kind == Kind::Unauthorized {
+        let is_outside = matches!(cause, Some(Cause::Known(Situation::OutsideStaffNetworks)));
+        if (is_admin_path(self.uri.path()) && !is_outside) || kind == Kind::Unauthorized {
             links.push((to("/share"), msg::TO_OVERVIEW));
         } else if is_temporary {
             links.push((format!("{}#contact", to("/about")), msg::CONTACT_US));

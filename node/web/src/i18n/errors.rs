@@ -73,6 +73,7 @@ pub(crate) const fn of_situation(situation: Situation) -> ErrorText {
         Situation::FileUnreachable => FILE_UNREACHABLE,
         Situation::FileRemoved => FILE_REMOVED,
         Situation::EditionRemoved => EDITION_REMOVED,
+        Situation::OutsideStaffNetworks => OUTSIDE_STAFF_NETWORKS,
     }
 }
 
@@ -411,6 +412,16 @@ texts! {
             "The search index is being built, and this page will be shown when it is complete.",
         ),
         WAIT;
+    OUTSIDE_STAFF_NETWORKS:
+        words("Bara från organisationens nätverk", "Only from your organisation's network"),
+        words(
+            "Personalens sidor går bara att använda från organisationens eget nätverk.",
+            "The staff pages can be used only from the organisation's own network.",
+        ),
+        words(
+            "Anslut på kontoret eller via VPN och försök igen. Är du redan där, visa de tekniska detaljerna för den som sköter webbplatsen.",
+            "Connect at the office or over VPN, and try again. If you are already there, show the technical details to the site's operator.",
+        );
     DISK_FULL:
         NOT_NOW,
         words(

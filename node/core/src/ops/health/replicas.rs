@@ -153,7 +153,7 @@ fn own_files(figures: &ReplicaFigures, is_listed: bool, say: Localiser) -> Obser
 }
 
 /// Returns a size in the largest unit in which it has at least two digits.
-fn size(bytes: u64) -> String {
+pub(super) fn size(bytes: u64) -> String {
     let units = [(1_000_000_000, "GB"), (1_000_000, "MB"), (1_000, "kB")];
     let (unit, name) = units.into_iter().find(|(unit, _)| bytes / unit >= 10).unwrap_or((1, "B"));
     format!("{} {name}", bytes / unit)
