@@ -20,6 +20,19 @@ install_venv() {
   printf '%s' "${packages[*]}" >"$venv/packages"
 }
 
+# install_debian PACKAGE...: installs the packages with apt, through sudo if necessary.
+install_debian() {
+  local as_root=()
+  [ "$(id -u)" = 0 ] || as_root=(sudo)
+  if ! command -v apt-get >/dev/null || ! "${as_root[@]}" true; then
+    echo "error: servers are missing (on Debian: apt install $*)" >&2
+    exit 2
+  fi
+  "${as_root[@]}" apt-get update -qq
+  "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive \
+    apt-get install -y -qq --no-install-recommends "$@" >/dev/null
+}
+
 # install_npm FOLDER PACKAGE: installs the package, unless it is there already.
 install_npm() {
   local folder=$1 package=$2

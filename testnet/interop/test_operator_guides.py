@@ -87,13 +87,14 @@ def test_installing(server):
 
 def test_serving_over_https_and_signing_in(server):
     set_address, sign_in = read_guide("reverse-proxy").values()
-    public_url = "https://data.havsvik.example"
+    public_url = "https://data.exempelby.example"
     # The expiry date must be in the future.
     server.words["2030-06-30"] = "2099-06-30"
-    # scripts/try-one-port runs the two reverse proxies.
+    # test_reverse_proxies.py runs the two reverse proxies.
     settings = read_block("reverse-proxy", "toml")
     server.configure(re.sub("/dns4/.*/443", f"/ip4/127.0.0.1/tcp/{free_port()}", settings))
-    request = f"curl -si -H 'Host: data.havsvik.example' {server.url}/share"
+    headers = "-H 'Host: data.exempelby.example' -H 'X-Forwarded-For: 192.0.2.7'"
+    request = f"curl -si {headers} {server.url}/share"
 
     assert server.type(request).matches("^HTTP/1.1 421")
     server.follow(set_address)

@@ -425,6 +425,16 @@ fn masked(text: &str) -> String {
 }
 
 #[test]
+fn the_guide_has_the_packaged_proxy_configurations() {
+    let guide = page("docs/how-to/reverse-proxy.md");
+    for (language, file) in
+        [("nginx", "packaging/nginx.conf"), ("caddyfile", "packaging/Caddyfile")]
+    {
+        assert_eq!(blocks(&guide, language), [page(file).trim_end()], "{file}");
+    }
+}
+
+#[test]
 fn the_page_about_settings_has_every_key_with_its_default() {
     let page = page("docs/reference/configuration.md");
     let config = serde_json::to_value(dela_node::FullConfig::default()).unwrap();
