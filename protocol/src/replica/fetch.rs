@@ -386,7 +386,7 @@ impl<S: Store> Replica<S> {
             return Ok(());
         }
         let more = page.more;
-        let read = self.read_page(peer, agency, page);
+        let read = self.read_page(peer, (agency, after), page);
         let Some((head, records)) = self.usable_response(peer, agency, read)? else {
             return Ok(());
         };
@@ -477,18 +477,19 @@ impl<S: Store> Replica<S> {
         Ok((Batch { remove, put, ..Batch::of(catalogue, self.now) }, is_whole))
     }
 
+    /// Decodes the page that follows `after`. Its head may complete the catalogue and so move the
+    /// cursor, which is why the order is checked against the request.
     fn read_page(
         &mut self,
         peer: NodeId,
-        agency: AgencyId,
+        (agency, after): (AgencyId, Position),
         page: Page,
     ) -> Result<Option<(Head, Vec<Record>)>, String> {
         let Some(head) = self.read_head(peer, agency, page.head)? else { return Ok(None) };
         if page.more && page.records.is_empty() {
             return Err("an empty page that promises more".to_owned());
         }
-        let mut last =
-            self.catalogues.get(&agency).map_or(Position::START, |catalogue| catalogue.cursor);
+        let mut last = after;
         let mut records = Vec::with_capacity(page.records.len());
         for bytes in page.records {
             let record = read_record(&head, bytes)?;

@@ -216,3 +216,35 @@ fn a_new_epoch_is_fetched_at_once_after_records_that_nobody_had() {
     town.settle();
     assert_eq!(town.live(SKOG, LUFT).len(), 201);
 }
+
+/// A node starts again from the first position when it cuts a catalogue back to a head that it cannot
+/// complete. The head of the next page may then match the records that it has kept.
+#[test]
+fn a_page_whose_head_completes_the_catalogue_gives_no_strike() {
+    let mut town = Town::of(1);
+    town.stranger_connects(LUFT);
+    let skog = scribe(SKOG);
+    let records = [skog.record(1, &dataset("skog", "Skog"))];
+    town.announced(LUFT, skog.announcement(&skog.head(2, HeadId::NONE, &records), &records));
+    town.restart(LUFT, |store| {
+        let stored = store.catalogues().unwrap();
+        let mut catalogue = stored.into_iter().find(|it| it.id() == skog.agency.id()).unwrap();
+        catalogue.head = None;
+        catalogue.claimed = Some(skog.head(3, HeadId::NONE, &[]));
+        catalogue.cursor = at(0);
+        catalogue.checked = at(0);
+        store.commit(dela_protocol::store::Batch::of(catalogue, START)).unwrap();
+    });
+    town.clear_log();
+    town.handle(LUFT, Input::Connected(stranger()));
+    assert!(
+        matches!(town.asked.last(), Some((_, _, Request::Since { after, .. })) if *after == at(0))
+    );
+
+    let head = skog.head(4, skog.head(3, HeadId::NONE, &[]).id(), &records);
+    let records = vec![records[0].bytes().to_vec()];
+    let page = Page { head: head.bytes().to_vec(), records, more: false };
+    town.stranger_answers(Response::Page(page));
+    assert_eq!(town.blamed(LUFT), []);
+    assert_eq!(town.head(LUFT, SKOG), Some(head));
+}
