@@ -6,10 +6,6 @@ tests:
     input_series:
       - series: 'up{job="dela", instance="node"}'
         values: "1x10 0x20"
-      - series: 'dela_health{instance="node", part="disk"}'
-        values: "3x30"
-      - series: 'dela_health{instance="node", part="clock"}'
-        values: "0x30"
     alert_rule_test:
       - eval_time: 12m
         alertname: DelaDown
@@ -21,42 +17,25 @@ tests:
             exp_annotations:
               summary: "The Dela node node is not responding"
               description: "See `systemctl status dela` and `journalctl -u dela`."
-      - eval_time: 15m
-        alertname: DelaHealthBad
-        exp_alerts:
-          - exp_labels: { severity: page, instance: node, part: disk }
-            exp_annotations:
-              summary: "The disk check is failing on the Dela node node"
-              description: "Run `dela doctor` on the node to see the cause and how to fix it."
+  # A node that has advice, but no problem
   - interval: 1m
     input_series:
-      - series: 'dela_files_below_target{instance="short", reason="no-room"}'
+      - series: 'up{job="dela", instance="node"}'
+        values: "1x1500"
+      - series: 'dela_health{instance="node", part="keys"}'
+        values: "2x1500"
+      - series: 'dela_files_below_target{instance="node", reason="no-room"}'
         values: "4x1500"
-      - series: 'dela_files_below_target{instance="short", reason="in-progress"}'
-        values: "2x1500"
-      - series: 'dela_files_below_target{instance="short", reason="declined"}'
-        values: "0x1500"
-      - series: 'dela_replica_offers{instance="short"}'
+      - series: 'dela_replica_offers{instance="node"}'
         values: "5x1500"
-      - series: 'dela_files_below_target{instance="alone", reason="too-few-offers"}'
-        values: "9x1500"
-      - series: 'dela_replica_offers{instance="alone"}'
+      - series: 'dela_source_age_seconds{instance="node", source="weekly"}'
+        values: "400000+60x1500"
+      - series: 'dela_problems{instance="node", kind="health", state="bad"}'
         values: "0x1500"
-      - series: 'dela_files_below_target{instance="small", reason="unreachable"}'
-        values: "9x1500"
-      - series: 'dela_replica_offers{instance="small"}'
-        values: "2x1500"
-    alert_rule_test:
-      - eval_time: 23h
-        alertname: DelaFilesBelowTarget
-        exp_alerts: []
-      - eval_time: 24h30m
-        alertname: DelaFilesBelowTarget
-        exp_alerts:
-          - exp_labels: { severity: ticket, instance: short, reason: no-room }
-            exp_annotations:
-              summary: "Files with too few replicas on the Dela node short: 4 (no-room)"
-              description: "Run `dela doctor` on the node to see the remedy, and `dela replicas shortfalls` to list the files."
+    promql_expr_test:
+      - expr: ALERTS
+        eval_time: 25h
+        exp_samples: []
   - interval: 1m
     input_series:
       - series: 'dela_problems{instance="node", kind="link", state="bad"}'
@@ -65,7 +44,16 @@ tests:
         values: "1x20 0x69"
       - series: 'dela_problems{instance="node", kind="health", state="bad"}'
         values: "1x90"
+      - series: 'dela_problems{instance="node", kind="health", state="warning"}'
+        values: "1x90"
     alert_rule_test:
+      - eval_time: 15m
+        alertname: DelaUrgentProblem
+        exp_alerts:
+          - exp_labels: { severity: page, instance: node, kind: health, state: bad }
+            exp_annotations:
+              summary: "Urgent problems of the kind health on the Dela node node: 1"
+              description: "Run `dela doctor` on the node, or sign in to the web UI, to see each cause and remedy."
       - eval_time: 15m
         alertname: DelaProblem
         exp_alerts: []
@@ -75,4 +63,8 @@ tests:
           - exp_labels: { severity: ticket, instance: node, kind: link, state: bad }
             exp_annotations:
               summary: "Problems of the kind link on the Dela node node: 2"
+              description: "Run `dela doctor` on the node, or sign in to the web UI, to see each cause and remedy."
+          - exp_labels: { severity: ticket, instance: node, kind: health, state: warning }
+            exp_annotations:
+              summary: "Problems of the kind health on the Dela node node: 1"
               description: "Run `dela doctor` on the node, or sign in to the web UI, to see each cause and remedy."
