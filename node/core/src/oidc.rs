@@ -13,7 +13,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use dela_protocol::time::Timestamp;
-use openidconnect::core::{CoreAuthenticationFlow, CoreClient, CoreClientAuthMethod};
+use openidconnect::core::{CoreAuthenticationFlow, CoreClient};
 use openidconnect::http::{Request, Uri, header};
 use openidconnect::{
     AccessToken, AuthType, AuthorizationCode, ClientId, ClientSecret, CsrfToken, EndpointMaybeSet,
@@ -23,6 +23,7 @@ use openidconnect::{
 use tokio::sync::{Mutex, Semaphore};
 
 use self::claims::Claims;
+use self::client_auth::ClientAuth;
 use self::discovery::{Metadata, unavailable};
 use self::error::shown;
 use self::state::States;
@@ -33,6 +34,7 @@ use crate::identity::tokens::TokenHolder;
 use crate::tasks::spawn_blocking;
 
 mod claims;
+mod client_auth;
 mod discovery;
 mod error;
 mod id_token;
@@ -96,6 +98,7 @@ pub struct Provider {
     http: Arc<ProviderClient>,
     states: States,
     rejection: ClientRejection,
+    client_auth: ClientAuth,
     discovered: Arc<Mutex<Option<(Instant, Discovered)>>>,
     requests: Arc<Semaphore>,
 }
@@ -136,6 +139,7 @@ impl Provider {
             http: Arc::new(http),
             states: States::new().map_err(|_| OidcError::NoRandomness)?,
             rejection: ClientRejection::open(data_folder),
+            client_auth: ClientAuth::default(),
             discovered: Arc::default(),
             requests: Arc::new(Semaphore::new(REQUESTS_MAX)),
         }))
@@ -259,7 +263,39 @@ impl Provider {
         pkce_verifier: String,
         now: Timestamp,
     ) -> Result<IssuedTokens, SignInError> {
-        let (client, rejection) = (self.client(metadata), self.rejection.clone());
+        let (method, fallback) = self.client_auth.methods(&self.settings, metadata);
+        let redeem = |method| self.redeem(metadata, method, code.clone(), pkce_verifier.clone());
+
+        let issued = match (redeem(method).await, fallback) {
+            // Providers differ in the error with which they refuse a method.
+            (
+                Err(refusal @ (SignInError::ClientRejected(_) | SignInError::CodeRefused(_))),
+                Some(fallback),
+            ) => self.client_auth.settle(refusal, fallback, redeem(fallback).await),
+            (issued, _) => issued,
+        };
+
+        if matches!(issued, Ok(_) | Err(SignInError::ClientRejected(_))) {
+            let rejection = self.rejection.clone();
+            let is_rejected = issued.is_err();
+            let recorded = spawn_blocking(move || rejection.record(is_rejected, now)).await;
+            recorded.map_err(|error| unavailable(&error))?;
+        }
+        issued
+    }
+
+    /// Sends one request to the token endpoint.
+    async fn redeem(
+        &self,
+        metadata: &Metadata,
+        method: ClientAuthMethod,
+        code: String,
+        pkce_verifier: String,
+    ) -> Result<IssuedTokens, SignInError> {
+        let client = self.client(metadata).set_auth_type(match method {
+            ClientAuthMethod::ClientSecretBasic => AuthType::BasicAuth,
+            ClientAuthMethod::ClientSecretPost => AuthType::RequestBody,
+        });
         self.request(move |http| {
             let issued = Cell::new(None);
             let send = |request: HttpRequest| {
@@ -272,11 +308,7 @@ impl Provider {
             // The library's result matters only if there was no response.
             let failure = request.request(&send).err().map(|error| unavailable(&error));
             let issued = issued.take().or(failure.map(Err));
-            let issued = issued.expect("the library succeeds only with a response");
-            if matches!(issued, Ok(_) | Err(SignInError::ClientRejected(_))) {
-                rejection.record(issued.is_err(), now);
-            }
-            issued
+            issued.expect("the library succeeds only with a response")
         })
         .await
     }
@@ -347,18 +379,9 @@ impl Provider {
     }
 
     fn client(&self, metadata: &Metadata) -> Client {
-        // Basic authentication is the standard's default.
-        let only_post = metadata.token_endpoint_auth_methods_supported().is_some_and(|methods| {
-            methods.contains(&CoreClientAuthMethod::ClientSecretPost)
-                && !methods.contains(&CoreClientAuthMethod::ClientSecretBasic)
-        });
-        let method = self.settings.token_endpoint_auth_method;
-        let is_post =
-            method.map_or(only_post, |method| method == ClientAuthMethod::ClientSecretPost);
         let (id, secret) = (self.client_id.clone(), self.client_secret.clone());
         Client::from_provider_metadata(metadata.clone(), id, secret)
             .set_redirect_uri(self.redirect_uri.clone())
-            .set_auth_type(if is_post { AuthType::RequestBody } else { AuthType::BasicAuth })
     }
 }
 

@@ -31,6 +31,8 @@ pub(super) struct Script {
     pub(super) has_own_key: bool,
     /// Whether the secret must be in the request's body, although the metadata lists both methods.
     pub(super) needs_post: bool,
+    /// For each request to the token endpoint, whether the secret was in its body.
+    pub(super) sent_in_body: Vec<bool>,
     nonce: String,
 }
 
@@ -130,12 +132,15 @@ async fn respond(
     headers: HeaderMap,
     body: String,
 ) -> (StatusCode, Json<Value>) {
-    let script = script.lock().unwrap();
+    let mut script = script.lock().unwrap();
     let key = Keypair::from(SecretKey::try_from_bytes([7; 32]).unwrap());
     let encode = |part: Value| BASE64URL_NOPAD.encode(part.to_string().as_bytes());
     let query = uri.query().unwrap_or_default();
     let is_post =
         body.contains("client_secret=fictional") && !headers.contains_key(header::AUTHORIZATION);
+    if uri.path() == "/token" {
+        script.sent_in_body.push(is_post);
+    }
     let response = match uri.path() {
         "/.well-known/openid-configuration" => json!({
             "issuer": url,

@@ -45,7 +45,7 @@ async fn settings_name_the_discovery_url_and_the_authentication_method() {
     let (provider, mut node) = (MockProvider::start().await, node());
     provider.script().has_own_key = true;
     provider.script().needs_post = true;
-    provider.connect(&mut node, &Value::Null);
+    provider.connect(&mut node, &json!({"token_endpoint_auth_method": "client_secret_basic"}));
     expect(&provider, &node, 403, "oidc.token_endpoint_auth_method").await;
     let mut settings = json!({"token_endpoint_auth_method": "client_secret_post"});
     provider.connect(&mut node, &settings);
@@ -105,4 +105,18 @@ async fn a_rejected_secret_is_remembered_until_the_provider_accepts_it() {
     expect(&provider, &node, 200, "You are signed in").await;
     assert_eq!(restarted.since(), None);
     assert_eq!(provider.connect(&mut node, &Value::Null).since(), None);
+}
+
+#[tokio::test]
+async fn the_secret_goes_in_the_body_unless_the_client_is_registered_for_basic_only() {
+    let (provider, mut node) = (MockProvider::start().await, node());
+    provider.connect(&mut node, &Value::Null);
+
+    for (needs_post, sent_in_body) in
+        [(true, &[true][..]), (false, &[true, false]), (false, &[false]), (true, &[false, true])]
+    {
+        provider.script().needs_post = needs_post;
+        expect(&provider, &node, 200, "You are signed in").await;
+        assert_eq!(core::mem::take(&mut provider.script().sent_in_body), sent_in_body);
+    }
 }
