@@ -11,6 +11,7 @@
 use std::panic::{self, AssertUnwindSafe};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -93,10 +94,6 @@ impl Default for Options {
     }
 }
 
-/// The interval of the engine's background flush. It has no measurable cost, and limits how much
-/// unflushed data a crash loses.
-const FLUSH_EVERY_MS: u64 = 500;
-
 /// The store on disk.
 pub struct SledStore {
     shared: Arc<Shared>,
@@ -106,6 +103,7 @@ pub struct SledStore {
     high_water: HighWater,
     acts: Acts,
     files: Mutex<EngineFiles>,
+    has_unflushed_commits: AtomicBool,
     cache_bytes: u64,
 }
 
@@ -187,6 +185,7 @@ impl SledStore {
             high_water,
             acts,
             files,
+            has_unflushed_commits: AtomicBool::new(false),
             cache_bytes,
         };
         Ok(Opened { store, set_aside })
@@ -206,6 +205,36 @@ impl SledStore {
     /// Replaces any acts that an interrupted founding left.
     pub fn begin_acts(high_water: &Path, acts: &[Vec<u8>]) -> Result<(), StoreError> {
         Acts::beside(high_water).begin(acts)
+    }
+
+    /// Flushes the store, unless nothing has been written since the last flush. Its owner calls this on
+    /// a timer, which limits how much a crash loses.
+    #[doc(hidden)]
+    pub fn flush_new_writes(&self) -> Result<(), StoreError> {
+        let shared = &self.shared;
+        // The small writes outside commits are still in the engine's buffer.
+        let flush_engine = || shared.tables.trees().and_then(|trees| Ok(trees.db.flush()?));
+        if self.has_unflushed_commits.load(Ordering::Relaxed)
+            || shared.check_damage(flush_engine())? > 0
+        {
+            self.make_durable()?;
+        }
+        Ok(())
+    }
+
+    fn make_durable(&self) -> Result<(), StoreError> {
+        let shared = &self.shared;
+        let last =
+            shared.check_damage(shared.tables.last_commit())?.map_or(0, |commit| commit.last());
+        let failed = |error| StoreError::io(shared.folder.dir(), error);
+        let mut files = self.files.lock();
+        self.has_unflushed_commits.store(false, Ordering::Relaxed);
+        let blobs = files.blobs().map_err(failed)?;
+        shared.check_damage(shared.tables.trees().and_then(|trees| Ok(trees.db.flush()?)))?;
+        // Sync before the flush marker and the high-water mark are written, since they must never
+        // be ahead of the disk.
+        files.sync(blobs).map_err(failed)?;
+        shared.folder.write_flush_marker(FlushMarker { origin: shared.origin, last_change: last })
     }
 
     /// Logs a change for an entry whose visibility has changed although its record has not, so that
@@ -327,7 +356,8 @@ fn attempt(
 /// the only possible holder is a background thread of a just dropped store, which will exit.
 fn open_engine(dir: &Path, cache_bytes: u64) -> Result<sled::Db, sled::Error> {
     let engine = sled::Config::new().path(dir).cache_capacity(cache_bytes);
-    let engine = engine.flush_every_ms(Some(FLUSH_EVERY_MS));
+    // The engine's own timer would sync its log without the blobs that the log refers to.
+    let engine = engine.flush_every_ms(None);
     let begun = Instant::now();
     loop {
         match engine.open() {
@@ -535,6 +565,7 @@ impl Store for SledStore {
 
     fn commit(&mut self, batch: Batch) -> Result<(), StoreError> {
         let written = self.write(batch)?;
+        *self.has_unflushed_commits.get_mut() = true;
         self.show(written);
         Ok(())
     }
@@ -558,17 +589,7 @@ impl Store for SledStore {
     }
 
     fn flush(&mut self) -> Result<(), StoreError> {
-        let shared = &self.shared;
-        let last =
-            shared.check_damage(shared.tables.last_commit())?.map_or(0, |commit| commit.last());
-        let failed = |error| StoreError::io(shared.folder.dir(), error);
-        let files = self.files.get_mut();
-        let blobs = files.blobs().map_err(failed)?;
-        shared.check_damage(shared.tables.trees().and_then(|trees| Ok(trees.db.flush()?)))?;
-        // Sync before the flush marker and the high-water mark are written, since they must never
-        // be ahead of the disk.
-        files.sync(blobs).map_err(failed)?;
-        shared.folder.write_flush_marker(FlushMarker { origin: shared.origin, last_change: last })
+        self.make_durable()
     }
 }
 

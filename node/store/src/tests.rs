@@ -46,3 +46,26 @@ fn a_panic_in_the_engine_is_fatal_even_during_a_request() {
     let while_reading = OnPanic::Unwind.run(|| store.shared.read(|| Ok(OnPanic::current())));
     assert_eq!(while_reading.unwrap(), OnPanic::Abort);
 }
+
+#[test]
+fn the_timer_flushes_new_writes_and_leaves_an_idle_store_alone() {
+    let folder = tempfile::tempdir().unwrap();
+    let publisher = Publisher::numbered(1);
+    let path = |name: &str| folder.path().join(name);
+    let opened = SledStore::open(&path("store"), &path("mark"), publisher.federation).unwrap();
+    let mut store = opened.store;
+    let record = publisher.dataset(at(1), "urn:x:1", "Luft");
+    let empty = Catalogue::new(publisher.agency.clone());
+    let flushed = |store: &SledStore| {
+        store.flush_new_writes().unwrap();
+        store.shared.folder.flushed().map(|marker| marker.last_change)
+    };
+
+    store.commit(publisher.batch(&empty, &[], core::slice::from_ref(&record))).unwrap();
+    assert_eq!(flushed(&store), Some(1));
+    store.note(&publisher.agency.id(), record.entity(), Timestamp::from_millis(1)).unwrap();
+    assert_eq!(flushed(&store), Some(2));
+
+    std::fs::remove_file(path("store").join("witness")).unwrap();
+    assert_eq!(flushed(&store), None);
+}
