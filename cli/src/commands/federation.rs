@@ -256,6 +256,9 @@ struct AmendArgs {
 /// the old key. The agency keeps its id, its published records stay valid, and no vote is needed.
 /// Back up the data folder afterwards.
 ///
+/// This does not help against a copy of the data folder or a backup, which also has the spare key
+/// and the council key. See `delad recovery` for that.
+///
 /// Recovery keys are held by people you trust, who can together give the agency new keys if its own
 /// are lost or stolen. They stay the same unless you pass --recovery-key or --no-recovery-keys.
 #[derive(Debug, Args)]
@@ -417,7 +420,10 @@ fn rotate(args: &RotateArgs, global: &Global, output: &mut Output) -> Result<(),
         (needed, keys) => output
             .say(&format!("{needed} of {keys} recovery keys are needed to recover the agency")),
     }
-    output.suggest("back up the data folder: the keys in older backups are no longer valid");
+    output.say("whoever has an earlier backup may still sign and vote as the agency");
+    output.suggest(
+        "make a new backup; if somebody else may have an earlier one, use `delad recovery`",
+    );
     Ok(())
 }
 

@@ -152,10 +152,12 @@ pub(crate) const KEY: Words = words("Organisationens signeringsnyckel", "The age
 pub(crate) const KEY_TEXT: Words = words(
     "Det här är inte nyckeln som du loggar in med. Byt signeringsnyckel om någon obehörig kan ha \
      fått tag i den. Allt ni redan har publicerat gäller fortfarande, men den gamla nyckeln går \
-     inte längre att använda. Ta en ny säkerhetskopia efteråt.",
+     inte längre att använda. Ta en ny säkerhetskopia efteråt. Bytet hjälper inte mot den som har en \
+     äldre säkerhetskopia, för den innehåller även den nya nyckeln.",
     "This is not the token you sign in with. Replace the signing key if someone else may have \
      obtained it. Everything you have published stays valid, but the old key can no longer be \
-     used. Make a new backup afterwards.",
+     used. Make a new backup afterwards. This does not help against someone who has an earlier \
+     backup, because that also contains the new key.",
 );
 pub(crate) const ROTATE: Words = words("Byt signeringsnyckel", "Replace the signing key");
 pub(crate) const ELSEWHERE: Words = words("Gå med i ett annat nätverk", "Join another federation");
