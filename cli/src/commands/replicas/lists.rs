@@ -284,10 +284,26 @@ impl RemovalsArgs {
             }
             show_removal(removal, output)?;
         }
-        output.say("nodes of release 0.1.0, and people who downloaded a file, cannot confirm");
-        output.say("nodes of release 0.2.0 confirm, but keep the first rows until `delad compact`");
+        output.say("people who downloaded a file cannot confirm");
+        for note in notes_on_old_peers(&client.peers()?.value.peers) {
+            output.say(note);
+        }
         Ok(())
     }
+}
+
+/// Returns what the connected peers with an old release cannot do.
+fn notes_on_old_peers(peers: &[dela_protocol::api::Peer]) -> Vec<&'static str> {
+    const NOTES: [(&str, &str); 2] = [
+        ("dela/0.1.", "nodes of release 0.1.0 cannot confirm"),
+        (
+            "dela/0.2.",
+            "nodes of release 0.2.0 confirm, but keep the first rows until `delad compact`",
+        ),
+    ];
+    let programs = || peers.iter().filter_map(|peer| peer.software.as_deref());
+    let is_connected = |release: &str| programs().any(|program| program.starts_with(release));
+    NOTES.into_iter().filter(|(release, _)| is_connected(release)).map(|(_, note)| note).collect()
 }
 
 fn show_removal(removal: &FileRemoval, output: &mut Output) -> Result<(), Error> {
