@@ -178,12 +178,8 @@ fn fill(word: &str, entry: &AuditEntry, id: &str, language: Language) -> String 
     } else if let Some((_, kind, named, unnamed)) = TARGETS.iter().find(|(name, ..)| *name == word)
     {
         if let (TargetKind::Token, Some((name, role))) = (kind, id.rsplit_once(": ")) {
-            let with_role = words("med rollen", "with the role").text(language);
-            return format!(
-                "{} {} {with_role} {role}",
-                named.text(language),
-                quote(name, language)
-            );
+            let rights = token_rights(role, language);
+            return format!("{} {} {rights}", named.text(language), quote(name, language));
         }
         if *kind == TargetKind::User && !id.is_empty() {
             return format!("{} {}", named.text(language), quote(&actor(id, language), language));
@@ -202,6 +198,20 @@ fn fill(word: &str, entry: &AuditEntry, id: &str, language: Language) -> String 
         return unnamed.text(language).to_owned();
     }
     format!("{} {}", named.text(language), quote(name, language))
+}
+
+/// Describes a new token's rights, which the log has as `ROLE` or as `ROLE (DATASET)`.
+fn token_rights(logged: &str, language: Language) -> String {
+    match logged.split_once(" (") {
+        Some((_, dataset)) => {
+            let only = words(
+                "enbart för uppladdning till en datamängd",
+                "only for uploads to one dataset",
+            );
+            format!("{} (id {dataset}", only.text(language))
+        }
+        None => format!("{} {logged}", words("med rollen", "with the role").text(language)),
+    }
 }
 
 /// Quotes a name. Its own quotation marks are replaced, so that it cannot continue the sentence.

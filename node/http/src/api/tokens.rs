@@ -206,12 +206,13 @@ pub(crate) async fn add(
     JsonBody(request): JsonBody<TokenRequest>,
 ) -> ApiResult<(StatusCode, Json<MadeToken>)> {
     let new = NewToken { role: request.role()?, name: request.name, until: request.until };
-    about.set_target(format_args!("{}: {}", new.name, new.role));
     let mut dataset = None;
     if let Some(name) = request.dataset {
         let id = app.publisher.own_dataset(name.parse::<DatasetName>()?).await?;
         about.set_target(format_args!("{}: {} ({})", new.name, new.role, id.short()));
         dataset = Some(id);
+    } else {
+        about.set_target(format_args!("{}: {}", new.name, new.role));
     }
 
     let tokens = app.access.tokens().clone();
