@@ -33,6 +33,7 @@ pub mod key_check;
 pub mod key_file;
 pub mod retired_keys;
 pub mod sign_in_links;
+mod token_use;
 pub mod tokens;
 
 /// The file with the node's transport key.

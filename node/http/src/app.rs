@@ -338,6 +338,7 @@ impl App {
             setting_faults: &self.setting_faults,
             tracker: &self.problems,
             tasks: &self.task_monitor,
+            tokens: self.access.tokens(),
             oidc: self.oidc.as_deref(),
             jobs: self.jobs.as_ref(),
             withdrawals: self.withdrawals.as_ref(),

@@ -29,6 +29,7 @@ use serde::{Deserialize, Serialize};
 use super::actor::Actor;
 use super::random_bytes;
 use super::sign_in_links::SignInLinks;
+use super::token_use::TokenUse;
 use crate::policy;
 use crate::policy::PolicyFileError;
 
@@ -65,6 +66,16 @@ pub struct DatasetToken {
     pub dataset: EntityId,
 }
 
+/// A token with an expiry date that has been presented.
+#[derive(Debug)]
+pub(crate) struct ExpiringToken {
+    pub(crate) name: String,
+    /// The last day on which it is valid.
+    pub(crate) until: String,
+    /// A time on the last day on which it was presented, whether or not it was accepted.
+    pub(crate) used_at: Timestamp,
+}
+
 /// The named tokens. Clones share them.
 #[derive(Debug, Clone, Default)]
 pub struct Tokens {
@@ -78,6 +89,7 @@ struct Inner {
     stored: RwLock<Vec<StoredToken>>,
     /// The names of those that may have been revoked before the node went back in time.
     disabled: RwLock<BTreeSet<String>>,
+    uses: TokenUse,
     /// Held during a change, so that lookups need not wait for the disk.
     changing: Mutex<()>,
 }
@@ -158,6 +170,7 @@ impl Tokens {
             file: Some(file),
             stored: RwLock::new(stored),
             disabled: RwLock::new(disabled),
+            uses: TokenUse::open(data),
             changing: Mutex::default(),
         };
         Ok(Self { inner: Arc::new(inner) })
@@ -217,7 +230,19 @@ impl Tokens {
 
     fn valid(&self, hash: &blake3::Hash, now: Timestamp) -> Option<StoredToken> {
         let found = self.inner.stored.read().iter().find(|one| one.hash == *hash)?.clone();
+        if found.until.is_some() {
+            log_unsaved_use(self.inner.uses.record(&found.name, now));
+        }
         (!found.has_ended(now) && !self.is_disabled(&found.name)).then_some(found)
+    }
+
+    /// Returns the tokens that have an expiry date and have been presented.
+    pub(crate) fn expiring(&self) -> Vec<ExpiringToken> {
+        let expiring = self.read().into_iter().filter_map(|token| {
+            let used_at = self.inner.uses.last(&token.name)?;
+            Some(ExpiringToken { name: token.name, until: token.until?, used_at })
+        });
+        expiring.collect()
     }
 
     /// Returns the dataset that a token is limited to.
@@ -369,6 +394,7 @@ impl Tokens {
                 atomic_file::replace_private(file, &text)
             })?;
         }
+        log_unsaved_use(self.inner.uses.retain(|name| stored.iter().any(|one| one.name == name)));
         let mut gone = self.inner.disabled.read().clone();
         gone.retain(|name| stored.iter().all(|one| one.name != *name));
         *self.inner.stored.write() = stored;
@@ -390,6 +416,13 @@ impl StoredToken {
             until: self.until.clone(),
             has_ended: self.has_ended(now),
         }
+    }
+}
+
+/// A full disk must not lock anybody out, and is a problem of its own.
+fn log_unsaved_use(saved: io::Result<()>) {
+    if let Err(error) = saved {
+        tracing::warn!(%error, "cannot save when tokens were last used; will retry");
     }
 }
 

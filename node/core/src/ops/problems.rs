@@ -50,6 +50,7 @@ pub(crate) mod sources;
 pub mod state;
 pub(crate) mod tables;
 pub(crate) mod tasks;
+pub(crate) mod tokens;
 pub mod went_back;
 pub(crate) mod withdrawals;
 
@@ -78,6 +79,7 @@ pub const KINDS: [&str; 25] = [
     state::KIND,
     tables::KIND,
     tasks::KIND,
+    tokens::KIND,
     went_back::KIND,
     withdrawals::KIND,
 ];
@@ -187,6 +189,7 @@ pub fn remedy_page(problem: &NodeProblem) -> Option<&'static str> {
         editions::KIND => "/share/held",
         went_back::KIND if problem.id.ends_with(went_back::TOKENS) => "/share/access",
         went_back::KIND => "/share/went-back",
+        tokens::KIND => "/share/access",
         jobs::KIND => "/share/jobs",
         links::KIND => "/share/links",
         sources::KIND => "/share/sources",

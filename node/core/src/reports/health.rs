@@ -12,6 +12,7 @@ use super::replicas::figures;
 use crate::federation::council::Council;
 use crate::federation::own_details::OwnDetails;
 use crate::harvest::source::Scheduler;
+use crate::identity::tokens::Tokens;
 use crate::jobs::Jobs;
 use crate::oidc::Provider;
 use crate::ops::disk_usage::DiskMeter;
@@ -63,6 +64,8 @@ pub struct HealthReporter<'a> {
     pub tracker: &'a ProblemTracker,
     /// The results of background work.
     pub tasks: &'a TaskMonitor,
+    /// The named tokens.
+    pub tokens: &'a Tokens,
     /// The harvest scheduler, if the node has one.
     pub scheduler: Option<&'a Scheduler>,
     /// The council, if the node is part of a federation.
@@ -201,6 +204,7 @@ impl HealthReporter<'_> {
         survey.found.extend(problems::membership::find(self.index, say));
         problems::membership::survey_isolation(self.index, survey, say);
         survey.found.extend(self.oidc.and_then(|provider| problems::sign_in::find(provider, say)));
+        survey.found.extend(problems::tokens::find(self.tokens, now, say));
         if let Some(jobs) = self.jobs {
             problems::jobs::survey(jobs, self.tasks, survey, say);
         }

@@ -268,6 +268,10 @@ pub const REGISTRY: &[Name] = &[
         "Outdated jobs run, and revoked tokens may work again.",
     )
     .sealed("dela went back 1"),
+    Name::new("token-use", "When each expiring token was last used", "Its next use is recorded.")
+        .sealed("dela token use 1")
+        .rebuilt()
+        .left_out(),
     Name::new("sign-in-links", "Hashes of one-time sign-in links", "Create new links.")
         .rebuilt()
         .left_out(),
