@@ -590,6 +590,7 @@ fn start_driver(
     let driver = Driver::new(parts(stop.clone()))
         .with_introductions(details.introductions())
         .reporting_acts(details.index().lacks_acts())
+        .reporting_answers(details.index().answer_wait())
         .with_listings(details.index().listings())
         .with_task_monitor(tasks.monitor().clone());
     let (sender, receiver) = oneshot::channel();
@@ -640,6 +641,11 @@ fn open_replica(
     if (*has_published || opening.has_moved()) && network.knows_others() && !is_first {
         replica.confirm();
     }
+    if opening.has_backup() && beginning != Beginning::Anew {
+        replica.recover_from_backup();
+    } else if is_old_copy(&config.data) {
+        replica.note_old_copy();
+    }
     if beginning == Beginning::Anew {
         if replica.is_recovering() && !config.data.join(data_folder::RESTORED_RECORDS).exists() {
             RestorePoint::record(&config.data, dela_protocol::time::Timestamp::default())
@@ -655,6 +661,13 @@ fn open_replica(
         replica.pause_signing();
     }
     Ok(replica)
+}
+
+/// Returns whether the data folder is known to be a snapshot that nobody has checked yet.
+fn is_old_copy(data: &std::path::Path) -> bool {
+    // If the flag cannot be read, everything waits.
+    let flag = went_back::WentBack::read(data);
+    flag.map_or(true, |flag| flag.since.is_some() && flag.restored_to.is_none())
 }
 
 /// Returns whether the agency founded the federation and is its only member, so that no other node

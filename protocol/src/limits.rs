@@ -237,9 +237,12 @@ pub const EPOCHS_PER_KEY: u32 = 1 << 20;
 /// and leaves room for as many keys as the epochs do.
 pub const SEQS_PER_KEY: u64 = 1 << 52;
 
-/// The number of peers that must report their state of this node's own catalogue before it resumes
-/// publishing after data loss, if that many are connected. The node must not rely on a single peer
-/// that is outdated or dishonest.
+/// The number of members that must report their state of this node's own catalogue before it resumes
+/// publishing after data loss, unless there are fewer. A single peer may be outdated or dishonest.
+pub const RECOVERY_ANSWERS_MIN: usize = 2;
+
+/// The number of such reports after which the node waits for no more. Each one lowers the risk that
+/// all are outdated.
 pub const RECOVERY_ANSWERS: usize = 3;
 
 /// The time to wait for more responses after the first one, if fewer peers than that are connected.

@@ -15,6 +15,7 @@
 //! - `serve` responds to peers.
 //! - `publish` signs for this node's agency.
 //! - `gate` blocks signing until that agency's catalogue is known to be complete.
+//! - `answers` decides how many peers a node that has lost data must hear from.
 //! - `rescue` takes back that agency's records from catalogues that this node does not follow.
 //! - `retired_keys` keeps a thief of that agency's earlier keys out of its catalogue.
 //! - `verify` schedules the verification of record signatures.
@@ -32,6 +33,7 @@
 
 mod agency_slots;
 mod announce;
+mod answers;
 mod applications;
 mod catalogues;
 mod chance;
@@ -59,6 +61,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use agency_slots::AgencySlots;
 pub use agency_slots::TurnedAway;
+pub use answers::MissingAnswers;
 use applications::Applicants;
 use catalogues::Catalogues;
 use chance::Chance;
@@ -74,6 +77,8 @@ pub use publish::{PublishError, Published};
 use quota::Quotas;
 pub use quota::{Quota, ThrottledAgency};
 use reconcile::Purpose;
+#[doc(hidden)]
+pub use republish::RecordOrder;
 use rescue::{Rescue, ShownHead};
 pub use retired_keys::Retirement;
 #[cfg(feature = "sim")]
@@ -467,7 +472,8 @@ impl<S: Store> Replica<S> {
                     store.set_high_water(HighWater { reserved, published: held })?;
                 }
                 let is_claimed = known.is_some_and(|catalogue| catalogue.claimed.is_some());
-                let is_behind = held < published || is_claimed;
+                let is_unfinished = published > reserved;
+                let is_behind = held < published || is_claimed || is_unfinished;
                 let gate = if is_behind { Gate::recovering() } else { Gate::open() };
                 Some(Own::new(signer, gate, known))
             }
@@ -514,17 +520,13 @@ impl<S: Store> Replica<S> {
         Ok(replica)
     }
 
-    /// Continues what the last run left unfinished: a change of our own key, a recovery, or a fork.
+    /// Continues what the last run left unfinished: a change of our own key, or a fork.
     fn resume_own(&mut self, is_rekeyed: bool) -> Result<(), S::Error> {
         if let Some(fork) = self.own_catalogue().and_then(Catalogue::open_fork).cloned() {
             self.rescue_fork(&fork);
         }
-        let mark = self.store.high_water()?;
-        let has_recovered = mark.published > mark.reserved && !self.is_recovering();
         match self.own_agency() {
-            Some(agency) if is_rekeyed || has_recovered => {
-                self.begin_epoch(agency, Position::START)
-            }
+            Some(agency) if is_rekeyed => self.begin_epoch(agency, Position::START),
             Some(_) | None => Ok(()),
         }
     }

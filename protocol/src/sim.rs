@@ -9,7 +9,8 @@
 //! agency did not sign in this federation, never returns to an older head, never shows a removed
 //! record again, never reports a set as complete that the agency did not sign, and never blames an
 //! honest peer. An honest agency never signs two records for one position. At the end, every honest
-//! replica serves exactly the data that was acknowledged to each honest publisher.
+//! replica serves exactly the data that was acknowledged to each honest publisher. If a publisher has
+//! lost data, the guarantee of recovery applies instead, and [`Simulation::losses`] counts the rest.
 //!
 //! In a run with a charter ([`Simulation::chartered`]), a council also admits, suspends and revokes
 //! members. Data from agencies that are not admitted is never stored, served or forwarded.
@@ -22,6 +23,7 @@ mod disk;
 mod driver;
 mod faults;
 pub mod file_replicas;
+mod guarantee;
 mod hubs;
 mod liar;
 mod loot;
@@ -128,6 +130,11 @@ pub struct Simulation {
     serving: BTreeMap<u64, Serving>,
     next_serving: u64,
     register: Register,
+    /// The honest publishers that have lost data.
+    watches: BTreeMap<usize, guarantee::Watch>,
+    witnesses: usize,
+    /// When healing began.
+    healing_since: Timestamp,
     messages: u64,
     lost: u64,
     bytes: u64,
@@ -178,6 +185,9 @@ impl Simulation {
             serving: BTreeMap::new(),
             next_serving: 0,
             register: Register::default(),
+            watches: BTreeMap::new(),
+            witnesses: 0,
+            healing_since: now,
             messages: 0,
             lost: 0,
             bytes: 0,
@@ -285,6 +295,7 @@ impl Simulation {
 
     fn heal(&mut self) -> Run {
         self.chaotic = false;
+        self.healing_since = self.now;
         self.note(|| "healing begins".to_owned());
         self.queue.retain(|_, happening| {
             matches!(
@@ -330,6 +341,7 @@ impl Simulation {
             let ((at, _), happening) = next.remove_entry();
             self.now = at;
             self.happen(happening)?;
+            self.follow_recoveries();
             steps += 1;
             if steps > 5_000_000 * (1 + self.nodes.len() as u64 / 100) {
                 return Err(self.broken(Violation::Livelock, "too many steps"));
@@ -354,6 +366,7 @@ impl Simulation {
                 self.handle_input(node, Input::Failed { id, malformed: false })
             }
             Happening::Wake { node, start } if is_started(node, start) => {
+                self.accept_missing_answers(node);
                 self.handle_input(node, Input::Wake)?;
                 self.schedule_wake(node);
                 Ok(())

@@ -56,6 +56,20 @@ fn regression_seeds_pass() {
     run([276_975_134, 816_162_337, 816_162_683, 906_138_065, 906_139_010].into_iter());
 }
 
+/// The guarantee proves nothing unless recoveries rely on answers, and the count unless data is lost.
+#[test]
+fn losses_outside_the_guarantee_of_recovery_are_counted() {
+    let run = |faults| {
+        let mut simulation = Simulation::chartered(3, faults);
+        simulation.run().unwrap();
+        (simulation.witnesses() > 0, simulation.losses() > 0)
+    };
+    assert_eq!(run(Faults::default()), (true, true));
+
+    let intact = Faults { disk_losses: 0, total_losses: 0, old_copies: 0, ..Faults::default() };
+    assert_eq!(run(intact), (false, false));
+}
+
 #[test]
 fn the_same_seed_gives_the_same_run_with_a_council_too() {
     let run = || Simulation::chartered(7, Faults::default()).run();

@@ -3,6 +3,7 @@
 //! There is no randomness and no real clock. Each test delivers every message and advances time
 //! explicitly.
 
+mod answers;
 mod budgets;
 mod fetching;
 mod forked;

@@ -132,12 +132,14 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
     let begun = Instant::now();
     let summary = Mutex::new(Summary::default());
     arguments.for_each_seed(|seed| {
-        let result = arguments.simulation(seed, &faults).run();
+        let mut simulation = arguments.simulation(seed, &faults);
+        let result = simulation.run();
         let line = line(seed, &result);
         if !arguments.quiet || result.is_err() {
             crate::print(&line);
         }
-        summary.lock().unwrap_or_else(std::sync::PoisonError::into_inner).add(result);
+        let mut summary = summary.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+        summary.add(&simulation, result);
     })?;
     let summary = summary.into_inner().unwrap_or_else(std::sync::PoisonError::into_inner);
     summary.print(begun.elapsed());
@@ -250,6 +252,7 @@ fn replay(seed: u64, mut simulation: Simulation, quiet: bool) -> anyhow::Result<
     }
     crate::print(&line(seed, &result));
     result?;
+    crate::print(&format!("losses outside recovery's guarantee: {}", simulation.losses()));
     Ok(())
 }
 
@@ -279,15 +282,23 @@ struct Summary {
     broken: BTreeMap<Violation, u64>,
     tally: Tally,
     messages: u64,
+    witnesses: usize,
+    losses: usize,
+    seeds_with_losses: usize,
 }
 
 impl Summary {
-    fn add(&mut self, result: Result<Outcome, Failure>) {
+    fn add(&mut self, simulation: &Simulation, result: Result<Outcome, Failure>) {
         match result {
             Ok(outcome) => {
                 self.healed.push(outcome.healed_after);
                 self.tally.add(&outcome.tally);
                 self.messages += outcome.messages;
+                self.witnesses += simulation.witnesses();
+
+                let losses = simulation.losses();
+                self.losses += losses;
+                self.seeds_with_losses += usize::from(losses > 0);
             }
             Err(failure) => *self.broken.entry(failure.violation).or_default() += 1,
         }
@@ -313,6 +324,9 @@ impl Summary {
             ("honest peers throttled", tally.honest_throttled.to_string()),
             ("forks reported", tally.forks.to_string()),
             ("omissions", broken(Violation::Omission).to_string()),
+            ("answers that recovery relied on", self.witnesses.to_string()),
+            ("losses outside recovery's guarantee", self.losses.to_string()),
+            ("seeds with such losses", self.seeds_with_losses.to_string()),
             ("forged records accepted", broken(Violation::Forged).to_string()),
             ("heads rolled back", broken(Violation::RolledBack).to_string()),
             ("removed records resurrected", broken(Violation::Resurrected).to_string()),

@@ -13,6 +13,7 @@ use dela_protocol::dcat::Text;
 use dela_testnet::cluster::Cluster;
 use dela_testnet::{sample, up};
 
+mod answers;
 mod damage;
 mod twin;
 
@@ -213,7 +214,7 @@ fn no_check_is_green_for_a_backup_or_a_node_with_a_replaced_key() {
     scene.restore();
     scene.start(NodeState::Impaired);
     scene.assert_doctor(1, &["service ✗", "keys ✗ The agency has replaced its key", "backup ✗"]);
-    scene.assert_doctor(1, &["health ✗ The node is not fully operational, because of another"]);
+    assert!(!scene.doctor().1.contains("health ✗"), "only the cause is listed");
     let refused = scene.client.withdraw(&dataset, "Fel").unwrap_err();
     assert!(format!("{refused:?}").contains("waiting does not help"), "{refused:?}");
     scene.tar = newer;

@@ -69,6 +69,11 @@ impl Client {
         self.call(Method::POST, &["resume", "only-node"], &[])
     }
 
+    /// `POST /api/v1/resume?accept_loss=true`: ends the wait for members that have not answered.
+    pub(crate) fn accept_loss(&self) -> ApiResult<Resumed> {
+        self.call(Method::POST, &["resume"], &[("accept_loss", "true")])
+    }
+
     /// `GET /api/v1/sessions`: lists the sessions and tokens of all users, or of one.
     pub(crate) fn sessions(&self, user: Option<&str>) -> ApiResult<SessionList> {
         self.call(Method::GET, &["sessions"], &present(&[("user", user)]))

@@ -3,6 +3,7 @@
 use clap::Args;
 
 use crate::args::{Global, TokenArgs};
+use crate::client::Client;
 use crate::error::Error;
 use crate::output::{Output, clean};
 
@@ -17,8 +18,15 @@ pub(crate) struct ResumeArgs {
     ///
     /// A restored or copied node publishes and removes nothing once a peer has seen a second node
     /// with its identity. Stop that node for good first.
-    #[arg(long)]
+    #[arg(long, conflicts_with = "accept_loss")]
     only_node: bool,
+    /// Only stop waiting for the members that `dela status` names as not having answered
+    ///
+    /// A node that has lost data publishes nothing until two members, or all, have said what they
+    /// hold of its catalogue. If you continue without them, the changes that only they have may be
+    /// lost, so that withdrawn datasets become public again.
+    #[arg(long)]
+    accept_loss: bool,
     #[command(flatten)]
     token: TokenArgs,
 }
@@ -31,12 +39,25 @@ impl ResumeArgs {
             return Ok(output
                 .json_or_done(&answer.json, "Confirmed that this is the agency's only node")?);
         }
+        if self.accept_loss {
+            return accept_loss(&client, output);
+        }
 
         let answer = client.resume()?;
         let resumed = &answer.value;
-        let message =
-            if resumed.had_gone_back { "The node continues" } else { "Nothing was waiting" };
+        let is_waiting = !resumed.silent_members.is_empty();
+        let message = match (resumed.had_gone_back, is_waiting) {
+            (true, false) => "The node continues",
+            (false, false) => "Nothing was waiting",
+            (_, true) => "Jobs and sources no longer wait for a person",
+        };
         output.json_or_done(&answer.json, message)?;
+
+        if is_waiting {
+            let names = clean(&resumed.silent_members.join(", ")).to_string();
+            output.warning(&format!("the node publishes nothing yet; no answer from: {names}"));
+            output.suggest("wait for them, or see `--accept-loss` in `dela resume --help`");
+        }
         if !resumed.disabled_tokens.is_empty() {
             let names = resumed.disabled_tokens.join(", ");
             output.say(&format!("these tokens are still disabled: {}", clean(&names)));
@@ -44,4 +65,16 @@ impl ResumeArgs {
         }
         Ok(())
     }
+}
+
+fn accept_loss(client: &Client, output: &mut Output) -> Result<(), Error> {
+    let answer = client.accept_loss()?;
+    let names = answer.value.silent_members.join(", ");
+    if names.is_empty() {
+        return Ok(output.json_or_done(&answer.json, "The node waits for no member")?);
+    }
+
+    output.json_or_done(&answer.json, &format!("The node continues without {}", clean(&names)))?;
+    output.suggest("when it is ready, check your withdrawals and removals, and run `dela resume`");
+    Ok(())
 }

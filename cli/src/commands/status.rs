@@ -77,7 +77,9 @@ impl StatusArgs {
         output.field("root", &status.root.to_string())?;
         output.field("agency", &status.agency.to_string())?;
         let position = status.position.map(position);
-        output.field("position", position.as_deref().unwrap_or("nothing published yet"))?;
+        let is_recovering = status.state == NodeState::Recovering;
+        let absent = if is_recovering { "not recovered yet" } else { "nothing published yet" };
+        output.field("position", position.as_deref().unwrap_or(absent))?;
         output.field("peers", &number(status.peers))?;
         if status.behind > 0 {
             output.field("behind on", &count(status.behind, "agency", "agencies"))?;

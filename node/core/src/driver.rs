@@ -31,6 +31,7 @@ use dela_store::{Reader, SledStore, StoreError};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio_util::sync::CancellationToken;
 
+use crate::control::answer_wait::AnswerWait;
 use crate::control::command::{Command, CommandRefused, PublishRefused, Published};
 use crate::control::status::{DriverStatus, HELD_FOR_TWIN};
 use crate::driver::startup_publish::StartupPublication;
@@ -135,6 +136,7 @@ pub struct Driver {
     /// Changes of the agency's details.
     introductions: watch::Receiver<Option<Introduction>>,
     lacks_acts: watch::Sender<bool>,
+    answer_wait: AnswerWait,
     disk: Disk,
     eraser: erasure::Eraser,
     agencies_checked: Option<agency_changes::LastCheck>,
@@ -180,6 +182,7 @@ impl Driver {
             opening,
             introductions: watch::channel(None).1,
             lacks_acts: watch::Sender::default(),
+            answer_wait: AnswerWait::default(),
             disk,
             eraser: erasure::Eraser::new(),
             agencies_checked: None,
@@ -209,6 +212,13 @@ impl Driver {
         Self { lacks_acts, ..self }
     }
 
+    /// Reports the answers that the node waits for after a loss, and follows a person's decision.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn reporting_answers(self, answer_wait: AnswerWait) -> Self {
+        Self { answer_wait, ..self }
+    }
+
     /// Runs the loop until it is stopped, then shuts down the network and flushes the store.
     ///
     /// # Errors
@@ -230,6 +240,7 @@ impl Driver {
     async fn run_loop(&mut self) -> Result<ExitReason, StoreError> {
         // The HTTP server starts with this first status, so that no invitation lacks an address.
         self.network.wait_for_addresses().await;
+        self.follow_answer_wait()?;
         self.send_status()?;
         self.check_agencies()?;
 
@@ -277,6 +288,8 @@ impl Driver {
                         self.recover_without_erased_records()?;
                         self.end_lone_wait();
                     }
+                    self.follow_answer_wait()?;
+                    self.replica.store().flush_new_writes()?;
                     continue;
                 }
                 Some(verified) = self.verified.1.recv() => Some(verified),
@@ -775,6 +788,7 @@ impl Driver {
         let begun = Instant::now();
         let last_change = self.reader.last_change()?;
         let recovery = self.replica.recovery();
+        self.answer_wait.report(self.replica.missing_answers());
 
         if self.council.digest() != self.replica.federation().digest() {
             self.council = Arc::new(self.replica.federation().clone());

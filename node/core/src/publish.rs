@@ -610,7 +610,7 @@ impl Publisher {
     /// Fails while the agency's catalogue is being recovered. A plan based on an incomplete
     /// catalogue would treat entries that have yet to arrive as absent.
     pub(crate) fn refuse_while_recovering(&self) -> Result<(), PublishRefused> {
-        let reason = self.index.driver_status().reason();
+        let reason = self.index.reason_to_wait();
         reason.map_or(Ok(()), |reason| Err(PublishRefused::Recovering { reason }))
     }
 }

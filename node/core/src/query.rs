@@ -32,6 +32,7 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 
 use self::statistics::{census, summaries, usage};
+use crate::control::answer_wait::AnswerWait;
 use crate::control::status::DriverStatus;
 use crate::erased::Erased;
 use crate::links::Links;
@@ -70,6 +71,7 @@ mod released;
 mod roles;
 pub mod rowstore;
 mod search_source;
+pub mod silent_members;
 pub mod similar_files;
 pub mod specifications;
 mod start_page;
@@ -137,6 +139,7 @@ pub struct Index {
 struct Caches {
     topology: OnceLock<watch::Receiver<Arc<dela_p2p::Topology>>>,
     lacks_acts: watch::Sender<bool>,
+    answer_wait: AnswerWait,
     /// The time of the last search that could find values in tables.
     values_sought_at: Mutex<Option<std::time::Instant>>,
     progress: Mutex<IndexingProgress>,
@@ -492,7 +495,7 @@ impl Index {
         search_behind: u64,
     ) -> Result<(NodeState, Option<String>), IndexError> {
         if live.is_recovering() {
-            return Ok((NodeState::Recovering, live.reason()));
+            return Ok((NodeState::Recovering, self.reason_to_wait().or_else(|| live.reason())));
         }
         if let Some(reason) = live.lacks_its_own() {
             return Ok((NodeState::Recovering, Some(reason)));
@@ -502,7 +505,7 @@ impl Index {
             return Ok((NodeState::CatchingUp, Some(reason)));
         }
         if let Some(reason) = live.reason() {
-            return Ok((NodeState::Confirming, Some(reason)));
+            return Ok((NodeState::Confirming, self.reason_to_wait().or(Some(reason))));
         }
         let impairs = |trouble: &&Trouble| match trouble.kind {
             TroubleKind::Disk | TroubleKind::Identity => true,

@@ -25,5 +25,27 @@ pub fn resume(services: &HealthReporter<'_>) -> io::Result<Resumed> {
     }
     resumed.had_gone_back = flag.since.is_some();
     resumed.disabled_tokens.extend(flag.disabled_tokens);
+    resumed.silent_members = services.index.silent_members().map(|it| it.names).unwrap_or_default();
+    Ok(resumed)
+}
+
+/// No peer has answered, so the node does not know what it has lost.
+#[derive(Debug, thiserror::Error)]
+#[error("no peer has answered yet, so the node has nothing to continue from")]
+#[non_exhaustive]
+pub struct NoAnswer;
+
+/// Lets a node that has lost data publish again without the members that have not answered. Everything
+/// else that waits for a person goes on waiting.
+pub fn accept_loss(services: &HealthReporter<'_>) -> Result<Resumed, NoAnswer> {
+    let mut resumed = Resumed::default();
+    let wait = services.index.answer_wait();
+    let Some(missing) = wait.missing() else { return Ok(resumed) };
+    if missing.answered.is_empty() {
+        return Err(NoAnswer);
+    }
+
+    resumed.silent_members = services.index.silent_members().map(|it| it.names).unwrap_or_default();
+    wait.accept();
     Ok(resumed)
 }

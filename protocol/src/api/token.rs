@@ -147,6 +147,10 @@ pub struct Resumed {
     pub had_gone_back: bool,
     /// The names of the tokens that stay disabled until each is enabled.
     pub disabled_tokens: Vec<String>,
+    /// The members whose answers the node needs before it publishes, because it has lost data. With
+    /// `accept_loss`, those that it continues without.
+    #[serde(skip_serializing_if = "Vec::is_empty", default)]
+    pub silent_members: Vec<String>,
 }
 
 /// A newly created token.

@@ -7,6 +7,8 @@
 //! its peers, fetches its catalogue like that of any other agency, and continues in a new epoch,
 //! which supersedes everything signed before.
 //!
+//! `answers.rs` has the rule for how many peers must answer.
+//!
 //! Invariant: nothing is signed while the gate is closed. Records that only this node had are
 //! republished, unless the peers' newer catalogue supersedes them.
 
@@ -14,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::reconcile::Purpose;
 use super::rescue::Rescue;
-use super::{Event, Output, Replica, Retirement, Sabotage};
+use super::{Event, Output, Own, Replica, Retirement, Sabotage};
 use crate::agency::Signer;
 use crate::head::Head;
 use crate::id::{AgencyId, EntityId, HeadId, NodeId};
@@ -26,6 +28,10 @@ use crate::record::{Position, Record};
 use crate::store::{Batch, HighWater, Store};
 use crate::time::Timestamp;
 use crate::wire::{AgencyHead, Request};
+
+/// How often a peer's offer restarts the patience. An offer may be false, so this limits how long
+/// dishonest peers can delay a recovery: to 24 minutes.
+const OFFERS_MAX: usize = 16;
 
 /// Whether our own agency may sign.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -57,18 +63,34 @@ pub struct Recovery {
 
 /// The gate of our own agency.
 #[derive(Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub(super) struct Gate {
     state: GateState,
     /// Whether the catalogue was known to be complete before a peer presented a newer head.
     was_open: bool,
     /// Peers that have reported their heads since the gate closed.
-    answered: BTreeSet<NodeId>,
+    pub(super) answered: BTreeSet<NodeId>,
+    /// The agencies that have certified those peers.
+    pub(super) answered_members: BTreeSet<AgencyId>,
+    /// The agencies of the known nodes, which matter in an open federation.
+    pub(super) expected: BTreeSet<AgencyId>,
+    /// Whether the data is known to be an old copy, although no newer head is known.
+    has_gone_back: bool,
+    /// Whether a person has decided to continue without more answers.
+    pub(super) is_risk_accepted: bool,
+    /// Whether the driver has a backup's records, which it publishes once the gate is open.
+    has_backup: bool,
     /// Peers with an outstanding request for their heads.
     asked: BTreeSet<NodeId>,
     /// Peers whose summaries have shown a newer head, and that have not reported their heads since.
     awaited: BTreeSet<NodeId>,
+    /// When the first answer came that was enough, or the last one while they are too few.
     first_answer: Option<Timestamp>,
-    /// When some of our own records were last recovered.
+    /// The newest head beyond ours that each peer has reported as the one that it holds.
+    offered: BTreeMap<NodeId, Position>,
+    /// How many such offers have restarted the patience.
+    offers: usize,
+    /// When some of our own records were last recovered, or newly offered.
     progressed: Option<Timestamp>,
     /// When the timeouts were last extended for sleep.
     woke_at: Option<Timestamp>,
@@ -89,9 +111,16 @@ impl Gate {
             state,
             was_open: state == GateState::Open,
             answered: BTreeSet::new(),
+            answered_members: BTreeSet::new(),
+            expected: BTreeSet::new(),
+            has_gone_back: false,
+            is_risk_accepted: false,
+            has_backup: false,
             asked: BTreeSet::new(),
             awaited: BTreeSet::new(),
             first_answer: None,
+            offered: BTreeMap::new(),
+            offers: 0,
             progressed: None,
             woke_at: None,
             retry_at: None,
@@ -120,6 +149,15 @@ impl Gate {
 
     pub(super) fn is_recovering(&self) -> bool {
         self.state == GateState::Recovering
+    }
+
+    pub(super) fn has_answer(&self) -> bool {
+        self.first_answer.is_some()
+    }
+
+    /// Returns whether the node knows that it has lost data, and nobody has accepted the risk.
+    pub(super) fn needs_two_answers(&self) -> bool {
+        (self.is_recovering() || self.has_gone_back) && !self.is_risk_accepted
     }
 
     /// Returns whether the catalogue has been known to be complete since the node started. If so,
@@ -157,6 +195,30 @@ impl<S: Store> Replica<S> {
         if let Some(own) = self.own.as_mut().filter(|own| own.gate.is_open()) {
             own.gate = Gate::new(GateState::Confirming);
         }
+    }
+
+    /// Makes a pending confirmation need as many answers as a recovery. Call it after
+    /// [`Self::confirm`], if the data is known to be an old copy.
+    pub fn note_old_copy(&mut self) {
+        if let Some(own) = self.own.as_mut().filter(|own| !own.gate.is_open()) {
+            own.gate.has_gone_back = true;
+        }
+    }
+
+    /// Recovers the catalogue after a restore. Call it at every start, before the first input, until
+    /// the backup's records have been published.
+    ///
+    /// If the peers that answer have nothing, the gate opens with an empty catalogue.
+    pub fn recover_from_backup(&mut self) {
+        if let Some(own) = &mut self.own {
+            own.gate = Gate { has_backup: true, ..Gate::recovering() };
+        }
+    }
+
+    /// Returns whether the gate is open.
+    #[cfg(feature = "sim")]
+    pub(crate) fn may_sign(&self) -> bool {
+        self.own.as_ref().is_some_and(|own| own.gate.is_open())
     }
 
     /// Ends a wait for confirmation that no peer is expected to give. It does not end a recovery.
@@ -275,19 +337,45 @@ impl<S: Store> Replica<S> {
             self.blame(peer, "another agency's head than the one asked for");
             return;
         }
+
+        // A peer's first head is the one whose records it holds.
+        let first = heads.first().and_then(|one| Head::decode(one.head.clone()).ok());
         let is_sound = self.on_heads(peer, heads).is_some();
-        let now = self.now;
-        if let Some(own) = self.own.as_mut().filter(|_| is_sound) {
-            own.gate.forget(peer);
-            own.gate.awaited.remove(&peer);
-            own.gate.answered.insert(peer);
-            own.gate.first_answer.get_or_insert(now);
+        if is_sound {
+            self.note_answer(peer, first.as_ref());
         }
+
         // The peer may show only a thief's head, which starts no recovery.
         if let Some((agency, position)) = own.zip(self.missed_retirement())
             && self.own.as_ref().is_some_and(|own| !own.gate.is_open())
         {
             self.recover_if_own(agency, position);
+        }
+    }
+
+    /// Records a peer's answer. The timeouts begin with the answer that is enough, and a peer that
+    /// offers more than before gets the whole patience to deliver it.
+    fn note_answer(&mut self, peer: NodeId, offer: Option<&Head>) {
+        let now = self.now;
+        let had_enough = self.has_enough_answers();
+        let held = self.own_catalogue().and_then(|own| own.head.as_ref()).map(Head::rank);
+        let Some(Own { gate, .. }) = &mut self.own else { return };
+
+        gate.forget(peer);
+        gate.awaited.remove(&peer);
+        gate.answered.insert(peer);
+        if !had_enough || gate.first_answer.is_none() {
+            gate.first_answer = Some(now);
+        }
+
+        if let Some(offer) = offer
+            && Some(offer.rank()) > held
+            && gate.offered.get(&peer) < Some(&offer.position())
+            && gate.offers < OFFERS_MAX
+        {
+            gate.offered.insert(peer, offer.position());
+            gate.offers += 1;
+            gate.progressed = Some(now);
         }
     }
 
@@ -373,6 +461,7 @@ impl<S: Store> Replica<S> {
     /// Opens the gate once enough peers have responded and all obtainable records have arrived.
     pub(super) fn check_gate(&mut self) -> Result<(), S::Error> {
         self.mark_recovered_head()?;
+        self.note_answering_members();
         if self.is_paused() {
             return Ok(());
         }
@@ -387,6 +476,10 @@ impl<S: Store> Replica<S> {
             return Ok(());
         }
         let Some(first) = gate.first_answer else { return Ok(()) };
+        if !self.has_enough_answers() {
+            return Ok(());
+        }
+
         let is_settled =
             gate.answered.len() >= RECOVERY_ANSWERS || first.after(RECOVERY_SETTLE) <= self.now;
         if gate.state == GateState::Confirming {
@@ -399,31 +492,40 @@ impl<S: Store> Replica<S> {
             }
             return Ok(());
         }
-        if !is_settled {
-            return Ok(());
-        }
-        let Some(catalogue) = self.catalogues.get(&agency) else { return Ok(()) };
-        let can_continue = match &catalogue.head {
-            Some(head) => catalogue.fulfils(head),
-            // The peers may have our records only in a thief's catalogue.
-            None => catalogue.bytes == 0 && own.rescue.has_records(),
-        };
-        if !can_continue {
-            return Ok(());
-        }
 
-        let published = self.store.high_water()?.published;
+        if is_settled && self.is_recovered()? { self.finish_recovery(agency) } else { Ok(()) }
+    }
+
+    /// Returns whether a recovery has all the records that it can get.
+    fn is_recovered(&self) -> Result<bool, S::Error> {
+        let Some((own, catalogue)) = self.own.as_ref().zip(self.own_catalogue()) else {
+            return Ok(false);
+        };
+        let has_waited = |since: Option<Timestamp>, wait| {
+            since.is_some_and(|since: Timestamp| since.after(wait) <= self.now)
+        };
+        let has_timed_out = has_waited(own.gate.last_progress(), RECOVERY_PATIENCE);
+
+        let Some(head) = &catalogue.head else {
+            // The peers have been restored too. They would also show nothing to a non-member.
+            let is_backup_all = own.gate.has_backup && self.belongs();
+            if is_backup_all && catalogue.claimed.is_none() && !own.rescue.has_records() {
+                let is_settled = has_waited(own.gate.first_answer, RECOVERY_SETTLE);
+                return Ok(is_settled && catalogue.bytes == 0 && !self.is_rescuing());
+            }
+            // The peers may have our records only in a thief's catalogue.
+            return Ok(catalogue.bytes == 0 && own.rescue.has_records() && has_timed_out);
+        };
+
         let is_all = catalogue.claimed.is_none()
             && catalogue.is_checked()
-            && catalogue.head.as_ref().is_some_and(|held| held.position() >= published)
+            && head.position() >= self.store.high_water()?.published
             && self.missed_retirement().is_none();
-        let has_timed_out =
-            gate.last_progress().is_some_and(|at| at.after(RECOVERY_PATIENCE) <= self.now);
-        if is_all || has_timed_out { self.finish_recovery(agency) } else { Ok(()) }
+        Ok(catalogue.fulfils(head) && (is_all || has_timed_out))
     }
 
     /// Raises the published mark to a head that recovery has fetched. The mark is then beyond what was
-    /// reserved, which tells the next start that a new epoch has yet to begin.
+    /// reserved, which tells the next start that the recovery has not ended.
     fn mark_recovered_head(&mut self) -> Result<(), S::Error> {
         if !self.is_recovering() {
             return Ok(());

@@ -117,6 +117,12 @@ impl<S: Store> Replica<S> {
         id
     }
 
+    /// Returns whether a response to this request would still be read.
+    #[cfg(feature = "sim")]
+    pub(crate) fn awaits_response(&self, id: u64) -> bool {
+        self.pending.contains_key(&id)
+    }
+
     fn settled(&mut self, id: u64) -> Option<(NodeId, Purpose)> {
         let (peer, asked) = self.pending.remove(&id)?;
         if let Some(state) = self.peers.get_mut(&peer) {

@@ -96,8 +96,10 @@ impl<S: Store> Replica<S> {
     /// Returns how many records a recovery still lacks, if it has fetched all that its peers serve.
     #[doc(hidden)]
     pub fn unrecovered_records(&self) -> Option<u64> {
-        let own = self.own_agency().filter(|_| self.is_recovering())?;
-        let catalogue = self.catalogues.get(&own)?;
+        if !self.is_recovering() || self.missing_answers().is_some() {
+            return None;
+        }
+        let catalogue = self.own_catalogue()?;
         missing_records(catalogue, catalogue.claimed.as_ref()?)
     }
 

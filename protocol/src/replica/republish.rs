@@ -1,4 +1,4 @@
-//! Which records are signed again after a recovery, or after a rescue from another branch.
+//! Which records are signed again after a recovery, a rescue from another branch, or a restore.
 //!
 //! Within one branch of a catalogue, the higher position is the later record. A node that has lost
 //! its store unawares reuses low positions, so between branches the time of signing decides.
@@ -17,13 +17,18 @@ use crate::time::Timestamp;
 
 /// The order of our own agency's records about one entity, which may be from different branches.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct RecordOrder {
+pub struct RecordOrder {
     /// The index of the current key.
     key_index: u32,
     now: Timestamp,
 }
 
 impl RecordOrder {
+    /// Returns the order for an agency whose current key has this index.
+    pub const fn new(key_index: u32, now: Timestamp) -> Self {
+        Self { key_index, now }
+    }
+
     /// Returns whether `record` is later than `other`.
     pub(super) fn is_later(self, record: &Record, other: &Record) -> bool {
         if self.is_signed_after(record, other.issued_at()) {
@@ -39,6 +44,26 @@ impl RecordOrder {
         }
     }
 
+    /// Returns whether a record must be signed again, because nothing supersedes it in the set of
+    /// `head`. `held` is that set's record for the same entity.
+    ///
+    /// A withdrawal has a higher position than the record that it supersedes. A record above the
+    /// floor whose entity is not in the set was therefore never withdrawn. Nor was one that was
+    /// signed after the set's head.
+    pub fn is_missing(self, record: &Record, held: Option<&Record>, head: Option<&Head>) -> bool {
+        let head = head.map(Head::commitment);
+        let is_after_head = head.is_some_and(|head| self.is_signed_after(record, head.issued_at));
+
+        if let Some(held) = held {
+            // A lower position must follow the whole set in time. It could otherwise be an
+            // earlier version that was signed while the clock was ahead.
+            return self.is_later(record, held)
+                && (record.position() > held.position() || is_after_head);
+        }
+        let floor = head.map_or(0, |head| head.floor);
+        record.kind() != RecordKind::Withdrawal && (record.position().seq > floor || is_after_head)
+    }
+
     fn is_signed_after(self, record: &Record, time: Timestamp) -> bool {
         let signed_at = record.issued_at();
         record.key_index() == self.key_index && time < signed_at && signed_at <= self.now
@@ -48,14 +73,10 @@ impl RecordOrder {
 impl<S: Store> Replica<S> {
     pub(super) fn record_order(&self) -> RecordOrder {
         let key_index = self.own.as_ref().map_or(0, |own| own.signer.key_index);
-        RecordOrder { key_index, now: self.now }
+        RecordOrder::new(key_index, self.now)
     }
 
     /// Returns the records that nothing in the held set supersedes, as statements to sign again.
-    ///
-    /// A withdrawal has a higher position than the record that it supersedes. A record above the
-    /// floor whose entity is not in the set was therefore never withdrawn. Nor was one that was
-    /// signed after the set's head.
     pub(super) fn statements_to_republish(
         &self,
         agency: &AgencyId,
@@ -63,31 +84,15 @@ impl<S: Store> Replica<S> {
     ) -> Result<Vec<Statement>, S::Error> {
         let Some(catalogue) = self.catalogues.get(agency) else { return Ok(Vec::new()) };
         let order = self.record_order();
-        let head = catalogue.head.as_ref().map(Head::commitment);
-        let floor = head.map_or(0, |head| head.floor);
 
         let mut statements = Vec::new();
         for (entity, record) in records {
-            let is_after_head =
-                head.is_some_and(|head| order.is_signed_after(&record, head.issued_at));
             let held = match self.store.position(agency, &entity)? {
                 Some(position) => self.store.record(agency, position)?,
                 None => None,
             };
-            let is_newest = match held {
-                // A lower position must follow the whole set in time. It could otherwise be an
-                // earlier version that was signed while the clock was ahead.
-                Some(held) => {
-                    order.is_later(&record, &held)
-                        && (record.position() > held.position() || is_after_head)
-                }
-                None => {
-                    record.kind() != RecordKind::Withdrawal
-                        && (record.position().seq > floor || is_after_head)
-                }
-            };
             if let Ok(Some(iri)) = record.iri()
-                && is_newest
+                && order.is_missing(&record, held.as_ref(), catalogue.head.as_ref())
                 && !self.is_void(&record)
             {
                 let body = record.body().to_vec();

@@ -318,7 +318,7 @@ impl Simulation {
         let wait = Duration::from_millis(self.below(5000));
         self.schedule(wait, Happening::Second { number });
         if let Some(node) = node.filter(|node| self.is_honest(*node) && self.is_expelled(*node)) {
-            self.lower_expectations_of(node, vec![node]);
+            self.note_lost_copy(node, vec![node]);
         }
         Ok(())
     }
@@ -345,7 +345,7 @@ impl Simulation {
         }
         self.sign(vote);
         self.carried(number, subject);
-        self.lower_expectations_of(node, vec![node]);
+        self.note_lost_copy(node, vec![node]);
         Ok(())
     }
 
@@ -462,7 +462,6 @@ impl Simulation {
         let Some(index) = self.charter.as_ref().map(|charter| charter.rotating) else {
             return Ok(());
         };
-        self.note_unaware_rotation(index);
         let (seed, now) = (self.seed, self.local(index));
         let Some(node) = self.nodes.get_mut(index) else { return Ok(()) };
         let mut agency = node.agency.clone();
@@ -498,6 +497,7 @@ impl Simulation {
         if let Some(charter) = &mut self.charter {
             charter.theft = Some(Theft { agency, signer: old, statements, heads, records });
         }
+        self.forget_witnesses(index);
         self.tally.turn(Turn::KeyReplaced);
         self.note(|| format!("{index}: replaces its key"));
         match result {

@@ -4,11 +4,10 @@ use core::time::Duration;
 
 use super::disk::Disk;
 use super::network::Message;
-use super::node::{CatalogueHistory, Loss, Node, State, complete_at};
+use super::node::{CatalogueHistory, Loss, Node, State, complete_at, records_of};
 use super::tally::Fault;
 use super::{Happening, Run, Simulation, Violation};
 use crate::id::{NodeId, hash};
-use crate::record::Position;
 use crate::replica::{Check, Event, Input, Output, Replica, Verdict};
 use crate::time::Timestamp;
 use crate::wire::{Request, Response};
@@ -59,6 +58,7 @@ impl Simulation {
                         {
                             self.note_heads_shown(from, to);
                         }
+                        self.note_answer_received(to, id);
                         self.handle_input(to, Input::Answered { id, response })
                     }
                     Err(_) => self.handle_input(to, Input::Failed { id, malformed: true }),
@@ -237,6 +237,9 @@ impl Simulation {
         if !self.are_linked(from, to) {
             return Ok(());
         }
+        if self.nodes.get(to).is_some_and(|node| node.starts == start) {
+            self.note_answer_sent(from, to, id, response);
+        }
         let told = match question {
             None => Some((response.encode(), Duration::ZERO)),
             Some(question) => self.answer_falsely(from, to, &question, response),
@@ -290,7 +293,8 @@ impl Simulation {
                 // Earlier losses since the last start still apply.
                 node.lost = node.lost.max(Some(loss));
             }
-            self.lower_expectations();
+            self.expect_own_copy(index);
+            self.note_lost_copies();
         }
         Ok(())
     }
@@ -298,9 +302,18 @@ impl Simulation {
     pub(super) fn go_down(&mut self, index: usize, change: impl FnOnce(&mut Disk)) -> Run {
         let others = self.neighbours(index);
         let Some(node) = self.nodes.get_mut(index) else { return Ok(()) };
+        let id = node.id;
+        let agency = node.agency.id();
+        let was_recovering = node.replica().is_some_and(Replica::is_recovering);
+        let own_records = records_of(node.disk(), &agency);
         node.take_down(change);
         self.register.has_changed = true;
-        let id = node.id;
+
+        // A recovery keeps some records only in memory, and those that it has fetched are not flushed.
+        let has_lost_records = was_recovering || records_of(node.disk(), &agency) != own_records;
+        if has_lost_records && self.watches.contains_key(&index) {
+            self.expect_own_copy(index);
+        }
         for other in others {
             self.handle_input(other, Input::Disconnected(id))?;
         }
@@ -339,8 +352,6 @@ impl Simulation {
         }
         node.state = State::Up(Box::new(replica));
         node.starts += 1;
-        node.comeback.started_at = self.now;
-        node.comeback.within_reach = Position::START;
         let id = node.id;
         let lost = node.lost.take();
         self.note(|| format!("{index}: start"));

@@ -120,6 +120,7 @@ impl Simulation {
         if self.chaotic && self.below(1000) < self.faults.loss_per_mille {
             self.lost += 1;
             self.tally.fault(Fault::Loss);
+            self.note_lost_message(from, to);
             return;
         }
         let is_doubled = self.chaotic && self.below(1000) < self.faults.duplication_per_mille;
@@ -132,6 +133,7 @@ impl Simulation {
             let mut latency = self.below(millis(self.faults.latency_max)) + 1;
             if self.chaotic && self.below(1000) < self.faults.delay_per_mille {
                 self.tally.fault(Fault::Delay);
+                self.note_lost_message(from, to);
                 latency += millis(TIMEOUT) + self.below(millis(TIMEOUT));
             }
             let message = message.clone();

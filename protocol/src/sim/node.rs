@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::disk::Disk;
-use super::publisher::Offer;
+use super::guarantee::Offer;
 use super::tally::Lie;
 use crate::agency::{Agency, Keys, Signer};
 use crate::head::{Head, Rank};
@@ -86,11 +86,7 @@ pub(super) struct Comeback {
     pub(super) knew: BTreeMap<usize, Position>,
     /// Those of them that have answered it since, and could still tell it so.
     pub(super) answered: BTreeSet<usize>,
-    /// When it last started.
-    pub(super) started_at: Timestamp,
-    /// The newest head of its catalogue that an honest peer has served when it answered since then.
-    pub(super) within_reach: Position,
-    /// Whether an acknowledged publication may have no copy left.
+    /// Whether an acknowledged publication may have no copy left, or has been given up.
     pub(super) has_lost_data: bool,
 }
 

@@ -1,6 +1,7 @@
 //! Simulated publishers: the statements that they submit and the acknowledgements that they
 //! receive.
 
+use core::time::Duration;
 use std::collections::BTreeMap;
 
 use super::node::{Loss, State, complete_at, records_of};
@@ -8,61 +9,11 @@ use super::tally::Fault;
 use super::{Run, Simulation};
 use crate::federation::Admittance;
 use crate::id::EntityId;
-use crate::limits::RECOVERY_PATIENCE;
 use crate::record::{Position, RecordKind, Statement};
 use crate::replica::PublishError;
-use crate::store::MemoryStore;
 
-/// The values that replicas may serve for one entity. Each is a body, or `None` if the entity is
-/// withdrawn or was never published.
-#[derive(Debug)]
-pub(super) struct Offer {
-    /// Every value ever submitted, in order, starting with `None`. No catalogue from before a
-    /// value's position has it.
-    stated: Vec<(Position, Option<Vec<u8>>)>,
-    /// The index of the oldest acceptable value: the last acknowledged one, unless its only copy
-    /// was lost.
-    from: usize,
-}
-
-impl Default for Offer {
-    fn default() -> Self {
-        Self { stated: vec![(Position::START, None)], from: 0 }
-    }
-}
-
-impl Offer {
-    fn state(&mut self, position: Position, body: Option<Vec<u8>>, is_acknowledged: bool) {
-        self.stated.push((position, body));
-        if is_acknowledged {
-            self.from = self.stated.len() - 1;
-        }
-    }
-
-    /// Lowers the expectation to the newest value that some node still has, in a copy at `held`. A
-    /// copy from before an entity was published does not have its later withdrawal.
-    fn lower(&mut self, held: Position, kept: &[Option<Vec<u8>>]) {
-        let is_kept = |(position, body): &(Position, _)| *position <= held && kept.contains(body);
-        let newest = self.stated.iter().rposition(is_kept).unwrap_or(0);
-        self.from = self.from.min(newest);
-    }
-
-    pub(super) fn allows(&self, held: Option<&[u8]>) -> bool {
-        self.stated.iter().skip(self.from).any(|(_, body)| body.as_deref() == held)
-    }
-}
-
-/// Returns the body of each live record of an agency.
-pub(super) fn offered<S: crate::store::Store>(
-    store: &S,
-    agency: &crate::id::AgencyId,
-) -> BTreeMap<EntityId, Vec<u8>> {
-    records_of(store, agency)
-        .into_iter()
-        .filter(|record| record.kind() != RecordKind::Withdrawal)
-        .map(|record| (record.entity(), record.body().to_vec()))
-        .collect()
-}
+/// How long into healing an operator waits before accepting the risk of missing answers.
+const OPERATOR_WAIT: Duration = Duration::from_secs(30);
 
 impl Simulation {
     /// Publishes random statements at a node. With `then_crash`, the node crashes before it sends
@@ -84,7 +35,8 @@ impl Simulation {
             .map(|_| {
                 let iri = format!("https://example.org/{index}/{}", self.below(entities));
                 if self.below(5) == 0 {
-                    return Statement::withdraw(&iri, "no longer kept");
+                    // The checks tell withdrawals apart by their reasons.
+                    return Statement::withdraw(&iri, &format!("not kept after {}", self.now));
                 }
                 let size = if self.below(8) == 0 { 20_000 } else { 40 };
                 describe_entity(&iri, self.chance.rand_u64(), size)
@@ -106,13 +58,12 @@ impl Simulation {
             let last: BTreeMap<EntityId, Statement> =
                 statements.into_iter().map(|one| (one.entity(&agency), one)).collect();
             for (entity, statement) in last {
-                let body = (statement.kind != RecordKind::Withdrawal).then_some(statement.body);
                 // Withdrawing a forgotten entity signs nothing, so a peer may still bring it back.
                 let is_forgotten = node.comeback.is_forgetful
-                    && body.is_none()
+                    && statement.kind == RecordKind::Withdrawal
                     && !records_of(node.disk(), &agency).iter().any(|it| it.entity() == entity);
                 let is_acknowledged = result.is_ok() && !is_forgotten;
-                node.offers.entry(entity).or_default().state(position, body, is_acknowledged);
+                node.offers.entry(entity).or_default().state(position, statement, is_acknowledged);
             }
         }
         match result {
@@ -146,37 +97,26 @@ impl Simulation {
         }
     }
 
-    /// After a loss, lowers each publisher's expectations to the complete, flushed copies that
-    /// honest nodes still have.
-    pub(super) fn lower_expectations(&mut self) {
+    /// After a loss, records the publishers of whose newest head no honest node has a complete copy.
+    pub(super) fn note_lost_copies(&mut self) {
         for publisher in 0..self.honest {
-            self.lower_expectations_of(publisher, (0..self.honest).collect());
+            self.note_lost_copy(publisher, (0..self.honest).collect());
         }
     }
 
-    pub(super) fn lower_expectations_of(&mut self, publisher: usize, keepers: Vec<usize>) {
+    pub(super) fn note_lost_copy(&mut self, publisher: usize, mut keepers: Vec<usize>) {
         // Other nodes drop an expelled agency's records once they learn of the decision.
-        let is_expelled = self.is_expelled(publisher);
-        let keepers = keepers.into_iter().filter(|keeper| !is_expelled || *keeper == publisher);
-        let copies: Vec<MemoryStore> =
-            keepers.filter_map(|keeper| Some(self.nodes.get(keeper)?.disk().flushed())).collect();
-        let Some(node) = self.nodes.get_mut(publisher) else { return };
-        let agency = node.agency.id();
-        let complete: Vec<(Position, BTreeMap<EntityId, Vec<u8>>)> = copies
-            .iter()
-            .filter_map(|copy| Some((complete_at(copy, &agency)?, offered(copy, &agency))))
-            .collect();
-        let newest = complete.iter().map(|(position, _)| *position).max();
-        if newest.unwrap_or(Position::START) < node.published {
-            node.comeback.has_lost_data = true;
+        if self.is_expelled(publisher) {
+            keepers.retain(|keeper| *keeper == publisher);
         }
-        for (entity, offer) in &mut node.offers {
-            // Use only the newest copies, because a value in an older one may be older than it
-            // looks.
-            let kept = complete.iter().filter(|(position, _)| Some(*position) == newest);
-            let kept: Vec<Option<Vec<u8>>> =
-                kept.map(|(_, bodies)| bodies.get(entity).cloned()).collect();
-            offer.lower(newest.unwrap_or(Position::START), &kept);
+        let Some(agency) = self.nodes.get(publisher).map(|node| node.agency.id()) else { return };
+        let disks = keepers.into_iter().filter_map(|keeper| Some(self.nodes.get(keeper)?.disk()));
+        let newest = disks.filter_map(|disk| complete_at(&disk.flushed(), &agency)).max();
+
+        if let Some(node) = self.nodes.get_mut(publisher)
+            && newest.unwrap_or(Position::START) < node.published
+        {
+            node.comeback.has_lost_data = true;
         }
     }
 
@@ -207,18 +147,7 @@ impl Simulation {
             node.comeback.knew = knew;
             node.comeback.answered.clear();
         }
-        self.lower_expectations_of(index, reach.into_iter().chain([index]).collect());
-    }
-
-    /// Lowers the expectations of a node that is about to replace its key, if it is unaware of a loss and
-    /// no peer has told it. What the old key signed beyond its copy cannot be told from a thief's records.
-    pub(super) fn note_unaware_rotation(&mut self, index: usize) {
-        let Some(node) = self.nodes.get(index) else { return };
-        let may_sign = node.replica().is_some_and(|replica| replica.recovery().is_none());
-        let back = &node.comeback;
-        if may_sign && back.is_forgetful && !back.knew.is_empty() && back.answered.is_empty() {
-            self.lower_expectations_of(index, vec![index]);
-        }
+        self.note_lost_copy(index, reach.into_iter().chain([index]).collect());
     }
 
     /// Records what an honest peer's heads can tell a restarted node about its own catalogue.
@@ -237,41 +166,31 @@ impl Simulation {
         let Some(held) = replica.catalogues().find(|one| one.id() == agency) else { return };
         let Some(head) = &held.head else { return };
         let position = head.position();
-        let is_served = held.fulfils(head);
 
         let Some(back) = self.nodes.get_mut(to).map(|node| &mut node.comeback) else { return };
         if back.knew.get(&from).is_some_and(|knew| *knew <= position) {
             back.answered.insert(from);
         }
-        if is_served {
-            back.within_reach = back.within_reach.max(position);
+    }
+
+    /// Records that a node has ended a recovery without its newest head.
+    pub(super) fn note_recovery(&mut self, index: usize) {
+        let Some(node) = self.nodes.get_mut(index) else { return };
+        let shown = node.shown.get(&node.agency.id()).and_then(|history| history.head);
+        if shown.map_or(Position::START, |rank| rank.position) < node.published {
+            node.comeback.has_lost_data = true;
         }
     }
 
-    /// Lowers the expectations of a node that has stopped waiting for records that another honest node
-    /// has, if it may have had no way to get them: messages are still being lost, or no honest peer
-    /// offered them. Records that no node has are excused only by the loss of a disk.
-    pub(super) fn note_recovery(&mut self, index: usize) {
-        let Some(node) = self.nodes.get(index).filter(|node| node.is_honest()) else { return };
-        let agency = node.agency.id();
-        let shown = node.shown.get(&agency).and_then(|history| history.head);
-        let held = shown.map_or(Position::START, |rank| rank.position);
-        let is_cut_off = self.chaotic || node.comeback.within_reach <= held;
-        let has_waited = self.now.since(node.comeback.started_at) >= RECOVERY_PATIENCE;
-        if !(is_cut_off && has_waited) || held >= node.published {
-            return;
-        }
-
-        let mut others = (0..self.honest).filter(|other| *other != index);
-        let has_more = |other: usize| {
-            let copy = self.nodes.get(other).map(|other| other.disk().flushed());
-            copy.is_some_and(|copy| complete_at(&copy, &agency) > Some(held))
-        };
-        if others.any(has_more)
-            && let Some(node) = self.nodes.get_mut(index)
+    /// Plays the operator of a node that still lacks answers well into healing, because too few of its
+    /// neighbours are members. A dishonest operator never waits.
+    pub(super) fn accept_missing_answers(&mut self, index: usize) {
+        let has_waited = !self.chaotic && self.now.since(self.healing_since) >= OPERATOR_WAIT;
+        if (has_waited || !self.is_honest(index))
+            && let Some(State::Up(replica)) = self.nodes.get_mut(index).map(|node| &mut node.state)
+            && replica.missing_answers().is_some()
         {
-            node.comeback.has_lost_data = true;
-            self.lower_expectations_of(index, vec![index]);
+            replica.accept_missing_answers();
         }
     }
 
@@ -297,6 +216,7 @@ impl Simulation {
                 // This is the operator's remedy when no peer has the catalogue any more.
                 let begun = replica.begin_anew();
                 self.note(|| format!("{index}: begins anew: {begun:?}"));
+                self.expect_own_copy(index);
                 if self.publish_these(index, statements)? {
                     continue;
                 }
@@ -305,27 +225,6 @@ impl Simulation {
                 super::Violation::Stuck,
                 &format!("{index} cannot publish after healing"),
             ));
-        }
-        Ok(())
-    }
-
-    /// Checks that every replica serves exactly the data that was acknowledged to each publisher.
-    pub(super) fn check_offers(&self) -> Run {
-        for (number, publisher) in self.nodes.iter().take(self.honest).enumerate() {
-            let agency = publisher.agency.id();
-            for (index, node) in self.nodes.iter().take(self.honest).enumerate() {
-                let held = offered(node.disk(), &agency);
-                let is_right = |(entity, offer): (&EntityId, &Offer)| {
-                    offer.allows(held.get(entity).map(Vec::as_slice))
-                };
-                let is_known = held.keys().all(|entity| publisher.offers.contains_key(entity));
-                if !is_known || !publisher.offers.iter().all(is_right) {
-                    return Err(self.broken(
-                        super::Violation::Omission,
-                        &format!("{index} does not offer what was acknowledged to {number}"),
-                    ));
-                }
-            }
         }
         Ok(())
     }

@@ -354,6 +354,9 @@ fn a_restart_before_the_end_of_a_recovery_does_not_skip_the_new_epoch() {
     town.replicas[LUFT].flush().unwrap();
 
     town.restart(LUFT, MemoryStore::crash);
+    assert!(town.replicas[LUFT].is_recovering());
+    town.connect(LUFT, SKOG);
+    town.pass(RECOVERY_SETTLE);
     let next = town.publish(LUFT, vec![dataset("c", "C")]);
     assert!(next.epoch == 1 && next.seq > unsent.seq, "{next:?} after {unsent:?}");
 }

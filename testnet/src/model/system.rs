@@ -293,6 +293,11 @@ impl System {
     fn wait_until_ready(&self, node: usize) -> anyhow::Result<()> {
         self.wait(|| {
             let status = self.apis[node].read("/api/v1/status")?;
+            // A leaf that has gone back in time hears only its hub, which is never behind here.
+            if text(&status["reason"]).contains("--accept-loss") {
+                let accept = "/api/v1/resume?accept_loss=true";
+                self.apis[node].change("POST", accept, &serde_json::Value::Null)?;
+            }
             // A node that is low on disk space is `impaired`, but still publishes.
             let is_low = items(&status["troubles"]).iter().any(|alert| alert["kind"] == "disk");
             let is_ready = (is_low || matches!(text(&status["state"]), "ready" | "catching_up"))

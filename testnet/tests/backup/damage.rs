@@ -20,8 +20,8 @@ const CELL: &str = "CELLVALUE";
 /// The operator may write these by hand, so a shorter one is valid. The cluster rewrites the second.
 const HANDWRITTEN: [&str; 2] = ["token", "delad.toml"];
 
-/// These exist only while a command changes the keys, and have their own test.
-const TRANSIENT: [&str; 2] = ["keys-coming", "agency-coming.key"];
+/// These exist only while a command changes the keys, or in a rehearsal, and have their own tests.
+const TRANSIENT: [&str; 3] = ["keys-coming", "agency-coming.key", "rehearsal"];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Harm {

@@ -1,7 +1,8 @@
-//! Ends the wait for a peer's confirmation if no peer is expected to give one.
+//! Ends the wait for peers if no peer is expected to answer.
 //!
 //! That is so when all other members have left, or when the operator has declared with
-//! `--reset-catalogue` that the other nodes are gone.
+//! `--reset-catalogue` that the other nodes are gone. After a loss of data, a person can also let the
+//! node continue without the members that are silent.
 //!
 //! Invariant: the operator's declaration lasts through restarts, until a peer responds again.
 
@@ -10,7 +11,7 @@ use std::time::{Duration, Instant};
 
 use dela_os::{data_folder, state_file};
 use dela_protocol::federation::Standing;
-use dela_protocol::replica::GateState;
+use dela_protocol::replica::{GateState, Input};
 use dela_store::StoreError;
 
 use super::Driver;
@@ -47,6 +48,26 @@ impl Driver {
             self.replica.skip_confirmation();
             self.is_status_stale = true;
         }
+    }
+
+    /// Tells a waiting replica which agencies the address book has, and whether a person has accepted
+    /// the risk of continuing without their answers.
+    pub(super) fn follow_answer_wait(&mut self) -> Result<(), StoreError> {
+        let is_accepted = self.answer_wait.take_acceptance();
+        if self.replica.recovery().is_none() {
+            return Ok(());
+        }
+
+        let topology = self.network.topology().borrow().clone();
+        self.replica.expect_answers_from(topology.nodes.values().filter_map(|node| node.agency));
+
+        if is_accepted {
+            tracing::warn!("continuing without the members that have not answered");
+            self.replica.accept_missing_answers();
+            self.is_status_stale = true;
+            self.handle(Input::Wake)?;
+        }
+        Ok(())
     }
 
     /// Ends the operator's declaration, because a peer has responded.

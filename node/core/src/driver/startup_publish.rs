@@ -57,6 +57,12 @@ impl StartupPublication {
         self.profile.is_none() && self.carry.is_none() && self.restored.is_none()
     }
 
+    /// Returns whether the records of a restored backup are still to be published.
+    #[doc(hidden)]
+    pub fn has_backup(&self) -> bool {
+        self.restored.is_some()
+    }
+
     /// Returns whether records from a former federation are still to be published.
     pub fn has_moved(&self) -> bool {
         self.carry.is_some()
@@ -104,7 +110,7 @@ impl StartupPublication {
         }
 
         let mut statements = match &self.restored {
-            Some(restored) => restored.statements(here)?,
+            Some(restored) => restored.statements(here, now)?,
             None => Vec::new(),
         };
         // A name from the settings takes precedence over the backup's, and that over a placeholder.

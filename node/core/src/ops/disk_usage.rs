@@ -194,6 +194,7 @@ impl DiskMeter {
 fn measure(data: &Path) -> DiskUsage {
     let mut walk = Walk::default();
     let mut names = walk.unless_failed(data, list_folder(data)).unwrap_or_default();
+    names.extend(data_folder::replaced_contents(data));
     names.sort_by_key(|path| Content::of(path));
 
     let mut bytes = BTreeMap::new();

@@ -110,6 +110,8 @@ pub(crate) enum Observation {
     Unknown(String, Option<String>),
     /// Something could be better, or will pass by itself. Nobody is notified.
     Advice(String, String),
+    /// The part fails because of an urgent problem that is listed by itself.
+    Consequence(String, String),
     /// A person is needed soon.
     Warning(String, String),
     /// A person is needed now.
@@ -130,6 +132,9 @@ impl Survey {
                 self.unchecked.push(format!("{KIND}-{part}"));
             }
             Observation::Advice(cause, remedy) => self.advice.push(problem(cause, remedy)),
+            Observation::Consequence(cause, remedy) => {
+                self.advice.push(problem(cause, remedy).urgent());
+            }
             Observation::Warning(cause, remedy) => self.found.push(problem(cause, remedy)),
             Observation::Urgent(cause, remedy) => self.found.push(problem(cause, remedy).urgent()),
         }

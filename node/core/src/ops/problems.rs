@@ -55,7 +55,7 @@ pub mod went_back;
 pub(crate) mod withdrawals;
 
 /// The kinds whose metrics are exported even at zero.
-pub const KINDS: [&str; 25] = [
+pub const KINDS: [&str; 26] = [
     backup::KIND,
     health::KIND,
     council::KIND,
@@ -231,6 +231,12 @@ pub(crate) struct Survey {
 }
 
 impl Survey {
+    /// Returns whether a problem has been found.
+    pub(crate) fn has(&self, kind: &str, subject: &str) -> bool {
+        let id = id_of(kind, subject);
+        self.found.iter().any(|Problem(problem)| problem.id == id)
+    }
+
     /// Adds the result of a source that can fail. If it keeps failing, that is a problem itself.
     pub(crate) fn add(
         &mut self,

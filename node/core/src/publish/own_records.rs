@@ -6,7 +6,7 @@
 //! - A node that had no peers, or that is started with `--reset-catalogue`, loads them into its
 //!   empty store exactly as they were signed.
 //! - Any other node first waits for its catalogue from its peers. It then signs again the records
-//!   that are newer than everything the peers had.
+//!   that nothing at the peers supersedes, by the same rule as any recovery.
 //!
 //! Invariant: a record from a backup never replaces a newer one, and never revives an entry that
 //! was withdrawn after the backup.
@@ -29,7 +29,9 @@ use dela_protocol::id::{AgencyId, FederationId, FileId};
 use dela_protocol::limits::EPOCH_GAP;
 use dela_protocol::record::{Position, Record, RecordKind, Statement};
 use dela_protocol::removal::RemovalSet;
+use dela_protocol::replica::RecordOrder;
 use dela_protocol::store::{Batch, HighWater, Standing, Store as _};
+use dela_protocol::time::Timestamp;
 use dela_store::{Reader, SledStore, StoreError};
 
 mod format;
@@ -267,30 +269,36 @@ impl Restored {
     }
 
     /// Returns the entries of the backup that the store lacks, and that nothing newer overrides.
-    pub(crate) fn statements(&self, store: &Reader) -> Result<Vec<Statement>, StoreError> {
+    pub(crate) fn statements(
+        &self,
+        store: &Reader,
+        now: Timestamp,
+    ) -> Result<Vec<Statement>, StoreError> {
         let own = self.agency.id();
         let head = store.catalogue(&own).and_then(|catalogue| catalogue.head.clone());
-        let floor = head.as_ref().map_or(0, |head| head.commitment().floor);
-        let mut last_held = Position::START;
-        for record in store.records(&own) {
-            last_held = last_held.max(record?.position());
-        }
+        let order = RecordOrder::new(self.agency.key_index(), now);
+        let removals = store.removals().of(&own);
+        // Peers drop a record that has removed cells, and leave no withdrawal in its place.
+        let is_erased = |record: &Record| {
+            head.is_some()
+                && removals.as_ref().is_some_and(|set| !set.exposure(record).files.is_empty())
+        };
 
         let mut statements = Vec::new();
         for record in &self.backup.records {
-            let at = record.position();
-            let is_newest = match store.newest_of(&own, &record.entity())? {
-                Some(held) => self.is_signed_here() && held.position() < at,
-                // A complete catalogue that reaches past a record, and lacks it, has dropped it.
-                None if self.is_signed_here() && head.is_some() => at > last_held && at.seq > floor,
-                None => true,
+            let held = store.newest_of(&own, &record.entity())?;
+            let is_missing = if !self.is_signed_here() {
+                // Positions in different federations cannot be compared.
+                held.is_none()
+            } else if held.is_none() && is_erased(record) {
+                false
+            } else {
+                order.is_missing(record, held.as_ref(), head.as_ref())
             };
-            if let (true, Ok(Some(iri))) = (is_newest, record.iri()) {
-                statements.push(Statement {
-                    iri,
-                    kind: record.kind(),
-                    body: record.body().to_vec(),
-                });
+
+            if is_missing && let Ok(Some(iri)) = record.iri() {
+                let body = record.body().to_vec();
+                statements.push(Statement { iri, kind: record.kind(), body });
             }
         }
 

@@ -191,9 +191,6 @@ impl HealthReporter<'_> {
             survey.found.extend(problems::went_back::find(data, say));
             survey.found.extend(problems::went_back::rehearsal(data, say));
         }
-        if self.index.driver_status().is_held_for_twin() {
-            survey.found.push(problems::went_back::twin(say));
-        }
         let sources =
             self.scheduler.map(|scheduler| scheduler.sources().list()).unwrap_or_default();
         survey.found.extend(problems::sources::find(&sources, now, say));
@@ -267,6 +264,13 @@ impl HealthReporter<'_> {
         let without_room = figures.as_ref().map_or(0, |figures| figures.without_room);
         survey.found.extend(problems::hubs::unreachable(&self.index.topology().unreachable, say));
         survey.found.extend(problems::hubs::find(&roles, without_room, say));
+
+        let is_held_for_twin = self.index.driver_status().is_held_for_twin();
+        if is_held_for_twin {
+            survey.found.push(problems::went_back::twin(say));
+        } else {
+            survey.found.extend(problems::went_back::silent_members(self.index, say));
+        }
 
         let head = self.index.head_of(&self.index.own());
         let examined = Examined {

@@ -50,6 +50,11 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
         "confirmed|confirm that this is the agency's only node",
     ),
     (
+        &["POST /share/went-back accept-loss", "POST /api/v1/resume accept-loss"],
+        "lät|låta webbplatsen fortsätta utan de medlemmar som inte hade svarat",
+        "let|let the node continue without the members that had not answered",
+    ),
+    (
         &["POST /share/access/revoke-links"],
         "spärrade|spärra de oanvända engångslänkarna",
         "revoked|revoke the unused one-time links",

@@ -6,7 +6,7 @@ use axum::http::{HeaderMap, StatusCode};
 use dela_catalogue::language::Language;
 use dela_core::identity::actor::Actor;
 use dela_core::query::DatasetName;
-use dela_core::resume::resume as resume_node;
+use dela_core::resume::{accept_loss, resume as resume_node};
 use dela_os::clock::now;
 use dela_protocol::api::{
     CurrentToken, Deed, Extended, MadeToken, NamedToken, NewToken, Resumed, Role, SessionList,
@@ -275,9 +275,27 @@ pub(crate) async fn enable(
     operation_id = "resume_node",
     tag = "node",
     security(("token" = ["govern"])),
-    responses((status = 200, body = Resumed, description = "The result"))
+    params(("accept_loss" = Option<bool>, Query,
+        description = "Only end the wait for the members in the problem `restore-silent-members`. \
+            The changes that only they have may be lost.")),
+    responses(
+        (status = 200, body = Resumed, description = "The result"),
+        (status = 503, description = "`accept_loss` was given, but no peer has answered"),
+    )
 )]
-pub(crate) async fn resume(app: App, _: NoParameters) -> ApiResult<Json<Resumed>> {
+pub(crate) async fn resume(app: App, mut parameters: Parameters) -> ApiResult<Json<Resumed>> {
+    let accepts_loss = parameters.flag("accept_loss")?;
+    parameters.finish()?;
+    if accepts_loss {
+        let hint = "wait for a peer; if all other nodes are gone for good, start once with `delad \
+                    --reset-catalogue`";
+        let accept = move || {
+            accept_loss(&app.reporter())
+                .map_err(|error| ApiError::new(Kind::Recovering, error.to_string(), hint))
+        };
+        return blocking(accept).await.map(Json);
+    }
+
     let resume = move || resume_node(&app.reporter()).map_err(|error| ApiError::internal(&error));
     blocking(resume).await.map(Json)
 }

@@ -108,6 +108,11 @@ impl About {
             "/share/files/share" if field("do") == "give-up" => "give-up",
             "/share/federation/{deed}" if !field("motion").is_empty() => yes_or_no("for"),
             "/share/links" => yes_or_no("is_on"),
+            "/share/went-back" | "/api/v1/resume"
+                if matches!(field("accept_loss"), "yes" | "true") =>
+            {
+                "accept-loss"
+            }
             // In entries of releases up to 0.4.0, these forms only requested a withdrawal.
             "/share/withdraw" | "/share/resume" => "done",
             "/share/notes" => match field("deed") {

@@ -299,3 +299,30 @@ async fn an_hour_without_peers_is_a_problem_only_if_there_are_other_members() {
 fn governed_alone() -> Node {
     crate::http::council::found(empty_node(), "Provet").0
 }
+
+#[tokio::test]
+async fn a_token_in_use_is_a_problem_before_it_expires() {
+    let node = empty_node();
+    let until = format!("{:.10}", now().after(7 * DAY).to_string());
+    let new = json!({"name": "natt", "role": "read", "until": until}).to_string();
+    let made: serde_json::Value = write(&node, "POST", "/api/v1/tokens", JSON, &new).await.json();
+    assert!(problems(&node, "token").await.is_empty());
+
+    crate::http::roles::with(&node, made["token"].as_str().unwrap(), "GET", "/api/v1/token", "")
+        .await;
+    let found = problems(&node, "token").await;
+    assert!(found.len() == 1 && found[0].cause.contains(&until), "{found:?}");
+}
+
+#[tokio::test]
+async fn an_impaired_node_lists_only_the_cause() {
+    let node = empty_node();
+    node.world.lock().unwrap().alert(vec![Trouble {
+        kind: TroubleKind::Disk,
+        message: "the disk is full".to_owned(),
+        hint: "free some space".to_owned(),
+        since: now(),
+    }]);
+    let ids: Vec<String> = problems(&node, "health").await.into_iter().map(|it| it.id).collect();
+    assert_eq!(ids, ["health-disk"]);
+}

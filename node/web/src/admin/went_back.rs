@@ -2,7 +2,7 @@
 
 use axum::response::Response;
 use dela_catalogue::language::{Words, words};
-use dela_core::ops::problems::went_back::describe;
+use dela_core::ops::problems::went_back::{describe, describe_silence};
 use dela_core::resume;
 use dela_http::App;
 use dela_http::error::ApiError;
@@ -23,24 +23,33 @@ const SEE_JOBS: Words = words("Kontrollera hämtningarna", "Check the jobs");
 const SEE_SOURCES: Words = words("Kontrollera källorna", "Check the sources");
 const SEE_TOKENS: Words = words("Aktivera eller ta bort nycklar", "Enable or revoke tokens");
 const CONTINUE: Words = words("Låt webbplatsen fortsätta", "Let the node continue");
+const ACCEPT_LOSS: Words = words("Fortsätt utan dem", "Continue without them");
 
 pub(super) async fn page(app: App, signed: SignedIn) -> Response {
     let data = app.reporter().folder.path().map(ToOwned::to_owned);
-    let shown = signed.show(app, move |index, ui| {
+    let index = app.index.clone();
+    let shown = signed.show(app, move |_, ui| {
         let flag = data.as_deref().map(WentBack::read).transpose();
         let flag = flag.map_err(|error| ApiError::internal(&error))?.unwrap_or_default();
         let [cause, remedy] = describe(&flag, ui.language());
+        let silence = describe_silence(&index, ui.language());
         let is_held_for_twin = index.live().borrow().is_held_for_twin();
         let link = |path, label| html! { a href=(ui.path(path)) { (ui.text(label)) } };
         let main = html! {
             h1 { (ui.text(TITLE)) }
             @if is_held_for_twin { (twin::confirmation(ui)) }
+            @if let Some([cause, remedy]) = &silence {
+                p { (cause) }
+                p { (before_commands(remedy)) "." }
+                @let button = html! { p { button.button { (ui.text(ACCEPT_LOSS)) } } };
+                (ui.form(PATH, &[("accept_loss", &"yes")], &button))
+            }
             @if flag.since.is_some() {
                 p { (cause) }
                 p { (before_commands(&remedy)) "." }
                 p.actions { (link(jobs::PATH, SEE_JOBS)) (link(sources::PATH, SEE_SOURCES)) }
                 (ui.form(PATH, &[], &html! { p { button.button { (ui.text(CONTINUE)) } } }))
-            } @else if !is_held_for_twin {
+            } @else if silence.is_none() && !is_held_for_twin {
                 (ui.success(NOTHING_WAITS))
             }
             @if !flag.disabled_tokens.is_empty() { p { (link(tokens::PATH, SEE_TOKENS)) } }
@@ -50,8 +59,13 @@ pub(super) async fn page(app: App, signed: SignedIn) -> Response {
     shown.await
 }
 
-pub(super) async fn resume(app: App, Submitted { signed, .. }: Submitted) -> PageResult {
+pub(super) async fn resume(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
+    let accepts_loss = fields.one("accept_loss") == "yes";
     run_blocking(move || {
+        if accepts_loss {
+            // The node may have restarted since the page was shown, which then shows its new state.
+            return Ok(resume::accept_loss(&app.reporter()).unwrap_or_default());
+        }
         resume::resume(&app.reporter()).map_err(|error| ApiError::internal(&error))
     })
     .await?;

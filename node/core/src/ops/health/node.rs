@@ -11,7 +11,7 @@ use dela_protocol::api::{
 use dela_protocol::time::Timestamp;
 
 use super::{DAY, DataFolder, Localiser, Observation};
-use crate::ops::problems::{self, Survey};
+use crate::ops::problems::{self, Survey, went_back};
 
 /// How long a question may wait for a first reply. After a week, the sender assumes that none is
 /// coming.
@@ -86,10 +86,10 @@ impl Examined<'_> {
         survey.role = role.map(|role| say.of(role.swedish, role.english));
         for part in HealthPart::ALL {
             let observation = match part {
-                HealthPart::Service => self.service(say, now),
+                HealthPart::Service => self.service(survey, say, now),
                 HealthPart::Clock => self.clock(say),
                 HealthPart::Disk => self.disk(say),
-                HealthPart::Peers => self.peers(say),
+                HealthPart::Peers => self.peers(survey, say),
                 HealthPart::Reach => self.reach(role, say),
                 HealthPart::Copies => self.copies(say, now),
                 HealthPart::Sources => self.sources(say),
@@ -103,17 +103,13 @@ impl Examined<'_> {
         }
     }
 
-    fn service(&self, say: Localiser, now: Timestamp) -> Observation {
+    fn service(&self, survey: &Survey, say: Localiser, now: Timestamp) -> Observation {
         let state = self.status.state;
         let mut text = describe_state(state, say);
-        let mut hint = self.status.reason.clone();
-        if state == NodeState::Impaired {
-            // The reason is the cause of another problem, and no remedy.
-            hint = Some(say.of(
-                "Åtgärda det problemet. `dela doctor` visar det.",
-                "Resolve that problem. `dela doctor` lists it.",
-            ));
-        }
+        let has_other_cause = state == NodeState::Impaired
+            || survey.has(went_back::KIND, went_back::SILENT_MEMBERS)
+            || survey.has(went_back::KIND, went_back::TWIN);
+        let mut hint = if has_other_cause { None } else { self.status.reason.clone() };
 
         let has_old_settings = self.folder.has_failed_reload();
         if has_old_settings {
@@ -125,6 +121,12 @@ impl Examined<'_> {
                 "Loggen eller `delad config --check` visar felet. Rätta det och läs om igen.",
                 "The log or `delad config --check` shows the error. Correct it and reload again.",
             ));
+        } else if has_other_cause {
+            let remedy = say.of(
+                "Åtgärda det brådskande problemet. `dela doctor` visar det.",
+                "Resolve the urgent problem. `dela doctor` lists it.",
+            );
+            return Observation::Consequence(text, remedy);
         }
 
         let is_stuck =
@@ -208,7 +210,12 @@ impl Examined<'_> {
         Observation::Warning(text, hint)
     }
 
-    fn peers(&self, say: Localiser) -> Observation {
+    fn peers(&self, survey: &Survey, say: Localiser) -> Observation {
+        if survey.has(went_back::KIND, went_back::TWIN) {
+            let [cause, remedy] = went_back::describe_twin(say.0);
+            return Observation::Consequence(cause, remedy);
+        }
+
         let swedish = [
             "En andra webbplats kör med samma identitet, och vad någon av dem publicerar når \
              kanske ingen.",
@@ -270,6 +277,12 @@ impl Examined<'_> {
 
     /// Checks how many peers have confirmed the agency's latest records.
     fn copies(&self, say: Localiser, now: Timestamp) -> Observation {
+        if self.status.state == NodeState::Recovering {
+            return say.unknown(
+                "Kopiorna kan inte kontrolleras förrän organisationens katalog är tillbaka.",
+                "The copies cannot be checked until the agency's catalogue has been recovered.",
+            );
+        }
         let Some(published) = self.published_at else {
             return say.good(
                 "Organisationen har inte publicerat något än.",

@@ -1,5 +1,5 @@
-//! The problems of a node that has gone back in time: the flag itself, the tokens that stay disabled
-//! after it, a twin, and a rehearsal.
+//! The problems of a node that has gone back in time: the flag itself, the members whose answers it
+//! waits for, the tokens that stay disabled afterwards, a twin, and a rehearsal.
 
 use std::path::Path;
 
@@ -7,13 +7,20 @@ use dela_catalogue::language::Language;
 use dela_os::data_folder::went_back::WentBack;
 use dela_os::data_folder::{self, EXPECTED_MEMBERS, JOBS, LINKS, SOURCES};
 
-use super::{Problem, day};
+use super::{Problem, day, quoted};
 use crate::ops::health::Localiser;
+use crate::query::Index;
 
 pub(crate) const KIND: &str = "restore";
 
+/// The subject of the problem of a node that waits because of a twin.
+pub(crate) const TWIN: &str = "twin";
+
 /// The subject of the problem that remains after the flag is cleared.
 pub(super) const TOKENS: &str = "tokens";
+
+/// The subject of the problem that too few members have answered.
+pub(crate) const SILENT_MEMBERS: &str = "silent-members";
 
 /// Returns the problem, if there is one. Reads the disk.
 pub(crate) fn find(data: &Path, say: Localiser) -> Option<Problem> {
@@ -35,7 +42,7 @@ pub(crate) fn find(data: &Path, say: Localiser) -> Option<Problem> {
 /// Returns the problem of a restored or copied node that has heard of a twin.
 pub(crate) fn twin(say: Localiser) -> Problem {
     let [cause, remedy] = describe_twin(say.0);
-    Problem::new(KIND, "twin", cause, remedy).urgent()
+    Problem::new(KIND, TWIN, cause, remedy).urgent()
 }
 
 /// Returns why a node with a twin waits, and what a person should do.
@@ -70,6 +77,37 @@ pub(crate) fn rehearsal(data: &Path, say: Localiser) -> Option<Problem> {
         "Delete the data folder after the rehearsal. It has the agency's keys.",
     );
     Some(Problem::new(KIND, "rehearsal", cause, remedy))
+}
+
+/// Returns a problem if the node has lost data, and needs more answers than it has.
+pub(crate) fn silent_members(index: &Index, say: Localiser) -> Option<Problem> {
+    let [cause, remedy] = describe_silence(index, say.0)?;
+    Some(Problem::new(KIND, SILENT_MEMBERS, cause, remedy).urgent())
+}
+
+/// Returns who has not answered and what a person can do, if a person can end the wait.
+pub fn describe_silence(index: &Index, language: Language) -> Option<[String; 2]> {
+    let silent = index.silent_members().filter(|silent| silent.has_answer)?;
+    let names = quoted(&silent.list());
+    let say = Localiser(language);
+    let cause = say.of(
+        format!(
+            "Webbplatsen har förlorat data, och publicerar inget förrän ännu en medlem har svarat \
+             vad den har av er katalog. Inget svar från: {names}."
+        ),
+        format!(
+            "The node has lost data, and publishes nothing until another member has said what it \
+             holds of your catalogue. No answer from: {names}."
+        ),
+    );
+    let remedy = say.of(
+        "Be någon av dem att starta sin webbplats. Om ni fortsätter utan dem kan ändringar som \
+         bara de har gå förlorade, så att avpublicerade datamängder blir offentliga igen.          Kommandot är `dela resume --accept-loss`.",
+        "Ask one of them to start its node. If you continue without them, changes that only they \
+         have may be lost, so that withdrawn datasets become public again. The command is `dela \
+         resume --accept-loss`.",
+    );
+    Some([cause, remedy])
 }
 
 fn disabled_tokens(flag: &WentBack, say: Localiser) -> Option<String> {
@@ -125,10 +163,10 @@ pub fn describe(flag: &WentBack, language: Language) -> [String; 2] {
     let remedy = say.of(
         "Gör om det som har ändrats sedan dess: hämtningar, källor, regler för maskering, \
          kontroller av nya utgåvor, dolda datamängder och blockerade organisationer. Kontrollera \
-         att raderade filer är borta. Låt sedan webbplatsen fortsätta. Kommandot är `dela resume`.",
+         att raderade filer och avpublicerade datamängder är borta. Låt sedan webbplatsen fortsätta. Kommandot är `dela resume`.",
         "Repeat what has been changed since then: jobs, sources, redaction rules, checks of new \
-         editions, hidden datasets and blocked agencies. Check that removed files are gone. Then \
-         let the node continue. The command is `dela resume`.",
+         editions, hidden datasets and blocked agencies. Check that removed files and withdrawn \
+         datasets are gone. Then let the node continue. The command is `dela resume`.",
     );
     [cause.join(" "), remedy]
 }

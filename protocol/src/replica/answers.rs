@@ -1,0 +1,103 @@
+//! The answers that a node needs before it signs again, once it knows that it has lost data.
+//!
+//! Its next head replaces every other version of its catalogue, and a single peer may be behind. It
+//! therefore waits for two members, or for every other member, or for a person who accepts the risk.
+//!
+//! The guarantee of recovery: a record survives if a peer that answered held it and stayed in reach.
+
+use std::collections::BTreeSet;
+
+use super::Replica;
+use crate::federation::Standing;
+use crate::id::{AgencyId, NodeId};
+use crate::limits::RECOVERY_ANSWERS_MIN;
+use crate::store::Store;
+
+/// The answers that a node with lost data has, while they are too few.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct MissingAnswers {
+    /// The peers that have answered.
+    pub answered: BTreeSet<NodeId>,
+    /// The other members that are not known to have answered. In an open federation no peer proves
+    /// its agency, so these are all other known agencies.
+    pub silent: BTreeSet<AgencyId>,
+}
+
+impl<S: Store> Replica<S> {
+    /// Returns who has answered and who has not, if the node has lost data and needs more answers.
+    pub fn missing_answers(&self) -> Option<MissingAnswers> {
+        let gate = &self.own.as_ref()?.gate;
+        if gate.is_open() || (gate.has_answer() && self.has_enough_answers()) {
+            return None;
+        }
+        gate.needs_two_answers().then(|| MissingAnswers {
+            answered: gate.answered.clone(),
+            silent: self.silent_members(),
+        })
+    }
+
+    /// Lets the node continue on the answers that it has, because a person accepts that what only the
+    /// silent members hold is lost. Does nothing before the first answer.
+    pub fn accept_missing_answers(&mut self) {
+        if let Some(own) = &mut self.own
+            && own.gate.has_answer()
+        {
+            own.gate.is_risk_accepted = true;
+        }
+    }
+
+    /// Sets further agencies that count as members of an open federation until the gate opens. A node that has
+    /// lost its store may know them only from its address book.
+    pub fn expect_answers_from(&mut self, agencies: impl IntoIterator<Item = AgencyId>) {
+        if let Some(own) = &mut self.own
+            && !own.gate.is_open()
+        {
+            own.gate.expected = agencies.into_iter().collect();
+        }
+    }
+
+    /// Records the members whose peers have answered. A peer may prove its agency after its answer.
+    pub(super) fn note_answering_members(&mut self) {
+        let Some(own) = &mut self.own else { return };
+        let peers = own.gate.answered.iter().filter_map(|peer| self.peers.get(peer));
+        own.gate.answered_members.extend(peers.filter_map(|peer| peer.agency));
+    }
+
+    /// Returns whether the gate may open on the answers so far, of which there is at least one.
+    pub(super) fn has_enough_answers(&self) -> bool {
+        let Some(own) = &self.own else { return false };
+        if !own.gate.needs_two_answers() {
+            return true;
+        }
+
+        let others = self.other_members();
+        if self.council.is_open() {
+            return own.gate.answered.len() >= others.len().min(RECOVERY_ANSWERS_MIN);
+        }
+
+        let answers = others.intersection(&own.gate.answered_members).count();
+        // A node that has lost the council's acts does not know all members yet.
+        let knows_members = others.is_empty() || self.has_current_acts();
+        answers >= RECOVERY_ANSWERS_MIN || (answers == others.len() && knows_members)
+    }
+
+    fn silent_members(&self) -> BTreeSet<AgencyId> {
+        let Some(own) = &self.own else { return BTreeSet::new() };
+        self.other_members().difference(&own.gate.answered_members).copied().collect()
+    }
+
+    /// Returns the council's other members. An open federation lists none, so there they are the
+    /// agencies that have a catalogue or are expected.
+    fn other_members(&self) -> BTreeSet<AgencyId> {
+        let mut others: BTreeSet<AgencyId> = if self.council.is_open() {
+            let expected = self.own.iter().flat_map(|own| &own.gate.expected);
+            self.catalogues.agencies().chain(expected).copied().collect()
+        } else {
+            let members = self.council.members().filter(|(_, it)| it.standing == Standing::Member);
+            members.map(|(agency, _)| *agency).collect()
+        };
+        others.retain(|agency| self.own_agency() != Some(*agency) && !self.is_blocked(agency));
+        others
+    }
+}
