@@ -49,11 +49,11 @@ impl ClientAuth {
         second_method: ClientAuthMethod,
         second: Result<T, SignInError>,
     ) -> Result<T, SignInError> {
-        // A refused code may also have been used up by the first request.
+        // After a rejection of the first method, any other failure says more about the cause.
         let is_accepted = match &second {
             Ok(_) => true,
-            Err(SignInError::CodeRefused(_)) => matches!(first, SignInError::ClientRejected(_)),
-            Err(_) => false,
+            Err(SignInError::ClientRejected(_)) => false,
+            Err(_) => matches!(first, SignInError::ClientRejected(_)),
         };
         if !is_accepted {
             return Err(first);

@@ -79,7 +79,7 @@ async fn its_limit_is_shown_and_is_never_lost_to_a_slip() {
     assert_eq!(own, json!({"name": "natt", "role": "publish", "dataset": id}));
     assert_eq!(each(&ok(&call(&node, "GET", "/api/v1/tokens").await)["tokens"], "dataset"), [id]);
 
-    let log = ok(&call(&node, "GET", "/api/v1/trace?language=en").await).to_string();
+    let log = ok(&call(&node, "GET", "/api/v1/trace").await).to_string();
     let sentence = format!("“natt” only for uploads to one dataset (id {id:.8}).");
     assert!(log.contains(&sentence), "{log}");
 }
