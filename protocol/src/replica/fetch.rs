@@ -213,9 +213,14 @@ impl Fetches {
         self.all.iter().filter(|(_, fetch)| fetch.is_withheld()).map(|(agency, _)| agency)
     }
 
+    /// Returns whether an agency's fetch waits for the response to this request.
+    pub(super) fn awaits(&self, agency: &AgencyId, id: u64) -> bool {
+        self.get(agency).is_some_and(|fetch| fetch.in_flight == Some(id))
+    }
+
     /// Records that a request for an agency has been answered or has failed.
     pub(super) fn settled(&mut self, agency: &AgencyId, id: u64) {
-        if self.get(agency).is_some_and(|fetch| fetch.in_flight == Some(id)) {
+        if self.awaits(agency, id) {
             self.change(agency, |fetch| fetch.in_flight = None);
         }
     }

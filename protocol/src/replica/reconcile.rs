@@ -167,8 +167,24 @@ impl<S: Store> Replica<S> {
         }
     }
 
+    /// Returns whether a request was sent for a repair that has been dropped, as by a key change. Its
+    /// response would not fit a later repair, and would get an honest peer blamed.
+    fn is_for_ended_repair(&self, id: u64) -> bool {
+        match self.pending.get(&id) {
+            Some((_, Purpose::Catalogue(agency, Step::Map | Step::Records))) => {
+                !self.fetches.awaits(agency, id)
+            }
+            _ => false,
+        }
+    }
+
     pub(super) fn on_response(&mut self, id: u64, response: Response) -> Result<(), S::Error> {
+        let is_outdated = self.is_for_ended_repair(id);
         let Some((peer, asked)) = self.settled(id) else { return Ok(()) };
+        if is_outdated {
+            return Ok(());
+        }
+
         match (asked, response) {
             (Purpose::Status, Response::Same) => {
                 let event = Event::Reconciled { peer, same: true, knows_own: true };
