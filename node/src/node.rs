@@ -115,7 +115,6 @@ impl Node {
     }
 
     /// Like [`Self::start`], with all settings.
-    #[expect(clippy::needless_pass_by_value, reason = "the signature is released")]
     pub fn start_with(
         program: Program,
         config: FullConfig,

@@ -285,15 +285,17 @@ impl RemovalsArgs {
             show_removal(removal, output)?;
         }
         output.say("people who downloaded a file cannot confirm");
-        for note in notes_on_old_peers(&client.peers()?.value.peers) {
+        // A reverse proxy hides the list of peers.
+        let peers = client.peers().ok().map(|answer| answer.value.peers);
+        for note in notes_on_old_peers(peers.as_deref()) {
             output.say(note);
         }
         Ok(())
     }
 }
 
-/// Returns what the connected peers with an old release cannot do.
-fn notes_on_old_peers(peers: &[dela_protocol::api::Peer]) -> Vec<&'static str> {
+/// Returns what the connected peers with an old release cannot do. Unknown peers may have any release.
+fn notes_on_old_peers(peers: Option<&[dela_protocol::api::Peer]>) -> Vec<&'static str> {
     const NOTES: [(&str, &str); 2] = [
         ("dela/0.1.", "nodes of release 0.1.0 cannot confirm"),
         (
@@ -301,8 +303,9 @@ fn notes_on_old_peers(peers: &[dela_protocol::api::Peer]) -> Vec<&'static str> {
             "nodes of release 0.2.0 confirm, but keep the first rows until `delad compact`",
         ),
     ];
-    let programs = || peers.iter().filter_map(|peer| peer.software.as_deref());
-    let is_connected = |release: &str| programs().any(|program| program.starts_with(release));
+    let programs = || peers.into_iter().flatten().filter_map(|peer| peer.software.as_deref());
+    let is_connected =
+        |release: &str| peers.is_none() || programs().any(|program| program.starts_with(release));
     NOTES.into_iter().filter(|(release, _)| is_connected(release)).map(|(_, note)| note).collect()
 }
 

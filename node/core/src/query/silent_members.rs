@@ -69,6 +69,9 @@ impl Index {
     /// Returns the reason why the node cannot publish, with the members that it waits for.
     pub(crate) fn reason_to_wait(&self) -> Option<String> {
         let reason = self.driver_status().reason()?;
+        if self.driver_status().is_held_for_twin() {
+            return Some(reason);
+        }
         let Some(silent) = self.silent_members() else { return Some(reason) };
 
         let names = silent.list();
