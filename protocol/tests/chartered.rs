@@ -53,7 +53,17 @@ fn a_council_and_a_third_dishonest_13_to_19() {
 fn regression_seeds_pass() {
     run([41, 72, 145, 162, 213, 164_496_386, 364_808_169, 364_808_779, 364_809_627].into_iter());
     run([395_920_061, 455_256_287, 455_256_696, 677_547_186, 827_221_395].into_iter());
-    run([276_975_134, 816_162_337, 816_162_683, 906_138_065, 906_139_010, 928_517_991].into_iter());
+    run([
+        276_975_134,
+        816_162_337,
+        816_162_683,
+        906_138_065,
+        906_139_010,
+        928_517_991,
+        525_696_480,
+        525_696_770,
+    ]
+    .into_iter());
 }
 
 /// The guarantee proves nothing unless recoveries rely on answers, and the count unless data is lost.

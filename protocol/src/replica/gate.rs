@@ -338,11 +338,9 @@ impl<S: Store> Replica<S> {
             return;
         }
 
-        // A peer's first head is the one whose records it holds.
-        let first = heads.first().and_then(|one| Head::decode(one.head.clone()).ok());
         let is_sound = self.on_heads(peer, heads).is_some();
         if is_sound {
-            self.note_answer(peer, first.as_ref());
+            self.note_answer(peer);
         }
 
         // The peer may show only a thief's head, which starts no recovery.
@@ -353,12 +351,10 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Records a peer's answer. The timeouts begin with the answer that is enough, and a peer that
-    /// offers more than before gets the whole patience to deliver it.
-    fn note_answer(&mut self, peer: NodeId, offer: Option<&Head>) {
+    /// Records a peer's answer. The timeouts begin with the answer that is enough.
+    fn note_answer(&mut self, peer: NodeId) {
         let now = self.now;
         let had_enough = self.has_enough_answers();
-        let held = self.own_catalogue().and_then(|own| own.head.as_ref()).map(Head::rank);
         let Some(Own { gate, .. }) = &mut self.own else { return };
 
         gate.forget(peer);
@@ -367,15 +363,30 @@ impl<S: Store> Replica<S> {
         if !had_enough || gate.first_answer.is_none() {
             gate.first_answer = Some(now);
         }
+    }
 
-        if let Some(offer) = offer
-            && Some(offer.rank()) > held
-            && gate.offered.get(&peer) < Some(&offer.position())
-            && gate.offers < OFFERS_MAX
-        {
+    /// Records the head that a peer holds, from any of its responses. A peer that offers more of our
+    /// own catalogue than before gets the whole patience to deliver it.
+    pub(super) fn note_offer(&mut self, peer: NodeId, offer: &Head) {
+        if self.own_agency() != Some(offer.agency()) {
+            return;
+        }
+        let now = self.now;
+        let held = self.own_catalogue().and_then(|own| own.head.as_ref()).map(Head::rank);
+        let Some(Own { gate, .. }) = &mut self.own else { return };
+
+        let is_new = Some(offer.rank()) > held && gate.offered.get(&peer) < Some(&offer.position());
+        if is_new && !gate.is_open() && gate.offers < OFFERS_MAX {
             gate.offered.insert(peer, offer.position());
             gate.offers += 1;
             gate.progressed = Some(now);
+        }
+    }
+
+    /// Forgets what a disconnected peer has offered, so that it gets the whole patience if it returns.
+    pub(super) fn forget_offer(&mut self, peer: NodeId) {
+        if let Some(own) = &mut self.own {
+            own.gate.offered.remove(&peer);
         }
     }
 

@@ -84,6 +84,7 @@ impl<S: Store> Replica<S> {
         }
         self.peers.remove(&peer);
         self.fetches.remove_peer(peer);
+        self.forget_offer(peer);
     }
 
     /// Starts a round with a peer, or schedules one if the last was too recent.
@@ -424,6 +425,10 @@ impl<S: Store> Replica<S> {
                 let judgement =
                     self.receive_head(peer, Channel::Answer, statements, head.clone())?;
                 let agency = head.agency();
+                // A peer's first head of an agency is the one whose records it holds.
+                if !answered.contains(&agency) {
+                    self.note_offer(peer, &head);
+                }
                 if judgement != Judgement::Undecided {
                     // Neither head of a fork need be the newest.
                     if let Some(fork) = before.iter().find_map(|other| Fork::between(other, &head))

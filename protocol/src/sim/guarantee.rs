@@ -118,6 +118,9 @@ struct Witness {
 #[derive(Debug, Default)]
 pub(super) struct Watch {
     is_gate_closed: bool,
+    /// The position of its last publication since the loss. That has replaced every earlier head, so
+    /// an answer with one of those comes too late.
+    published: Position,
     witnesses: Vec<Witness>,
 }
 
@@ -140,6 +143,13 @@ impl Simulation {
         }
     }
 
+    /// Records that a publication was acknowledged.
+    pub(super) fn note_publication(&mut self, index: usize, position: Position) {
+        if let Some(watch) = self.watches.get_mut(&index) {
+            watch.published = position;
+        }
+    }
+
     /// Records a peer as a witness, if its response reports a waiting publisher's catalogue.
     pub(super) fn note_answer_sent(&mut self, from: usize, to: usize, id: u64, answer: &Response) {
         let Response::Heads(heads) = answer else { return };
@@ -150,6 +160,7 @@ impl Simulation {
 
         if heads.iter().any(|shown| shown.head == head.bytes())
             && let Some(watch) = self.watches.get_mut(&to)
+            && head.position() >= watch.published
         {
             watch.witnesses.push(Witness {
                 peer: from,
@@ -230,6 +241,8 @@ impl Simulation {
             if let Some(peer) = self.nodes.get(witness.peer) {
                 copies.push(CatalogueCopy::complete(peer.disk(), &agency));
                 self.witnesses += 1;
+                let position = witness.head.position();
+                self.note(|| format!("{index}: must keep {position:?} of {}", witness.peer));
             }
         }
 

@@ -72,6 +72,7 @@ impl Simulation {
                 if node.is_honest() {
                     self.tally.acknowledged += 1;
                 }
+                self.note_publication(index, published.position);
                 self.note(|| format!("{index}: published up to {:?}", published.position));
                 if self.crashes_after_publication {
                     self.check_step(index)?;

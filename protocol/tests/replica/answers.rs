@@ -87,6 +87,47 @@ fn a_peer_that_answers_just_before_the_timeout_gets_time_to_deliver() {
 }
 
 #[test]
+fn a_peer_that_returns_just_before_the_timeout_gets_time_to_deliver() {
+    let mut town = beside_a_stale_peer(Town::connected(3), lose_store);
+    town.lie(VATTEN, |response| match response {
+        Response::Page(_) => Some(Response::NotReady),
+        other => Some(other),
+    });
+    town.connect(LUFT, SKOG);
+    town.connect(LUFT, VATTEN);
+    town.settle();
+    town.disconnect(LUFT, VATTEN);
+    town.pass(RECOVERY_PATIENCE.saturating_sub(Duration::from_secs(5)));
+
+    town.connect(LUFT, VATTEN);
+    town.pass(Duration::from_secs(20));
+    assert!(town.replicas[LUFT].is_recovering());
+
+    town.lie(VATTEN, Some);
+    assert_nothing_is_lost_when_vatten_returns(town);
+}
+
+#[test]
+fn a_paused_node_signs_nothing_until_it_is_resumed() {
+    let mut town = Town::connected(3);
+    town.publish(LUFT, vec![dataset("gammal", "Gammal")]);
+    town.replicas[LUFT].pause_signing();
+    town.clear_log();
+    town.disconnect(LUFT, SKOG);
+    town.connect(LUFT, SKOG);
+    town.sleep(2 * DAY);
+    town.pass(MINUTES);
+    assert!(town.try_publish(LUFT, vec![dataset("ny", "Ny")]).is_err());
+    assert!(town.replicas[LUFT].recovery().is_some());
+
+    // The node asks its peers again, and SKOG has already answered.
+    drop(town.replicas[LUFT].resume_signing());
+    town.pass(MINUTES);
+    town.handle(LUFT, dela_protocol::replica::Input::Wake);
+    town.publish(LUFT, vec![dataset("ny", "Ny")]);
+}
+
+#[test]
 fn a_guest_is_no_second_answer() {
     let mut town = beside_a_stale_peer(town(4, Guests::Read), lose_store);
     town.disconnect(BERG, VATTEN);
