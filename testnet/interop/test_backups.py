@@ -1,10 +1,11 @@
-"""Backups with real restic, rehearsals, and restores onto disks of their own."""
+"""Backups with real restic, rehearsals, twins, and restores onto disks of their own."""
 
 import random
 import re
 import shlex
 import subprocess
 from pathlib import Path
+from urllib.parse import urlencode
 
 import pytest
 from guides import Server, read_block, read_guide
@@ -128,6 +129,64 @@ def test_an_erasure_in_a_rehearsal_leaves_the_real_node_alone(trial, server):
     trial.stop("rehearsal")
     server.follow(end)
     assert server.has_rows(dataset)
+
+
+class Staff:
+    """A session in a node's web UI."""
+
+    def __init__(self, node):
+        self.node = node
+        self.headers = {"Origin": node.url, "Content_Type": "application/x-www-form-urlencoded"}
+        token = (node.data / "token").read_text().strip()
+        response = node.request("/share/sign-in", urlencode({"token": token}), **self.headers)
+        self.headers["Cookie"] = response.getheader("set-cookie").partition(";")[0]
+
+    def page(self, path):
+        return self.node.request(f"{path}?lang=en", **self.headers).read().decode()
+
+    def submit(self, path, fields):
+        secret = hidden_fields(self.page("/share"))["secret"]
+        body = urlencode({**fields, "secret": secret})
+        return self.node.request(f"{path}?lang=en", body, **self.headers)
+
+
+def hidden_fields(page):
+    return dict(re.findall(r'<input type="hidden" name="(\w+)" value="([^"]*)"', page))
+
+
+def test_the_page_asks_the_original_before_a_removal_and_lets_a_person_confirm_the_copy(trial):
+    peer, original, copy = (Node(trial, name) for name in ["Aby", "Beby", "copy"])
+    copy.command[-1] = original.name
+    peer.configure('federation = "trial"\n')
+    peer.start()
+    settings = f'federation = "trial"\npeers = ["{peer.address}"]\n'
+    original.configure(settings)
+    original.start()
+    Path("grants.csv").write_text("Club;Amount\nSwimmers;1200\n")
+    describe = ["--new", "--title", "Grants@en", "--description", "Grants.@en"]
+    dataset = require(original.dela("--json", "put", "grants.csv", *describe)).json()["id"]
+    file = f"/dataset/{dataset}/file/grants.csv"
+
+    require(original.delad("backup", "backup.tar"))
+    require(copy.delad("restore", "backup.tar"))
+    copy.configure(settings)
+    copy.start()
+    trial.wait_for("the twin", lambda: original.dela("status").matches("second node"))
+    trial.wait_for("the hold", lambda: copy.dela("status").matches("--only-node"))
+
+    removal = {"dataset": dataset, "name": "grants.csv"}
+    assert Staff(copy).submit("/share/files/take-back", removal).status == 503
+    staff = Staff(original)
+    question = staff.submit("/share/files/take-back", removal).read().decode()
+    assert "Is this the original?" in question and original.request(file).status == 200
+    assert staff.submit("/share/files/take-back", hidden_fields(question)).status == 303
+    assert original.request(file).status != 200
+
+    trial.stop(original.name)
+    staff = Staff(copy)
+    assert 'action="/share/went-back/only-node' in staff.page("/share/went-back")
+    assert staff.submit("/share/went-back/only-node", {}).status == 303
+    trial.wait_for("the copy", lambda: copy.dela("status", "--check").code == 0)
 
 
 @pytest.fixture

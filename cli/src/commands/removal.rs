@@ -151,8 +151,9 @@ pub(super) fn confirm_despite_twin(
     confirm: &ConfirmArgs,
     output: &mut Output,
 ) -> Result<(), Error> {
-    let status = client.status()?.value;
-    if !status.troubles.iter().any(|trouble| trouble.kind == TroubleKind::Identity) {
+    // A node that cannot report its status may still be able to erase personal data.
+    let troubles = client.status().map(|answer| answer.value.troubles).unwrap_or_default();
+    if !troubles.iter().any(|trouble| trouble.kind == TroubleKind::Identity) {
         return Ok(());
     }
     let consequence = "a peer has seen a second node with this node's identity, and a removal \

@@ -121,7 +121,7 @@ pub fn replaced_contents(data: &Path) -> Vec<PathBuf> {
     let is_replaced = |entry: &fs::DirEntry| {
         entry.file_name().to_str().is_some_and(|name| name.starts_with(BEFORE_RESTORE))
     };
-    entries.filter(is_replaced).map(|entry| entry.path()).collect()
+    entries.filter(is_replaced).map(|entry| entry.path()).filter(|path| path.is_dir()).collect()
 }
 
 /// Deletes the names of [`Cells::Deleted`], which no service can clean of removed files.

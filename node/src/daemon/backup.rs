@@ -541,4 +541,8 @@ fn at(path: &Path) -> impl FnOnce(io::Error) -> BackupError {
 }
 
 #[cfg(test)]
+mod restore_tests;
+#[cfg(test)]
 mod tests;
+#[cfg(test)]
+mod verify_tests;

@@ -9,9 +9,6 @@ use tar::{Builder, Header};
 
 use super::*;
 
-mod restoring;
-mod verifying;
-
 /// Returns an example of every name that the registry leaves out.
 fn left_out() -> impl Iterator<Item = String> {
     let entries = REGISTRY.iter().filter(|entry| entry.backup == Backup::LeftOut);
@@ -20,16 +17,16 @@ fn left_out() -> impl Iterator<Item = String> {
     entries.map(|entry| entry.pattern.replace('*', "example"))
 }
 
-fn to(file: PathBuf) -> BackupArgs {
+pub(super) fn to(file: PathBuf) -> BackupArgs {
     BackupArgs { file, ..BackupArgs::default() }
 }
 
-fn from(file: PathBuf) -> RestoreArgs {
+pub(super) fn from(file: PathBuf) -> RestoreArgs {
     RestoreArgs { file, ..RestoreArgs::default() }
 }
 
 /// A machine with a data folder, and room for a backup beside it.
-struct Machine(tempfile::TempDir);
+pub(super) struct Machine(tempfile::TempDir);
 
 impl Machine {
     fn new() -> Self {
@@ -51,23 +48,26 @@ impl Machine {
         machine
     }
 
-    fn path(&self, name: &str) -> PathBuf {
+    pub(super) fn path(&self, name: &str) -> PathBuf {
         self.0.path().join(name)
     }
 
-    fn config(&self, data: &str) -> Config {
+    pub(super) fn config(&self, data: &str) -> Config {
         // Nothing listens on port 0.
         let http = ([127, 0, 0, 1], 0).into();
         Config { data: self.path(data), http, ..Config::default() }
     }
 
-    fn back_up(&self, new_passphrase_file: Option<PathBuf>) -> Result<String, BackupError> {
+    pub(super) fn back_up(
+        &self,
+        new_passphrase_file: Option<PathBuf>,
+    ) -> Result<String, BackupError> {
         let args = BackupArgs { new_passphrase_file, ..to(self.path("backup.tar")) };
         backup(None, &self.config("data"), &Surroundings::default(), &args)
     }
 
     /// Makes a dated backup, and returns the numbers of those that are left.
-    fn back_up_dated(&self, data: &str) -> Vec<u32> {
+    pub(super) fn back_up_dated(&self, data: &str) -> Vec<u32> {
         let args = BackupArgs { keep: Some(2), every: Some(24), ..to(self.path("dated")) };
         backup(None, &self.config(data), &Surroundings::default(), &args).unwrap();
         let names = names(&self.path("dated")).unwrap();
@@ -75,7 +75,7 @@ impl Machine {
     }
 
     /// Returns a machine whose data folder has no malformed file.
-    fn sound() -> Self {
+    pub(super) fn sound() -> Self {
         let machine = Self(tempfile::tempdir().unwrap());
         Identity::open(&machine.path("data"), false, None, now()).unwrap();
         dela_store::SledStore::begin(&machine.path("data/high-water"), false).unwrap();
@@ -83,7 +83,7 @@ impl Machine {
         machine
     }
 
-    fn verify(&self, backup: &str) -> Outcome {
+    pub(super) fn verify(&self, backup: &str) -> Outcome {
         verify(&self.path(backup), Some(&self.path("data"))).unwrap()
     }
 

@@ -3,7 +3,8 @@
 use dela_os::stored_file::StoredFile;
 use dela_protocol::id::FileId;
 
-use super::super::reader::{Discard, Source};
+use super::reader::{Discard, Source};
+use super::tests::{Machine, from, to};
 use super::*;
 
 fn with_command(machine: &Machine, script: &str) -> Result<String, BackupError> {

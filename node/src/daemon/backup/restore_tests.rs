@@ -1,6 +1,7 @@
 //! Tests of restores in place, of their room, and of rehearsals.
 
-use super::super::draft::Draft;
+use super::draft::Draft;
+use super::tests::{Machine, from, to};
 use super::*;
 
 fn replace(machine: &Machine, data: &str) -> Result<Outcome, BackupError> {
