@@ -640,7 +640,9 @@ fn open_replica(
     if (*has_published || opening.has_moved()) && network.knows_others() && !is_first {
         replica.confirm();
     }
-    if opening.has_backup() && beginning != Beginning::Anew {
+    // A lone node whose store is complete has nothing to recover, and nobody to wait for.
+    let may_lack_records = replica.is_recovering() || network.knows_others();
+    if opening.has_backup() && beginning != Beginning::Anew && may_lack_records {
         replica.recover_from_backup();
     } else if is_old_copy(&config.data) {
         replica.note_old_copy();

@@ -179,7 +179,7 @@ fn a_lone_node_comes_back_byte_for_byte_whether_it_ran_or_not() {
         assert_eq!(scene.file(&dataset, "prover.csv").unwrap(), SECOND);
         assert!(scene.client.status().unwrap().value.backed_up_at.is_some());
         let checks = scene.client.health("en").unwrap().extension::<HealthChecks>().checks;
-        assert_eq!(checks.iter().map(|it| it.state).collect::<Vec<_>>(), [HealthState::Good; 5]);
+        assert_eq!(checks.iter().map(|it| it.state).collect::<Vec<_>>(), [HealthState::Good; 6]);
     }
     scene.publish("Skolor");
     let epoch = scene.client.status().unwrap().value.position.unwrap().epoch;

@@ -3,6 +3,8 @@
 //! publication.
 
 use std::fs;
+use std::path::Path;
+use std::process::Command;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
@@ -28,6 +30,9 @@ const TWINS_PEER: usize = 2;
 
 /// The interval between checks of whether every node has reported the fork.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
+
+/// How often the operator checks whether a node waits for a decision.
+const OPERATOR_INTERVAL: Duration = Duration::from_secs(3);
 
 /// The files of a data folder that belong to the node rather than to the agency.
 const NODE_FILES: [&str; 4] = ["node.key", "token", "delad.toml", "store.lock"];
@@ -68,7 +73,7 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
         ensure!(reconnected.elapsed() < HEALED_WITHIN, "not every node has reported the fork");
         sleep(POLL_INTERVAL);
     }
-    let agreed = cluster.agree_within(HEALED_WITHIN, 1);
+    let agreed = agree_with_operator(&mut cluster, &options.program);
     report.measure_time("equal", begun.elapsed());
     let reported = reports(&cluster, &agency);
     report.measure("reported_by_nodes", reported.len());
@@ -85,6 +90,35 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     report.measure("lost", 0);
     report.measure("datasets", datasets);
     Ok(Outcome::Passed)
+}
+
+/// Waits until the nodes agree. The process that yields has only one peer, so it also needs its
+/// operator's consent to continue on one answer.
+fn agree_with_operator(cluster: &mut Cluster, program: &Path) -> anyhow::Result<()> {
+    let begun = Instant::now();
+    loop {
+        for index in [ONE, TWIN] {
+            accept_loss_if_asked(cluster.member(index)?, program)?;
+        }
+        match cluster.agree_within(OPERATOR_INTERVAL, 1) {
+            Err(_) if begun.elapsed() < HEALED_WITHIN => {}
+            agreed => return agreed.map(drop),
+        }
+    }
+}
+
+fn accept_loss_if_asked(member: &Member, program: &Path) -> anyhow::Result<()> {
+    // The node restarts when it learns of the other version.
+    let reason = member.client.status().ok().and_then(|status| status.value.reason);
+    if !reason.is_some_and(|reason| reason.contains("--accept-loss")) {
+        return Ok(());
+    }
+
+    let mut command = Command::new(program);
+    command.args(["client", "--", "--node", &member.http, "resume", "--accept-loss", "--data"]);
+    // If it is refused, the node still asks at the next check.
+    command.arg(&member.data).output().context("could not run dela")?;
+    Ok(())
 }
 
 /// Copies the first node to a fourth, and connects each of the two to a different peer.

@@ -20,8 +20,8 @@ const CELL: &str = "CELLVALUE";
 /// The operator may write these by hand, so a shorter one is valid. The cluster rewrites the second.
 const HANDWRITTEN: [&str; 2] = ["token", "delad.toml"];
 
-/// These exist only while a command changes the keys, or in a rehearsal, and have their own tests.
-const TRANSIENT: [&str; 3] = ["keys-coming", "agency-coming.key", "rehearsal"];
+/// These exist only while a command changes the keys, and have their own test.
+const TRANSIENT: [&str; 2] = ["keys-coming", "agency-coming.key"];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Harm {
@@ -179,9 +179,11 @@ fn damage_that_cannot_be_rebuilt_is_a_problem_that_names_the_file() {
 
 #[test]
 fn damage_that_can_be_rebuilt_is_no_problem() {
-    // These two return from peers or a backup, as the other tests of backups show.
+    // The first two return from peers or a backup, as the other tests of backups show. The third has
+    // no content, and would make the node a rehearsal.
     let is_derived = |entry: &Declaration| {
-        entry.on_damage == OnDamage::Rebuild && !["store", "files"].contains(&entry.pattern)
+        entry.on_damage == OnDamage::Rebuild
+            && !["store", "files", "rehearsal"].contains(&entry.pattern)
     };
     for harm in [Harm::Truncation, Harm::OtherBytes] {
         for group in groups(is_derived) {
