@@ -120,7 +120,7 @@ def test_founding_jointly(trial):
 
 
 def test_protecting_and_recovering_keys(members):
-    (create_key, set_keys), encrypt, rotate, recover = read_guide("manage-keys").values()
+    (create_key, set_keys), encrypt, rotate, recover, _ = read_guide("manage-keys").values()
     havsvik, tallmark = members.havsvik, members.tallmark
     havsvik.words["https://data.tallmark.example"] = tallmark.url
     # There is no terminal at which a holder could confirm.
@@ -148,3 +148,20 @@ def test_protecting_and_recovering_keys(members):
     after = havsvik.publish("After")
     havsvik.trial.wait_for("the recovered key", lambda: tallmark.has_rows(after))
     assert tallmark.has_rows(before)
+
+
+def test_an_administrator_leaves(trial):
+    server = Server(trial)
+    token_file = server.root / "var/lib/dela/token"
+    tokens = [token_file.read_text().strip()]
+    for name in ("astrid", "nightly"):
+        output = require(server.type(f"dela -q token add {name} --role govern"))
+        tokens.append(output.stdout.strip())
+
+    def is_accepted(token):
+        return server.type(f"DELA_TOKEN={token} dela token list").code == 0
+
+    assert all(map(is_accepted, tokens))
+    server.follow(read_guide("manage-keys")["When an administrator leaves"])
+    assert not any(map(is_accepted, tokens))
+    assert is_accepted(token_file.read_text().strip())
