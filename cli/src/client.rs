@@ -70,8 +70,10 @@ pub use token::{TokenError, TokenSource};
 pub use trash::RestoreOptions;
 pub(crate) use unknown::UnknownValueLog;
 pub use uploads::{Begun, PutOptions};
+use ureq::config::ConfigBuilder;
 use ureq::http::request::Builder;
 use ureq::http::{Method, Request, Response, StatusCode, header};
+use ureq::typestate::AgentScope;
 use ureq::{Agent, AsSendBody, Body, RequestExt as _, SendBody};
 pub(crate) use waiting::Waiting;
 
@@ -214,10 +216,7 @@ impl Client {
             .max_redirects_will_error(false)
             .timeout_connect(Some(CONNECT_TIMEOUT))
             .timeout_recv_response(Some(RESPONSE_TIMEOUT));
-        let mut policy = Policy::default();
-        policy.proxy = proxy_for(&node).unwrap_or_default();
-        policy.roots = roots;
-        let agent = policy.agent(config, node.is_encrypted());
+        let agent = agent_for(&node, config, roots);
         Self {
             node,
             agent,
@@ -478,6 +477,17 @@ impl Client {
         };
         ClientError::NotANode { node, found }
     }
+}
+
+fn agent_for(node: &NodeAddress, config: ConfigBuilder<AgentScope>, roots: Roots) -> Agent {
+    #[cfg(unix)]
+    if let Some(socket) = node.socket() {
+        return dela_outbound::socket_agent(config, socket);
+    }
+    let mut policy = Policy::default();
+    policy.proxy = proxy_for(node).unwrap_or_default();
+    policy.roots = roots;
+    policy.agent(config, node.is_encrypted())
 }
 
 /// Returns the proxy that the environment names for a node. Loopback never has one.

@@ -29,6 +29,7 @@ use crate::node::{Beginning, Handover, Node, StartError};
 use crate::systemd::Supervisor;
 
 mod backup;
+mod host;
 mod keys;
 mod offline_commands;
 mod recovery;
@@ -36,6 +37,7 @@ mod sign_in_link;
 mod terminal;
 
 use backup::{BackupArgs, RestoreArgs};
+use host::HostCommand;
 use keys::KeysCommand;
 use recovery::RecoveryCommand;
 
@@ -144,6 +146,12 @@ enum Command {
         #[command(subcommand)]
         what: RecoveryCommand,
     },
+    /// Steps of `dela-add-agency` and `dela-agency`, which may change in any release
+    #[command(hide = true)]
+    Host {
+        #[command(subcommand)]
+        what: HostCommand,
+    },
     /// Write the man pages for delad to a folder
     Man {
         /// The folder to write the man pages to
@@ -227,6 +235,10 @@ pub fn main_until(
             return ExitCode::from(if error.use_stderr() { EXIT_USAGE } else { 0 });
         }
     };
+    if let Some(Command::Host { what: HostCommand::Setup(step) }) = &arguments.command {
+        // These steps concern no node, so the default node's settings must not stop them.
+        return print(step.run());
+    }
     let full = match load_settings(arguments.config.as_deref(), &arguments.flags) {
         Ok(config) => config,
         Err(error) => return refuse_settings(&arguments, &error),
@@ -251,9 +263,10 @@ pub fn main_until(
             clap_complete::generate(shell, &mut Arguments::command(), "delad", &mut io::stdout());
             ExitCode::SUCCESS
         }
+        Some(Command::Host { .. }) => write_out(&host::status_row(config)),
         Some(Command::Init) => print(offline_commands::init(config)),
         Some(Command::SignInLink) => {
-            print(sign_in_link::link(&full, backup::address_of(config)).map(|link| link + "\n"))
+            print(sign_in_link::link(&full, &backup::address_of(config)).map(|link| link + "\n"))
         }
         Some(Command::Config { check: true }) => check_config(&full),
         Some(Command::Config { check: false }) => print_config(&full),
@@ -542,7 +555,7 @@ fn offer_sign_in(node: &Node, config: &FullConfig) {
     if !node.needs_setup() || !io::stderr().is_terminal() {
         return;
     }
-    match sign_in_link::link(config, node.http()) {
+    match sign_in_link::link(config, node.endpoint()) {
         Ok(link) => {
             drop(writeln!(io::stderr(), "to get started, open this one-time link:\n{link}"));
         }

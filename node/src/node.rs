@@ -12,9 +12,9 @@ use dela_core::control::status::DriverStatus;
 use dela_core::driver::startup_publish::StartupPublication;
 use dela_core::driver::{Driver, DriverParts, ExitReason};
 use dela_core::federation::council;
-use dela_core::federation::council::{Council, SwitchSettings};
+use dela_core::federation::council::SwitchSettings;
 use dela_core::federation::own_details::OwnDetails;
-use dela_core::fetch::Outbound;
+use dela_core::fetch::{HttpEndpoint, Outbound};
 use dela_core::identity::audit_log::AuditLog;
 use dela_core::identity::key_file::Passphrase;
 use dela_core::identity::tokens::Tokens;
@@ -22,6 +22,7 @@ use dela_core::identity::{Identity, IdentityError, retired_keys};
 use dela_core::links::Links;
 use dela_core::links::listed::ListingBudget;
 use dela_core::membership::{CurrentFederation, MembershipError, moving};
+use dela_core::ops::mail::Mailer;
 use dela_core::policy;
 use dela_core::publish::import_old_stores;
 use dela_core::query::hidden::Hidden;
@@ -29,7 +30,6 @@ use dela_core::query::statistics::daily;
 use dela_core::query::statistics::history::History;
 use dela_core::query::{Index, IndexParts, SearchSource, VisibleReader};
 use dela_core::site::profile;
-use dela_core::tables::sql::SqlSettings;
 use dela_core::tasks::Tasks;
 use dela_core::telemetry::{Counts, Metrics};
 use dela_core::usage::UsageCounter;
@@ -52,7 +52,6 @@ use dela_protocol::replica::{PolicyError, Replica};
 use dela_search::Search;
 use dela_search::indexer::Indexer;
 use dela_store::{Options, Reader, SledStore, StoreError};
-use tokio::net::{TcpListener, TcpSocket};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
@@ -61,12 +60,14 @@ mod error;
 mod file_services;
 mod first_publication;
 mod handover;
+mod listener;
 pub(crate) mod rehearsal;
 mod wiring;
 
 pub use error::StartError;
 use error::system;
 pub(crate) use handover::Handover;
+use listener::Listener;
 use wiring::Wiring;
 
 /// The capacity of the driver's command queue. Each command is the request of a waiting client, and
@@ -88,6 +89,7 @@ pub enum Beginning {
 #[derive(Debug)]
 pub struct Node {
     http: SocketAddr,
+    endpoint: HttpEndpoint,
     data: PathBuf,
     agency: AgencyId,
     is_new: bool,
@@ -136,20 +138,21 @@ impl Node {
         let (outbound, room) = (full.outbound()?, full.replicas()?);
         let (site, oidc) = (full.site()?, full.oidc()?);
         // Bind first: this fails most often, and a failed start should not create an agency.
-        let (listener, address) =
-            before.map_or_else(|| listen(full.base.http), Handover::resume)?;
+        let listener = before.map_or_else(|| Listener::bind(full.endpoint()), Handover::resume)?;
+        let endpoint = listener.endpoint()?;
+        let address = endpoint.tcp_address().unwrap_or(full.base.http);
         let (jobs, mailer) = (full.job_access()?, full.mailer(address)?);
-        let FullConfig { combined, hub, listing, sql, population, base: config, .. } = full.clone();
+        let FullConfig { hub, listing, base: config, .. } = full.clone();
         let starting = begin(&config)?;
         let mut store = open_store(program, &config, starting.home.federation.id())?;
-        record_address(&config.data, address);
+        record_address(&config.data, &endpoint);
         let reader = store.reader();
         let settings = network_config(&config, &starting.identity, &starting.home)?;
         let (mut opening, beginning) =
             first_publication::prepare(&config, &starting, &settings, &mut store, beginning)?;
         let mut replica = open_replica(&config, store, &starting, &opening, &settings, beginning)?;
-        let (agency, StartupIdentity { identity, home, .. }) =
-            (starting.identity.agency.id(), starting);
+        let StartupIdentity { identity, home, .. } = starting;
+        let agency = identity.agency.id();
         opening.publish(&mut replica, &reader, now())?;
         let (mut network, caller) = start_network(settings, &config, hub, &outbound)?;
         replica.introduce_as(network.node_id());
@@ -163,8 +166,7 @@ impl Node {
         let wiring = Wiring { config: &config, outbound: &outbound, tasks: &tasks };
         let place = SwitchSettings::new(&config, &home);
         tasks.spawn("daily statistics", daily::follow(index.clone(), history, stop.clone()));
-        let domains = wiring.open_domains()?;
-        let council = Council::new(index.clone(), commands.clone(), keys, place.clone(), domains);
+        let council = wiring.open_council(&index, &commands, keys, &place)?;
         let details = OwnDetails::open(&config, site.clone(), council.clone());
         let (publisher, copies, replicas) =
             file_services::start(program, full, room, &index, &mut network, &commands, &tasks)?;
@@ -178,9 +180,7 @@ impl Node {
         let app = app.with_inbound_peers(caller).with_scheduler(scheduler).with_council(council);
         let app = app.with_withdrawals(withdrawals).with_file_cache(copies).with_replicas(replicas);
         let app = app.with_links(links).with_usage_counter(counting.clone()).with_site(site);
-        let app = app.with_combined_settings(combined).with_analysis(as_built(sql), population);
-        let app = app.with_mailer(mailer).reporting_on(full);
-        let app = wiring.complete(app, &details, (jobs, program))?;
+        let app = wiring.complete(with_settings(app, full, mailer), &details, (jobs, program))?;
         let (server, handover) = handover::serve(listener, app, before, live.clone(), &stop)?;
         let (search, disk) = (indexer.notifier(), Disk::of(&config.data));
         let driver = start_driver(&details, &tasks, |stop| {
@@ -190,6 +190,7 @@ impl Node {
         on_failure.disarm();
         Ok(Self {
             http: address,
+            endpoint,
             data: config.data,
             agency,
             is_new: identity.is_new,
@@ -228,20 +229,24 @@ impl Node {
                     "created a new agency; back it up with `delad backup`"
                 );
             }
-            tracing::info!(address = %format_args!("http://{}", self.http), "serving");
+            tracing::info!(address = %self.endpoint.url(), "serving");
             return;
         }
         let notice =
             if self.is_new { new_agency_message(&self.agency, &self.data) } else { String::new() };
         let kind = if data_folder::is_rehearsal(&self.data) { " as a rehearsal" } else { "" };
-        let text = format!("{notice}serving http://{}{kind}\n", self.http);
+        let text = format!("{notice}serving {}{kind}\n", self.endpoint.url());
         // A closed stderr is not an error.
         drop(io::stderr().write_all(text.as_bytes()));
     }
 
-    /// Returns the address of the HTTP server.
+    /// Returns the address of the HTTP server. With `http_socket`, nothing listens there.
     pub fn http(&self) -> SocketAddr {
         self.http
+    }
+
+    pub(crate) const fn endpoint(&self) -> &HttpEndpoint {
+        &self.endpoint
     }
 
     /// Returns the agency it publishes for.
@@ -292,10 +297,12 @@ impl Node {
     }
 }
 
-/// Records whether this build has the SQL engine.
-fn as_built(mut settings: SqlSettings) -> SqlSettings {
-    settings.has_engine = cfg!(feature = "sql");
-    settings
+/// Gives the application the settings that need no service of their own.
+fn with_settings(app: App, full: &FullConfig, mailer: Option<Mailer>) -> App {
+    let FullConfig { combined, mut sql, population, .. } = full.clone();
+    sql.has_engine = cfg!(feature = "sql");
+    let app = app.with_combined_settings(combined).with_analysis(sql, population);
+    app.with_mailer(mailer).reporting_on(full)
 }
 
 /// Returns the message that announces a new agency.
@@ -306,10 +313,6 @@ pub(crate) fn new_agency_message(agency: &AgencyId, data: &Path) -> String {
         data.display()
     )
 }
-
-/// The listen backlog. A flood would fill a shorter one, and other clients would then have to retry
-/// a second later.
-const BACKLOG: u32 = 4_096;
 
 /// Validates the settings as a start would, without starting.
 pub fn check(config: &Config) -> Result<(), StartError> {
@@ -333,22 +336,8 @@ pub fn check_full(config: &FullConfig) -> Result<(), StartError> {
     check(&config.base)
 }
 
-/// Binds the HTTP listener, and returns it with its actual address.
-fn listen(address: SocketAddr) -> Result<(TcpListener, SocketAddr), StartError> {
-    let bind = || {
-        let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
-        // On Windows this would let others take the address.
-        socket.set_reuseaddr(true)?;
-        socket.bind(address)?;
-        socket.listen(BACKLOG)
-    };
-    let listener = bind().map_err(|source| StartError::Http { address, source })?;
-    let address = listener.local_addr().map_err(system("reading the HTTP listener's address"))?;
-    Ok((listener, address))
-}
-
 /// Records the HTTP address in the data folder, where `delad backup` looks for it.
-fn record_address(data: &Path, address: SocketAddr) {
+fn record_address(data: &Path, address: &HttpEndpoint) {
     let path = data.join(data_folder::HTTP_ADDRESS);
     // A full disk must not keep the node from starting.
     if let Err(error) = atomic_file::replace(&path, format!("{address}\n").as_bytes()) {

@@ -9,7 +9,6 @@
 use core::convert::Infallible;
 use core::time::Duration;
 use std::ffi::{OsStr, OsString};
-use std::net::SocketAddr;
 use std::{env, io};
 
 use dela_core::control::command::{Command, request};
@@ -46,7 +45,8 @@ impl Supervisor {
 
     /// Reports that the node is ready.
     pub(crate) fn ready(&self, node: &Node) {
-        self.notify(&format!("READY=1\nSTATUS={}", status_line(node.http(), &node.live())));
+        let url = node.endpoint().url();
+        self.notify(&format!("READY=1\nSTATUS={}", status_line(&url, &node.live())));
     }
 
     /// Reports that the process is stopping.
@@ -58,14 +58,16 @@ impl Supervisor {
     /// Never completes, because the node itself reports why its loop ended.
     pub(crate) fn follow<'a>(&'a self, node: &Node) -> impl Future<Output = Infallible> + use<'a> {
         let every = self.watchdog.map_or(STATUS_INTERVAL, |watchdog| watchdog / 3);
-        let (commands, http, live) = (node.commands(), node.http(), node.live());
+        let commands = node.commands();
+        let url = node.endpoint().url();
+        let live = node.live();
         async move {
             while self.socket.is_some() {
                 tokio::time::sleep(every.min(STATUS_INTERVAL)).await;
                 if request(&commands, |reply| Command::Turn { reply }).await.is_none() {
                     break;
                 }
-                self.report_status(&status_line(http, &live));
+                self.report_status(&status_line(&url, &live));
             }
             core::future::pending().await
         }
@@ -81,10 +83,10 @@ impl Supervisor {
 }
 
 /// Returns the node's status in one line.
-fn status_line(http: SocketAddr, live: &watch::Receiver<DriverStatus>) -> String {
+fn status_line(url: &str, live: &watch::Receiver<DriverStatus>) -> String {
     match live.borrow().troubles.first() {
-        Some(trouble) => format!("serving http://{http}; {}", trouble.message),
-        None => format!("serving http://{http}"),
+        Some(trouble) => format!("serving {url}; {}", trouble.message),
+        None => format!("serving {url}"),
     }
 }
 

@@ -276,6 +276,4 @@ try_several_agencies() {
   try_backup
   try_upgrade_and_removal
   [ "$(agency_ids)" = "$ids" ] || fail "an agency has changed its identity"
-  on systemctl stop dela 'dela@*' nginx
-  on sh -c 'rm /etc/nginx/conf.d/dela-*'
 }

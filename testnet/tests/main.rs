@@ -36,6 +36,8 @@ mod scenarios;
 mod schemas;
 mod search_index;
 mod smoke;
+#[cfg(unix)]
+mod socket;
 mod stories;
 mod tidy;
 mod upgrade;

@@ -17,6 +17,8 @@ pub struct NodeAddress {
     base: String,
     host: String,
     encrypted: bool,
+    /// The Unix socket to which requests are sent, for an address such as `unix:/run/dela.sock`.
+    socket: Option<String>,
 }
 
 /// The reason why a string is not a valid node URL.
@@ -46,6 +48,23 @@ impl NodeAddress {
         self.encrypted
     }
 
+    #[cfg(unix)]
+    pub(super) fn socket(&self) -> Option<&std::path::Path> {
+        self.socket.as_deref().map(AsRef::as_ref)
+    }
+
+    fn of_socket(path: &str) -> Result<Self, AddressError> {
+        if !cfg!(unix) {
+            return Err(refuse("this system has no Unix sockets"));
+        }
+        Ok(Self {
+            base: "http://localhost".to_owned(),
+            host: "localhost".to_owned(),
+            encrypted: false,
+            socket: Some(format!("/{}", path.trim_start_matches('/'))),
+        })
+    }
+
     /// Returns the URL of a path on the node, with a query string.
     pub(crate) fn url(&self, path: &[&str], query: &[(&str, &str)]) -> String {
         let mut url = self.base.clone();
@@ -68,7 +87,10 @@ const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'
 
 impl fmt::Display for NodeAddress {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.base)
+        match &self.socket {
+            Some(path) => write!(f, "unix:{path}"),
+            None => f.write_str(&self.base),
+        }
     }
 }
 
@@ -79,6 +101,9 @@ impl FromStr for NodeAddress {
         let text = text.trim();
         if text.is_empty() {
             return Err(refuse("the URL is empty"));
+        }
+        if let Some(path) = text.strip_prefix("unix:/") {
+            return Self::of_socket(path);
         }
         let (scheme, rest) = text.split_once("://").unwrap_or(("http", text));
         let scheme = scheme.to_ascii_lowercase();
@@ -110,7 +135,7 @@ impl FromStr for NodeAddress {
             base.push('/');
             base.push_str(path);
         }
-        Ok(Self { base, host: host.to_owned(), encrypted: scheme == "https" })
+        Ok(Self { base, host: host.to_owned(), encrypted: scheme == "https", socket: None })
     }
 }
 

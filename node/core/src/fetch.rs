@@ -15,7 +15,7 @@ mod url_check;
 mod web;
 
 pub(crate) use identity_provider::{ProviderClient, ProviderRequestError};
-pub use local_node::ask_own;
+pub use local_node::{HttpEndpoint, ask_own};
 pub use networks::{Network, Networks, ParseNetworkError, is_public};
 pub(crate) use outbound::read_secret;
 pub use outbound::{CredentialSettings, Outbound, OutboundSettings, ProxyUrl};

@@ -16,6 +16,7 @@ use dela_os::clock::now;
 use dela_protocol::api::{Deed, Role};
 
 use self::staff_networks::{Outside, StaffNetworks};
+use crate::connection::{Remote, SOCKET_PEER};
 use crate::error::{ApiError, ApiResult, HINT_TOKEN, Kind};
 use crate::session::Credential;
 
@@ -102,7 +103,7 @@ impl Access {
     /// Checks whether credentials are accepted in a request on a connection from `peer`.
     pub(crate) fn check_staff_network(
         &self,
-        peer: Option<IpAddr>,
+        peer: Option<Remote>,
         request: &Parts,
     ) -> Result<(), Outside> {
         let Some(staff_networks) = &self.inner.staff_networks else { return Ok(()) };
@@ -210,6 +211,12 @@ fn is_address_or_localhost(host: &str) -> bool {
     let bare = name.strip_prefix('[').and_then(|name| name.strip_suffix(']')).unwrap_or(name);
     let name = host_name(host);
     bare.parse::<IpAddr>().is_ok() || name == "localhost" || name.ends_with(".localhost")
+}
+
+/// Returns whether a connection's peer may report the client's address. On a Unix socket, the file's
+/// permissions have already decided that.
+pub(crate) fn is_trusted_proxy(peer: IpAddr, proxies: &Networks) -> bool {
+    peer == SOCKET_PEER || proxies.contains(peer)
 }
 
 /// Returns whether a request has a header that proxies add.

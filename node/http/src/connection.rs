@@ -9,7 +9,6 @@ use core::task::{Context, Poll};
 use core::time::Duration;
 use std::collections::BTreeMap;
 use std::io;
-use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
@@ -18,11 +17,15 @@ use axum::extract::connect_info::Connected;
 use axum::serve::{IncomingStream, Listener};
 use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::{TcpListener, UnixListener};
 use tokio::time::{Instant, Sleep};
 use tokio_util::sync::{CancellationToken, WaitForCancellationFutureOwned};
 
+pub(crate) use self::transport::{Remote, SOCKET_PEER};
+use self::transport::{SocketListener, Transport};
 use crate::limits::Client;
+
+mod transport;
 
 /// The maximum number of open connections: half of the 2,048 file descriptors that a service
 /// commonly gets, which leaves the rest for the store.
@@ -46,6 +49,24 @@ const STOP_WITHIN: Duration = Duration::from_secs(10);
 /// Serves `app` on `listener` until `stop` is cancelled. Requests in progress then have ten seconds
 /// to finish.
 pub async fn serve(listener: TcpListener, app: Router, stop: CancellationToken) -> io::Result<()> {
+    serve_on(listener, app, stop).await
+}
+
+/// Like [`serve`], on a Unix socket. `own_user` is the id of the user who runs the node.
+pub async fn serve_socket(
+    listener: UnixListener,
+    own_user: u32,
+    app: Router,
+    stop: CancellationToken,
+) -> io::Result<()> {
+    serve_on(SocketListener { listener, own_user }, app, stop).await
+}
+
+async fn serve_on(
+    listener: impl Transport,
+    app: Router,
+    stop: CancellationToken,
+) -> io::Result<()> {
     let listener = LimitedListener { listener, open: Arc::default(), stop: stop.clone() };
     let service = app.into_make_service_with_connect_info::<Peer>();
     let stopping = stop.clone();
@@ -64,10 +85,10 @@ pub async fn serve(listener: TcpListener, app: Router, stop: CancellationToken) 
     }
 }
 
-/// The remote address and the activity of a connection.
+/// The other end and the activity of a connection.
 #[derive(Debug, Clone)]
 pub(crate) struct Peer {
-    pub(crate) address: SocketAddr,
+    pub(crate) remote: Remote,
     pub(crate) activity: Arc<Activity>,
 }
 
@@ -213,57 +234,60 @@ impl OpenConnections {
 }
 
 /// A listener that enforces the connection limits.
-struct LimitedListener {
-    listener: TcpListener,
+struct LimitedListener<T> {
+    listener: T,
     open: SharedConnections,
     stop: CancellationToken,
 }
 
-impl Listener for LimitedListener {
-    type Io = Connection;
-    type Addr = SocketAddr;
+impl<T: Transport> Listener for LimitedListener<T> {
+    type Io = Connection<T::Stream>;
+    type Addr = Remote;
 
-    async fn accept(&mut self) -> (Connection, SocketAddr) {
+    async fn accept(&mut self) -> (Self::Io, Remote) {
         loop {
-            let (stream, address) = tokio::select! {
+            let (stream, remote) = tokio::select! {
                 biased;
                 // axum notices the stop later, and would close a new connection without a response.
                 // In the socket's queue, it waits for the node to restart after a move.
                 () = self.stop.cancelled() => core::future::pending().await,
-                accepted = Listener::accept(&mut self.listener) => accepted,
+                accepted = self.listener.next_connection() => accepted,
             };
+            let address = remote.address;
             let activity = Arc::new(Activity::new(Client::at(address.ip())));
             let Some(number) = self.open.lock().add(&activity) else {
                 tracing::debug!(%address, "rejected a connection: all open connections are busy");
                 continue;
             };
-            if let Err(error) = stream.set_nodelay(true) {
-                tracing::debug!(%error, "could not set TCP_NODELAY on a connection");
-            }
-            let ended = Box::pin(activity.end.clone().cancelled_owned());
-            let idle_timer = Box::pin(tokio::time::sleep(WAIT_MAX));
-            let (open, lag) = (Arc::clone(&self.open), Lag::default());
-            return (
-                Connection { stream, activity, ended, idle_timer, lag, number, open },
-                address,
-            );
+
+            let connection = Connection {
+                stream,
+                ended: Box::pin(activity.end.clone().cancelled_owned()),
+                activity,
+                idle_timer: Box::pin(tokio::time::sleep(WAIT_MAX)),
+                lag: Lag::default(),
+                number,
+                open: Arc::clone(&self.open),
+            };
+            return (connection, remote);
         }
     }
 
-    fn local_addr(&self) -> io::Result<SocketAddr> {
-        self.listener.local_addr()
+    /// Fails, because a Unix socket has no such address. Serving does not need it.
+    fn local_addr(&self) -> io::Result<Remote> {
+        Err(io::ErrorKind::Unsupported.into())
     }
 }
 
-impl Connected<IncomingStream<'_, LimitedListener>> for Peer {
-    fn connect_info(stream: IncomingStream<'_, LimitedListener>) -> Self {
-        Self { address: *stream.remote_addr(), activity: Arc::clone(&stream.io().activity) }
+impl<T: Transport> Connected<IncomingStream<'_, LimitedListener<T>>> for Peer {
+    fn connect_info(stream: IncomingStream<'_, LimitedListener<T>>) -> Self {
+        Self { remote: *stream.remote_addr(), activity: Arc::clone(&stream.io().activity) }
     }
 }
 
 /// A connection that closes when it has been idle too long, or is evicted for a new one.
-struct Connection {
-    stream: TcpStream,
+struct Connection<S> {
+    stream: S,
     activity: Arc<Activity>,
     ended: Pin<Box<WaitForCancellationFutureOwned>>,
     idle_timer: Pin<Box<Sleep>>,
@@ -272,13 +296,13 @@ struct Connection {
     open: SharedConnections,
 }
 
-impl Drop for Connection {
+impl<S> Drop for Connection<S> {
     fn drop(&mut self) {
         self.open.lock().connections.remove(&self.number);
     }
 }
 
-impl Connection {
+impl<S> Connection<S> {
     /// Fails if the connection has been evicted or has timed out.
     fn check_alive(&mut self, context: &mut Context<'_>) -> io::Result<()> {
         if self.ended.as_mut().poll(context).is_ready() {
@@ -318,7 +342,7 @@ impl Connection {
     }
 }
 
-impl AsyncRead for Connection {
+impl<S: AsyncRead + Unpin> AsyncRead for Connection<S> {
     fn poll_read(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
@@ -333,7 +357,7 @@ impl AsyncRead for Connection {
     }
 }
 
-impl AsyncWrite for Connection {
+impl<S: AsyncWrite + Unpin> AsyncWrite for Connection<S> {
     fn poll_write(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
@@ -367,6 +391,8 @@ impl AsyncWrite for Connection {
 
 #[cfg(test)]
 mod tests {
+    use tokio::net::TcpStream;
+
     use super::*;
 
     fn activity(address: &str) -> Arc<Activity> {

@@ -39,5 +39,5 @@ pub mod url;
 
 pub use access::{Access, ClientAddress};
 pub use app::{App, AppState, SignIns};
-pub use connection::serve;
+pub use connection::{serve, serve_socket};
 pub use router::{WebUi, api_description, router};

@@ -24,6 +24,8 @@ mod no_proxy;
 mod proxy;
 mod resolver;
 mod roots;
+#[cfg(unix)]
+mod unix_socket;
 
 pub use credential::{Credential, CredentialError};
 pub use error::{ABOUT_PROXY, ABOUT_TLS, ConnectError};
@@ -32,6 +34,8 @@ pub use no_proxy::{NoProxy, NoProxyError};
 pub use proxy::{Proxy, ProxyError, without_password};
 pub use resolver::Guard;
 pub use roots::{CaFileError, Roots};
+#[cfg(unix)]
+pub use unix_socket::socket_agent;
 
 /// The policy for outbound connections. The default connects directly, and trusts the system's and
 /// Mozilla's certificate authorities.

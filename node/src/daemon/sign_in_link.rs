@@ -1,9 +1,9 @@
 //! `delad sign-in-link`: creates a link that signs in to the web UI once.
 
-use std::net::SocketAddr;
 use std::{fs, io};
 
 use dela_core::config::FullConfig;
+use dela_core::fetch::HttpEndpoint;
 use dela_core::identity::sign_in_links::SignInLinks;
 use dela_os::clock::now;
 use dela_os::data_folder;
@@ -12,7 +12,7 @@ use super::backup::connectable;
 
 /// Creates a link for the node that listens at `address`, and returns its URL. The node may be
 /// running or stopped.
-pub(super) fn link(config: &FullConfig, address: SocketAddr) -> io::Result<String> {
+pub(super) fn link(config: &FullConfig, address: &HttpEndpoint) -> io::Result<String> {
     let data = &config.base.data;
     let failed = |reason: String| {
         io::Error::other(format!("cannot create a sign-in link in {}: {reason}", data.display()))
@@ -39,9 +39,12 @@ fn is_own(file: &fs::Metadata) -> bool {
 }
 
 /// Returns the URL at which a browser reaches the node, without a final slash.
-fn base_url(public_url: Option<&str>, address: SocketAddr) -> String {
-    let local = || format!("http://{}", connectable(address));
-    public_url.map_or_else(local, |url| url.trim_end_matches('/').to_owned())
+fn base_url(public_url: Option<&str>, address: &HttpEndpoint) -> String {
+    match (public_url, address) {
+        (Some(url), _) => url.trim_end_matches('/').to_owned(),
+        (None, HttpEndpoint::Tcp(address)) => format!("http://{}", connectable(*address)),
+        (None, socket) => socket.url(),
+    }
 }
 
 #[cfg(test)]
@@ -50,7 +53,9 @@ mod tests {
 
     #[test]
     fn the_link_has_an_address_that_a_browser_can_open() {
-        let url = |public_url, address: &str| base_url(public_url, address.parse().unwrap());
+        let url = |public_url, address: &str| {
+            base_url(public_url, &HttpEndpoint::parse(address).unwrap())
+        };
         assert_eq!(url(Some("https://data.example/"), "0.0.0.0:4800"), "https://data.example");
         assert_eq!(url(None, "0.0.0.0:4800"), "http://127.0.0.1:4800");
         assert_eq!(url(None, "[::]:4800"), "http://[::1]:4800");

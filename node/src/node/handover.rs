@@ -4,59 +4,50 @@
 //! node instead of failing. Sign-in sessions continue, but their unfinished work does not.
 
 use std::io;
-use std::net::SocketAddr;
 
 use dela_core::control::status::DriverStatus;
 use dela_http::{App, SignIns};
-use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
+use super::listener::Listener;
 use super::{StartError, system};
 
 /// A second handle to the listening socket, and the sign-in sessions.
 #[derive(Debug)]
 pub(crate) struct Handover {
-    listener: std::net::TcpListener,
+    listener: Listener,
     sign_ins: SignIns,
 }
 
 impl Handover {
-    /// Returns the socket and its address for the restarted node.
-    pub(super) fn resume(&self) -> Result<(TcpListener, SocketAddr), StartError> {
+    /// Returns the socket for the restarted node.
+    pub(super) fn resume(&self) -> Result<Listener, StartError> {
         self.sign_ins.discard_work();
-        let resumed = || Ok((share(&self.listener)?, self.listener.local_addr()?));
-        resumed().map_err(system("resuming the HTTP listener"))
+        self.listener.try_clone().map_err(system("resuming the HTTP listener"))
     }
-}
-
-fn share(listener: &std::net::TcpListener) -> io::Result<TcpListener> {
-    let listener = listener.try_clone()?;
-    listener.set_nonblocking(true)?;
-    TcpListener::from_std(listener)
 }
 
 /// Starts the HTTP server, with the sessions from `before` a move. Requests wait for the driver's
 /// first status, since the one before it lacks the node's addresses, alerts and counts.
 pub(super) fn serve(
-    listener: TcpListener,
+    listener: Listener,
     app: App,
     before: Option<&Handover>,
     mut live: watch::Receiver<DriverStatus>,
     stop: &CancellationToken,
 ) -> Result<(JoinHandle<io::Result<()>>, Handover), StartError> {
     let app = app.with_sign_ins(before.map(|before| before.sign_ins.clone()));
-    let listener = listener.into_std().map_err(system("keeping the HTTP listener"))?;
-    let serving = share(&listener).map_err(system("keeping the HTTP listener"))?;
+    let serving = listener.try_clone().map_err(system("keeping the HTTP listener"))?;
     let handover = Handover { listener, sign_ins: app.sign_ins() };
-    let (router, stop) = (dela_web::router(app), stop.clone());
+    let stop = stop.clone();
     let server = tokio::spawn(async move {
         if live.changed().await.is_err() {
             // The driver has ended, and reports why.
             return Ok(());
         }
-        dela_http::serve(serving, router, stop).await
+        serving.serve(app, stop).await
     });
     Ok((server, handover))
 }

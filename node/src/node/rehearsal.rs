@@ -24,6 +24,7 @@ pub(crate) fn isolated_settings(mut config: FullConfig) -> FullConfig {
 
     // Links, and the identity provider's redirect, would lead to the real node.
     config.base.public_url = None;
+    config.http_socket = None;
     config.oidc = defaults.oidc;
 
     config.base.listen.clear();

@@ -2,6 +2,8 @@
 
 use dela_catalogue::language::Language;
 use dela_core::config::Config;
+use dela_core::control::command::Command;
+use dela_core::federation::council::{Council, Keys, SwitchSettings};
 use dela_core::federation::domain::Domains;
 use dela_core::federation::own_details::OwnDetails;
 use dela_core::fetch::Outbound;
@@ -23,6 +25,7 @@ use dela_os::clock::now;
 use dela_os::data_folder;
 use dela_os::subprocess::Program;
 use dela_protocol::id::AgencyId;
+use tokio::sync::mpsc;
 
 use super::{StartError, system};
 
@@ -35,12 +38,19 @@ pub(super) struct Wiring<'a> {
 }
 
 impl Wiring<'_> {
-    /// Opens the results of domain verification.
-    pub(super) fn open_domains(self) -> Result<Domains, StartError> {
+    /// Opens the council, with the results of domain verification.
+    pub(super) fn open_council(
+        self,
+        index: &Index,
+        commands: &mpsc::Sender<Command>,
+        keys: Keys,
+        place: &SwitchSettings,
+    ) -> Result<Council, StartError> {
         let Self { config, outbound, tasks } = self;
-        let (networks, contact) = (config.source_networks()?, config.public_url.clone());
-        let domains = Domains::open(&config.data, networks, contact, tasks.token());
-        Ok(domains.with_outbound(outbound.clone()))
+        let contact = config.public_url.clone();
+        let domains = Domains::open(&config.data, config.source_networks()?, contact, tasks.token())
+            .with_outbound(outbound.clone());
+        Ok(Council::new(index.clone(), commands.clone(), keys, place.clone(), domains))
     }
 
     /// Starts the link checker, which is idle unless the publisher has turned it on.

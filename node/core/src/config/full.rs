@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use super::sources::{places, table, variables};
 use super::{Config, ConfigError, DiskBudget, Flags, has_path, networks};
 use crate::combined::CombinedSettings;
-use crate::fetch::{Networks, Outbound, OutboundSettings};
+use crate::fetch::{HttpEndpoint, Networks, Outbound, OutboundSettings};
 use crate::jobs::{JobAccess, JobSettings};
 use crate::links::listed::ListingBudget;
 use crate::oidc::OidcSettings;
@@ -31,6 +31,8 @@ pub struct FullConfig {
     /// The settings of the first release.
     #[serde(flatten)]
     pub base: Config,
+    /// A Unix socket on which HTTP is served, in place of the address `http`.
+    pub http_socket: Option<PathBuf>,
     /// The only networks from which credentials are accepted, besides the node's own machine.
     pub staff_networks: Option<Vec<String>>,
     /// The disk space for the data folder. The quotas that are not set follow from it.
@@ -85,6 +87,7 @@ impl FullConfig {
         let sources = Figment::from(Toml::file(places(file, flags)?.1)).merge(variables());
         let mut config = Self {
             base,
+            http_socket: table(&sources, "http_socket")?,
             staff_networks: table(&sources, "staff_networks")?,
             disk_budget: table(&sources, "disk_budget")?,
             outbound: table(&sources, "outbound")?,
@@ -102,11 +105,34 @@ impl FullConfig {
             accessibility: table(&sources, "accessibility")?,
         };
         config.apply_disk_budget(&sources);
+        if flags.http.is_some() {
+            config.http_socket = None;
+        }
 
+        config.check_socket()?;
         config.staff_networks()?;
         config.replicas()?;
         config.site()?;
         Ok(config)
+    }
+
+    fn check_socket(&self) -> Result<(), ConfigError> {
+        let Some(socket) = &self.http_socket else { return Ok(()) };
+        if !socket.is_absolute() {
+            return Err(invalid("`http_socket` must be an absolute path".to_owned()));
+        }
+        if self.base.public_url.is_none() {
+            let reason = "`http_socket` needs `public_url`, because browsers reach a socket only \
+                          through a reverse proxy";
+            return Err(invalid(reason.to_owned()));
+        }
+        Ok(())
+    }
+
+    /// Returns where the node is to serve HTTP.
+    #[doc(hidden)]
+    pub fn endpoint(&self) -> HttpEndpoint {
+        self.http_socket.clone().map_or(HttpEndpoint::Tcp(self.base.http), HttpEndpoint::Socket)
     }
 
     /// Returns the staff networks, unless credentials are accepted from anywhere.

@@ -17,7 +17,8 @@ use super::{Config, ConfigError, FILE_NAME, Flags, FullConfig};
 const PACKAGE_FILE: &str = "/etc/dela/delad.toml";
 
 /// The keys, mostly of tables, that [`Config`] does not have.
-const LATER_KEYS: [&str; 15] = [
+const LATER_KEYS: [&str; 16] = [
+    "http_socket",
     "staff_networks",
     "disk_budget",
     "listing",

@@ -2,7 +2,7 @@
 //!
 //! Invariants:
 //! - A client on the node's own machine that connects directly is always inside, so that `dela` and
-//!   backups work.
+//!   backups work. On a Unix socket, that holds only for root and the node's own user.
 //! - A client whose address is not known is outside. A proxy's own address never stands in for it.
 
 use core::net::IpAddr;
@@ -12,7 +12,8 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, Version};
 use dela_core::fetch::Networks;
 
-use super::{is_address_or_localhost, is_forwarded, reported_client_ip};
+use super::{is_address_or_localhost, is_forwarded, is_trusted_proxy, reported_client_ip};
+use crate::connection::{Remote, SOCKET_PEER};
 use crate::error::{ApiError, Kind, Situation};
 
 /// The networks from which credentials are accepted.
@@ -43,13 +44,19 @@ impl StaffNetworks {
     /// Checks a request that arrived on a connection from `peer`.
     pub(super) fn check(
         &self,
-        peer: Option<IpAddr>,
+        peer: Option<Remote>,
         request: &Parts,
         proxies: &Networks,
     ) -> Result<(), Outside> {
-        let peer = peer.ok_or(Outside::Unreported)?.to_canonical();
-        let is_own_machine = peer.is_loopback() || peer == self.own_address.to_canonical();
-        let is_proxy = proxies.contains(peer);
+        let remote = peer.ok_or(Outside::Unreported)?;
+        let peer = remote.address.ip().to_canonical();
+        let is_socket = peer == SOCKET_PEER;
+        let is_own_machine = if is_socket {
+            remote.is_operator
+        } else {
+            peer.is_loopback() || peer == self.own_address.to_canonical()
+        };
+        let is_proxy = is_trusted_proxy(peer, proxies);
 
         let client = if is_forwarded(&request.headers) {
             if !is_proxy {
@@ -60,6 +67,8 @@ impl StaffNetworks {
             return Err(Outside::Unreported);
         } else if is_own_machine {
             return Ok(());
+        } else if is_socket {
+            return Err(Outside::Unreported);
         } else {
             peer
         };
@@ -104,6 +113,8 @@ impl Outside {
 
 #[cfg(test)]
 mod tests {
+    use core::net::SocketAddr;
+
     use axum::http::{HeaderValue, Request};
 
     use super::*;
@@ -126,7 +137,8 @@ mod tests {
     fn check(peer: &str, request: &Parts) -> Result<(), Outside> {
         let listed = networks(&["192.0.2.0/24", "10.0.0.0/8", "2001:db8::/32"]);
         let staff = StaffNetworks::new(listed, "203.0.113.5".parse().unwrap());
-        staff.check(peer.parse().ok(), request, &networks(&["127.0.0.0/8", "10.9.0.0/16"]))
+        let peer = peer.parse().ok().map(|peer| SocketAddr::new(peer, 50_000).into());
+        staff.check(peer, request, &networks(&["127.0.0.0/8", "10.9.0.0/16"]))
     }
 
     fn outside(address: &str) -> Result<(), Outside> {
@@ -162,6 +174,22 @@ mod tests {
         }
         let two_lines = request(&[(FOR, "192.0.2.7"), (FOR, "å, 198.51.100.1")]);
         assert_eq!(check("127.0.0.1", &two_lines), outside("198.51.100.1"));
+    }
+
+    #[test]
+    fn a_socket_is_a_trusted_proxy_and_only_the_operator_connects_directly() {
+        let staff = StaffNetworks::new(networks(&["0.0.0.0/1"]), SOCKET_PEER);
+        let check = |is_operator, headers: &[(&'static str, &str)]| {
+            let remote = Remote { address: SocketAddr::new(SOCKET_PEER, 0), is_operator };
+            staff.check(Some(remote), &request(headers), &Networks::default())
+        };
+        for is_operator in [false, true] {
+            assert_eq!(check(is_operator, &[(FOR, "10.0.0.7")]), Ok(()));
+            assert_eq!(check(is_operator, &[(FOR, "198.51.100.1")]), outside("198.51.100.1"));
+            assert_eq!(check(is_operator, &[("host", "data.example")]), Err(Outside::Unreported));
+        }
+        assert_eq!(check(false, &[("host", "localhost")]), Err(Outside::Unreported));
+        assert_eq!(check(true, &[("host", "localhost")]), Ok(()));
     }
 
     #[test]

@@ -24,7 +24,7 @@ use parking_lot::Mutex;
 
 use super::auth::is_same_origin;
 use super::signed_in::signed_in_user;
-use crate::access::{ClientAddress, reported_client_ip};
+use crate::access::{ClientAddress, is_trusted_proxy, reported_client_ip};
 use crate::app::App;
 use crate::connection::{Activity, Paced, Peer};
 use crate::error::{ApiError, Kind};
@@ -47,7 +47,7 @@ pub(crate) async fn limit_per_client(
     let peer =
         request.extensions().get::<ConnectInfo<Peer>>().map(|ConnectInfo(peer)| peer.clone());
     if let Some(peer) = &peer {
-        request.extensions_mut().insert(ClientAddress(peer.address));
+        request.extensions_mut().insert(ClientAddress(peer.remote.address));
     }
     let headers = request.headers();
     if headers.get_all(HOST).iter().count() > 1 {
@@ -119,7 +119,7 @@ fn needs_csrf_check(request: &Parts) -> bool {
 /// Returns the client's IP address. Behind trusted reverse proxies, that is the last address in
 /// `X-Forwarded-For` that is not one of them.
 pub fn forwarded_client_ip(peer: IpAddr, headers: &HeaderMap, proxies: &Networks) -> IpAddr {
-    if !proxies.contains(peer) {
+    if !is_trusted_proxy(peer, proxies) {
         return peer;
     }
     reported_client_ip(headers, proxies).filter(|client| !proxies.contains(*client)).unwrap_or(peer)
@@ -230,6 +230,9 @@ mod tests {
         assert_eq!(client("127.0.0.1", &[(name, "1.1.1.1"), (name, "192.0.2.1")]), "192.0.2.1");
         assert_eq!(client("127.0.0.1", &[(name, "1.1.1.1, nonsense")]), "127.0.0.1");
         assert_eq!(client("198.51.100.1", &[(name, "192.0.2.1")]), "198.51.100.1");
+
+        let socket = crate::connection::SOCKET_PEER.to_string();
+        assert_eq!(client(&socket, &[(name, "192.0.2.1")]), "192.0.2.1");
     }
 
     #[tokio::test]

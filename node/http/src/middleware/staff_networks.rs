@@ -30,11 +30,11 @@ pub(crate) async fn drop_outside_credentials(
 ) -> Response {
     let (mut parts, body) = request.into_parts();
     let peer = match parts.extensions.get::<ConnectInfo<Peer>>() {
-        Some(ConnectInfo(peer)) => Some(peer.address),
-        None => parts.extensions.get::<ClientAddress>().map(|client| client.0),
+        Some(ConnectInfo(peer)) => Some(peer.remote),
+        None => parts.extensions.get::<ClientAddress>().map(|client| client.0.into()),
     };
 
-    if let Err(outside) = app.access.check_staff_network(peer.map(|peer| peer.ip()), &parts) {
+    if let Err(outside) = app.access.check_staff_network(peer, &parts) {
         parts.headers.remove(AUTHORIZATION);
         parts.headers.remove(COOKIE);
         parts.extensions.insert(outside);

@@ -18,6 +18,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, DuplexStream};
 use tokio_util::compat::TokioAsyncReadCompatExt as _;
 
 use super::request_context::forwarded_client_ip;
+use crate::access::is_trusted_proxy;
 use crate::app::App;
 use crate::connection::Peer;
 use crate::error::ApiError;
@@ -48,8 +49,8 @@ pub(crate) async fn accept_peers(
         return refusal.into_response();
     };
     let proxies = app.access.proxies();
-    let from = forwarded_client_ip(peer.address.ip(), request.headers(), proxies);
-    let from = Some(from.to_canonical()).filter(|from| !proxies.contains(*from));
+    let from = forwarded_client_ip(peer.remote.address.ip(), request.headers(), proxies);
+    let from = Some(from.to_canonical()).filter(|from| !is_trusted_proxy(*from, proxies));
     tokio::spawn(async move {
         let _working = peer.activity.work();
         // The upgrade fails if the client has disconnected.

@@ -8,7 +8,7 @@ use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 
 use dela_core::config::Config;
-use dela_core::fetch::ask_own;
+use dela_core::fetch::{HttpEndpoint, ask_own};
 use dela_core::identity::key_file;
 use dela_core::membership::CurrentFederation;
 use dela_core::membership::moving::Carry;
@@ -56,7 +56,7 @@ pub(super) fn export(
             before = position(config);
             let address = address_of(config);
             let turtle = format!("/api/v1/agencies/{agency}/catalogue?format=turtle");
-            (from_node(data, address, scratch), download(scratch, address, &turtle, None).ok())
+            (from_node(data, &address, scratch), download(scratch, &address, &turtle, None).ok())
         }
         Err(error) => (Err(error.into()), None),
     };
@@ -71,14 +71,18 @@ pub(super) fn export(
 
 /// Returns the position of the agency's catalogue, if the node runs and responds.
 pub(super) fn position(config: &Config) -> Option<Position> {
-    let response = ask_own(address_of(config), "/api/v1/status", None, STATUS_BYTES_MAX).ok()?;
+    let response = ask_own(&address_of(config), "/api/v1/status", None, STATUS_BYTES_MAX).ok()?;
     serde_json::from_reader::<_, Status>(response).ok()?.position
 }
 
 /// Returns the address at which the running node can be reached from this machine.
-pub(in crate::daemon) fn address_of(config: &Config) -> SocketAddr {
+pub(in crate::daemon) fn address_of(config: &Config) -> HttpEndpoint {
     let noted = fs::read_to_string(config.data.join(data_folder::HTTP_ADDRESS)).ok();
-    connectable(noted.and_then(|text| text.trim().parse().ok()).unwrap_or(config.http))
+    match noted.and_then(|text| HttpEndpoint::parse(text.trim())) {
+        Some(HttpEndpoint::Tcp(address)) => HttpEndpoint::Tcp(connectable(address)),
+        Some(socket) => socket,
+        None => HttpEndpoint::Tcp(connectable(config.http)),
+    }
 }
 
 /// Replaces an unspecified IP address, to which nothing can connect, with loopback.
@@ -90,7 +94,7 @@ pub(in crate::daemon) fn connectable(mut address: SocketAddr) -> SocketAddr {
     address
 }
 
-fn from_node(data: &Path, address: SocketAddr, scratch: &[PathBuf]) -> Result<File, Failure> {
+fn from_node(data: &Path, address: &HttpEndpoint, scratch: &[PathBuf]) -> Result<File, Failure> {
     if !data.join(data_folder::HTTP_ADDRESS).exists() {
         return Err("the running node is an earlier version; stop it or restart it".into());
     }
@@ -101,7 +105,7 @@ fn from_node(data: &Path, address: SocketAddr, scratch: &[PathBuf]) -> Result<Fi
 
 fn download(
     scratch: &[PathBuf],
-    address: SocketAddr,
+    address: &HttpEndpoint,
     path: &str,
     token: Option<&str>,
 ) -> io::Result<File> {
