@@ -58,6 +58,13 @@ fn iri(iri: impl Into<String>) -> Object {
     Object::Iri(iri.into())
 }
 
+/// Returns the dataset whose table API an export has described under this IRI.
+#[doc(hidden)]
+pub fn dataset_of_table_api(iri: &str) -> Option<EntityId> {
+    let (_, id) = iri.strip_suffix("/rows#service")?.rsplit_once("/api/v1/datasets/")?;
+    id.parse().ok()
+}
+
 impl<'a> Document<'a> {
     /// Returns the properties of a resource. The document must be sorted.
     fn about(&self, subject: &str) -> impl Iterator<Item = (&str, &Object)> + use<'_, 'a> {

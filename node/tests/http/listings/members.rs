@@ -218,3 +218,21 @@ async fn a_waiting_listing_outlasts_a_file_that_is_down_and_a_narrower_source() 
     let (sums, _) = lister.sums().await;
     assert!(sums.len() == 1 && sums[0].ends_with(" 14"), "{sums:?}");
 }
+
+#[tokio::test]
+async fn a_members_table_api_does_not_return_from_a_portal() {
+    let lister = Lister::new().await;
+    let of_member = lister.other_publishes(|_| {});
+    let of_stranger = EntityId::from_bytes([7; 16]);
+    let services = [(of_member, "Medlemmens"), (of_stranger, "Främlingens")].map(|(id, title)| {
+        format!(
+            "<https://data.example/api/v1/datasets/{id}/rows#service> a dcat:DataService ; \
+             dct:title \"{title} tabelltjanst\" ; dct:publisher [ foaf:name \"Grannby kommun\" ] .\n"
+        )
+    });
+    lister.list(&services).await;
+
+    let listed = lister.hits("q=tabelltjanst").await;
+    assert_eq!(listed.len(), 1, "{listed:?}");
+    assert_eq!(listed[0]["title"][0]["text"], "Främlingens tabelltjanst");
+}

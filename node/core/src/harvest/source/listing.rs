@@ -10,6 +10,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use dela_catalogue::export::national;
 use dela_catalogue::organisation::Organisation;
 use dela_catalogue::origins::{self, Origins};
 use dela_protocol::api::{ListingCounts, ListingSettings, PublisherCount, SourcePublishers};
@@ -372,7 +373,7 @@ impl Selector<'_> {
         if is_guard {
             return Ok(Fate::Listed);
         }
-        if found.is_agency[of] {
+        if found.is_agency[of] || is_table_api_of_member(index, entry) {
             return Ok(Fate::OfMember);
         }
 
@@ -442,6 +443,12 @@ impl Selector<'_> {
 
         selection
     }
+}
+
+/// Returns whether an entry is the service that a member's export has added for one of its tables.
+fn is_table_api_of_member(index: &Index, entry: &Statement) -> bool {
+    let dataset = national::dataset_of_table_api(&entry.iri);
+    dataset.is_some_and(|dataset| index.reader().agency_of(&dataset).is_some())
 }
 
 /// Lets the agency's own datasets name the specifications that staff have attached them to. Every release
