@@ -28,6 +28,7 @@ mod login;
 mod man;
 mod multi_file;
 mod note;
+mod notice;
 mod organisations;
 mod peers;
 mod publish;
@@ -132,6 +133,8 @@ pub(crate) enum Command {
     Handover(handover::HandoverArgs),
     #[command(alias = "campaigns")]
     Campaign(campaign::CampaignArgs),
+    #[command(alias = "notices")]
+    Notice(notice::NoticeArgs),
     Watch(watch::WatchArgs),
     Completions(completions::CompletionsArgs),
     #[command(hide = true)]
@@ -177,6 +180,7 @@ pub(crate) fn run(cli: Cli, output: &mut Output) -> Result<(), Error> {
         Command::Withdraw(args) => args.run(global, output),
         Command::Report(args) => args.run(global, output),
         Command::Campaign(args) => args.run(global, output),
+        Command::Notice(args) => args.run(global, output),
         Command::Trash(args) => args.run(global, output),
         Command::Replicas(args) => args.run(global, output),
         Command::Hide(args) => args.run(global, output),

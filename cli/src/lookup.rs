@@ -108,6 +108,16 @@ impl DatasetName {
         }
     }
 
+    /// Like [`Self::among`], and a title may also be that of a specification.
+    pub(crate) fn to_hand_over(&self, client: &Client, agency: AgencyId) -> Result<String, Error> {
+        match (self.among(client, agency), self) {
+            (Err(error), Self::Title(title)) if error.is_not_found => {
+                find_specification(client, title)?.ok_or(error)
+            }
+            (found, _) => found,
+        }
+    }
+
     /// Like [`Self::resolve_own`], but refuses a title, which may come to mean another dataset.
     pub(crate) fn resolve_for_deletion(&self, client: &Client) -> Result<String, Error> {
         let id = self.resolve_own(client)?;

@@ -58,6 +58,8 @@ mod many_files;
 mod maps;
 mod marks;
 mod mcp;
+mod member_messages;
+mod membership_history;
 mod multi_file;
 mod network;
 mod notes;

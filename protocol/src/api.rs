@@ -32,6 +32,7 @@ mod links;
 mod listings;
 mod nodes;
 mod notes;
+mod notices;
 mod peers;
 mod policy;
 mod problem;
@@ -103,6 +104,7 @@ pub use nodes::{KnownNode, NodeList};
 pub use notes::{
     NewNote, NoteList, NoteReport, NoteSummary, NoteView, NoteWarnings, Subject, SubjectKind,
 };
+pub use notices::{NewNotice, NoticeList, NoticeSummary};
 pub use peers::{CutOff, HubView, NetworkRoles, Peer, PeerList, Strike, Throttled};
 pub use policy::NodePolicy;
 pub use problem::Problem;

@@ -56,7 +56,12 @@ impl CampaignBody {
 
     /// Returns its entity IRI.
     pub fn iri(&self) -> String {
-        format!("{}{}", Self::IRI_PREFIX, self.specification)
+        Self::iri_for(&self.specification)
+    }
+
+    /// Returns the entity IRI of a campaign for a specification.
+    pub fn iri_for(specification: &EntityId) -> String {
+        format!("{}{specification}", Self::IRI_PREFIX)
     }
 
     /// Returns the statement that publishes it.

@@ -39,6 +39,7 @@ use crate::limits::{
 use crate::listing::{
     Attachment, ListingBody, MarkBatch, MonthlyOrganisations, OrganisationDecisions,
 };
+use crate::notice::NoticeBody;
 use crate::pieces::{Leaves, PIECE_BYTES, PieceQuestion, QUESTION_BYTES_MAX};
 use crate::presence::Presence;
 use crate::record::{Position, Record, RecordKind, Statement, Withdrawal};
@@ -173,7 +174,8 @@ pub fn specification(data: &[u8]) {
     }
 }
 
-/// Checks the input as the body of a campaign, a monthly summary, a handover and a file grouping.
+/// Checks the input as the body of a campaign, a notice, a monthly summary, a handover and a file
+/// grouping.
 pub fn later_bodies(data: &[u8]) {
     if data.len() > DESCRIPTION_BYTES_MAX {
         return;
@@ -186,6 +188,12 @@ pub fn later_bodies(data: &[u8]) {
         if let Some(read) = read_signed(data, body.statement(), CampaignBody::of) {
             assert_eq!(read, body);
             assert_eq!(read.deadline.len(), "2027-03-31".len(), "the deadline is not a day");
+        }
+    }
+    if let Ok((day, title, text)) = codec::decode(data, RECORD_BYTES_MAX) {
+        let body = NoticeBody { day, title, text };
+        if let Some(read) = read_signed(data, body.statement(), NoticeBody::of) {
+            assert_eq!(read, body);
         }
     }
     if let Ok((month, figures, specifications)) = codec::decode(data, RECORD_BYTES_MAX) {

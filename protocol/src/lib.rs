@@ -57,6 +57,8 @@ pub mod listing;
 pub mod node_record;
 pub mod node_wire;
 pub mod note;
+#[doc(hidden)]
+pub mod notice;
 pub mod pieces;
 pub mod presence;
 pub mod record;

@@ -552,6 +552,15 @@ pub const CAMPAIGN_DESCRIPTION_CHARS_MAX: usize = 2_000;
 /// The most campaigns of one agency that nodes show, so that it cannot fill the list.
 pub const CAMPAIGNS_PER_AGENCY_MAX: usize = 10;
 
+/// The most characters in a notice's title: two lines.
+pub const NOTICE_TITLE_CHARS_MAX: usize = 120;
+
+/// The most characters in a notice's text, which every member's to-do list shows in full.
+pub const NOTICE_TEXT_CHARS_MAX: usize = 500;
+
+/// The most coming notices of one agency that nodes show, so that it cannot fill the to-do lists.
+pub const NOTICES_PER_AGENCY_MAX: usize = 5;
+
 /// The most figures in a monthly summary, which leaves room for later releases.
 pub const SUMMARY_FIGURES_MAX: usize = 64;
 

@@ -25,6 +25,7 @@ use crate::limits::{EPOCHS_PER_KEY, RECORD_BYTES_MAX, SEQS_PER_KEY};
 use crate::listing::{
     Attachment, ListingBody as _, MarkBatch, MonthlyOrganisations, OrganisationDecisions,
 };
+use crate::notice::NoticeBody;
 use crate::specification::SpecificationBody;
 use crate::summary::MonthlySummary;
 use crate::table_details::TableDetails;
@@ -380,6 +381,7 @@ impl Record {
             LaterKind::FileGrouping => FileGrouping::iri(&FileGrouping::of(self)?.dataset),
             LaterKind::TableDetails => TableDetails::iri(&TableDetails::of(self)?.dataset),
             LaterKind::Campaign => CampaignBody::of(self)?.iri(),
+            LaterKind::Notice => NoticeBody::of(self)?.iri(),
             LaterKind::MarkBatch => MarkBatch::of(self)?.iri(),
             LaterKind::OrganisationDecisions => OrganisationDecisions::of(self)?.iri(),
             LaterKind::Attachment => Attachment::of(self)?.iri(),

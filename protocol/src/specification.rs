@@ -54,7 +54,20 @@ impl SpecificationBody {
 
     /// Returns the entity IRI of the record, if `agency` signs it.
     pub fn iri(&self, agency: &AgencyId) -> String {
-        format!("{IRI_PREFIX}{agency}:{}", HEXLOWER.encode(&self.key))
+        Self::iri_with(agency, &self.key)
+    }
+
+    /// Returns the entity IRI of an agency's specification with this key.
+    #[doc(hidden)]
+    pub fn iri_with(agency: &AgencyId, key: &[u8; 16]) -> String {
+        format!("{IRI_PREFIX}{agency}:{}", HEXLOWER.encode(key))
+    }
+
+    /// Returns the agency in the entity IRI of a specification.
+    #[doc(hidden)]
+    pub fn author_in(iri: &str) -> Option<AgencyId> {
+        let agency = iri.strip_prefix(IRI_PREFIX)?.split_once(':')?.0.parse().ok()?;
+        Self::key_in(iri, &agency).map(|_| agency)
     }
 
     /// Returns whether an IRI is in the namespace of specifications.

@@ -174,3 +174,45 @@ fn a_stopped_agency_is_exported_under_its_own_name_but_not_copied_without_its_fi
     assert!(merger.step(SUCCESSOR)["error"].to_string().contains("cannot copy prov.bin"));
     assert!(!merger.read(SUCCESSOR, "/datasets/dcat").contains("Badplatser"));
 }
+
+#[test]
+fn a_specification_and_its_campaign_go_on_at_the_successor() {
+    const IRI: &str = "https://spec.example/grants/1.0";
+    let mut merger = Merger::new();
+    let schema = merger.cluster.folder().join("schema.json");
+    std::fs::write(&schema, r#"{"fields": [{"name": "amount", "type": "number"}]}"#).unwrap();
+    let add =
+        ["--json", "spec", "add", schema.to_str().unwrap(), "--title", "Grants", "--iri", IRI];
+    let added: Value = serde_json::from_str(&dela(&merger.cluster, FORMER, &add)).unwrap();
+    let old_id = added["id"].as_str().unwrap();
+    dela(&merger.cluster, FORMER, &["campaign", "add", "All", "--spec", IRI, "--by", "2099-03"]);
+    replicate(&mut merger.cluster);
+    let authors = |merger: &Merger, node: usize| {
+        ["specifications", "campaigns"].map(|list| {
+            let all: Value =
+                serde_json::from_str(&merger.read(node, &format!("/api/v1/{list}"))).unwrap();
+            let authors = all[list].as_array().unwrap().iter().map(|it| it["agency"].clone());
+            authors.collect::<Vec<_>>()
+        })
+    };
+
+    dela(
+        &merger.cluster,
+        SUCCESSOR,
+        &["handover", "take", "--from", &merger.agencies[FORMER], "--all"],
+    );
+    replicate(&mut merger.cluster);
+    assert_eq!(authors(&merger, SUCCESSOR), [[merger.agencies[FORMER].as_str()]; 2]);
+
+    dela(
+        &merger.cluster,
+        FORMER,
+        &["handover", "give", "--to", &merger.agencies[SUCCESSOR], "--all"],
+    );
+    replicate(&mut merger.cluster);
+    for node in [FORMER, SUCCESSOR] {
+        assert_eq!(authors(&merger, node), [[merger.agencies[SUCCESSOR].as_str()]; 2]);
+        assert!(merger.read(node, &format!("/specification/{old_id}")).contains("Grants"));
+        assert!(dela(&merger.cluster, node, &["spec", "show", old_id]).contains(IRI));
+    }
+}

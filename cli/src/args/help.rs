@@ -64,6 +64,7 @@ const GROUPS: [(&str, &[(&str, &str)]); 5] = [
             ("spec", "Publish and follow shared table specifications"),
             ("note", "Read and write requests, questions and lessons"),
             ("campaign", "Ask members to follow a specification"),
+            ("notice", "Tell all members of a meeting or another date"),
             ("suggestions", "List what to publish or improve next"),
             ("quality", "Show metadata quality scores"),
             ("report", "Show the network's report"),

@@ -35,6 +35,7 @@ fn list_fields(path: &str) -> Option<&'static [&'static str]> {
         "session list" => &["users"],
         "audit-log" => &["deeds"],
         "campaign" | "campaign list" => &["campaigns"],
+        "notice" | "notice list" => &["notices"],
         "suggestions" => &["suggestions"],
         _ => return None,
     })

@@ -1,9 +1,10 @@
-//! Client methods for campaigns and the network's report.
+//! Client methods for campaigns, notices and the network's report.
 
 use std::io::Read;
 
 use dela_protocol::api::{
-    CampaignList, CampaignProgress, CampaignSummary, NetworkReport, NewCampaign,
+    CampaignList, CampaignProgress, CampaignSummary, NetworkReport, NewCampaign, NewNotice,
+    NoticeList, NoticeSummary,
 };
 use ureq::http::Method;
 
@@ -40,5 +41,30 @@ impl Client {
     /// `DELETE /api/v1/campaigns/{id}`: withdraws a campaign.
     pub fn withdraw_campaign(&self, id: &str) -> ApiResult<CampaignSummary> {
         self.call(Method::DELETE, &["campaigns", id], &[])
+    }
+
+    pub(crate) fn members_csv(&self, language: &str) -> Result<Box<dyn Read>, ClientError> {
+        self.download_file(&self.api_url(&["members.csv"], &[("language", language)]), None)
+    }
+
+    pub(crate) fn missing_csv(
+        &self,
+        id: &str,
+        language: &str,
+    ) -> Result<Box<dyn Read>, ClientError> {
+        let url = self.api_url(&["campaigns", id, "missing.csv"], &[("language", language)]);
+        self.download_file(&url, None)
+    }
+
+    pub(crate) fn notices(&self) -> ApiResult<NoticeList> {
+        self.get(&["notices"], &[])
+    }
+
+    pub(crate) fn post_notice(&self, new: &NewNotice) -> ApiResult<NoticeSummary> {
+        self.call_with(Method::POST, &["notices"], &[], new)
+    }
+
+    pub(crate) fn withdraw_notice(&self, id: &str) -> ApiResult<NoticeSummary> {
+        self.call(Method::DELETE, &["notices", id], &[])
     }
 }

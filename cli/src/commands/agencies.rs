@@ -17,11 +17,21 @@ pub(crate) struct AgenciesArgs {
     /// The agency to show: its name, id or id prefix
     #[arg(value_name = "AGENCY")]
     agency: Option<String>,
+    /// Print the members with their e-mail addresses, as CSV
+    #[arg(long, conflicts_with = "agency")]
+    contacts: bool,
 }
 
 impl AgenciesArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let client = global.client();
+        if self.contacts {
+            let csv = client.members_csv(output.language());
+            return Ok(
+                output.stream(csv.map_err(|error| Error::or_too_old(error, "list contacts"))?)?
+            );
+        }
+
         // Other nouns take the verb `list`.
         let Some(name) = self.agency.as_ref().filter(|name| *name != "list") else {
             return list(&client, output);
@@ -87,6 +97,9 @@ const fn state(state: AgencyState) -> &'static str {
 fn show(agency: &AgencySummary, output: &mut Output) -> Result<(), Error> {
     output.heading(&crate::output::clean(&agency.name))?;
     output.field("id", &agency.id.to_string())?;
+    let contacts = agency.profile.iter().flat_map(|profile| &profile.contact_point);
+    let email = contacts.flat_map(|contact| &contact.email).next();
+    output.field("email", email.map_or("", |email| email.trim_start_matches("mailto:")))?;
     output.field("homepage", agency.homepage.as_deref().unwrap_or_default())?;
     output.field("publishes at", if agency.own { "this node" } else { "" })?;
     let state = match agency.state {

@@ -24,6 +24,9 @@ enum CampaignSubcommand {
     Show {
         /// The campaign's id, or its first 8 or more digits
         id: String,
+        /// Print the missing members with their e-mail addresses, as CSV
+        #[arg(long)]
+        missing: bool,
     },
     /// Announce a campaign, or replace yours for the same specification
     Add {
@@ -57,7 +60,11 @@ impl CampaignArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let (verb, answer) = match self.subcommand.as_ref().unwrap_or(&CampaignSubcommand::List) {
             CampaignSubcommand::List => return output.json_or(&global.client().campaigns()?, list),
-            CampaignSubcommand::Show { id } => {
+            CampaignSubcommand::Show { id, missing: true } => {
+                let csv = global.client().missing_csv(id, output.language())?;
+                return Ok(output.stream(csv)?);
+            }
+            CampaignSubcommand::Show { id, missing: false } => {
                 return output.json_or(&global.client().campaign(id)?, show);
             }
             CampaignSubcommand::Add { title, spec, by, description, municipalities, token } => {
@@ -101,11 +108,12 @@ fn show(progress: &CampaignProgress, output: &mut Output) -> Result<(), Error> {
         "{} ({}), by {}",
         campaign.title, campaign.agency_name, campaign.deadline
     )))?;
-    let mut table = Table::new([Cut("NAME"), Left("JOINED"), Cut("VIA")]);
+    let mut table = Table::new([Cut("NAME"), Left("JOINED"), Cut("VIA"), Left("EMAIL")]);
     for party in joined.iter().chain(missing) {
         let since = party.since.as_deref().unwrap_or("missing");
         let via = party.via.as_deref().unwrap_or("");
-        table.row([&party.name, since, via].map(str::to_owned));
+        let email = party.email.as_deref().unwrap_or("");
+        table.row([&party.name, since, via, email].map(str::to_owned));
     }
     output.table(&table)?;
     for party in &progress.listed {

@@ -1,4 +1,4 @@
-//! `dela handover`: moves datasets from one agency to its successor.
+//! `dela handover`: moves datasets and specifications from one agency to its successor.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ use crate::output::{Cut, Left, Output, Right, Table, clean, count};
 /// The most entries in one request. One whose files must be fetched has a request of its own.
 const BATCH: usize = 50;
 
-/// Move datasets to a successor, when an agency closes or a task moves
+/// Move datasets and specifications to a successor, when an agency closes or a task moves
 ///
 /// First the successor runs `take` at its node. Then the former publisher runs `give` at its own. Do
 /// both before the council revokes the membership, which makes the files unavailable.
@@ -26,7 +26,7 @@ pub(crate) struct HandoverArgs {
 
 #[derive(Debug, Subcommand)]
 enum Step {
-    /// Copy another agency's datasets, with their files and schemas
+    /// Copy another agency's datasets, with their files and schemas, and its specifications
     ///
     /// The copies are public at once, and credit the former publisher. Repeat the command to bring
     /// them up to date. Jobs, sources, contracts and redaction rules are not copied.
@@ -40,7 +40,7 @@ enum Step {
         #[command(flatten)]
         selection: Selection,
     },
-    /// Withdraw your datasets that a successor has copied, and redirect their URLs
+    /// Withdraw your datasets and specifications that a successor has copied, and redirect their URLs
     ///
     /// Uploaded files move to this node's trash.
     Give {
@@ -57,10 +57,10 @@ enum Step {
 
 #[derive(Debug, Args)]
 struct Selection {
-    /// The datasets: their ids, titles or IRIs
+    /// The datasets and specifications: their ids, titles or IRIs
     #[arg(value_name = "DATASET", required_unless_present = "all")]
     datasets: Vec<DatasetName>,
-    /// Select all datasets, series and data services
+    /// Select all datasets, series, data services and specifications
     #[arg(long, conflicts_with = "datasets")]
     all: bool,
     /// Show what would be done, without fetching or changing anything
@@ -87,7 +87,7 @@ impl HandoverArgs {
         request.datasets = selection
             .datasets
             .iter()
-            .map(|it| it.among(&client, former))
+            .map(|it| it.to_hand_over(&client, former))
             .collect::<Result<_, _>>()?;
         request.all = selection.all;
         request.anyway = force;
@@ -123,7 +123,8 @@ impl HandoverArgs {
         }
         report.datasets.sort_by(|one, other| one.title.cmp(&other.title));
         show(&report, &if selection.dry_run { format!("would be {verb}") } else { verb }, output)?;
-        if !due.is_empty() {
+        let has_datasets = due.iter().any(|entry| !entry.is_specification);
+        if has_datasets || is_taking && !due.is_empty() {
             output.suggest(&if is_taking {
                 format!(
                     "{name} completes the handover with `dela handover give --to {}`",
@@ -131,7 +132,7 @@ impl HandoverArgs {
                 )
             } else {
                 "if your agency closes, ask the council for `revoke --records keep`: \
-                 resigning ends the redirects"
+                 resigning ends the redirects of datasets"
                     .to_owned()
             });
         }
@@ -140,8 +141,16 @@ impl HandoverArgs {
 }
 
 fn totals<'a>(entries: impl Iterator<Item = &'a HandoverEntry> + Clone) -> String {
-    let datasets = count(entries.clone().count() as u64, "dataset", "datasets");
-    format!("{datasets} with {}", count(entries.map(|entry| entry.files).sum(), "file", "files"))
+    let specifications = entries.clone().filter(|entry| entry.is_specification).count() as u64;
+    let datasets = count(entries.clone().count() as u64 - specifications, "dataset", "datasets");
+    let files = count(entries.map(|entry| entry.files).sum(), "file", "files");
+    if specifications == 0 {
+        return format!("{datasets} with {files}");
+    }
+    format!(
+        "{datasets} with {files}, and {}",
+        count(specifications, "specification", "specifications")
+    )
 }
 
 /// Prints the result, and fails if any entry did.

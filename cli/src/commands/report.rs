@@ -59,12 +59,14 @@ fn count(value: Option<u64>, of: Option<u64>) -> String {
 }
 
 fn figures(report: &NetworkReport, output: &mut Output) -> Result<(), Error> {
-    if !report.new_members.is_empty() {
-        output.prose(&format!("New members: {}", clean(&report.new_members.join(", "))))?;
+    for (heading, names) in [("New members", &report.new_members), ("Left", &report.left_members)] {
+        if !names.is_empty() {
+            output.prose(&format!("{heading}: {}", clean(&names.join(", "))))?;
+        }
     }
     for section in report.sections.iter().filter(|section| !section.figures.is_empty()) {
         let mut table = Table::new([Left("FIGURE"), Right("COUNT"), Right("CHANGE")]);
-        for figure in &section.figures {
+        for figure in section.figures.iter().filter(|figure| !figure.is_secondary) {
             let change =
                 figure.change.map_or_else(|| "-".to_owned(), |change| format!("{change:+}"));
             table.row([figure.label.clone(), count(figure.value, figure.of), change]);

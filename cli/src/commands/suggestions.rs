@@ -50,7 +50,8 @@ fn show(suggestion: &Suggestion, output: &mut Output) -> Result<(), Error> {
     let target = suggestion.target.map(|id| id.short()).unwrap_or_default();
     let command = match suggestion.action.as_str() {
         "follow" => format!("dela spec show {target}"),
-        "answer" => format!("dela note show {target}"),
+        "read" if target.is_empty() => "dela notice".to_owned(),
+        "answer" | "read" => format!("dela note show {target}"),
         "update" => format!("dela show {target}"),
         "improve" => "dela quality".to_owned(),
         "import" => "dela help import".to_owned(),

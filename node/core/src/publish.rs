@@ -578,6 +578,7 @@ impl Publisher {
             self.import_read_with(Reading::default(), &request, UploadPolicy::Withdraw).await?;
         if !dry_run {
             self.withdraw_campaigns(None).await?;
+            self.withdraw_notices().await?;
         }
         self.withdraw_specifications(&mut outcome.base).await?;
         Ok(outcome)

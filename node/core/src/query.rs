@@ -31,7 +31,7 @@ use dela_store::{Reader, StoreError};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
-use self::statistics::{census, summaries, usage};
+use self::statistics::{census, finished_months, reuses, summaries, usage};
 use crate::control::answer_wait::AnswerWait;
 use crate::control::status::DriverStatus;
 use crate::erased::Erased;
@@ -46,9 +46,12 @@ pub mod calendar;
 mod campaigns;
 mod change_times;
 pub mod citation;
+#[doc(hidden)]
+pub mod contacts;
 mod dataset_cache;
 mod datasets;
 pub(crate) mod deadline;
+mod dependants;
 mod edition_prefix;
 mod entries;
 mod events;
@@ -63,6 +66,7 @@ mod listing;
 pub mod listings;
 mod names;
 mod notes;
+mod notices;
 pub(crate) mod opportunities;
 mod quality;
 mod record_cache;
@@ -159,6 +163,11 @@ struct Caches {
     listed_publishers: listings::Counted,
     census: census::Cache,
     summaries: Mutex<summaries::Cache>,
+    finished_months: finished_months::Cache,
+    reuses: reuses::Cache,
+    contacts: agencies::AgencyCache<Option<String>>,
+    notices: notices::Cache,
+    copied_entries: specifications::population::Cache,
 }
 
 /// The search indexer's progress at the last readiness check.

@@ -63,6 +63,8 @@ fn slow_routes() -> OpenApiRouter<App> {
         .routes(routes!(crate::api::handover::hand_over))
         .merge(trash::routes())
         .merge(campaigns::routes())
+        .merge(crate::api::notices::routes())
+        .merge(crate::api::contacts::routes())
         .merge(report::routes())
         .merge(crate::api::held::routes())
         .merge(crate::api::kept_editions::routes())

@@ -48,8 +48,9 @@ impl Wiring<'_> {
     ) -> Result<Council, StartError> {
         let Self { config, outbound, tasks } = self;
         let contact = config.public_url.clone();
-        let domains = Domains::open(&config.data, config.source_networks()?, contact, tasks.token())
-            .with_outbound(outbound.clone());
+        let domains =
+            Domains::open(&config.data, config.source_networks()?, contact, tasks.token())
+                .with_outbound(outbound.clone());
         Ok(Council::new(index.clone(), commands.clone(), keys, place.clone(), domains))
     }
 

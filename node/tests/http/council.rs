@@ -169,7 +169,7 @@ pub(super) fn governed_by_two() -> (Node, FederationId, SecretKey) {
 }
 
 /// Delivers an act that the other seat has signed.
-fn deliver_act(node: &Node, act: &Act) {
+pub(super) fn deliver_act(node: &Node, act: &Act) {
     let mut federation = Federation::clone(&node.index.live().borrow().council);
     assert_eq!(federation.take(&[act.encode()]).unwrap().len(), 1);
     node.govern(federation);

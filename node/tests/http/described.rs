@@ -74,6 +74,8 @@ async fn every_parameter_value_in_the_openapi_description_is_accepted() {
     super::write(&node, "POST", &format!("{file}&guard=true"), "text/csv", "Plats;Halt\n").await;
     let (held, _) = super::held::only_waiting(&node).await;
     let specification = super::specifications::add(&node).await;
+    let campaign: Value = super::network::announce(&node, "All", "2099-03").await.json();
+    let campaign = format!("campaigns/{}", campaign["id"].as_str().unwrap());
     let mut tried = 0;
     for (path, item) in description["paths"].as_object().unwrap() {
         // The event stream never ends. SQL needs a worker process, so test_sql.py tries it.
@@ -85,7 +87,7 @@ async fn every_parameter_value_in_the_openapi_description_is_accepted() {
         }
         let is_of_agency = path.contains("/agencies/");
         let path = path.replace("specifications/{id}", &format!("specifications/{specification}"));
-        let path = path.replace("/api/v1/held/{id}", &held);
+        let path = path.replace("/api/v1/held/{id}", &held).replace("campaigns/{id}", &campaign);
         let path = path.replace("{id}", &if is_of_agency { node.own.short() } else { id.clone() });
         let path = path.replace("{name}", "prover.csv").replace("{form}", "json");
         let parameters = item["get"]["parameters"].as_array().cloned().unwrap_or_default();

@@ -328,3 +328,23 @@ async fn a_reader_sees_the_list_and_no_form_works_without_its_role_and_secret() 
     }
     assert_eq!(clerk.specifications().await.total, 1);
 }
+
+#[tokio::test]
+async fn the_population_table_is_chosen_in_the_form() {
+    let node = node();
+    let clerk = Clerk::new(&node).await;
+    let text = json!([{ "text": "Folkmängd per kommun", "language": "sv" }]);
+    let table =
+        post(&node, "/api/v1/datasets", &json!({ "title": text, "description": text })).await;
+    clerk.put(&table, "folk.csv", "kommun;folkmängd\nHabo;13000\nHjo;9000\n").await;
+    let of = clerk.specification.as_str();
+    let form = format!("/share/specifications/draft?lang=en&of={of}");
+    assert_has(&clerk.open(&form).await, &[&format!("value=\"{table}\">Folkmängd per kommun")]);
+
+    let fields = [("of", of), ("title", "Beaches"), ("iris", IRI), ("population", &table)];
+    let review = clerk.draft(&fields, &[]).await;
+    assert_has(&review, &["Population table: ", "Folkmängd per kommun"]);
+    clerk.publish(&review).await;
+    assert_eq!(node.index.specification(of).unwrap().definition.population.dataset, table);
+    assert_has(&clerk.open(&form).await, &[&format!("value=\"{table}\" selected")]);
+}

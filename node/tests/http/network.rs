@@ -22,15 +22,15 @@ use super::{Answer, get, write};
 
 const CAMPAIGNS: &str = "/api/v1/campaigns";
 
-async fn report(node: &Node, period: &str) -> NetworkReport {
+pub(super) async fn report(node: &Node, period: &str) -> NetworkReport {
     get(node, &format!("/api/v1/report?period={period}")).await.json()
 }
 
-fn figure<'a>(report: &'a NetworkReport, name: &str) -> &'a ReportFigure {
+pub(super) fn figure<'a>(report: &'a NetworkReport, name: &str) -> &'a ReportFigure {
     report.sections.iter().flat_map(|it| &it.figures).find(|it| it.name == name).unwrap()
 }
 
-fn summary(month: &str, datasets: u32, open: u32) -> Statement {
+pub(super) fn summary(month: &str, datasets: u32, open: u32) -> Statement {
     MonthlySummary::new(month.to_owned(), [&[datasets, open][..], &[0; 18]].concat()).statement()
 }
 
@@ -41,7 +41,7 @@ async fn sign_summary(node: &Node, day: &str) {
         .unwrap();
 }
 
-async fn announce(node: &Node, title: &str, deadline: &str) -> Answer {
+pub(super) async fn announce(node: &Node, title: &str, deadline: &str) -> Answer {
     let new = json!({ "specification": IRI, "title": title, "deadline": deadline, "municipalities": true });
     write(node, "POST", CAMPAIGNS, "application/json", &new.to_string()).await
 }
@@ -77,7 +77,8 @@ async fn a_month_is_signed_once_and_a_missing_summary_is_no_loss() {
     let (january, february) = (report(&node, "2026-01").await, report(&node, "2026-2").await);
     assert_eq!((figure(&january, "open").value, figure(&january, "open").of), (Some(6), Some(51)));
     let datasets = figure(&february, "datasets");
-    assert_eq!((datasets.value, datasets.change, &datasets.page), (Some(52), Some(1), &None));
+    assert_eq!((datasets.value, datasets.change), (Some(52), Some(1)));
+    assert_eq!(datasets.page.as_deref(), Some("/report/datasets?period=2026-02"));
     assert_has(&february.notes[0], &["signed monthly summaries, for 2 of 2"]);
     assert_has(
         &february.summary.join(" "),

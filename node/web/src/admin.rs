@@ -50,6 +50,7 @@ mod layout;
 mod links;
 mod multi_file;
 mod notes;
+mod notices;
 mod organisations;
 mod overview;
 mod placement;
@@ -193,6 +194,7 @@ pub(crate) fn routes() -> Router<App> {
         .merge(specifications::routes())
         .merge(suggestions::routes())
         .merge(campaigns::routes())
+        .merge(notices::routes())
         .route(trash::PATH, get(trash::list))
         .route("/share/trash/file", get(trash::download))
         .route(trash::DELETE_PATH, post(trash::delete))

@@ -90,4 +90,10 @@ pub struct CampaignParty {
     pub dataset: Option<String>,
     /// The member that signed the dataset, if that is another organisation.
     pub via: Option<String>,
+    /// Its id, if it is a member that has not joined.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub agency: Option<String>,
+    /// Its e-mail address, if it is such a member and has published one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub email: Option<String>,
 }

@@ -13,7 +13,7 @@ pub struct NewHandover {
     /// The former publisher's ids of the entries, or their IRIs.
     #[serde(default)]
     pub datasets: Vec<String>,
-    /// Include all of the former publisher's datasets, series and data services.
+    /// Include all of the former publisher's datasets, series, data services and specifications.
     #[serde(default)]
     pub all: bool,
     /// Accept a copy that is incomplete or has privacy findings, and replace one that has been edited.
@@ -43,6 +43,9 @@ pub struct HandoverEntry {
     pub iri: String,
     /// Its title.
     pub title: String,
+    /// Whether it is a specification. Its `iri` is then that of the former author's record.
+    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    pub is_specification: bool,
     /// The number of its shared files.
     pub files: u64,
     /// Whether this step changed it, or would in a dry run.

@@ -18,11 +18,14 @@ pub struct NetworkReport {
     pub compared: u64,
     /// The names of the members that joined in the period.
     pub new_members: Vec<String>,
+    /// The names of the members that resigned or were removed in the period.
+    #[serde(default)]
+    pub left_members: Vec<String>,
     /// The figures.
     pub sections: Vec<ReportSection>,
     /// What the figures rest on and leave out, as sentences.
     pub notes: Vec<String>,
-    /// What happened in the period, and whose figures are old or missing, as sentences.
+    /// What happened in the period, and whose figures are old, missing or revised, as sentences.
     #[serde(default)]
     pub summary: Vec<String>,
     /// The evidence for the EU's Open Data Maturity report.
@@ -91,6 +94,9 @@ pub struct ReportFigure {
     pub change: Option<i64>,
     /// The path of a page with what is behind it.
     pub page: Option<String>,
+    /// Whether a short presentation can leave it out, because another figure says much the same.
+    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    pub is_secondary: bool,
 }
 
 /// The questions of Open Data Maturity that a catalogue has evidence for. It is not a score.

@@ -19,10 +19,11 @@ pub(crate) enum LaterKind {
     Attachment = 18,
     MonthlyOrganisations = 19,
     TableDetails = 20,
+    Notice = 21,
 }
 
 impl LaterKind {
-    const ALL: [Self; 12] = [
+    const ALL: [Self; 13] = [
         Self::FileSchemas,
         Self::Offer,
         Self::Specification,
@@ -35,6 +36,7 @@ impl LaterKind {
         Self::Attachment,
         Self::MonthlyOrganisations,
         Self::TableDetails,
+        Self::Notice,
     ];
 
     /// Returns `None` for a kind of a later release.

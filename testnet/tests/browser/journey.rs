@@ -2,10 +2,6 @@
 
 use std::fs;
 
-use dela_cli::PublishOptions;
-use dela_protocol::api::NewDataset;
-use dela_protocol::dcat::Text;
-
 use super::driver::{Browser, DESK, PHONE, Reader};
 use super::site::{Site, sign_in};
 
@@ -204,24 +200,6 @@ const CATALOGUE: &str = r#"
   dcat:distribution [ a dcat:Distribution ; dcterms:format "CSV" ;
     dcat:accessURL <https://data.vikby.example/prov.csv> ] .
 "#;
-
-#[test]
-fn a_visitor_sees_live_updates() {
-    let site = Site::with_catalogue(CATALOGUE);
-    let browser = Browser::of(DESK);
-    browser.go(&format!("{}/federation?lang=sv", site.second()));
-    assert!(browser.text("#activity").contains("Vattenprover"));
-    let swedish =
-        |text: &str| vec![Text { text: text.to_owned(), language: Some("sv".to_owned()) }];
-    let dataset = NewDataset {
-        title: swedish("Isläget"),
-        description: swedish("När isen lägger sig."),
-        ..NewDataset::default()
-    };
-    site.cluster.members[0].client.publish(&dataset, PublishOptions::default()).unwrap();
-    browser.wait_until("document.querySelector('#activity').textContent.includes('Isläget')");
-    assert_eq!(browser.console(), [] as [&str; 0]);
-}
 
 #[test]
 fn somebody_finds_a_dataset_at_a_desk() {

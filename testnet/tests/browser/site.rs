@@ -150,10 +150,11 @@ impl Site {
 }
 
 /// The paths of the signed-in pages.
-const TASKS: [&str; 24] = [
+const TASKS: [&str; 25] = [
     "/share",
     "/share/jobs",
     "/share/campaigns",
+    "/share/notices",
     "/share/setup",
     "/share/federation/invite",
     "/share/dataset",

@@ -140,7 +140,8 @@ fn members(
 }
 
 fn applicants(applications: &[ApplicationView], output: &mut Output) -> Result<(), Error> {
-    if applications.is_empty() {
+    let waiting: Vec<_> = applications.iter().filter(|one| one.refused.is_none()).collect();
+    if waiting.is_empty() {
         return Ok(());
     }
     let mut table = Table::new([
@@ -149,16 +150,14 @@ fn applicants(applications: &[ApplicationView], output: &mut Output) -> Result<(
         Left("ORG NUMBER"),
         Cut("DOMAIN"),
         Left("SINCE"),
-        Cut("REFUSED"),
     ]);
-    for one in applications {
+    for one in waiting {
         table.row([
             one.agency.short(),
             one.name.clone(),
             org_number(&one.organisation_number, one.organisation_number_is_sound),
             domain(&one.domain, one.domain_check.as_ref(), output),
             moment(one.since),
-            one.refused.as_deref().map(refused).unwrap_or_default(),
         ]);
     }
     output.table(&table)?;
@@ -166,11 +165,6 @@ fn applicants(applications: &[ApplicationView], output: &mut Output) -> Result<(
         "verify their identities, then run `dela federation admit NAME...` or `admit --all`",
     );
     Ok(())
-}
-
-/// Returns the cell for a refused application: the reason, or "yes" if none was given.
-fn refused(reason: &str) -> String {
-    if reason.is_empty() { "yes".to_owned() } else { clean(reason).into_owned() }
 }
 
 /// Formats a domain with the result and date of this node's last verification.

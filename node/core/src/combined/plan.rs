@@ -32,6 +32,7 @@ use crate::files::tables::{instructions, usable_editions};
 use crate::query::calendar::Calendar;
 use crate::query::file_groups::MultiFileTable;
 use crate::query::gaps::{Gap, GapReason};
+use crate::query::listings::columns::fits_none;
 use crate::query::specifications::{DatasetKey, Participant, Specification};
 use crate::query::{DatasetName, Index, IndexError};
 use crate::sandbox::conform::Task;
@@ -440,9 +441,7 @@ fn planned_file(
     let tables = schemas.len().max(edition.tables.len());
     let content = if tables == 0 {
         Content::NoTable
-    } else if schemas.len() == tables
-        && !schemas.iter().any(|schema| definition.mapping(schema).is_usable(definition))
-    {
+    } else if fits_none(definition, schemas, tables) {
         Content::OtherColumns
     } else {
         Content::Tables(tables)

@@ -42,7 +42,8 @@ pub(crate) const INCOMPLETE: &str = "carry-incomplete";
 
 /// Returns the names that belong to a federation rather than to the agency.
 fn federation_parts() -> impl Iterator<Item = String> {
-    let names = data_folder::REGISTRY.iter().filter(|entry| entry.moves).map(|entry| entry.pattern);
+    let names = data_folder::REGISTRY.iter().filter(|entry| entry.moves);
+    let names = names.map(|entry| entry.pattern.trim_end_matches("/*"));
     // A marker of release 0.4.0 goes first, so that its file is never in place without it.
     names.flat_map(|name| [format!("{name}{}", went_back::OLD_MARKER), name.to_owned()])
 }

@@ -45,6 +45,7 @@ pub mod overdue;
 pub(crate) mod periods;
 pub(crate) mod redaction;
 pub mod settings;
+pub(crate) mod shared;
 pub(crate) mod sign_in;
 pub(crate) mod sources;
 pub mod state;

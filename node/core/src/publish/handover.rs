@@ -21,6 +21,7 @@ use crate::query::{DatasetName, Index, IndexError, description};
 
 mod conflicts;
 mod giving;
+mod specifications;
 mod taking;
 
 /// The kinds of entries that are handed over.
@@ -127,9 +128,18 @@ impl Publisher {
                 iris.extend(description(&record?)?.map(|it| it.iri().to_owned()));
             }
         }
-        for text in &request.datasets {
-            iris.insert(self.iri_of(text.parse()?)?);
+        if request.all {
+            let all = self.index.specifications()?;
+            let authored = all.iter().filter(|specification| specification.agency == *former);
+            iris.extend(authored.map(|specification| specification.entity_iri().to_owned()));
         }
+        for text in &request.datasets {
+            iris.insert(match self.specification_named(text, former)? {
+                Some(iri) => iri,
+                None => self.iri_of(text.parse()?)?,
+            });
+        }
+
         // Listed entries are not the agency's to give.
         let marks = self.index.marks(former)?;
         let is_listed = |iri: &String| marks.is_listed(&EntityId::of(former, iri));
@@ -141,6 +151,31 @@ impl Publisher {
         }
         iris.retain(|iri| !is_listed(iri));
         Ok(iris)
+    }
+
+    /// Returns the entity IRI of an author's specification with this id or IRI, even after its handover.
+    fn specification_named(
+        &self,
+        name: &str,
+        author: &AgencyId,
+    ) -> Result<Option<String>, IndexError> {
+        let parsed = name.parse::<DatasetName>()?;
+        for specification in self.index.specifications()? {
+            let inherited = specification.inherited_iris().filter(|(former, _)| former == author);
+            let own = (specification.agency == *author).then(|| specification.entity_iri());
+            for iri in own.into_iter().chain(inherited.map(|(_, iri)| iri)) {
+                let id = EntityId::of(author, iri);
+                let is_named = match &parsed {
+                    DatasetName::Id(wanted) => id == *wanted,
+                    DatasetName::Prefix(digits) => id.to_string().starts_with(digits),
+                    DatasetName::Iri(wanted) => specification.claims(wanted),
+                };
+                if is_named {
+                    return Ok(Some(iri.to_owned()));
+                }
+            }
+        }
+        Ok(None)
     }
 
     /// Returns the IRI of an entry, even if it is withdrawn.

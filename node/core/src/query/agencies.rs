@@ -16,7 +16,7 @@ use dela_protocol::api::{
     ForkSummary, Sort,
 };
 use dela_protocol::catalogue::Catalogue;
-use dela_protocol::dcat::{Agent, Resource, Text};
+use dela_protocol::dcat::{Agent, Contact, Resource, Text};
 use dela_protocol::description::Description;
 use dela_protocol::federation::card;
 use dela_protocol::head::Head;
@@ -27,6 +27,7 @@ use dela_search::{Filters, Term, kind_name};
 use dela_store::Reader;
 use parking_lot::Mutex;
 
+use super::contacts::address_in;
 use super::{DatasetName, Described, Index, IndexError, SearchRequest, page_of_agencies};
 
 /// The name and other details from an agency's profile record.
@@ -216,6 +217,15 @@ impl Index {
                 Err(error) => return Err(error),
             },
         };
+        let mut contact_point = resource.contact_point;
+        if let Some(email) = self.contact_of(agency)? {
+            let mut known = contact_point.iter().flat_map(|contact| &contact.email);
+            if !known.any(|text| address_in(text).as_ref() == Some(&email)) {
+                let email = vec![format!("mailto:{email}")];
+                contact_point.insert(0, Contact { email, ..Contact::default() });
+            }
+        }
+
         let publisher = resource.publisher.first();
         let iri = publisher.and_then(|publisher| publisher.iri.as_deref());
         let agent_type = publisher.and_then(|publisher| publisher.agent_type.first());
@@ -224,7 +234,7 @@ impl Index {
             agent_type: profile.agent_type.clone().or_else(|| agent_type.cloned()),
             organisation_number: self.profile_number(agency)?.or(iri.and_then(organisation_number)),
             description: resource.description,
-            contact_point: resource.contact_point,
+            contact_point,
             landing_page: resource.landing_page.into_iter().next(),
         })
     }
@@ -315,7 +325,7 @@ impl Index {
 }
 
 /// Returns an agency's value from a cache, and reads it again if its catalogue has changed.
-fn cached<T: Clone>(
+pub(super) fn cached<T: Clone>(
     cache: &AgencyCache<T>,
     catalogue: &Catalogue,
     read: impl FnOnce() -> Result<T, IndexError>,

@@ -1,12 +1,13 @@
 //! Lists campaigns, and finds who has joined one.
 //!
 //! Invariants:
-//! - A campaign is shown only while its author and its specification are.
+//! - A campaign is shown only while its author and its specification are. It follows the
+//!   specification to a successor.
 //! - An organisation takes part in a specification only if it shares a table that follows it. One
 //!   whose table is only listed is shown apart.
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use dela_catalogue::calendar::Day;
@@ -15,7 +16,7 @@ use dela_catalogue::organisation::Organisation;
 use dela_os::clock::now;
 use dela_protocol::api::{CampaignParty, CampaignProgress, CampaignSummary};
 use dela_protocol::campaign::CampaignBody;
-use dela_protocol::edition::{DataFile, Editions};
+use dela_protocol::edition::Editions;
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::limits::CAMPAIGNS_PER_AGENCY_MAX;
 use dela_protocol::record::{Position, Record, RecordKind};
@@ -26,7 +27,7 @@ use super::dataset_cache::DatasetCache;
 use super::datasets::public_editions;
 use super::record_cache::{Extract, RecordCache};
 use super::specifications::{DatasetKey, Participant, Specification, SpecificationError};
-use super::statistics::census::Member;
+use super::statistics::members::Member;
 use super::statistics::months::Month;
 use super::{Index, IndexError, State, VersionedCache, printable};
 
@@ -38,8 +39,9 @@ pub(super) struct Cache {
     labels: Mutex<RecordCache<Label>>,
     progress: VersionedCache<State, String, Arc<CampaignProgress>>,
 
-    /// Valid for a version of the agency's catalogue and a revision of its removals.
-    has_table: DatasetCache<(CatalogueVersion, u64), bool>,
+    /// For each pair of a dataset and a specification. Valid for a version of the agency's catalogue,
+    /// a revision of its removals and a definition.
+    has_rows: DatasetCache<(CatalogueVersion, u64, [u8; 32]), bool>,
 }
 
 /// The organisations with datasets that name a specification, once for each dataset.
@@ -72,24 +74,38 @@ impl Extract for Label {
 impl Index {
     /// Returns the running campaigns by deadline, and then those that have ended.
     pub fn campaigns(&self) -> Result<Vec<CampaignSummary>, IndexError> {
-        let shown: BTreeSet<_> =
-            self.specifications()?.iter().map(|specification| specification.id).collect();
+        let mut current: BTreeMap<EntityId, EntityId> =
+            self.specifications()?.iter().map(|it| (it.id, it.id)).collect();
         let mut labels = self.caches.campaigns.labels.lock();
         labels.update(self.reader())?;
+        let mut all_labels = labels.records.values().flat_map(BTreeMap::values);
+        if all_labels.any(|label| !current.contains_key(&label.specification)) {
+            let successions = self.specification_successors()?;
+            current.extend(successions.iter().map(|(former, it)| (*former, it.successor.id)));
+        }
 
         let mut found = Vec::new();
         for (agency, own) in &labels.records {
             if self.shown_catalogue(agency).is_none() {
                 continue;
             }
-            let mut newest: Vec<_> =
-                own.iter().filter(|(_, label)| shown.contains(&label.specification)).collect();
-            newest.sort_by_key(|(_, label)| Reverse(label.position));
+            let mut newest: Vec<_> = own
+                .iter()
+                .filter_map(|(id, label)| {
+                    Some((id, label.position, *current.get(&label.specification)?))
+                })
+                .collect();
+            newest.sort_by_key(|(_, position, _)| Reverse(*position));
             newest.truncate(CAMPAIGNS_PER_AGENCY_MAX);
-            for (id, _) in newest.into_iter().filter(|(id, _)| !self.hidden().hides(id)) {
+
+            for (id, _, specification) in newest {
                 let record = self.reader().newest_of(agency, id)?;
-                if let Some(body) = record.as_ref().and_then(CampaignBody::of) {
-                    found.push(self.campaign_summary(agency, body)?);
+                if let Some(body) = record.as_ref().and_then(CampaignBody::of)
+                    && !self.hidden().hides(id)
+                {
+                    let mut summary = self.campaign_summary(agency, body)?;
+                    summary.specification = specification.to_string();
+                    found.push(summary);
                 }
             }
         }
@@ -130,11 +146,69 @@ impl Index {
             .collect())
     }
 
-    /// Returns the campaign with this id, or the only one with this prefix.
+    /// Returns the campaign with this id, or the only one with this prefix. That may be the successor's
+    /// after a handover, or a stranded one of this agency's.
     pub fn campaign(&self, name: &str) -> Result<Option<CampaignSummary>, IndexError> {
-        let mut found = self.campaigns()?;
-        found.retain(|campaign| name.len() >= PREFIX_MIN && campaign.id.starts_with(name));
-        Ok(found.pop().filter(|_| found.is_empty()))
+        if name.len() < PREFIX_MIN {
+            return Ok(None);
+        }
+        let mut all = self.campaigns()?;
+        all.extend(self.stranded_campaigns()?);
+        let mut named = all.iter().filter(|campaign| campaign.id.starts_with(name));
+        if let Some(first) = named.next() {
+            return Ok(named.next().is_none().then(|| first.clone()));
+        }
+
+        for (former, succession) in self.specification_successors()? {
+            let id = EntityId::of(&succession.former_author, &CampaignBody::iri_for(&former));
+            if id.to_string().starts_with(name) && !self.hidden().hides(&id) {
+                let agency = succession.successor.agency.to_string();
+                let specification = succession.successor.id.to_string();
+                let mut all = all.into_iter();
+                return Ok(all.find(|it| it.agency == agency && it.specification == specification));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Returns the signed body of a campaign, which names the specification as it was then.
+    pub(crate) fn campaign_body(
+        &self,
+        campaign: &CampaignSummary,
+    ) -> Result<Option<CampaignBody>, IndexError> {
+        let Ok(id) = campaign.id.parse() else { return Ok(None) };
+        Ok(self.reader().newest(&id)?.as_ref().and_then(CampaignBody::of))
+    }
+
+    /// Returns this agency's running campaigns that are not shown, because another member's
+    /// specification is gone.
+    #[doc(hidden)]
+    pub fn stranded_campaigns(&self) -> Result<Vec<CampaignSummary>, IndexError> {
+        let own = self.own();
+        let ids: Vec<EntityId> = {
+            let mut labels = self.caches.campaigns.labels.lock();
+            labels.update(self.reader())?;
+            labels.records.get(&own).into_iter().flat_map(BTreeMap::keys).copied().collect()
+        };
+        // The specification may still be on its way.
+        if ids.is_empty() || !self.gaps().is_empty() || self.ensure_recovered().is_err() {
+            return Ok(Vec::new());
+        }
+
+        let shown = self.campaigns()?;
+        let today = Day::of(now()).to_string();
+        let mut stranded = Vec::new();
+        for id in ids.iter().filter(|id| shown.iter().all(|it| it.id != id.to_string())) {
+            let record = self.reader().newest_of(&own, id)?;
+            let Some(body) = record.as_ref().and_then(CampaignBody::of) else { continue };
+            let is_own_choice = self.reader().newest_of(&own, &body.specification)?.is_some()
+                || self.hidden().hides(&body.specification)
+                || self.hidden().hides(id);
+            if body.deadline >= today && !is_own_choice {
+                stranded.push(self.campaign_summary(&own, body)?);
+            }
+        }
+        Ok(stranded)
     }
 
     /// Returns who has joined a campaign, and who is missing.
@@ -148,21 +222,33 @@ impl Index {
         Ok(self.caches.campaigns.progress.get(self.now()?, key, find)?)
     }
 
-    /// Returns whether a dataset has rows for a combined table.
-    fn shares_rows(&self, agency: &AgencyId, dataset: &EntityId) -> Result<bool, IndexError> {
-        if self.has_left(agency) || self.hidden().hides(dataset) {
+    /// Returns whether a dataset has rows for a specification's combined table.
+    fn shares_rows(
+        &self,
+        specification: &Specification,
+        DatasetKey { agency, dataset }: DatasetKey,
+    ) -> Result<bool, IndexError> {
+        if self.has_left(&agency) || self.hidden().hides(&dataset) {
             return Ok(false);
         }
         let reader = self.reader();
         let read = || {
-            let editions = public_editions(reader, agency, dataset)?;
-            Ok(editions.is_some_and(|editions| editions.files.iter().any(DataFile::has_table)))
+            let files = public_editions(reader, &agency, &dataset)?.map(|editions| editions.files);
+            for file in files.iter().flatten().filter(|file| file.has_table()) {
+                if !self.has_other_columns((&agency, &dataset), file, &specification.definition)? {
+                    return Ok(true);
+                }
+            }
+            Ok(false)
         };
-        let file_list = EntityId::of(agency, &Editions::iri(dataset));
-        match reader.catalogue(agency) {
+
+        let file_list = EntityId::of(&agency, &Editions::iri(&dataset));
+        match reader.catalogue(&agency) {
             Some(catalogue) if reader.agency_of(&file_list).is_some() => {
-                let version = (version_of(&catalogue), reader.removals().revision_of(agency));
-                self.caches.campaigns.has_table.get(version, *dataset, read)
+                let removals = reader.removals().revision_of(&agency);
+                let version = (version_of(&catalogue), removals, specification.digest);
+                let pair = EntityId::of(&agency, &format!("{dataset} {}", specification.id));
+                self.caches.campaigns.has_rows.get(version, pair, read)
             }
             // The remainder of an erased list can change while the catalogue stays the same.
             _ => read(),
@@ -176,7 +262,9 @@ impl Index {
     ) -> Result<Vec<(AgencyId, EntityId)>, IndexError> {
         let mut found = Vec::new();
         for (agency, dataset) in self.conforming(&specification.keys)? {
-            if !self.marks(&agency)?.is_listed(&dataset) && self.shares_rows(&agency, &dataset)? {
+            if !self.marks(&agency)?.is_listed(&dataset)
+                && self.shares_rows(specification, DatasetKey { agency, dataset })?
+            {
                 found.push((agency, dataset));
             }
         }
@@ -190,7 +278,7 @@ impl Index {
         specification: &Specification,
     ) -> Result<Option<EntityId>, IndexError> {
         for named in self.own_participants(specification)? {
-            if !self.shares_rows(&named.agency, &named.dataset)? {
+            if !self.shares_rows(specification, named)? {
                 return Ok(Some(named.dataset));
             }
         }
@@ -200,7 +288,7 @@ impl Index {
     /// Returns whether this agency shares rows of its own that follow a specification.
     pub(super) fn has_own_rows(&self, specification: &Specification) -> Result<bool, IndexError> {
         for named in self.own_participants(specification)? {
-            if self.shares_rows(&named.agency, &named.dataset)? {
+            if self.shares_rows(specification, named)? {
                 return Ok(true);
             }
         }
@@ -213,7 +301,7 @@ impl Index {
         specification: &Specification,
     ) -> Result<Vec<DatasetKey>, IndexError> {
         let signer = self.organisation(&self.own())?;
-        let members = self.current_members()?;
+        let members = self.current_members(now())?;
         let all = self.participants(specification)?.into_iter();
         let own = all.filter(|one| {
             one.named.agency == self.own() && !one.is_listed && !is_hosted(one, &signer, &members)
@@ -240,19 +328,13 @@ impl Index {
             .collect())
     }
 
-    fn current_members(&self) -> Result<Vec<Member>, IndexError> {
-        let mut members = self.members(now())?;
-        members.retain(|member| member.left.is_none());
-        Ok(members)
-    }
-
     fn parties(&self, specification: &Specification) -> Result<Parties, IndexError> {
-        let members = self.current_members()?;
+        let members = self.current_members(now())?;
         let mut parties = Parties::default();
         for participant in self.participants(specification)? {
             let named = participant.named;
             let party = self.joined_party(&participant, specification.id, &members)?;
-            if self.shares_rows(&named.agency, &named.dataset)? {
+            if self.shares_rows(specification, named)? {
                 let side =
                     if participant.is_listed { &mut parties.listed } else { &mut parties.joined };
                 side.extend(party);
@@ -291,12 +373,12 @@ impl Index {
             party.since = None;
             progress.describing.push(party);
         }
-        for member in self.current_members()? {
+        for member in self.current_members(now())? {
             let organisation = self.organisation(&member.id)?;
-            progress.missing.extend(list_once((
-                party(&member.name, organisation.municipal_code()),
-                organisation,
-            )));
+            let mut missing = party(&member.name, organisation.municipal_code());
+            missing.agency = Some(member.id.to_string());
+            missing.email = self.contact_of(&member.id)?;
+            progress.missing.extend(list_once((missing, organisation)));
         }
         progress.listed = only_listed.into_iter().filter_map(&mut list_once).collect();
         if campaign.municipalities {

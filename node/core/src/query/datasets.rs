@@ -606,11 +606,12 @@ pub(super) fn public_editions(
     Ok((!description.as_ref().is_some_and(vocabulary::is_restricted)).then_some(editions))
 }
 
-/// Returns whether an IRI names editions, table schemas, a handover, a campaign or a specification. These are
-/// not catalogue entries, so their withdrawal is not an event.
+/// Returns whether an IRI names editions, table schemas, a handover, a campaign, a notice or a
+/// specification. These are not catalogue entries, so their withdrawal is not an event.
 pub(super) fn is_outside_catalogue(iri: &str) -> bool {
     Editions::dataset_of(iri).is_some()
         || iri.starts_with(dela_protocol::campaign::CampaignBody::IRI_PREFIX)
+        || iri.starts_with(dela_protocol::notice::NoticeBody::IRI_PREFIX)
         || iri.starts_with("urn:dela:schemas:")
         || iri.starts_with(dela_protocol::handover::Handover::IRI_PREFIX)
         || dela_protocol::specification::SpecificationBody::is_iri(iri)

@@ -12,7 +12,7 @@ use dela_protocol::id::{AgencyId, EntityId};
 use super::{DatasetName, Index, IndexError, dataset_kind};
 
 /// The most handovers of one dataset that are followed. They may form a circle.
-const MOVES_MAX: usize = 8;
+pub(super) const MOVES_MAX: usize = 8;
 
 impl Index {
     /// Returns an agency's statements of copies, and its consents. Reads all its records.
@@ -52,7 +52,7 @@ impl Index {
     }
 
     /// Returns the successor that the council has named for a revoked agency.
-    fn named_successor(&self, agency: &AgencyId) -> Option<AgencyId> {
+    pub(super) fn named_successor(&self, agency: &AgencyId) -> Option<AgencyId> {
         match self.live_federation().member(agency)?.standing {
             Standing::Revoked { successor, .. } => successor,
             _ => None,
@@ -90,6 +90,17 @@ impl Index {
         Ok(self
             .inheritor(former, &copy.iri)?
             .map_or(has_record, |it| it != *agency || is_withdrawn))
+    }
+
+    /// Returns whether the former publisher has not consented to exactly this copy.
+    pub(super) fn is_unconsented(
+        &self,
+        agency: &AgencyId,
+        copy: &Handover,
+    ) -> Result<bool, IndexError> {
+        let published = copy.copy.map(|(_, published)| published);
+        let consent = self.handover(&copy.other, &Handover::consent_iri(&copy.other_entry()))?;
+        Ok(!consent.is_some_and(|consent| consent.other == *agency && consent.accepts == published))
     }
 
     /// Returns where an entry is published now, if its agency has handed it over and not taken it back.

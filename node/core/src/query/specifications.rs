@@ -28,6 +28,8 @@ mod candidate;
 mod directory;
 mod doubles;
 mod participants;
+pub(super) mod population;
+pub(crate) mod succession;
 
 pub(crate) use doubles::SuspectedDouble;
 
@@ -202,10 +204,10 @@ pub enum SpecificationError {
 impl Index {
     /// Returns all specifications, ordered by title.
     pub fn specifications(&self) -> Result<Vec<Arc<Specification>>, IndexError> {
-        self.caches.directory.list(self)
+        self.without_doubles(self.caches.directory.list(self)?)
     }
 
-    /// Returns the specification with this id, id prefix or IRI.
+    /// Returns the specification with this id, id prefix or IRI, or the one that has taken its place.
     pub fn specification(&self, name: &str) -> Result<Arc<Specification>, SpecificationError> {
         let shown = printable(name, 200);
         let Ok(parsed) = name.trim().parse::<DatasetName>() else {
@@ -226,6 +228,9 @@ impl Index {
         match found.as_slice() {
             [only] => Ok(Arc::clone(only)),
             [] => {
+                if let Some(successor) = self.successor_of_specification(&parsed)? {
+                    return Ok(successor);
+                }
                 self.explain_absence(&parsed)?;
                 Err(SpecificationError::Unknown(shown))
             }
@@ -235,6 +240,19 @@ impl Index {
                 Err(SpecificationError::Ambiguous { name: shown, candidates: candidates.collect() })
             }
         }
+    }
+
+    fn successor_of_specification(
+        &self,
+        name: &DatasetName,
+    ) -> Result<Option<Arc<Specification>>, IndexError> {
+        let is_named = |id: &EntityId, author: &AgencyId| match name {
+            DatasetName::Id(wanted) => id == wanted,
+            DatasetName::Prefix(digits) => id.to_string().starts_with(digits),
+            DatasetName::Iri(iri) => *id == EntityId::of(author, iri),
+        };
+        let mut successions = self.specification_successors()?.into_iter();
+        Ok(successions.find(|(id, it)| is_named(id, &it.former_author)).map(|(_, it)| it.successor))
     }
 
     /// Fails if a specification is absent because it is withdrawn, hidden or not yet recovered.

@@ -219,6 +219,10 @@ impl HealthReporter<'_> {
             problems::handover::find(self.publisher, say),
             self.tasks,
         );
+        let campaigns = problems::shared::campaigns(self.index, say);
+        survey.add(problems::shared::CAMPAIGN, campaigns, self.tasks);
+        let specifications = problems::shared::specifications(self.index, say);
+        survey.add(problems::shared::SPECIFICATION, specifications, self.tasks);
         let listings = problems::listings::find(self.index, self.publisher, say);
         survey.add(problems::listings::KIND, listings, self.tasks);
         let doubles =
@@ -263,7 +267,7 @@ impl HealthReporter<'_> {
         let figures = self.replica_figures();
         let without_room = figures.as_ref().map_or(0, |figures| figures.without_room);
         survey.found.extend(problems::hubs::unreachable(&self.index.topology().unreachable, say));
-        survey.found.extend(problems::hubs::find(&roles, without_room, say));
+        survey.found.extend(problems::hubs::find(self.index, &roles, without_room, say));
 
         let is_held_for_twin = self.index.driver_status().is_held_for_twin();
         if is_held_for_twin {

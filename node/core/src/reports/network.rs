@@ -11,8 +11,10 @@ use dela_protocol::api::{NetworkReport, ReportFigure, ReportMonth, ReportSection
 use dela_protocol::id::{AgencyId, EntityId};
 
 use crate::ops::health::Localiser;
-use crate::query::statistics::census::{Member, REQUESTS_PER_MEMBER_MAX};
+use crate::query::statistics::census::REQUESTS_PER_MEMBER_MAX;
 use crate::query::statistics::figures::{Figure, Totals};
+use crate::query::statistics::finished_months::KeptSpecification;
+use crate::query::statistics::members::Member;
 use crate::query::{Index, IndexError};
 
 mod maturity;
@@ -41,19 +43,32 @@ pub fn report(
     index.demand_ready()?;
     let is_indexed = index.await_search()?;
     let gaps = index.gaps_among(agency.map_or(&[], core::slice::from_ref));
-    let sources = Sources::read(index, agency, period.today)?;
+    let sources = Sources::read(index, agency, period)?;
     let before = sources.at(period.first.before(1));
     let after = sources.at(period.last);
     let mut report = NetworkReport::default();
     report.period = period.name();
     report.months = period.months().map(|month| sources.at(month).overview).collect();
-    let new = sources
-        .members
-        .iter()
-        .filter(|member| (period.first..=period.last).contains(&member.joined));
-    report.new_members = new.map(|member| member.name.clone()).collect();
+    let months = period.first..=period.last;
+    let names = |applies: &dyn Fn(&Member) -> bool| {
+        let members = sources.members.iter().filter(|member| applies(member));
+        members.map(|member| member.name.clone()).collect()
+    };
+    report.new_members = names(&|member| member.joined_within(&months));
+    report.left_members = names(&|member| member.left_within(&months));
+
+    let specifications = sources.specifications(period.last)?;
     let organisations = Organisations::at(index, &sources, &after, period.last)?;
-    let comparison = Comparison { sources, before, after, organisations, period, agency, language };
+    let comparison = Comparison {
+        sources,
+        before,
+        after,
+        organisations,
+        specifications,
+        period,
+        agency,
+        language,
+    };
     report.compared = comparison.compared() as u64;
     report.sections = comparison.sections(index)?;
     let say = Localiser(language);
@@ -65,9 +80,10 @@ pub fn report(
         )
     });
     report.notes = lacking.into_iter().chain(lagging).chain(comparison.notes()).collect();
-    let absences = opening::absences(&comparison);
-    report.summary = [opening::events(index, &comparison, &report)?, absences.clone()].concat();
-    report.notes.extend(absences);
+    let caveats = [opening::absences(&comparison), opening::revisions(&comparison)].concat();
+    report.summary = [opening::events(index, &comparison, &report)?, caveats.clone()].concat();
+    report.notes.extend(caveats);
+    report.notes.extend(opening::earlier_revisions(&comparison));
     report.maturity = maturity::evidence(&report.sections, language);
     report.previous = comparison.before.overview;
     Ok(report)
@@ -86,7 +102,42 @@ pub fn entries(
     };
     let today = Period::current(dela_os::clock::now()).today;
     index.await_search()?;
-    Ok(Some((figure.label(language), index.counted_by(figure, agency, today)?)))
+    let ids = match (figure, agency) {
+        (Figure::Reuses, Some(publisher)) => index.reuses_of(publisher)?,
+        _ => index.counted_by(figure, agency, today)?,
+    };
+    Ok(Some((figure.label(language), ids)))
+}
+
+/// Returns a figure at the end of a period with a row for each member, or `None` if no figure has
+/// that name.
+pub fn by_member(
+    index: &Index,
+    name: &str,
+    period: Period,
+    language: Language,
+) -> Result<Option<ReportSection>, IndexError> {
+    let Some((figure, _)) = Figure::ALL.into_iter().find(|(_, known)| *known == name) else {
+        return Ok(None);
+    };
+    let sources = Sources::read(index, None, period)?;
+    let before = sources.at(period.first.before(1)).totals;
+    let after = sources.at(period.last).totals;
+    let value = |totals: &Option<Totals>| Some(u64::from(totals.as_ref()?.get(figure)?));
+
+    let mut section = ReportSection::default();
+    name.clone_into(&mut section.name);
+    figure.label(language).clone_into(&mut section.label);
+    for ((member, before), after) in sources.members.iter().zip(&before).zip(&after) {
+        if member.belonged_in(period.last) {
+            let mut row = row(&member.id.to_string(), &member.name, value(after));
+            row.change =
+                row.value.zip(value(before)).and_then(|(to, from)| to.checked_signed_diff(from));
+            row.page = Some(format!("/report?period={}&agency={}", period.name(), member.id));
+            section.figures.push(row);
+        }
+    }
+    Ok(Some(section))
 }
 
 /// Names what the figures of a month rest on.
@@ -105,6 +156,8 @@ struct Comparison<'a> {
     after: Snapshot,
     /// Those at the end of the period, if they are known.
     organisations: Option<Organisations>,
+    /// Those at the end of the period.
+    specifications: Vec<KeptSpecification>,
     period: Period,
     agency: Option<&'a AgencyId>,
     language: Language,
@@ -124,13 +177,11 @@ impl Comparison<'_> {
     fn pairs(&self) -> impl Iterator<Item = (&Member, &Totals, &Totals)> {
         let all = self.sources.members.iter().zip(&self.before.totals).zip(&self.after.totals);
         all.filter_map(|((member, before), after)| {
-            let before =
-                if member.joined < self.period.first { before.as_deref()? } else { &NOTHING };
-            let has_left = !member.belonged_in(self.period.last);
-            if has_left && !member.belonged_in(self.period.first.before(1)) {
-                return None;
-            }
-            Some((member, before, if has_left { &NOTHING } else { after.as_deref()? }))
+            let was_member = member.belonged_in(self.period.first.before(1));
+            let is_member = member.belonged_in(self.period.last);
+            let before = if was_member { before.as_ref()? } else { &NOTHING };
+            let after = if is_member { after.as_ref()? } else { &NOTHING };
+            (was_member || is_member).then_some((member, before, after))
         })
     }
 
@@ -178,25 +229,29 @@ impl Comparison<'_> {
                 .value
                 .and(figure.whole())
                 .and_then(|whole| sum(&self.after.totals, |totals| totals.get(whole)));
+            row.is_secondary = figure.is_secondary();
+
+            // The entries of a finished period are gone, but each member's count is known.
+            if row.page.is_none() && row.value.is_some() && self.agency.is_none() {
+                row.page = Some(format!("/report/{name}?period={}", self.period.name()));
+            }
             row
         });
         rows.collect()
     }
 
-    fn specifications(&self, index: &Index) -> Result<Vec<ReportFigure>, IndexError> {
-        let mut specifications = Vec::new();
-        for specification in index.specifications()? {
-            let label = format!("{} ({})", specification.title, specification.agency_name);
-            let page = format!("/specification/{}/coverage", specification.id);
-            specifications.push(self.share(
-                &specification.id.to_string(),
-                &label,
-                page,
-                |totals| totals.follows(&specification.id),
-            ));
+    fn followers(&self) -> Vec<ReportFigure> {
+        let mut rows = Vec::new();
+        for specification in &self.specifications {
+            let KeptSpecification { id, title, author, .. } = specification;
+            let label = format!("{title} ({author})");
+            let page = format!("/specification/{id}/coverage");
+            let follows =
+                |totals: &Totals| specification.ids().map(|id| totals.follows(id)).max()?;
+            rows.push(self.share(&id.to_string(), &label, page, follows));
         }
-        specifications.sort_by_key(|row| Reverse(row.value));
-        Ok(specifications)
+        rows.sort_by_key(|row| Reverse(row.value));
+        rows
     }
 
     fn sections(&self, index: &Index) -> Result<Vec<ReportSection>, IndexError> {
@@ -222,9 +277,9 @@ impl Comparison<'_> {
                     "Medlemmar som publicerar rader, egna eller åt andra",
                     "Members that publish rows, their own or for others",
                 ),
-                self.specifications(index)?,
+                self.followers(),
             ),
-            ("use", words("Användning", "Use"), self.uses()),
+            ("use", words("Användning", "Use"), self.uses()?),
             (
                 "requests",
                 words("Publicerade önskemål om data", "Published requests for data"),
@@ -241,7 +296,7 @@ impl Comparison<'_> {
             (
                 "participants",
                 words("Deltagare i gemensamma tabeller", "Participants in combined tables"),
-                self.participants(index)?,
+                self.participants(),
             ),
         ];
         let about_listed = self.about_listed(index)?;
@@ -268,7 +323,7 @@ impl Comparison<'_> {
         vec![all, sharing]
     }
 
-    fn uses(&self) -> Vec<ReportFigure> {
+    fn uses(&self) -> Result<Vec<ReportFigure>, IndexError> {
         let say = Localiser(self.language);
         let uses = self.sources.uses(self.period.first, self.period.last);
         let mut rows = vec![
@@ -288,8 +343,17 @@ impl Comparison<'_> {
                 uses.map(|uses| uses.tables),
             ),
         ];
-        rows.extend(self.figures(Figure::Reuses, Figure::Reuses));
-        rows
+
+        let mut reuses = self.figures(Figure::Reuses, Figure::Reuses);
+        // A summary counts the notes that a member has signed, and not those about its data.
+        if let (Some(publisher), [row]) = (self.agency, reuses.as_mut_slice()) {
+            let before = self.sources.reuses(publisher, self.period.first.before(1))?;
+            let after = self.sources.reuses(publisher, self.period.last)?;
+            row.value = Some(after);
+            row.change = after.checked_signed_diff(before);
+        }
+        rows.extend(reuses);
+        Ok(rows)
     }
 
     fn improved(&self) -> Vec<ReportFigure> {
@@ -353,8 +417,8 @@ impl Comparison<'_> {
             notes.insert(
                 0,
                 say.of(
-                    format!("Gäller bara det som {name} har signerat."),
-                    format!("This covers only what {name} has signed."),
+                    format!("Gäller bara det som {name} har signerat, och användningen av det vid alla webbplatser."),
+                    format!("This covers only what {name} has signed, and its use at any node."),
                 ),
             );
         }

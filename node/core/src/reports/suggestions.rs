@@ -1,4 +1,4 @@
-//! What the agency should publish or correct next.
+//! What the agency should read, publish or correct next.
 //!
 //! Invariants:
 //! - The kinds of suggestions take turns, and so do the members that they come from.
@@ -24,6 +24,7 @@ use crate::query::{Index, IndexError};
 use crate::site::details::Field;
 
 mod dismissed;
+mod messages;
 
 /// The most suggestions of one kind that come from one member's records.
 const PER_MEMBER_MAX: usize = 10;
@@ -69,6 +70,19 @@ pub enum Action {
     Import,
     /// Describe a new dataset.
     Share,
+    /// Take note of a member's notice.
+    Attend,
+    /// Answer this question, which a member has put to everybody.
+    Reply(EntityId),
+    /// Read the answer to this question or request of the agency's.
+    Read(EntityId),
+}
+
+impl Action {
+    /// Returns whether it comes from another member's message, and not from Dela's own advice.
+    pub const fn is_message(self) -> bool {
+        matches!(self, Self::Attend | Self::Reply(_) | Self::Read(_))
+    }
 }
 
 impl Suggestion {
@@ -78,7 +92,8 @@ impl Suggestion {
 }
 
 impl HealthReporter<'_> {
-    /// Returns all suggestions, the most useful first and the dismissed ones last.
+    /// Returns other members' messages, then the suggestions, most useful first, and last those that
+    /// were dismissed.
     pub fn suggestions(
         &self,
         problems: &[NodeProblem],
@@ -121,7 +136,16 @@ impl HealthReporter<'_> {
             tracing::warn!(%error, "cannot read the dismissed suggestions");
             Vec::new()
         });
-        Ok(interleave(kinds.into(), &dismissed))
+
+        let messages = vec![
+            messages::notices(self.index, say)?,
+            messages::answers(self.index, say)?,
+            messages::questions(self.index, say)?,
+        ];
+        let mut all = interleave(messages, &dismissed);
+        all.extend(interleave(kinds.into(), &dismissed));
+        all.sort_by_key(|suggestion| suggestion.is_dismissed);
+        Ok(all)
     }
 
     /// Returns the datasets that miss a quality indicator, and that staff can edit here.

@@ -1,5 +1,5 @@
-//! The agency's profile record, which gives other nodes its name, organisation number and type,
-//! and the contact and catalogue licence with which they export it for the national portal.
+//! The agency's profile record, which gives other nodes its name, organisation number, type
+//! and contact, and the catalogue licence with which they export it for the national portal.
 //!
 //! Invariant: the record depends only on those details, so it is signed again only when one
 //! of them changes.
@@ -35,7 +35,7 @@ pub fn statement(agency: &AgencyId, details: &Details) -> Result<Statement, Desc
     let kind = details.get(Field::Kind).and_then(vocabulary::publisher_type_iri);
     let iri = profile_iri(agency);
     let licence = details.get(Field::Licence);
-    let email = details.get(Field::Email).filter(|_| licence != Some(national::NO_PORTAL));
+    let email = details.get(Field::Email);
     let catalogue = (licence == Some(national::CC0)).then(|| catalogue_iri(agency));
     let properties = [
         (
@@ -64,13 +64,10 @@ fn catalogue_iri(agency: &AgencyId) -> String {
 pub fn signed_details(index: &Index, agency: &AgencyId) -> Result<Details, IndexError> {
     let mut details = Details::default();
     let Some(profile) = published(index.reader(), agency)? else { return Ok(details) };
-    let mut addresses = profile.entity_objects(term::FOAF_MBOX).iter();
-    let email = addresses.find_map(|it| it.text()?.strip_prefix("mailto:"));
-    let email = email.map(|it| percent_encoding::percent_decode_str(it).decode_utf8_lossy());
     let licences = profile.objects(&Node::Iri(catalogue_iri(agency)), term::DCTERMS_LICENSE);
     details.set(Field::Name, chosen_name(index.reader(), agency)?);
     details.set(Field::OrganisationNumber, index.profile_number(agency)?);
-    details.set(Field::Email, email.and_then(|it| Field::Email.read(&it).ok()?));
+    details.set(Field::Email, index.profile_email(agency)?);
     details.set(
         Field::Licence,
         licences.iter().any(|it| it.text() == Some(CC0)).then(|| national::CC0.to_owned()),

@@ -450,6 +450,16 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
         "withdrew|withdraw a campaign",
     ),
     (
+        &["POST /share/notices", "POST /api/v1/notices"],
+        "satte|sätta upp ett anslag",
+        "posted|post a notice",
+    ),
+    (
+        &["POST /share/notices/withdraw", "DELETE /api/v1/notices/{id}"],
+        "tog|ta ner ett anslag",
+        "withdrew|withdraw a notice",
+    ),
+    (
         &["POST /share/suggestions/dismiss"],
         "dolde|dölja ett förslag",
         "dismissed|dismiss a suggestion",

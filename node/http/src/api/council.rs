@@ -234,8 +234,8 @@ pub(crate) async fn resignation(
     let council = app.council()?;
     let mut more = MotionOutcomes::default();
     let reader = council.clone();
-    more.warnings
-        .extend(blocking(move || reader.consequence_of_resigning()).await?.map(|it| it.english));
+    let warnings = blocking(move || reader.consequences_of_resigning()).await?;
+    more.warnings.extend(warnings.into_iter().map(|warning| warning.english));
     if dry_run {
         let preview = blocking(move || council.foresee_resignation(new, now()));
         return Ok((StatusCode::OK, Json(Extended { base: preview.await?, more })));

@@ -1,12 +1,11 @@
 //! The network's report, as JSON and for spreadsheets.
 
 use axum::Json;
-use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
-use axum::response::{IntoResponse as _, Response};
+use axum::response::Response;
 use dela_catalogue::language::Language;
 use dela_core::reports::network::{self, Period};
 use dela_os::clock::now;
-use dela_protocol::api::NetworkReport;
+use dela_protocol::api::{NetworkReport, ReportSection};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
@@ -14,13 +13,40 @@ use crate::app::App;
 use crate::error::{ApiError, ApiResult, Kind};
 use crate::request::openapi::{AgencyParameter, LanguageParameter};
 use crate::request::{Parameters, blocking, shown};
-use crate::response::csv::{self, Table};
+use crate::response::csv::Table;
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new().routes(routes!(report)).routes(routes!(spreadsheet))
 }
 
+/// Reads a period as it was typed. The default is this month.
+fn period_named(text: Option<String>) -> ApiResult<Period> {
+    let Some(text) = text.filter(|text| !text.trim().is_empty()) else {
+        return Ok(Period::current(now()));
+    };
+    Period::parse(&text, now()).ok_or_else(|| {
+        ApiError::new(
+            Kind::BadRequest,
+            format!("{} is not a month or a year that has begun", shown(&text)),
+            "write the period as 2026-11 or 2026",
+        )
+    })
+}
+
 impl App {
+    /// Returns one figure of the network's report with a row for each member, if it exists.
+    #[doc(hidden)]
+    pub async fn figure_by_member(
+        &self,
+        name: String,
+        period: String,
+        language: Language,
+    ) -> ApiResult<Option<ReportSection>> {
+        let period = period_named(Some(period))?;
+        let index = self.index.clone();
+        blocking(move || network::by_member(&index, &name, period, language)).await
+    }
+
     /// Returns the network's report for a period as it was typed, or for this month.
     pub async fn network_report(
         &self,
@@ -28,16 +54,7 @@ impl App {
         agency: Option<String>,
         language: Language,
     ) -> ApiResult<NetworkReport> {
-        let period = match period.filter(|text| !text.trim().is_empty()) {
-            None => Period::current(now()),
-            Some(text) => Period::parse(&text, now()).ok_or_else(|| {
-                ApiError::new(
-                    Kind::BadRequest,
-                    format!("{} is not a month or a year that has begun", shown(&text)),
-                    "write the period as 2026-11 or 2026",
-                )
-            })?,
-        };
+        let period = period_named(period)?;
         let index = self.index.clone();
         blocking(move || {
             let agency = agency.map(|name| index.agency_named(&name)).transpose()?;
@@ -49,7 +66,8 @@ impl App {
 
 /// Get the network's report
 ///
-/// Nodes that show the same records return the same figures, except for months marked `local`.
+/// Nodes that show the same records return the same figures, except for months marked `local`. A
+/// node also keeps the figures that it had from a former member.
 #[utoipa::path(
     get,
     path = "/api/v1/report",
@@ -94,16 +112,12 @@ async fn spreadsheet(app: App, mut parameters: Parameters) -> ApiResult<Response
     let language = parameters.language()?;
     parameters.finish()?;
     let report = app.network_report(period, agency, language).await?;
-    let table = table(&report, if language == Language::Swedish { ';' } else { ',' });
-    let disposition = format!("attachment; filename=\"report-{}.csv\"", report.period);
-    let headers = [(CONTENT_TYPE, csv::MEDIA_TYPE.to_owned()), (CONTENT_DISPOSITION, disposition)];
-    // Excel reads UTF-8 only after a byte order mark.
-    Ok((headers, format!("\u{feff}{}", table.into_string())).into_response())
+    Ok(table(&report, language).into_download(&format!("report-{}.csv", report.period)))
 }
 
-fn table(report: &NetworkReport, delimiter: char) -> Table {
-    let mut table = Table::separated_by(
-        delimiter,
+fn table(report: &NetworkReport, language: Language) -> Table {
+    let mut table = Table::for_spreadsheet(
+        language,
         &["period", "basis", "section", "name", "label", "value", "of", "change"],
     );
     let mut row = |texts: [&str; 5], value, of, change| {
@@ -150,8 +164,9 @@ fn table(report: &NetworkReport, delimiter: char) -> Table {
         }
     }
     let new = report.new_members.iter().map(|name| ("new_members", name));
+    let left = report.left_members.iter().map(|name| ("left_members", name));
     let notes = report.notes.iter().chain([&report.maturity.caveat]).map(|note| ("notes", note));
-    for (section, text) in new.chain(notes) {
+    for (section, text) in new.chain(left).chain(notes) {
         row([period, "", section, "", text], None, None, None);
     }
     table

@@ -34,9 +34,9 @@ struct ListedSuggestion {
     title: String,
     /// The reason for the suggestion.
     reason: String,
-    /// The first step: `follow`, `answer`, `update`, `improve`, `import` or `share`.
+    /// The first step: `follow`, `answer`, `update`, `improve`, `import`, `share` or `read`.
     action: &'static str,
-    /// The specification to follow, the request to answer or the dataset to update.
+    /// The specification to follow, the note to answer or read, or the dataset to update.
     target: Option<EntityId>,
     /// Whether staff have dismissed it.
     dismissed: bool,
@@ -46,7 +46,9 @@ impl From<Suggestion> for ListedSuggestion {
     fn from(suggestion: Suggestion) -> Self {
         let (action, target) = match suggestion.action {
             Action::Follow(id) => ("follow", Some(id)),
-            Action::Answer(id) => ("answer", Some(id)),
+            Action::Answer(id) | Action::Reply(id) => ("answer", Some(id)),
+            Action::Read(id) => ("read", Some(id)),
+            Action::Attend => ("read", None),
             Action::Update(id) => ("update", Some(id)),
             Action::Improve(_) | Action::ReadLinks | Action::Deliver => ("improve", None),
             Action::Import => ("import", None),

@@ -46,7 +46,7 @@ fn covered(index: &Index, path: &str, query: &str) -> Option<Vec<AgencyId>> {
             "v1",
             "datasets" | "datasets.csv" | "report" | "report.csv" | "quality" | "notes",
         ]
-        | ["api", "v1", "insight" | "campaigns", ..]
+        | ["api", "v1", "insight" | "campaigns" | "notices" | "members.csv", ..]
         | ["insight", _] => Some(filtered(query)),
         // Any agency may have counted the use of another's data.
         ["api", "v1", "counts" | "federation" | "specifications"]

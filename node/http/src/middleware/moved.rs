@@ -1,4 +1,4 @@
-//! Redirects the URLs of a dataset that was handed over to those of its successor.
+//! Redirects the URLs of a dataset or a specification that was handed over to those of its successor.
 //!
 //! Invariant: the API's description of the old entry stays gone, so a mirror never stores the new
 //! entry under the old id.
@@ -31,9 +31,28 @@ fn split(url: &str) -> Option<[&str; 3]> {
     })
 }
 
+/// Returns the new URL of a specification's page, if another has taken its place. The API answers for
+/// the successor instead, because released clients follow no redirects.
+async fn moved_specification(app: &App, url: &str) -> Option<String> {
+    let rest = url.strip_prefix("/specification/")?;
+    let (name, after) = rest.split_at(rest.find(['/', '?']).unwrap_or(rest.len()));
+    if !name.bytes().all(|byte| byte.is_ascii_hexdigit()) {
+        return None;
+    }
+    // The page itself reports a failure.
+    let id = app.specification(name).await.ok()?.id.to_string();
+    (!id.starts_with(&name.to_ascii_lowercase())).then(|| format!("/specification/{id}{after}"))
+}
+
 /// Middleware that replaces "not found" and "gone" by a redirect, if the dataset has moved.
 pub(crate) async fn redirect(State(app): State<App>, request: Request, next: Next) -> Response {
     let url = request.uri().path_and_query().filter(|_| request.method().is_safe()).cloned();
+    if let Some(moved) =
+        moved_specification(&app, url.as_ref().map_or("", |url| url.as_str())).await
+    {
+        return (StatusCode::MOVED_PERMANENTLY, [(LOCATION, moved)]).into_response();
+    }
+
     let response = next.run(request).await;
     let url = url.filter(|_| matches!(response.status(), StatusCode::NOT_FOUND | StatusCode::GONE));
     let Some([before, id, after]) = url.as_ref().and_then(|url| split(url.as_str())) else {

@@ -3,6 +3,9 @@
 //! Invariants: every row has as many cells as the header row, and no cell can run as a formula in a
 //! spreadsheet ([`spreadsheet_field`]).
 
+use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
+use axum::response::{IntoResponse as _, Response};
+use dela_catalogue::language::Language;
 use dela_tables::spreadsheet_field;
 
 /// The media type of CSV with a header row.
@@ -21,6 +24,11 @@ impl Table {
     /// Starts a table with its header row.
     pub fn new(columns: &[&str]) -> Self {
         Self::separated_by(',', columns)
+    }
+
+    /// Starts a table with the delimiter that spreadsheet programs expect in a language.
+    pub(crate) fn for_spreadsheet(language: Language, columns: &[&str]) -> Self {
+        Self::separated_by(if language == Language::Swedish { ';' } else { ',' }, columns)
     }
 
     pub(crate) fn separated_by(delimiter: char, columns: &[&str]) -> Self {
@@ -72,6 +80,14 @@ impl Table {
     pub fn into_string(mut self) -> String {
         self.text.push_str("\r\n");
         self.text
+    }
+
+    /// Ends the table as a file to save. Its name must be plain ASCII.
+    pub(crate) fn into_download(self, name: &str) -> Response {
+        let disposition = format!("attachment; filename=\"{name}\"");
+        let headers = [(CONTENT_TYPE, MEDIA_TYPE.to_owned()), (CONTENT_DISPOSITION, disposition)];
+        // Excel reads UTF-8 only after a byte order mark.
+        (headers, format!("\u{feff}{}", self.into_string())).into_response()
     }
 
     fn cell(&mut self, field: &str) -> &mut Self {

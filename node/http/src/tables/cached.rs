@@ -78,7 +78,7 @@ impl App {
         let population = self.population_of(&table);
         let name = Some(population.file.clone()).filter(|name| !name.is_empty());
         if has_population
-            && let Ok(dataset) = population.dataset.parse()
+            && let Some(dataset) = self.index.population_dataset(&population.dataset)?
             && let Ok(found) =
                 self.tables.fingerprint(&dataset, &Wanted { name, ..Wanted::default() })
         {

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use dela_core::basis::intervals;
 use dela_core::combined::CombinedTable;
+use dela_core::query::DatasetName;
 use dela_core::tables::OpenTable;
 use dela_core::tables::comparison::{ComparedAs, Figures, Method, default_measure};
 use dela_protocol::api::{PublisherBasis, SqlSource};
@@ -104,7 +105,7 @@ impl App {
         };
         let mut method = Method { compared_as, similar_to, chosen, population: None };
         if method.needs_population()
-            && let Ok(dataset) = method.chosen.dataset.parse()
+            && let Some(dataset) = self.population_dataset(&method.chosen).await?
             && let Ok(table) = Box::pin(self.find_table(dataset, &file)).await
         {
             method.population = Some(table.clone());
@@ -112,6 +113,12 @@ impl App {
             return Ok((method, Some(blocking(move || tables.source("", &table)).await?)));
         }
         Ok((method, None))
+    }
+
+    async fn population_dataset(&self, chosen: &PopulationTable) -> ApiResult<Option<DatasetName>> {
+        let index = self.index.clone();
+        let name = chosen.dataset.clone();
+        blocking(move || index.population_dataset(&name)).await
     }
 
     /// Runs the comparison that some URL parameters describe.

@@ -286,6 +286,14 @@ pub const REGISTRY: &[Name] = &[
         .encoded(JsonLines)
         .warns("Statistiken saknar vissa dagar.")
         .moving(),
+    Name::new(
+        "finished-months/*",
+        "The members' figures for a finished month, and its revisions",
+        "The report of that month lacks the members that have left, and its list of revisions.",
+    )
+    .sealed("dela finished month 1")
+    .warns("Månadens rapport saknar de medlemmar som har lämnat nätverket.")
+    .moving(),
     Name::new("counts", "Usage counts that are not signed yet", "Counting starts from zero.")
         .sealed("dela counts 1")
         .warns("Räkningen av besök och hämtningar börjar om från noll."),

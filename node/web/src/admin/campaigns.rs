@@ -63,7 +63,7 @@ fn page(
         h1 { (ui.text(msg::CAMPAIGNS)) }
         p { (ui.text(msg::CAMPAIGNS_TEXT)) }
         ul.own {
-            @for campaign in &index.campaigns()? {
+            @for campaign in index.campaigns()?.iter().chain(&index.stranded_campaigns()?) {
                 @if campaign.agency == own { li { (own_campaign(ui, campaign)) } }
             }
         }

@@ -194,7 +194,7 @@ pub(super) async fn ask(app: App, id: PathId, signed: SignedIn) -> PageResult {
         };
         let warnings = match &impact {
             Impact::Voted(Voted { motion: Some(motion), .. }) => council.consequences(motion)?,
-            Impact::Resigned(_) => Vec::from_iter(council.consequence_of_resigning()?),
+            Impact::Resigned(_) => council.consequences_of_resigning()?,
             _ => Vec::new(),
         };
         preview.text = html! {

@@ -1,4 +1,4 @@
-//! The to-do list at `/share`: problems, decisions, questions and suggestions.
+//! The to-do list at `/share`: problems, decisions, messages and suggestions.
 //!
 //! Invariant: each row links to the control that completes it, and a list that is cut says so.
 
@@ -70,6 +70,8 @@ fn overview(app: &App, ui: &AdminUi<'_>, uploads: Vec<Markup>, done: &str) -> Ma
     let questions = questions(app, ui);
     let shown = questions.len();
     waiting.extend(questions);
+    let suggested = suggestions::for_overview(app, ui, found);
+    waiting.extend(suggestions::messages(ui, &suggested));
     let unanswered = app.reporter().unanswered_since(ui.holder.role).len();
     let rows = waiting.len() + found.len().min(health::problems::ON_OVERVIEW_MAX);
     // Until there is data, the first steps come first and have the file chooser.
@@ -92,7 +94,7 @@ fn overview(app: &App, ui: &AdminUi<'_>, uploads: Vec<Markup>, done: &str) -> Ma
                 @if unanswered > shown {
                     p { a href=(ui.path(notes::PATH)) { (ui.text(moderation::ASKED)) ": " (unanswered) } }
                 }
-                (suggestions::first(app, ui, found, ROWS_MAX.saturating_sub(rows), is_new))
+                (suggestions::first(ui, &suggested, found, ROWS_MAX.saturating_sub(rows), is_new))
                 @if let Some((_, report)) = &council { (membership(ui, report)) }
             }
             @if !is_new { div {

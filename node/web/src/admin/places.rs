@@ -4,7 +4,7 @@ use dela_catalogue::language::{Words, words};
 use maud::{Markup, html};
 
 use super::{
-    AdminUi, campaigns, entrance, govern, health, held, jobs, links, notes, organisations,
+    AdminUi, campaigns, entrance, govern, health, held, jobs, links, notes, notices, organisations,
     replicas, setup, specifications, suggestions, tokens, trash,
 };
 use crate::i18n::{self, admin, general};
@@ -43,6 +43,7 @@ const PLACES: [(Words, &[Page]); 5] = [
             (govern::PATH, i18n::federation::MEMBERSHIP),
             (specifications::PATH, i18n::own_specifications::NAME),
             (campaigns::PATH, i18n::network::CAMPAIGNS),
+            (notices::PATH, notices::NAME),
         ],
     ),
     (

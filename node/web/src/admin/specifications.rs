@@ -27,6 +27,7 @@ use crate::page::PageResult;
 
 pub(super) mod draft;
 mod form;
+mod population;
 mod preview;
 
 pub(super) const PATH: &str = "/share/specifications";

@@ -27,10 +27,14 @@ const DISMISS_PATH: &str = "/share/suggestions/dismiss";
 const RESTORE_PATH: &str = "/share/suggestions/restore";
 
 const ON_OVERVIEW: usize = 3;
+const MESSAGES_ON_OVERVIEW: usize = 5;
 const PER_PAGE: usize = 20;
 
 const TITLE: Words = words("Att göra härnäst", "What to do next");
 const KIND: Words = words("Förslag", "Suggestion");
+const NOTICE: Words = words("Anslag", "Notice");
+const QUESTION: Words = words("Fråga från en medlem", "A member's question");
+const ANSWER: Words = words("Svar på er fråga", "Answer to your question");
 const ALL: Words = words("Alla förslag", "All suggestions");
 const MORE: Words = words("Fler förslag", "More suggestions");
 const NONE: Words =
@@ -53,24 +57,38 @@ pub(super) fn routes() -> Router<App> {
         .route(RESTORE_PATH, post(|app, form| set_dismissed(app, form, false)))
 }
 
+/// Returns all messages and suggestions. The page that lists them all explains a failure.
+pub(super) fn for_overview(
+    app: &App,
+    ui: &AdminUi<'_>,
+    problems: &[NodeProblem],
+) -> Vec<Suggestion> {
+    app.reporter().suggestions(problems, ui.language()).unwrap_or_default()
+}
+
+/// Returns the rows for the first of the other members' messages.
+pub(super) fn messages(ui: &AdminUi<'_>, all: &[Suggestion]) -> Vec<Markup> {
+    let open = all.iter().filter(|one| one.action.is_message() && !one.is_dismissed);
+    open.take(MESSAGES_ON_OVERVIEW).map(|message| item(ui, message, "/share")).collect()
+}
+
 /// Shows the first suggestions, apart from those that the overview already has as problems, or as
 /// the first steps of a node without data.
 pub(super) fn first(
-    app: &App,
     ui: &AdminUi<'_>,
+    all: &[Suggestion],
     problems: &[NodeProblem],
     room: usize,
     has_first_steps: bool,
 ) -> Markup {
-    // The page of all suggestions explains a failure.
-    let all = app.reporter().suggestions(problems, ui.language()).unwrap_or_default();
     let is_further = |one: &&Suggestion| {
         !(has_first_steps && matches!(one.action, Action::Import | Action::Share))
     };
     let is_listed =
         |id: &String| problems.iter().take(problems::ON_OVERVIEW_MAX).any(|it| it.id == *id);
+    let advice = all.iter().filter(|one| !one.action.is_message());
     let open =
-        all.iter().filter(|one| !one.is_dismissed && !one.problem.as_ref().is_some_and(is_listed));
+        advice.filter(|one| !one.is_dismissed && !one.problem.as_ref().is_some_and(is_listed));
     html! {
         @if all.iter().any(|one| is_further(&one)) {
             ul.own #suggestions {
@@ -109,16 +127,18 @@ async fn list(app: App, signed: SignedIn) -> Response {
     shown.await
 }
 
-fn item(ui: &AdminUi<'_>, suggestion: &Suggestion, back: &str) -> Markup {
-    let Suggestion { id, title, reason, .. } = suggestion;
-    // Screen readers announce this with each button, and repairs share their title.
-    let subject = if suggestion.problem.is_some() { reason } else { title };
-    let (href, label) = match suggestion.action {
+/// Returns the link and the label of a suggestion's first step, if it has one.
+fn first_step(ui: &AdminUi<'_>, action: Action) -> Option<(String, Words)> {
+    Some(match action {
+        Action::Attend => return None,
+        Action::Read(id) => {
+            (ui.path(&format!("/note/{id}")), words("Läs svaret", "Read the answer"))
+        }
         Action::Follow(id) => (
             ui.path_with(START_PATH, [("id", &*id.to_string())]),
             words("Börja publicera", "Start publishing"),
         ),
-        Action::Answer(id) => {
+        Action::Answer(id) | Action::Reply(id) => {
             (ui.path_with("/share/note", [("answers", &*id.to_string())]), moderation::ANSWER)
         }
         Action::Update(id) => {
@@ -131,14 +151,26 @@ fn item(ui: &AdminUi<'_>, suggestion: &Suggestion, back: &str) -> Markup {
         Action::Deliver => (ui.path(super::setup::PATH), general::CONTINUE),
         Action::Import => (ui.path("/share/import"), admin::IMPORT),
         _ => (ui.path(entrance::PATH), general::NEW_DATASET),
+    })
+}
+
+fn item(ui: &AdminUi<'_>, suggestion: &Suggestion, back: &str) -> Markup {
+    let Suggestion { id, title, reason, action, .. } = suggestion;
+    // Screen readers announce this with each button, and repairs share their title.
+    let subject = if suggestion.problem.is_some() { reason } else { title };
+    let kind = match action {
+        Action::Attend => NOTICE,
+        Action::Reply(_) => QUESTION,
+        Action::Read(_) => ANSWER,
+        _ => KIND,
     };
     let (path, change) =
         if suggestion.is_dismissed { (RESTORE_PATH, RESTORE) } else { (DISMISS_PATH, DISMISS) };
     html! {
         li {
-            div { span.tag { (ui.text(KIND)) } " " strong { (title) } div.quiet { (reason) } }
+            div { span.tag { (ui.text(kind)) } " " strong { (title) } div.quiet { (reason) } }
             @if ui.may_open(path) {
-                (ui.link_button(&href, label, subject))
+                @if let Some((href, label)) = first_step(ui, *action) { (ui.link_button(&href, label, subject)) }
                 (ui.form(path, &[("suggestion", id), ("back", &back)], &html! {
                     button.plain type="submit" { (ui.text(change)) span.hidden { " " (subject) } }
                 }))

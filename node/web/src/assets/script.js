@@ -1,5 +1,5 @@
-// Progressive enhancement: search as you type, live-updating lists, live form
-// validation, drag-and-drop uploads, copy buttons and wide tables that scroll.
+// Progressive enhancement: search as you type, live form validation,
+// drag-and-drop uploads, copy buttons and wide tables that scroll.
 // Every page works without this script. It only fetches whole pages from this
 // site, and swaps in the part that it needs.
 "use strict";
@@ -7,8 +7,6 @@
 (() => {
   // Long enough not to ask for every letter, short enough to seem instant.
   const TYPING_MS = 150;
-  // Events come in bursts, when another node's catalogue arrives.
-  const BURST_MS = 1000;
   // Long enough for the next letter: what stands so long was meant.
   const MEANT_MS = 3000;
 
@@ -81,24 +79,6 @@
       event.preventDefault();
       show();
     });
-  };
-
-  // Lists that follow what happens: <ul id=… data-events="/api/v1/events">.
-  const follow = () => {
-    for (const list of document.querySelectorAll("[data-events][id]")) {
-      const ask = asker();
-      const refresh = later(BURST_MS, async () => {
-        try {
-          replace(await ask(location.href), list.id);
-        } catch {
-          // The next event asks again.
-        }
-      });
-      const events = new EventSource(list.dataset.events);
-      for (const name of ["published", "withdrawn"]) {
-        events.addEventListener(name, refresh);
-      }
-    }
   };
 
   // Forms that are checked while they are filled in:
@@ -283,7 +263,6 @@
 
   pickRange();
   search();
-  follow();
   check();
   drop();
   markUnticked();

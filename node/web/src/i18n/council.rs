@@ -66,8 +66,6 @@ pub(crate) const MOTIONS: Words = words("Förslag att rösta om", "Proposals to 
 pub(crate) const NO_MOTIONS: Words =
     words("Inga förslag väntar på röster.", "No proposals are waiting for votes.");
 pub(crate) const DECIDED: Words = words("Beslut", "Decisions");
-pub(crate) const TURNED_DOWN: Words =
-    words("Rådet har avslagit ansökan:", "The council has refused the application:");
 pub(crate) const PASSED: Words = words("antaget", "passed");
 pub(crate) const REFUSED: Words = words("avslaget", "rejected");
 pub(crate) const WAITS: Words = words("väntar på röster", "waiting for votes");
@@ -509,6 +507,8 @@ pub(crate) const CHECK_DOMAINS: Words = words("Kontrollera domänerna", "Check t
 pub(crate) const APPLIED: Words = words("Ansökte", "Applied");
 pub(crate) const VOTES: Words = words("Röster", "Votes");
 pub(crate) const NOT_CHECKED: Words = words("inte kontrollerad", "not checked");
+pub(crate) const ADMIT_REFUSED: Words =
+    words("Anta en sökande som har fått avslag", "Admit an applicant that was refused");
 pub(crate) const REFUSE_ONE: Words = words("Avslå en ansökan", "Refuse an application");
 pub(crate) const DUPLICATE: Words = words(
     "En annan sökande eller medlem har samma namn eller nummer.",

@@ -87,10 +87,6 @@ pub(crate) const ROOT_LONG: Words = words(
 );
 pub(crate) const ROOT_LABEL: Words = words("Indexets rot", "Index root");
 
-pub(crate) const ACTIVITY: Words = words("Senaste ändringarna", "Latest changes");
-pub(crate) const NO_ACTIVITY: Words = words("Inga ändringar än.", "No changes yet.");
-pub(crate) const CREATED: Words = words("Ny", "New");
-pub(crate) const WITHDRAWN: Words = words("Avpublicerad", "Withdrawn");
 pub(crate) const FOLLOW: Words =
     words("Följ ändringarna som flöde (Atom)", "Follow changes as a feed (Atom)");
 pub(crate) const AS_EVENTS: Words = words("som händelser (SSE)", "as events (SSE)");

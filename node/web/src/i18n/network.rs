@@ -86,3 +86,7 @@ pub(crate) const MEMBERS: Words = words("Medlemmar", "Members");
 pub(crate) const COUNCIL: Words = words("Rådet", "Council");
 pub(crate) const STATUS: Words = words("Driftläge", "Status");
 pub(crate) const FORMER: Words = words("tidigare medlem", "former member");
+pub(crate) const ADDRESSES: Words =
+    words("Ladda ner med e-postadresser", "Download with e-mail addresses");
+pub(crate) const DEPENDANTS: Words =
+    words("Om organisationen lämnar nätverket", "If the agency leaves the network");

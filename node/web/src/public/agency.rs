@@ -1,6 +1,7 @@
 //! An agency's page: its profile, its year on a printable sheet, and the state of its catalogue.
 
 use dela_catalogue::calendar::Day;
+use dela_core::publish::in_language;
 use dela_core::query::UsageTotals;
 use dela_core::query::statistics::history::Churn;
 use dela_core::reports::annual::AnnualReport;
@@ -8,6 +9,7 @@ use dela_http::url;
 use dela_protocol::api::{AgencyProfile, AgencyState, AgencySummary, KnownNode, NoteList};
 use dela_protocol::dcat::Contact;
 use dela_protocol::time::Timestamp;
+use dela_tables::Sentence;
 use maud::{Markup, html};
 
 use super::dataset::beginning;
@@ -67,6 +69,8 @@ pub(crate) struct AgencyView {
     pub(crate) published: NoteList,
     /// The usage counts of its data.
     pub(crate) used: UsageTotals,
+    /// What the other members would lose with it.
+    pub(crate) dependants: Vec<Sentence>,
 }
 
 /// Returns the page of an agency.
@@ -107,6 +111,7 @@ pub(crate) fn page(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Markup 
                 (notes::section(frame, TO_AGENCY, &[("about", &id)], &shown.requests))
                 (notes::section(frame, BY_AGENCY, &[("agency", &id)], &shown.published))
                 p { a href=(feed) rel="nofollow" { (frame.text(general::FOLLOW_AGENCY)) } }
+                (dependants(frame, &shown.dependants))
                 (for_checkers(frame, &id, agency))
             }
             aside aria-label=(frame.text(general::ABOUT)) {
@@ -118,6 +123,17 @@ pub(crate) fn page(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Markup 
         }
     };
     frame.around(&agency.name, &head, &main)
+}
+
+fn dependants(frame: &Frame, sentences: &[Sentence]) -> Markup {
+    html! {
+        @if !sentences.is_empty() {
+            details #dependants {
+                summary { (frame.text(crate::i18n::network::DEPENDANTS)) }
+                ul { @for sentence in sentences { li { (in_language(sentence, frame.language)) } } }
+            }
+        }
+    }
 }
 
 fn description(frame: &Frame, profile: &AgencyProfile) -> Markup {

@@ -7,6 +7,7 @@ use dela_os::clock::now;
 use dela_protocol::api::{CampaignParty, CampaignProgress, CampaignSummary};
 use maud::{Markup, html};
 
+use super::members::contacts_url;
 use super::specification::{and_more, coverage};
 use super::statistics::{figure, month};
 use super::table::{cut, number, pages};
@@ -76,7 +77,6 @@ fn show(frame: &Frame, progress: &CampaignProgress, after: usize) -> Markup {
     let count = |label, all: &[CampaignParty]| {
         figure(frame.text(label), &number(frame, all.len()), &html! {})
     };
-    let names: Vec<_> = missing.iter().take(MISSING_MAX).map(|party| cut(&party.name)).collect();
     let absent: Vec<_> = outside
         .iter()
         .filter_map(|party| municipalities::of_label(party.municipality.as_ref()?))
@@ -115,10 +115,7 @@ fn show(frame: &Frame, progress: &CampaignProgress, after: usize) -> Markup {
                         ul.entries { @for party in describing.iter().take(LISTED) { li { (participant(frame, party)) } } }
                         p { (and_more(frame, describing.len().saturating_sub(LISTED))) }
                     }
-                    @if !names.is_empty() {
-                        h2 { (frame.text(msg::MISSING)) }
-                        p { (names.join(", ")) (and_more(frame, missing.len() - names.len())) }
-                    }
+                    (missing_members(frame, campaign, missing))
                     (only_listed(frame, listed))
                     @if !absent.is_empty() { details.remarks { summary { (frame.text(msg::OUTSIDE)) } (coverage::counties(&absent)) } }
                 }
@@ -126,6 +123,25 @@ fn show(frame: &Frame, progress: &CampaignProgress, after: usize) -> Markup {
         }
     };
     frame.around(&campaign.title, &html! {}, &main)
+}
+
+fn missing_members(frame: &Frame, campaign: &CampaignSummary, missing: &[CampaignParty]) -> Markup {
+    let names: Vec<_> = missing.iter().take(MISSING_MAX).map(|party| cut(&party.name)).collect();
+    let download = contacts_url(frame, &format!("/api/v1/campaigns/{}/missing.csv", campaign.id));
+    html! {
+        @if !names.is_empty() {
+            h2 { (frame.text(msg::MISSING)) }
+            // A long list with addresses would exceed the size of a page.
+            @if missing.len() <= LISTED {
+                ul.entries { @for (name, party) in names.iter().zip(missing) { li {
+                    (name) @if let Some(email) = &party.email { " " span.quiet { (email) } }
+                } } }
+            } @else {
+                p { (names.join(", ")) (and_more(frame, missing.len() - names.len())) }
+            }
+            p { a.download href=(download) { (frame.text(msg::ADDRESSES)) } }
+        }
+    }
 }
 
 /// Names the organisations whose tables a member lists, and which could be invited.

@@ -193,11 +193,12 @@ pub(crate) fn domain(frame: &Frame, text: &str, check: Option<&DomainCheck>) -> 
 }
 
 fn applicants(frame: &Frame, applications: &[ApplicationView]) -> Markup {
+    let waiting: Vec<_> = applications.iter().filter(|one| one.refused.is_none()).collect();
     html! {
-        @if !applications.is_empty() {
+        @if !waiting.is_empty() {
             section #applicants {
                 h2 { (frame.text(msg::APPLICANTS)) }
-                ul { @for one in applications { li { (applicant(frame, one)) } } }
+                ul { @for one in waiting { li { (applicant(frame, one)) } } }
             }
         }
     }
@@ -210,7 +211,6 @@ fn applicant(frame: &Frame, one: &ApplicationView) -> Markup {
         (number(frame, &one.organisation_number, one.organisation_number_is_sound)) " "
         (domain(frame, &one.domain, one.domain_check.as_ref()))
         span.quiet { " " (frame.text(general::SINCE)) " " (day(frame, one.since)) }
-        @if let Some(reason) = &one.refused { ". " (frame.text(msg::TURNED_DOWN)) " " (reason) }
     }
 }
 

@@ -6,14 +6,12 @@ use dela_core::ops::problems::hubs;
 use dela_http::request::lists::AGENCY_STATES;
 use dela_http::url;
 use dela_protocol::api::{
-    AgencyState, AgencyStates, AgencySummary, Event, EventKind, EventList, FederationReport,
-    InsightReport, NetworkRoles,
+    AgencyState, AgencyStates, AgencySummary, FederationReport, InsightReport, NetworkRoles,
 };
 use dela_protocol::time::Timestamp;
 use maud::{Markup, html};
 
 use super::agency;
-use super::agency::when;
 use super::statistics::{View, tabs};
 use super::statistics::{figure, records_over_time};
 use crate::components::layout::Frame;
@@ -27,7 +25,6 @@ pub(crate) struct FederationView {
     /// The agencies that have signed conflicting catalogues, now or earlier.
     pub(crate) forked: Vec<AgencySummary>,
     pub(crate) insight: InsightReport,
-    pub(crate) latest: EventList,
     pub(crate) roles: NetworkRoles,
 }
 
@@ -46,19 +43,13 @@ pub(crate) fn page(frame: &Frame, shown: &FederationView, now: Timestamp) -> Mar
             (key_figures(frame, &shown.report))
             (roles(frame, &shown.roles))
             (forks(frame, &shown.forked))
-            div.aside {
-                section #members {
-                    h2 { (frame.text(msg::MEMBERS)) }
-                    (states(frame, &shown.report.states))
-                }
-                section {
-                    h2 { (frame.text(msg::ACTIVITY)) }
-                    (activity(frame, &shown.latest, now))
-                    p.quiet {
-                        a href=(feed) rel="nofollow" { (frame.text(msg::FOLLOW)) } ", "
-                        a href="/api/v1/events" rel="nofollow" { (frame.text(msg::AS_EVENTS)) } ", "
-                        a href="/feed" rel="nofollow" { (frame.text(msg::AS_LDES)) }
-                    }
+            section #members {
+                h2 { (frame.text(msg::MEMBERS)) }
+                (states(frame, &shown.report.states))
+                p.quiet {
+                    a href=(feed) rel="nofollow" { (frame.text(msg::FOLLOW)) } ", "
+                    a href="/api/v1/events" rel="nofollow" { (frame.text(msg::AS_EVENTS)) } ", "
+                    a href="/feed" rel="nofollow" { (frame.text(msg::AS_LDES)) }
                 }
             }
             section {
@@ -176,41 +167,6 @@ pub(crate) fn paging(
                 @if next.is_some() {
                     a.next rel="next" href=(address(next)) { (frame.text(general::NEXT_PAGE)) " →" }
                 }
-            }
-        }
-    }
-}
-
-/// Lists the latest events. `data-events` gives the script the URL of the events that follow them.
-pub(crate) fn activity(frame: &Frame, latest: &EventList, now: Timestamp) -> Markup {
-    html! {
-        @if latest.events.is_empty() { p.quiet { (frame.text(msg::NO_ACTIVITY)) } }
-        // The script reloads the list when a later event arrives.
-        ol.activity #activity data-events=(format!("/api/v1/events?after={}", latest.through)) {
-            @for event in &latest.events { (event_item(frame, event, now)) }
-        }
-    }
-}
-
-fn event_item(frame: &Frame, event: &Event, now: Timestamp) -> Markup {
-    let (sign, label) = match (event.event, event.created) {
-        (EventKind::Withdrawn, _) => ("−", msg::WITHDRAWN),
-        (EventKind::Published, true) => ("+", msg::CREATED),
-        (EventKind::Published, false) => ("±", general::CHANGED),
-    };
-    let title = if event.title.is_empty() { frame.text(general::UNTITLED) } else { &event.title };
-    html! {
-        li data-event=(event.number) {
-            span.tag { span aria-hidden="true" { (sign) " " } (frame.text(label)) } " "
-            @match event.event {
-                EventKind::Published => {
-                    a href=(frame.path(&format!("/dataset/{}", event.id))) { (title) }
-                },
-                EventKind::Withdrawn => span { (title) },
-            }
-            div.quiet {
-                a href=(frame.path(&format!("/agency/{}", event.agency))) { (event.agency_name) }
-                " · " (when(frame.language, event.at, now))
             }
         }
     }

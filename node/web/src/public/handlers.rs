@@ -43,9 +43,6 @@ const SEARCH_PARAMETERS: [&str; 4] = ["q", "sort", "limit", "after"];
 /// How many of the most used datasets are listed.
 const MOST_USED_SHOWN: usize = 25;
 
-/// How many of the latest events are shown: as many as fit beside the list.
-const EVENTS_SHOWN: usize = 12;
-
 /// How many agencies with conflicting catalogues are listed.
 const FORKS_SHOWN: usize = 20;
 
@@ -260,6 +257,7 @@ pub(crate) async fn agency(app: App, id: PathId, request: PageRequest) -> Respon
                 requests: index.notes(&requests)?,
                 published: index.notes(&published)?,
                 used: index.used(&id, None, Day::of(now()))?,
+                dependants: index.dependants(&id)?,
             };
             let about = shown.year.agency.profile.as_ref().map(|profile| &*profile.description);
             let description = frame.language.choose_text(about.unwrap_or_default());
@@ -315,7 +313,6 @@ pub(crate) async fn federation(app: App, request: PageRequest) -> Response {
                 roles: index.roles(),
                 forked,
                 insight: index.insight(None, frame.language)?,
-                latest: index.latest_numbered_events(None, EVENTS_SHOWN)?,
                 report,
             };
             Ok(federation::page(frame, &shown, now()))

@@ -61,12 +61,20 @@ pub(crate) async fn page(app: App, request: PageRequest) -> PageResult {
                 @else { (table(frame, index, &agencies)?) }
                 (paging(frame, wanted.after.is_none(), next.as_deref(), address))
                 p.quiet { (frame.text(msg::COMPARISON_NOTE)) }
-                p { a.download href=(frame.path("/insight/agencies.csv")) { (frame.text(msg::DOWNLOAD_CSV)) } }
+                p.options {
+                    a.download href=(contacts_url(frame, "/api/v1/members.csv")) { (frame.text(network::ADDRESSES)) }
+                    a.download href=(frame.path("/insight/agencies.csv")) { (frame.text(msg::DOWNLOAD_CSV)) }
+                }
             }
         };
         Ok(frame.around(frame.text(network::MEMBERS), &html! {}, &main))
     });
     Ok(shown.await)
+}
+
+/// Returns the URL of a spreadsheet of members, in the page's language.
+pub(super) fn contacts_url(frame: &Frame, path: &str) -> String {
+    dela_http::url::with_query(path, [("language", frame.language.tag())])
 }
 
 /// Returns one page of members, and the cursor of the next.
@@ -101,8 +109,13 @@ fn table(frame: &Frame, index: &Index, agencies: &[AgencySummary]) -> Result<Mar
             table {
                 (headings(frame, [Plain(general::AGENCY)].into_iter().chain(columns.map(Number))))
                 tbody { @for agency in agencies { tr {
-                    th scope="row" { (name(frame, agency, index.has_left(&agency.id))) }
-                    @if let Some(figures) = figures.get(&agency.id) { (cells(frame, figures)) }
+                    th scope="row" {
+                        (name(frame, agency, index.has_left(&agency.id)))
+                        @if let Some(email) = index.contact_of(&agency.id)? { div.quiet { (email) } }
+                    }
+                    @if let Some(figures) = figures.get(&agency.id) {
+                        (cells(frame, figures, index.marks(&agency.id)?.has_entries()))
+                    }
                 } } }
             }
         }
@@ -123,7 +136,7 @@ fn name(frame: &Frame, agency: &AgencySummary, has_left: bool) -> Markup {
     }
 }
 
-fn cells(frame: &Frame, one: &AgencyInsight) -> Markup {
+fn cells(frame: &Frame, one: &AgencyInsight, is_lister: bool) -> Markup {
     let language = frame.language;
     html! {
         td.number { (language.number(one.datasets)) }
@@ -131,7 +144,8 @@ fn cells(frame: &Frame, one: &AgencyInsight) -> Markup {
         td.number { (percent(language, one.machine_readable, one.datasets)) }
         td.number { (language.number(one.high_value)) }
         td.number { @if one.datasets > 0 { (decimal(language, one.points)) } @else { "–" } }
-        td.number { (language.number(one.created + one.changed + one.withdrawn)) }
+        // A lister's changes are mostly those of other organisations' catalogues.
+        td.number { @if is_lister { "–" } @else { (language.number(one.created + one.changed + one.withdrawn)) } }
     }
 }
 

@@ -56,7 +56,7 @@ fn show(frame: &Frame, report: &NetworkReport, agency: Option<&str>) -> Markup {
             (progress(frame, &report.months))
             div.parts {
                 @for part in &report.sections {
-                    @if !part.figures.is_empty() { (section(frame, part)) }
+                    @if !part.figures.is_empty() { (section(frame, part, ROWS_MAX)) }
                 }
             }
             (evidence(frame, &report.maturity))
@@ -146,7 +146,8 @@ fn link(frame: &Frame, page: Option<&String>, text: &str) -> Markup {
     html! { a href={ (page) (separator) "lang=" (frame.language.tag()) } rel="nofollow" { (text) } }
 }
 
-fn section(frame: &Frame, section: &ReportSection) -> Markup {
+fn section(frame: &Frame, section: &ReportSection, rows_max: usize) -> Markup {
+    let figures: Vec<_> = section.figures.iter().filter(|figure| !figure.is_secondary).collect();
     html! {
         section id=(section.name) {
             h2 { (section.label) }
@@ -156,13 +157,13 @@ fn section(frame: &Frame, section: &ReportSection) -> Markup {
                     @for name in [msg::COUNT, msg::CHANGE] { th.number scope="col" { (frame.text(name)) } }
                 } }
                 tbody {
-                    @for figure in section.figures.iter().take(ROWS_MAX) {
+                    @for figure in figures.iter().take(rows_max) {
                         (figure_row(frame, figure))
                     }
                 }
             }
-            @if section.figures.len() > ROWS_MAX {
-                p { "…" (and_more(frame, section.figures.len() - ROWS_MAX)) ". " (frame.text(msg::REST)) }
+            @if figures.len() > rows_max {
+                p { "…" (and_more(frame, figures.len() - rows_max)) ". " (frame.text(msg::REST)) }
             }
         }
     }
@@ -273,9 +274,30 @@ fn question_list(frame: &Frame, questions: &[MaturityQuestion]) -> Markup {
     }
 }
 
-/// Lists the datasets or notes that a figure counts today.
+/// Lists each member's count in a finished period.
+async fn by_member(app: App, name: String, period: String, request: PageRequest) -> PageResult {
+    let figure = app.figure_by_member(name, period.clone(), request.language).await?;
+    let shown = request.show(app, move |_, frame| {
+        let figure = figure.ok_or_else(page_not_found)?;
+        let title = format!("{}, {}", frame.text(msg::REPORT), period_name(frame, &period));
+        let main = html! {
+            div.wide.report {
+                h1 { a href=(frame.url("/report", [("period", &*period)])) { (title) } }
+                (section(frame, &figure, usize::MAX))
+            }
+        };
+        Ok(frame.around(&title, &html! {}, &main))
+    });
+    Ok(shown.await)
+}
+
+/// Lists the datasets or notes that a figure counts today, or its parts in a period.
 pub(crate) async fn entries(app: App, name: PathId, request: PageRequest) -> PageResult {
     let Segment(name) = name?;
+    if let Some(period) = request.parse(|query| query.one("period"))? {
+        return by_member(app, name, period, request).await;
+    }
+
     let after: usize =
         request.parse(|query| query.parsed("after", "a number"))?.unwrap_or_default();
     let shown = request.show_of(app, move |index, frame, agency| {

@@ -2,8 +2,10 @@
 
 use dela_protocol::api::{MotionKind, MotionProgress, MotionView};
 use dela_protocol::federation::Standing;
+use dela_protocol::handover::Handover;
 use dela_protocol::id::AgencyId;
 use dela_protocol::record::RecordKind;
+use dela_protocol::specification::SpecificationBody;
 use dela_tables::Sentence;
 
 use super::admissions::marks;
@@ -17,7 +19,9 @@ impl Council {
         let agency = motion.agency.filter(|_| motion.progress != MotionProgress::Refused);
         Ok(match (motion.kind, agency) {
             (MotionKind::Revoke, Some(agency)) => {
-                Vec::from_iter(self.files_end(agency, &motion.name)?)
+                let mut warnings = Vec::from_iter(self.files_end(agency, &motion.name)?);
+                warnings.extend(self.index.dependants(&agency)?);
+                warnings
             }
             (MotionKind::Admit, Some(agency)) => self
                 .standing_after(agency, motion)
@@ -28,11 +32,20 @@ impl Council {
         })
     }
 
-    /// Returns the warning about resigning after a handover. Reads the store.
+    /// Returns the warnings about the agency's resignation. Reads the store.
     #[doc(hidden)]
-    pub fn consequence_of_resigning(&self) -> Result<Option<Sentence>, CouncilError> {
-        let count =
-            self.index.handovers(&self.index.own())?.iter().filter(|it| it.copy.is_none()).count();
+    pub fn consequences_of_resigning(&self) -> Result<Vec<Sentence>, CouncilError> {
+        let mut warnings = self.index.dependants(&self.index.own())?;
+        warnings.extend(self.redirects_end()?);
+        Ok(warnings)
+    }
+
+    fn redirects_end(&self) -> Result<Option<Sentence>, IndexError> {
+        let statements = self.index.handovers(&self.index.own())?;
+        // The URLs of a specification redirect without its former author's records.
+        let is_dataset_consent =
+            |it: &&Handover| it.copy.is_none() && !SpecificationBody::is_iri(&it.iri);
+        let count = statements.iter().filter(is_dataset_consent).count();
         Ok((count > 0).then(|| Sentence {
             swedish: format!(
                 "Överlämnade datamängder vars gamla adresser slutar fungera: {count}. De \

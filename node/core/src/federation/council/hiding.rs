@@ -8,6 +8,7 @@ use dela_protocol::api::{HiddenEntry, HiddenList};
 use dela_protocol::campaign::CampaignBody;
 use dela_protocol::dcat::Resource;
 use dela_protocol::limits::{HIDDEN_MAX, REASON_BYTES_MAX};
+use dela_protocol::notice::NoticeBody;
 use dela_protocol::time::Timestamp;
 
 use super::{Council, CouncilError};
@@ -37,9 +38,9 @@ impl Council {
         }
         let record = self.index.record(name)?;
         let specification = record.specification().map(|it| (it.iri(&record.agency()), it.title));
-        if let Some((iri, title)) =
-            specification.or_else(|| CampaignBody::of(&record).map(|it| (it.iri(), it.title)))
-        {
+        let campaign = || CampaignBody::of(&record).map(|it| (it.iri(), it.title));
+        let notice = || NoticeBody::of(&record).map(|it| (it.iri(), it.title));
+        if let Some((iri, title)) = specification.or_else(campaign).or_else(notice) {
             let (id, agency, reason) = (record.entity(), record.agency(), reason.to_owned());
             return Ok(HiddenEntry { id, agency, iri, title, reason, at: now });
         }

@@ -5,6 +5,7 @@ use dela_protocol::api::NetworkRoles;
 
 use super::Problem;
 use crate::ops::health::Localiser;
+use crate::query::Index;
 
 pub(crate) const KIND: &str = "hubs";
 
@@ -32,10 +33,24 @@ pub fn role(roles: &NetworkRoles) -> Words {
     }
 }
 
+/// Returns whether the agency can do anything about a lack of hubs. A hosted one cannot, unless it has
+/// a seat on the council.
+fn can_add_hubs(index: &Index) -> bool {
+    let council = index.live_federation();
+    let seats = council.charter().map(|charter| charter.statement().seats.as_slice());
+    let has_seat = seats.unwrap_or_default().iter().any(|seat| seat.agency == index.own());
+    has_seat || !index.driver_status().addresses.is_empty()
+}
+
 /// Returns the problems. `unplaced` is the number of the agency's files that no hub will hold.
-pub(crate) fn find(roles: &NetworkRoles, unplaced: u64, say: Localiser) -> Vec<Problem> {
+pub(crate) fn find(
+    index: &Index,
+    roles: &NetworkRoles,
+    unplaced: u64,
+    say: Localiser,
+) -> Vec<Problem> {
     let (has, wanted) = (roles.hub_hosts, roles.hub_hosts_wanted);
-    let too_few = roles.lacks_hubs().then(|| {
+    let too_few = (roles.lacks_hubs() && can_add_hubs(index)).then(|| {
         let count = say.of(
             format!("Igång: {has} av {wanted} som behövs."),
             format!("Running: {has} of the {wanted} needed."),

@@ -100,12 +100,23 @@ pub fn describe_silence(index: &Index, language: Language) -> Option<[String; 2]
              holds of your catalogue. No answer from: {names}."
         ),
     );
+    let request = if index.topology().is_hub == Some(false) {
+        say.of(
+            "Den här webbplatsen hör bara nav. Be ännu ett nav att starta, om nätverket har något.",
+            "This node hears only hubs. Ask another hub to start, if the federation has one.",
+        )
+    } else {
+        say.of("Be någon av dem att starta sin webbplats.", "Ask one of them to start its node.")
+    };
     let remedy = say.of(
-        "Be någon av dem att starta sin webbplats. Om ni fortsätter utan dem kan ändringar som \
-         bara de har gå förlorade, så att avpublicerade datamängder blir offentliga igen.          Kommandot är `dela resume --accept-loss`.",
-        "Ask one of them to start its node. If you continue without them, changes that only they \
-         have may be lost, so that withdrawn datasets become public again. The command is `dela \
-         resume --accept-loss`.",
+        format!(
+            "{request} Om ni fortsätter utan dem kan ändringar som bara de har gå förlorade, så att \
+             avpublicerade datamängder blir offentliga igen. Kommandot är `dela resume --accept-loss`."
+        ),
+        format!(
+            "{request} If you continue without them, changes that only they have may be lost, so \
+             that withdrawn datasets become public again. The command is `dela resume --accept-loss`."
+        ),
     );
     Some([cause, remedy])
 }

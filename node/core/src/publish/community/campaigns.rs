@@ -28,7 +28,10 @@ impl Publisher {
         let locked = self.lock_for_publishing().await?;
         let prepared = self.blocking(move |Self { index, .. }| {
             let body = validate(index, specification, &new, language)?;
-            Ok((body.statement(), index.campaign_summary(&index.own(), body)?))
+            let statement = body.statement();
+            let mut summary = index.campaign_summary(&index.own(), body)?;
+            summary.specification = specification.to_string();
+            Ok((statement, summary))
         });
         let (statement, summary) = prepared.await?;
         locked.send(vec![statement]).await?;
@@ -117,11 +120,16 @@ fn validate(
 
     let own = index.own().to_string();
     let replaced = specification.to_string();
-    let others = index
-        .campaigns()?
-        .iter()
-        .filter(|campaign| campaign.agency == own && campaign.specification != replaced)
-        .count();
+    let mut campaigns = index.campaigns()?;
+    campaigns.retain(|campaign| campaign.agency == own);
+    // A campaign from before a handover of the specification keeps its id.
+    if let Some(earlier) = campaigns.iter().find(|campaign| campaign.specification == replaced)
+        && let Some(signed) = index.campaign_body(earlier)?
+    {
+        body.specification = signed.specification;
+    }
+
+    let others = campaigns.iter().filter(|campaign| campaign.specification != replaced).count();
     if others >= CAMPAIGNS_PER_AGENCY_MAX {
         return fail(
             [&format!("ni har redan {others} kampanjer"), "avpublicera en först"],

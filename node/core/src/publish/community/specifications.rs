@@ -24,6 +24,7 @@ use oxiri::Iri;
 use crate::publish::descriptions::messages::finding;
 use crate::publish::descriptions::{identity_numbers, plan};
 use crate::publish::{PublishError, Publisher, refused};
+use crate::query::specifications::succession::key_of_main_iri;
 use crate::query::specifications::{Specification, SpecificationError};
 use crate::query::{Index, IndexError, printable};
 
@@ -90,6 +91,15 @@ impl Publisher {
     /// Returns the specification that `name` identifies. Of several that claim an IRI, it is the
     /// agency's own.
     pub fn own_specification(&self, name: &str) -> Result<EntityId, SpecificationError> {
+        // A copy that waits for its author's consent is in no list, but can be withdrawn by its id.
+        let agency = self.index.own();
+        for body in own_bodies(&self.index)? {
+            let id = EntityId::of(&agency, &body.iri(&agency));
+            if name == id.short() || name == id.to_string() {
+                return Ok(id);
+            }
+        }
+
         let mut own = self.index.specifications_claiming(&[name.to_owned()])?;
         own.retain(|one| one.agency == self.index.own());
         match own.as_slice() {
@@ -156,7 +166,7 @@ fn prepare(
     language: Language,
 ) -> Result<(Statement, AddedSpecification), PublishError> {
     let own = index.own();
-    let body = body_of(draft, &own)?;
+    let body = body_of(draft, index)?;
     let statement = body.statement(&own);
     let id = statement.entity(&own);
 
@@ -197,7 +207,8 @@ fn prepare(
     Ok((statement, AddedSpecification { id, change, warnings }))
 }
 
-fn body_of(draft: &SpecificationDraft, own: &AgencyId) -> Result<SpecificationBody, PublishError> {
+fn body_of(draft: &SpecificationDraft, index: &Index) -> Result<SpecificationBody, PublishError> {
+    let own = &index.own();
     let one_line = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
     let mut body = SpecificationBody::default();
     body.title = one_line(&draft.title);
@@ -210,11 +221,23 @@ fn body_of(draft: &SpecificationDraft, own: &AgencyId) -> Result<SpecificationBo
     for iri in typed.take(SPECIFICATION_IRIS_MAX + 1) {
         body.iris.push(absolute_iri(iri)?);
     }
+    let published = own_bodies(index)?;
     body.key = match body.iris.first() {
-        Some(main) => SpecificationBody::key_in(main, own)
-            .unwrap_or_else(|| SpecificationBody::key_of(&format!("iri {}", iri_key(main)))),
+        Some(main) => SpecificationBody::key_in(main, own).unwrap_or_else(|| {
+            let inheritor = published.iter().find(|it| inherited_iris(it).any(|iri| iri == main));
+            inheritor.map_or_else(|| key_of_main_iri(main), |it| it.key)
+        }),
         None => SpecificationBody::key_of(&format!("title {}", body.title.to_lowercase())),
     };
+
+    // Datasets and links may know it only by the IRI that it had before a handover.
+    if let Some(earlier) = published.iter().find(|earlier| earlier.key == body.key) {
+        for iri in inherited_iris(earlier) {
+            if !body.iris.contains(iri) {
+                body.iris.push(iri.clone());
+            }
+        }
+    }
 
     body.definition = draft.definition.encode();
     if let Some(field) = body.invalid_field() {
@@ -229,6 +252,11 @@ fn body_of(draft: &SpecificationDraft, own: &AgencyId) -> Result<SpecificationBo
         refused(refusal.message.english, hint)
     })?;
     Ok(body)
+}
+
+/// Returns the entity IRIs of other specifications that a body claims.
+fn inherited_iris(body: &SpecificationBody) -> impl Iterator<Item = &String> {
+    body.iris.iter().filter(|iri| SpecificationBody::is_iri(iri))
 }
 
 /// Parses a typed IRI as an absolute one, adding `https://` if the user left it out.
@@ -307,6 +335,6 @@ fn rival(
 fn withdrawn(body: &SpecificationBody, own: &AgencyId) -> Finding {
     let message = format!("the specification \"{}\" is withdrawn too", body.title);
     let why = words("", "its combined table ends, also for the other agencies that have joined it");
-    let remedy = words("", "ask another member to publish it under the same IRI");
+    let remedy = words("", "hand it over to another member first, with `dela handover`");
     finding("specification-withdrawn", &body.iri(own), message, why, remedy, Language::English)
 }

@@ -9,6 +9,7 @@ use dela_protocol::handover::Handover;
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::record::Statement;
 
+use super::specifications::Transfer;
 use super::{Entry, explained, new_report};
 use crate::publish::{PublishError, Publisher, refused};
 
@@ -64,6 +65,10 @@ impl Publisher {
         report: &mut HandoverEntry,
     ) -> Result<Vec<Statement>, PublishError> {
         let own = self.index.own();
+        if let Some(transfer) = Transfer::read(&self.index, own, successor, report)? {
+            return transfer.give(anyway, report);
+        }
+
         let iri = report.iri.clone();
         let id = EntityId::of(&own, &iri);
         let original = Entry::read(&self.index, own, &iri)?;

@@ -16,6 +16,7 @@ use dela_protocol::file_grouping::FileGrouping;
 use dela_protocol::handover::Handover;
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::record::Statement;
+use dela_protocol::specification::SpecificationBody;
 use dela_protocol::table_details::TableDetails;
 use dela_protocol::table_schema::FileSchemas;
 
@@ -71,6 +72,11 @@ impl Publisher {
         taking: &Taking,
         report: &mut HandoverEntry,
     ) -> Result<bool, PublishError> {
+        if SpecificationBody::key_in(&report.iri, &taking.former).is_some() {
+            return self
+                .take_specification(taking.former, taking.anyway, taking.dry_run, report)
+                .await;
+        }
         if taking.anyway && self.adopt(taking, report).await? {
             return Ok(true);
         }

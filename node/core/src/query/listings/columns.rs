@@ -6,6 +6,7 @@ use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::listing::Attachment;
 use dela_protocol::table_schema::FileSchemas;
 use dela_tables::schema::{ColumnSchema, TableSchema};
+use dela_tables::specification::Definition;
 
 use crate::query::specifications::Specification;
 use crate::query::{Index, IndexError};
@@ -28,6 +29,12 @@ pub(crate) fn header(column: &ColumnSchema) -> &str {
 
 pub(crate) fn has_column(table: &TableSchema, heading: &str) -> bool {
     table.columns.iter().any(|column| header(column) == heading)
+}
+
+/// Returns whether each of an edition's `tables` has a schema, and none has a specification's columns.
+pub(crate) fn fits_none(definition: &Definition, schemas: &[TableSchema], tables: usize) -> bool {
+    schemas.len() >= tables
+        && !schemas.iter().any(|schema| definition.mapping(schema).is_usable(definition))
 }
 
 impl Index {
@@ -54,6 +61,21 @@ impl Index {
         Ok(signed
             .and_then(|schema| schema.tables.into_iter().next())
             .or_else(|| outlined_table(file)))
+    }
+
+    /// Returns whether the signed schemas show that no table in a file's newest edition has the
+    /// columns of a specification.
+    pub(crate) fn has_other_columns(
+        &self,
+        dataset: (&AgencyId, &EntityId),
+        file: &DataFile,
+        definition: &Definition,
+    ) -> Result<bool, IndexError> {
+        let Some(newest) = file.newest() else { return Ok(false) };
+        let schemas = self.file_schemas(dataset, &file.name)?;
+        let signed =
+            schemas.as_ref().and_then(|all| all.of(&newest.file)).and_then(EditionSchema::decode);
+        Ok(signed.is_some_and(|schema| fits_none(definition, &schema.tables, newest.tables.len())))
     }
 
     /// Returns whether a file of a dataset has a heading that an attachment maps, while nothing in that

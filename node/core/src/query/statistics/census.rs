@@ -5,17 +5,12 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use dela_protocol::federation::Progress;
-use dela_protocol::federation::Standing;
-use dela_protocol::federation::charter::Charter;
-use dela_protocol::federation::decision::Decision;
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::note::NoteKind;
 use dela_protocol::time::Timestamp;
 use dela_search::facts::Facts;
 
 use super::figures::{Figure, Totals};
-use super::months::Month;
 use crate::query::{Index, IndexError, State, VersionedCache};
 
 /// The most requests of one member whose status is looked up, newest first. They take about a
@@ -41,72 +36,7 @@ pub(crate) struct Census {
     requests: Arc<Requests>,
 }
 
-#[derive(Debug)]
-pub(crate) struct Member {
-    pub(crate) id: AgencyId,
-    pub(crate) name: String,
-    pub(crate) joined: Month,
-    /// The month in which it resigned or was removed. Its records may still be shown.
-    pub(crate) left: Option<Month>,
-}
-
-impl Member {
-    /// Returns whether it was a member at the end of a month.
-    pub(crate) fn belonged_in(&self, month: Month) -> bool {
-        self.joined <= month && self.left.is_none_or(|left| month < left)
-    }
-}
-
 impl Index {
-    /// Returns whether an agency has resigned or been removed. A suspended one is still a member.
-    #[doc(hidden)]
-    pub fn has_left(&self, agency: &AgencyId) -> bool {
-        let council = self.live_federation();
-        let standing = council.member(agency).map(|member| &member.standing);
-        matches!(standing, Some(Standing::Resigned | Standing::Revoked { .. }))
-    }
-
-    /// Returns the visible agencies by name. One joined with the vote that first admitted it, with
-    /// the first charter, or in an open federation when its keys were made.
-    pub(crate) fn members(&self, now: Timestamp) -> Result<Vec<Member>, IndexError> {
-        let council = self.live_federation();
-        let mut admitted = BTreeMap::new();
-        let mut removed = BTreeMap::new();
-        for state in council.motions().iter().filter(|state| state.progress == Progress::Passed) {
-            let decision = &state.motion.statement().decision;
-            let mut votes: Vec<_> = state.seats_for.iter().map(|(_, cast_at)| *cast_at).collect();
-            votes.sort();
-            match (decision, votes.get(state.needed.saturating_sub(1))) {
-                (Decision::Admit { .. }, Some(at)) => {
-                    admitted.entry(decision.agency()).or_insert(*at);
-                }
-                (Decision::Revoke { .. }, Some(at)) => {
-                    removed.insert(decision.agency(), *at);
-                }
-                _ => {}
-            }
-        }
-        let charter = council.first_charter().map(Charter::statement);
-        for seat in charter.iter().flat_map(|charter| &charter.seats) {
-            admitted.remove(&Some(seat.agency));
-        }
-        let mut members = Vec::new();
-        for catalogue in self.catalogues() {
-            let id = catalogue.id();
-            let created = catalogue.agency.history().next().map(|(keys, _)| keys.issued_at);
-            let founded = charter.map(|charter| charter.issued_at);
-            let joined = admitted.get(&Some(id)).copied().or(founded.max(created));
-            let joined = Month::of(joined.unwrap_or(now).min(now));
-            // After a resignation, no node takes another head of the agency.
-            let last_head = catalogue.head.as_ref().map(|head| head.commitment().issued_at);
-            let left_at = removed.get(&Some(id)).copied().or(last_head).unwrap_or(now);
-            let left = self.has_left(&id).then(|| Month::of(left_at.min(now)));
-            members.push(Member { id, name: self.profile_of(&catalogue)?.name, joined, left });
-        }
-        members.sort_by_cached_key(|member| (member.name.to_lowercase(), member.id));
-        Ok(members)
-    }
-
     /// Counts the current records, with the deadlines that had passed at a time.
     pub(crate) fn census(&self, at: Timestamp) -> Result<Arc<Census>, IndexError> {
         self.demand_ready()?;

@@ -1,4 +1,4 @@
-//! The background task that records each day's statistics in the history, and the trusted time.
+//! The background task that records each day's statistics, the finished months and the trusted time.
 //!
 //! Invariant: nothing is recorded while the date is in doubt. The changes are counted afterwards.
 
@@ -68,6 +68,7 @@ impl Recorder {
             Err(IndexError::Rebuilding { .. } | IndexError::Recovering { .. }) => return Ok(RETRY),
             Err(error) => return Err(io::Error::other(error)),
         }
+        self.index.keep_finished_months(time.earliest)?;
         self.seen = Some(state);
         Ok(PERIOD)
     }

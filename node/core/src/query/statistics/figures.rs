@@ -121,6 +121,12 @@ impl Figure {
         (self as u8).checked_sub(Self::HighValue as u8).filter(|section| (1..=6).contains(section))
     }
 
+    /// Returns whether the report's page and table leave it out, because the evidence for Open Data
+    /// Maturity has it or one like it.
+    pub(crate) const fn is_secondary(self) -> bool {
+        matches!(self, Self::Licensed | Self::Compliant | Self::DownloadUrl | Self::AccessUrl)
+    }
+
     /// Returns the figure that it is a share of.
     pub(crate) fn whole(self) -> Option<Self> {
         match self {
@@ -161,7 +167,7 @@ impl Figure {
 }
 
 /// The figures of one agency at one time. `None` is unknown.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Totals {
     pub(crate) figures: [Option<u32>; Figure::ALL.len()],
     /// The number of datasets that follow each specification.
@@ -171,6 +177,12 @@ pub(crate) struct Totals {
 impl Totals {
     pub(crate) const ZERO: Self =
         Self { figures: [Some(0); Figure::ALL.len()], specifications: Some(BTreeMap::new()) };
+
+    /// Reads the figures of a summary. One of an earlier release lacks the last figures.
+    pub(crate) fn signed(figures: &[u32], specifications: BTreeMap<EntityId, u32>) -> Self {
+        let figures = core::array::from_fn(|place| figures.get(place).copied());
+        Self { figures, specifications: Some(specifications) }
+    }
 
     pub(crate) const fn get(&self, figure: Figure) -> Option<u32> {
         self.figures[figure as usize]

@@ -4,6 +4,7 @@ use core::fmt;
 
 use dela_catalogue::calendar::Day;
 use dela_protocol::time::Timestamp;
+use serde::{Deserialize, Serialize};
 
 /// Returns the months before that of `day`, newest first.
 pub(crate) fn months_before(day: Day) -> impl Iterator<Item = String> {
@@ -22,7 +23,7 @@ pub(crate) fn month_of(day: Day) -> String {
 }
 
 /// A month, as the number of months since the year 0.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct Month(pub(crate) u32);
 
 impl Month {

@@ -87,15 +87,15 @@ impl Index {
         Ok(own)
     }
 
-    /// Returns the organisations that an agency has signed for a month, if there are any.
+    /// Returns the organisations that an agency has signed for a month.
     pub(crate) fn signed_organisations(
         &self,
         agency: &AgencyId,
         month: Month,
-    ) -> Result<Option<Vec<CountedOrganisation>>, IndexError> {
+    ) -> Result<Vec<CountedOrganisation>, IndexError> {
         let iri = MonthlyOrganisations::new(month.to_string(), Vec::new()).iri();
         let record = self.reader().newest_of(agency, &EntityId::of(agency, &iri))?;
         let signed = record.as_ref().and_then(MonthlyOrganisations::of);
-        Ok(signed.map(|body| body.organisations).filter(|all| !all.is_empty()))
+        Ok(signed.map(|body| body.organisations).unwrap_or_default())
     }
 }

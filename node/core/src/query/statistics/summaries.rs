@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use dela_os::clock::now;
-use dela_protocol::counts::{Counts, Uses};
+use dela_protocol::counts::Counts;
 use dela_protocol::id::AgencyId;
 use dela_protocol::limits::CLOCK_SKEW_MAX;
 use dela_protocol::record::{Record, RecordKind};
@@ -22,7 +22,13 @@ const FIGURES_MIN: usize = 20;
 #[derive(Debug, Default)]
 pub(crate) struct Cache {
     summaries: RecordCache<SignedTotals>,
-    uses: RecordCache<(Month, Uses)>,
+    uses: RecordCache<SignedUses>,
+}
+
+#[derive(Debug)]
+struct SignedUses {
+    month: Month,
+    issued_at: Timestamp,
 }
 
 #[derive(Debug)]
@@ -38,24 +44,18 @@ impl Extract for SignedTotals {
     fn of(record: &Record) -> Option<Self> {
         let summary =
             MonthlySummary::of(record).filter(|summary| summary.figures.len() >= FIGURES_MIN)?;
-        let totals = Totals {
-            figures: core::array::from_fn(|place| summary.figures.get(place).copied()),
-            specifications: Some(summary.specifications.into_iter().collect()),
-        };
+        let totals = Totals::signed(&summary.figures, summary.specifications.into_iter().collect());
         let month = Month::parse(&summary.month).filter(|_| totals.is_possible())?;
         Some(Self { month, issued_at: record.issued_at(), totals: Arc::new(totals) })
     }
 }
 
-impl Extract for (Month, Uses) {
+impl Extract for SignedUses {
     const KIND: RecordKind = RecordKind::Counts;
 
     fn of(record: &Record) -> Option<Self> {
-        let Counts { month, datasets, others: mut all, .. } = Counts::decode(record.body()).ok()?;
-        for dataset in datasets {
-            all.add(dataset.uses);
-        }
-        Some((Month::parse(&month)?, all))
+        let month = Month::parse(&Counts::decode(record.body()).ok()?.month)?;
+        Some(Self { month, issued_at: record.issued_at() })
     }
 }
 
@@ -83,14 +83,15 @@ impl Index {
         Ok(summaries.of(&self.own()).map(|summary| summary.month).collect())
     }
 
-    /// Returns the uses that an agency's node has counted, of anyone's data.
-    pub(crate) fn signed_uses(
+    /// Returns when an agency signed its usage counts for a month, if it has.
+    pub(super) fn uses_signed_at(
         &self,
         agency: &AgencyId,
-    ) -> Result<BTreeMap<Month, Uses>, IndexError> {
+        month: Month,
+    ) -> Result<Option<Timestamp>, IndexError> {
         let uses = &mut self.caches.summaries.lock().uses;
         uses.update(self.reader())?;
-        Ok(uses.of(agency).copied().collect())
+        Ok(uses.of(agency).filter(|it| it.month == month).map(|it| it.issued_at).max())
     }
 
     /// Returns the few figures that this node's own history has for the end of a day.

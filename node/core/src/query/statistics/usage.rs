@@ -20,8 +20,10 @@ use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::record::RecordKind;
 use dela_search::Matching;
 
-use super::months::months_before;
+use super::months::{Month, months_before};
 use crate::query::{DatasetName, Described, Index, IndexError, SearchRequest, get_or_try_insert};
+
+type UsesByPublisher = BTreeMap<AgencyId, Uses>;
 
 /// The number of months that totals cover.
 const MONTHS: usize = 12;
@@ -309,41 +311,70 @@ impl Index {
     ) -> Result<MonthTotals, IndexError> {
         let mut month = MonthTotals::default();
         for catalogue in self.catalogues() {
-            let Some(counts) = self.counts_of(&catalogue.id(), name)? else { continue };
-            let mut all = counts.others;
-            for one in counts.datasets {
-                all.add(one.uses);
-                let known = publishers.get(&one.dataset).copied();
-                let found = known.or_else(|| self.parts.reader.agency_of(&one.dataset));
-                let Some(agency) = found else { continue };
-                if known.is_none() && publishers.len() < DATASETS_MAX {
-                    publishers.insert(one.dataset, agency);
-                }
-                let own = month.datasets.entry(agency).or_default();
-                match own.get_mut(&one.dataset) {
-                    Some(used) => used.add(one.uses),
-                    None if month.count < DATASETS_MAX => {
-                        month.count += 1;
-                        if self.marks(&agency)?.is_listed(&one.dataset) {
-                            month.listed.insert(one.dataset);
-                        }
-                        own.insert(one.dataset, UsageTotals { uses: one.uses, counted_by: 1 });
-                    }
-                    None => {}
-                }
-            }
-            month.all.add(all);
-            for one in counts.searches {
-                let is_full = month.searches.len() >= SEARCHES_MAX;
-                if is_full && !month.searches.contains_key(&one.words) {
-                    continue;
-                }
-                let (days, counted_by) = month.searches.entry(one.words).or_default();
-                *days += u64::from(one.days);
-                *counted_by += 1;
+            if let Some(counts) = self.counts_of(&catalogue.id(), name)? {
+                self.add_counts(&mut month, counts, publishers)?;
             }
         }
         Ok(month)
+    }
+
+    /// Adds one agency's counts to a month, and credits each dataset's uses to its publisher.
+    fn add_counts(
+        &self,
+        month: &mut MonthTotals,
+        counts: Counts,
+        publishers: &mut BTreeMap<EntityId, AgencyId>,
+    ) -> Result<(), IndexError> {
+        let mut all = counts.others;
+        for one in counts.datasets {
+            all.add(one.uses);
+            let known = publishers.get(&one.dataset).copied();
+            let found = known.or_else(|| self.parts.reader.agency_of(&one.dataset));
+            let Some(agency) = found else { continue };
+            if known.is_none() && publishers.len() < DATASETS_MAX {
+                publishers.insert(one.dataset, agency);
+            }
+            let own = month.datasets.entry(agency).or_default();
+            match own.get_mut(&one.dataset) {
+                Some(used) => used.add(one.uses),
+                None if month.count < DATASETS_MAX => {
+                    month.count += 1;
+                    if self.marks(&agency)?.is_listed(&one.dataset) {
+                        month.listed.insert(one.dataset);
+                    }
+                    own.insert(one.dataset, UsageTotals { uses: one.uses, counted_by: 1 });
+                }
+                None => {}
+            }
+        }
+        month.all.add(all);
+
+        for one in counts.searches {
+            let is_full = month.searches.len() >= SEARCHES_MAX;
+            if is_full && !month.searches.contains_key(&one.words) {
+                continue;
+            }
+            let (days, counted_by) = month.searches.entry(one.words).or_default();
+            *days += u64::from(one.days);
+            *counted_by += 1;
+        }
+        Ok(())
+    }
+
+    /// Returns all uses that an agency's node counted in a month, and those of each publisher's own
+    /// datasets.
+    pub(super) fn uses_by_publisher(
+        &self,
+        counter: &AgencyId,
+        month: Month,
+    ) -> Result<Option<(Uses, UsesByPublisher)>, IndexError> {
+        let Some(counts) = self.counts_of(counter, &month.to_string())? else { return Ok(None) };
+        let mut totals = MonthTotals::default();
+        self.add_counts(&mut totals, counts, &mut BTreeMap::new())?;
+
+        let publishers = totals.datasets.keys();
+        let credited = publishers.map(|agency| (*agency, totals.of(Some(agency), None).uses));
+        Ok(Some((totals.all.uses, credited.filter(|(_, uses)| uses.total() > 0).collect())))
     }
 
     /// Returns the counts that an agency has signed for a month.

@@ -1,12 +1,14 @@
 //! The sentences that open the report.
 
+use std::collections::BTreeSet;
+
 use dela_catalogue::calendar::Day;
 use dela_protocol::api::NetworkReport;
 
 use super::Comparison;
 use crate::ops::health::Localiser;
 use crate::ops::problems::quoted;
-
+use crate::query::statistics::finished_months::{KeptCampaign, Revision};
 use crate::query::{Index, IndexError};
 
 /// The most members that a sentence names, and the most campaigns that get one.
@@ -65,11 +67,8 @@ pub(super) fn events(
         });
     }
     // An agency that is alone has joined nobody.
-    if !report.new_members.is_empty() && !index.is_alone() {
-        let new = names(&report.new_members, say);
-        sentences.push(
-            say.of(format!("{new} gick med i nätverket."), format!("{new} joined the network.")),
-        );
+    if !index.is_alone() {
+        sentences.extend(arrivals_and_departures(report, say));
     }
     if let Some(waiting) = value("requests_waiting").filter(|waiting| *waiting > 0) {
         let wait = if waiting == 1 { "request for data is" } else { "requests for data are" };
@@ -96,32 +95,57 @@ pub(super) fn events(
     Ok(sentences)
 }
 
-/// States the progress of the campaigns that were running: today, or in a period that has ended.
+fn arrivals_and_departures(report: &NetworkReport, say: Localiser) -> Vec<String> {
+    let mut sentences = Vec::new();
+    for (members, swedish, english) in [
+        (&report.new_members, "gick med i nätverket", "joined the network"),
+        (&report.left_members, "lämnade nätverket", "left the network"),
+    ] {
+        if !members.is_empty() {
+            sentences.push(format!("{} {}.", names(members, say), say.of(swedish, english)));
+        }
+    }
+    sentences
+}
+
+/// Returns the campaigns that were running: today, or in a period that has ended.
+fn running_campaigns(
+    index: &Index,
+    comparison: &Comparison<'_>,
+) -> Result<Vec<KeptCampaign>, IndexError> {
+    let Comparison { sources, period, after, .. } = comparison;
+    if after.overview.basis == "current" {
+        let today = Day::of(period.today).to_string();
+        let all = index.campaigns()?;
+        return Ok(all
+            .iter()
+            .filter(|it| it.deadline >= today)
+            .filter_map(KeptCampaign::of)
+            .collect());
+    }
+
+    let months = sources.finished.range(period.first..=period.last);
+    let mut seen = BTreeSet::new();
+    let kept = months.flat_map(|(_, month)| &month.campaigns);
+    Ok(kept.filter(|it| !index.hidden().hides(&it.id) && seen.insert(it.id)).cloned().collect())
+}
+
+/// States the progress of the first campaigns.
 fn campaigns(index: &Index, comparison: &Comparison<'_>) -> Result<Vec<String>, IndexError> {
-    let Comparison { organisations, period, agency, after, language, .. } = comparison;
+    let Comparison { organisations, specifications, agency, language, .. } = comparison;
     let Some(organisations) = organisations.as_ref().filter(|_| agency.is_none()) else {
         return Ok(Vec::new());
     };
-    let is_current = after.overview.basis == "current";
-    let first_day =
-        if is_current { Day::of(period.today) } else { Day::of(period.first.before(1).end()) };
     let say = Localiser(*language);
+    let running = running_campaigns(index, comparison)?;
+    let with_specifications = running.iter().filter_map(|campaign| {
+        Some((campaign, specifications.iter().find(|it| it.has_id(&campaign.specification))?))
+    });
 
     let mut sentences = Vec::new();
-    for campaign in
-        index.campaigns()?.into_iter().filter(|one| one.deadline >= first_day.to_string())
-    {
-        let (Ok(id), Ok(specification)) = (campaign.id.parse(), campaign.specification.parse())
-        else {
-            continue;
-        };
-        let signed_at = index.reader().newest(&id)?.map(|record| record.issued_at());
-        if sentences.len() == CAMPAIGNS_MAX || !is_current && signed_at >= Some(period.last.end()) {
-            continue;
-        }
-
+    for (campaign, specification) in with_specifications.take(CAMPAIGNS_MAX) {
         let title = quoted(&campaign.title);
-        let (joined, listed) = organisations.with_rows(&specification, campaign.municipalities);
+        let (joined, listed) = organisations.with_rows(specification, campaign.is_municipal);
         let participants = if joined == 1 { "participant" } else { "participants" };
         let mut sentence = say.of(
             format!("Kampanjen ”{title}” har {joined} deltagare"),
@@ -162,4 +186,43 @@ pub(super) fn absences(comparison: &Comparison<'_>) -> Vec<String> {
         ));
     }
     sentences
+}
+
+/// Names the members whose figures for the period have changed since they were first reported.
+pub(super) fn revisions(comparison: &Comparison<'_>) -> Vec<String> {
+    let Comparison { sources, period, language, .. } = comparison;
+    let say = Localiser(*language);
+    let mut sentences = Vec::new();
+    for (month, finished) in sources.finished.range(period.first..=period.last) {
+        let newest_first = finished.revisions.iter().rev();
+        let revised: Vec<_> =
+            newest_first.map(|it| format!("{} ({})", it.member, it.day)).collect();
+        if !revised.is_empty() {
+            let names = names(&revised, say);
+            sentences.push(say.of(
+                format!("Siffrorna för {month} har reviderats i efterhand för {names}."),
+                format!("The figures of {month} have been revised afterwards for {names}."),
+            ));
+        }
+    }
+    sentences
+}
+
+/// Names the revised months before the period, which the report shows or compares with.
+pub(super) fn earlier_revisions(comparison: &Comparison<'_>) -> Option<String> {
+    let say = Localiser(comparison.language);
+    let earlier = comparison.sources.finished.range(..comparison.period.first);
+    let revised: Vec<_> = earlier
+        .filter_map(|(month, finished)| {
+            let Revision { day, .. } = finished.revisions.last()?;
+            Some(say.of(format!("{month} (senast {day})"), format!("{month} (last on {day})")))
+        })
+        .collect();
+    let months = names(&revised, say);
+    (!revised.is_empty()).then(|| {
+        say.of(
+            format!("Tidigare månader som har reviderats: {months}."),
+            format!("Earlier months that have been revised: {months}."),
+        )
+    })
 }

@@ -8,12 +8,13 @@ use dela_catalogue::language::{Words, words};
 use std::collections::{BTreeMap, BTreeSet};
 
 use dela_protocol::api::ReportFigure;
-use dela_protocol::id::EntityId;
 use dela_protocol::listing::CountedOrganisation;
 
 use super::snapshot::{Snapshot, Sources};
 use super::{Comparison, row};
 use crate::ops::health::Localiser;
+use crate::query::statistics::figures::Totals;
+use crate::query::statistics::finished_months::{KeptMember, KeptSpecification};
 use crate::query::statistics::months::Month;
 use crate::query::{Index, IndexError};
 
@@ -46,41 +47,40 @@ impl Organisations {
             _ => return Ok(None),
         };
 
+        let finished = sources.finished.get(&month);
         let mut found = Self::default();
         for (member, totals) in sources.members.iter().zip(&snapshot.totals) {
             let Some(totals) = totals else { continue };
             if let Some(current) = &mut current {
-                current
-                    .remove(&member.id)
-                    .unwrap_or_default()
-                    .into_values()
-                    .for_each(|one| found.add(one));
+                found.add_all(current.remove(&member.id).unwrap_or_default().into_values());
                 continue;
             }
 
-            // A member without a summary of the month is counted with its last one.
-            let signed = index.signed_totals(&member.id)?;
-            let last = signed.range(..=month).next_back().map_or(month, |(last, _)| *last);
-            if let Some(organisations) = index.signed_organisations(&member.id, last)? {
-                for one in organisations {
-                    found.add(one);
-                }
-                continue;
+            let signed = sources.summary(&member.id, month).map(|it| it.organisations.clone());
+            let signed = signed.unwrap_or_default();
+            if signed.is_empty() {
+                let kept = finished.and_then(|month| month.members.get(&member.id));
+                found.add_all(kept.map(|kept| itself(kept, totals)));
             }
-            let identity = index.organisation(&member.id)?;
-            let mut itself = CountedOrganisation::default();
-            itself.is_municipality = identity.is_municipality();
-            itself.key = identity.key;
-            let followed = totals.specifications.iter().flatten().filter(|(_, count)| **count > 0);
-            itself.specifications = followed.map(|(specification, _)| *specification).collect();
-            found.add(itself);
+            found.add_all(signed);
         }
 
-        for member in index.members(month.end())?.iter().filter(|member| member.belonged_in(month))
-        {
-            found.listed.remove(&index.organisation(&member.id)?.key);
+        if let Some(finished) = finished {
+            for member in finished.members.values() {
+                found.listed.remove(&member.key);
+            }
+        } else {
+            for member in index.current_members(month.end())? {
+                found.listed.remove(&index.organisation(&member.id)?.key);
+            }
         }
         Ok(Some(found))
+    }
+
+    fn add_all(&mut self, all: impl IntoIterator<Item = CountedOrganisation>) {
+        for one in all {
+            self.add(one);
+        }
     }
 
     fn add(&mut self, one: CountedOrganisation) {
@@ -96,11 +96,13 @@ impl Organisations {
     /// Counts the participants and the listed organisations that have rows for a specification.
     pub(super) fn with_rows(
         &self,
-        specification: &EntityId,
+        specification: &KeptSpecification,
         only_municipalities: bool,
     ) -> (u64, u64) {
         let keys = |all: &BTreeMap<String, CountedOrganisation>| -> BTreeSet<String> {
-            let with_rows = all.values().filter(|one| one.specifications.contains(specification));
+            let with_rows = all
+                .values()
+                .filter(|one| one.specifications.iter().any(|id| specification.has_id(id)));
             with_rows
                 .filter(|one| one.is_municipality || !only_municipalities)
                 .map(|one| one.key.clone())
@@ -115,22 +117,32 @@ impl Organisations {
     }
 }
 
+/// Returns the organisation of a member that has rows only for itself.
+fn itself(member: &KeptMember, totals: &Totals) -> CountedOrganisation {
+    let mut itself = CountedOrganisation::default();
+    itself.is_municipality = member.is_municipality;
+    itself.key.clone_from(&member.key);
+    let followed = totals.specifications.iter().flatten().filter(|(_, count)| **count > 0);
+    itself.specifications = followed.map(|(specification, _)| *specification).collect();
+    itself
+}
+
 impl Comparison<'_> {
     /// Counts the organisations in each combined table.
-    pub(super) fn participants(&self, index: &Index) -> Result<Vec<ReportFigure>, IndexError> {
+    pub(super) fn participants(&self) -> Vec<ReportFigure> {
         let mut rows = Vec::new();
         let Some(found) = self.organisations.as_ref().filter(|_| self.agency.is_none()) else {
-            return Ok(rows);
+            return rows;
         };
-        for specification in index.specifications()? {
-            let label = format!("{} ({})", specification.title, specification.agency_name);
-            let (count, _) = found.with_rows(&specification.id, false);
+        for specification in &self.specifications {
+            let label = format!("{} ({})", specification.title, specification.author);
+            let (count, _) = found.with_rows(specification, false);
             let mut row = row(&format!("participants_{}", specification.id), &label, Some(count));
             row.page = self.page(format!("/specification/{}/coverage", specification.id));
             rows.push(row);
         }
         rows.sort_by_key(|row| Reverse(row.value));
-        Ok(rows)
+        rows
     }
 
     /// Returns a page with today's state, unless the period has ended.
@@ -183,11 +195,11 @@ impl Comparison<'_> {
                 &Organisations::listed_datasets,
             ),
         ];
-        for specification in index.specifications()? {
+        for specification in &self.specifications {
             let title = &specification.title;
             let label = say.of(format!("Med rader i {title}"), format!("With rows in {title}"));
             let row = figure(&format!("listed_{}", specification.id), label, &|all| {
-                all.with_rows(&specification.id, false).1
+                all.with_rows(specification, false).1
             });
             rows.extend((row.value > Some(0)).then_some(row));
         }

@@ -1,7 +1,6 @@
 //! The members' figures at the end of a month.
 //!
-//! Invariant: signed and local figures are never added up, so a month that has any summary is the
-//! same at every node.
+//! Invariant: signed and local figures are never added up.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -9,28 +8,32 @@ use std::sync::Arc;
 use dela_protocol::api::ReportMonth;
 use dela_protocol::counts::Uses;
 use dela_protocol::id::AgencyId;
-use dela_protocol::time::Timestamp;
 
-use crate::query::statistics::census::{Census, Member};
+use super::Period;
+use crate::query::statistics::census::Census;
 use crate::query::statistics::figures::{Figure, Totals};
+use crate::query::statistics::finished_months::{FinishedMonth, KeptSpecification, KeptSummary};
+use crate::query::statistics::members::Member;
 use crate::query::statistics::months::Month;
 use crate::query::{Index, IndexError};
 
 /// Everything that a report is made from.
 pub(super) struct Sources<'a> {
     index: &'a Index,
+    /// The member whose part is wanted.
+    agency: Option<AgencyId>,
     this_month: Month,
     pub(super) census: Arc<Census>,
+    /// All present and former members, or the one whose part is wanted.
     pub(super) members: Vec<Member>,
-    /// In the order of `members`.
-    summaries: Vec<BTreeMap<Month, Arc<Totals>>>,
-    uses: Vec<BTreeMap<Month, Uses>>,
+    /// The finished months that the report shows or compares with.
+    pub(super) finished: BTreeMap<Month, Arc<FinishedMonth>>,
 }
 
 pub(super) struct Snapshot {
     pub(super) overview: ReportMonth,
     /// In the order of [`Sources::members`]. `None` is unknown, or not a member.
-    pub(super) totals: Vec<Option<Arc<Totals>>>,
+    pub(super) totals: Vec<Option<Totals>>,
     /// The members whose figures are from an earlier month, each with that month.
     pub(super) carried: Vec<String>,
 }
@@ -39,55 +42,85 @@ impl<'a> Sources<'a> {
     pub(super) fn read(
         index: &'a Index,
         agency: Option<&AgencyId>,
-        today: Timestamp,
+        period: Period,
     ) -> Result<Self, IndexError> {
-        let census = index.census(today)?;
-        let mut members = index.members(today)?;
+        let this_month = Month::of(period.today);
+        let census = index.census(period.today)?;
+        let mut members = index.members(period.today)?;
+
+        // A report that lacks records says so, and promises nothing.
+        let is_final = period.last < this_month && index.gaps().is_empty();
+        let first = period.months().next().unwrap_or(period.first).min(period.first.before(1));
+        let last = period.last.min(this_month.before(1));
+        let finished = index.finished_months(first, last, &members, is_final)?;
+
         members.retain(|member| agency.is_none_or(|id| *id == member.id));
-        let summaries = members
-            .iter()
-            .map(|member| index.signed_totals(&member.id))
-            .collect::<Result<_, _>>()?;
-        let uses =
-            members.iter().map(|member| index.signed_uses(&member.id)).collect::<Result<_, _>>()?;
-        Ok(Self { index, this_month: Month::of(today), census, members, summaries, uses })
+        if period.last < this_month {
+            restore_names(&mut members, &finished);
+        }
+        Ok(Self { index, agency: agency.copied(), this_month, census, members, finished })
     }
 
-    /// Sums the uses in those of the months that have ended, if any were counted.
+    /// Sums the uses in those of the months that have ended, if any node has counted them. A
+    /// member's part has the uses of its data, at whichever node.
     pub(super) fn uses(&self, first: Month, last: Month) -> Option<Uses> {
-        let all = self.uses.iter().flat_map(|months| months.range(first..=last));
-        all.filter(|(month, _)| **month < self.this_month).map(|(_, uses)| *uses).reduce(
-            |mut sum, uses| {
-                sum.add(uses);
-                sum
-            },
-        )
+        let policy = self.index.policy();
+        let counted = self.finished.range(first..=last).flat_map(|(_, month)| &month.uses);
+
+        let mut sum = None;
+        for (_, uses) in counted.filter(|(counter, _)| !policy.blocks(counter)) {
+            let wanted = match &self.agency {
+                Some(publisher) => uses.by_publisher.get(publisher).copied().unwrap_or_default(),
+                None => uses.all,
+            };
+            sum.get_or_insert_with(Uses::default).add(wanted);
+        }
+        sum
+    }
+
+    /// Counts the reported reuses of a member's data at the end of a month.
+    pub(super) fn reuses(&self, publisher: &AgencyId, month: Month) -> Result<u64, IndexError> {
+        if month == self.this_month {
+            return Ok(self.index.reuses_of(publisher)?.len() as u64);
+        }
+        let finished = self.finished.get(&month);
+        Ok(finished.and_then(|month| month.reuses.get(publisher)).copied().unwrap_or_default())
+    }
+
+    /// Returns the specifications at the end of a month, by title.
+    pub(super) fn specifications(
+        &self,
+        month: Month,
+    ) -> Result<Vec<KeptSpecification>, IndexError> {
+        let mut all: Vec<_> = if month == self.this_month {
+            self.index.specifications_to_report()?.into_iter().map(|(it, _)| it).collect()
+        } else {
+            self.finished.get(&month).map(|month| month.specifications.clone()).unwrap_or_default()
+        };
+        all.retain(|specification| !self.index.hidden().hides(&specification.id));
+        all.sort_by_cached_key(|it| (it.title.to_lowercase(), it.id));
+        Ok(all)
+    }
+
+    /// Returns a member's summary of a finished month, or else its last one before that.
+    pub(super) fn summary(&self, member: &AgencyId, month: Month) -> Option<&KeptSummary> {
+        if self.index.policy().blocks(member) {
+            return None;
+        }
+        self.finished.get(&month)?.members.get(member)?.summary.as_ref()
     }
 
     pub(super) fn at(&self, month: Month) -> Snapshot {
-        let date = month.last_day().to_string();
-        let read = |basis: &'static str| {
-            let members = self.members.iter().zip(&self.summaries);
-            let totals = members.map(|(member, signed)| match basis {
-                _ if !member.belonged_in(month) => None,
-                "current" => Some(Arc::new(
-                    self.census.totals.get(&member.id).cloned().unwrap_or(Totals::ZERO),
-                )),
-                "signed" => signed.get(&month).cloned(),
-                _ => self.index.local_totals(member.id, &date).map(Arc::new),
-            });
-            let totals: Vec<_> = totals.collect();
-            totals.iter().any(Option::is_some).then_some((basis, totals))
-        };
-        let found = if month == self.this_month {
-            read("current")
-        } else {
-            read("signed").or_else(|| read("local"))
-        };
-        let (basis, mut totals) =
-            found.unwrap_or_else(|| ("unknown", vec![None; self.members.len()]));
-        let carried =
-            if basis == "signed" { self.carry_forward(month, &mut totals) } else { Vec::new() };
+        let (basis, totals) = self.totals_at(month);
+        let mut carried = Vec::new();
+        for member in self.members.iter().filter(|_| basis == "signed") {
+            if let Some(summary) = self.summary(&member.id, month)
+                && summary.month < month
+            {
+                carried.push(format!("{} ({})", member.name, summary.month));
+            }
+        }
+
         let count = |figure| sum(&totals, |member| member.get(figure));
         let mut overview = ReportMonth::default();
         overview.month = month.to_string();
@@ -105,25 +138,46 @@ impl<'a> Sources<'a> {
         Snapshot { overview, totals, carried }
     }
 
-    /// Gives each member without a summary of a month its last one, and names those members.
-    fn carry_forward(&self, month: Month, totals: &mut [Option<Arc<Totals>>]) -> Vec<String> {
-        let mut carried = Vec::new();
-        for ((member, signed), totals) in self.members.iter().zip(&self.summaries).zip(totals) {
-            if totals.is_none()
-                && member.belonged_in(month)
-                && let Some((earlier, last)) = signed.range(..month).next_back()
-            {
-                *totals = Some(Arc::clone(last));
-                carried.push(format!("{} ({earlier})", member.name));
-            }
-        }
-        carried
+    /// Returns each member's figures from the best source that has any, and the name of that source.
+    fn totals_at(&self, month: Month) -> (&'static str, Vec<Option<Totals>>) {
+        let policy = self.index.policy();
+        let read = |totals_of: &dyn Fn(&AgencyId) -> Option<Totals>| -> Vec<Option<Totals>> {
+            let of_member = |member: &Member| {
+                let is_counted = member.belonged_in(month) && !policy.blocks(&member.id);
+                if is_counted { totals_of(&member.id) } else { None }
+            };
+            self.members.iter().map(of_member).collect()
+        };
+        let has_signed =
+            |member: &Member| self.summary(&member.id, month).is_some_and(|it| it.month == month);
+
+        let (basis, totals) = if month == self.this_month {
+            let counted = &self.census.totals;
+            ("current", read(&|id| Some(counted.get(id).cloned().unwrap_or(Totals::ZERO))))
+        } else if self.members.iter().any(has_signed) {
+            ("signed", read(&|id| self.summary(id, month).map(KeptSummary::totals)))
+        } else {
+            let date = month.last_day().to_string();
+            ("local", read(&|id| self.index.local_totals(*id, &date)))
+        };
+        (if totals.iter().any(Option::is_some) { basis } else { "unknown" }, totals)
     }
+}
+
+/// Gives the members the names that they had in the last of these months in which they belonged.
+fn restore_names(members: &mut [Member], finished: &BTreeMap<Month, Arc<FinishedMonth>>) {
+    for member in &mut *members {
+        if let Some(kept) = finished.values().rev().find_map(|month| month.members.get(&member.id))
+        {
+            member.name.clone_from(&kept.name);
+        }
+    }
+    members.sort_by_cached_key(|member| (member.name.to_lowercase(), member.id));
 }
 
 /// Sums a figure over the counted members. It is unknown if one of them lacks it.
 pub(super) fn sum(
-    totals: &[Option<Arc<Totals>>],
+    totals: &[Option<Totals>],
     value: impl Fn(&Totals) -> Option<u32>,
 ) -> Option<u64> {
     totals

@@ -32,9 +32,10 @@ pub(super) fn section(
     duplicates: &[AgencyId],
     may_move: bool,
 ) -> Markup {
-    let mut all: Vec<_> =
-        report.applications.iter().filter(|it| it.agency != report.own.agency).collect();
-    all.sort_by_key(|one| (one.refused.is_some(), &one.name));
+    let others = report.applications.iter().filter(|it| it.agency != report.own.agency);
+    let (refused, mut all): (Vec<_>, Vec<_>) = others.partition(|one| one.refused.is_some());
+    all.sort_by_key(|one| &one.name);
+    let refused: Vec<_> = refused.iter().map(|one| (one.name.as_str(), one.agency)).collect();
     let columns =
         [general::AGENCY, general::ORGANISATION_NUMBER, general::DOMAIN, msg::APPLIED, msg::VOTES];
     let rows = html! {
@@ -56,14 +57,13 @@ pub(super) fn section(
             }
         }
     };
-    let waiting = all.iter().filter(|one| may_move && one.refused.is_none());
-    let waiting: Vec<_> = waiting.map(|one| (one.name.as_str(), one.agency)).collect();
+    let waiting: Vec<_> = all.iter().map(|one| (one.name.as_str(), one.agency)).collect();
     html! {
         @if !all.is_empty() {
             section #applications {
                 h2 { (ui.text(msg::APPLICANTS)) " (" (all.len()) ")" }
                 (ui.form(&format!("{PATH}/admit-review"), &[], &inside))
-                @if !waiting.is_empty() {
+                @if may_move {
                     details {
                         summary { (ui.text(msg::REFUSE_ONE)) }
                         (ask(ui, "refuse", &[], &html! {
@@ -76,6 +76,24 @@ pub(super) fn section(
                     }
                 }
             }
+        }
+        @if may_move && !refused.is_empty() { (reconsider(ui, refused)) }
+    }
+}
+
+/// Lets a seat admit an applicant that the council has refused.
+fn reconsider(ui: &AdminUi<'_>, refused: Vec<(&str, AgencyId)>) -> Markup {
+    html! {
+        details #refused {
+            summary { (ui.text(msg::ADMIT_REFUSED)) }
+            (ask(ui, "admit", &[], &html! {
+                (ui.field("refused-agency", general::AGENCY, None, &html! {
+                    select #refused-agency name="agency" {
+                        @for (name, id) in refused { option value=(id) { (name) " (" (id.short()) ")" } }
+                    }
+                }))
+                p { (button(ui, msg::ADMIT_SELECTED, "", "button second")) }
+            }))
         }
     }
 }
@@ -110,7 +128,7 @@ fn row(
                         (motion.votes_for.len()) " " (ui.text(general::OF)) " " (motion.needed)
                     }
                     @if motion.votes_for.iter().any(|it| it.agency == report.own.agency) { ", " (ui.text(msg::YOU_VOTED)) }
-                } @else if let Some(reason) = &one.refused { (ui.text(msg::TURNED_DOWN)) " " (reason) }
+                }
             }
         }
     }

@@ -24,7 +24,7 @@ use dela_tables::limits::SCHEMA_BYTES_MAX;
 use dela_tables::specification::Definition;
 use dela_tables::{Refusal, Warning};
 
-use super::{find_own, preview};
+use super::{find_own, population, preview};
 use crate::admin::Workspaces as _;
 use crate::admin::auth::{begin_upload, csrf_failure};
 use crate::admin::layout::redirect;
@@ -38,8 +38,8 @@ pub(super) const PATH: &str = "/share/specifications/draft";
 /// The field of a fault that is an English message of the API, and is shown folded.
 pub(super) const TECHNICAL: &str = "technical";
 
-/// The most parts of the form: its nine fields, and a dozen files of aliases.
-const PARTS_MAX: usize = 22;
+/// The most parts of the form: its ten fields, and a dozen files of aliases.
+const PARTS_MAX: usize = 23;
 
 /// How much of a typed text is kept: enough to show a description that is too long again.
 const TEXT_CHARS_MAX: usize = 3 * SPECIFICATION_DESCRIPTION_CHARS_MAX;
@@ -139,6 +139,8 @@ struct Upload {
     shown: String,
     /// A dataset's id and the name of its file, separated by a colon.
     table: String,
+    /// The chosen population table, if the form has that field.
+    population: Option<String>,
     schema: Option<Vec<u8>>,
     aliases: Vec<Vec<u8>>,
     is_too_large: bool,
@@ -170,6 +172,7 @@ impl Upload {
             };
             match part.name().unwrap_or_default() {
                 "of" => upload.of = text(),
+                population::FIELD => upload.population = Some(text()),
                 "shown" => upload.shown = text(),
                 "table" => upload.table = text(),
                 "title" => upload.staged.title = text(),
@@ -245,9 +248,17 @@ pub(super) async fn submit(app: App, request: Request) -> PageResult {
         (upload.staged.definition, upload.staged.warnings) = (before.definition, before.warnings);
     }
     upload.staged.check_texts(language);
+    let has_schema = upload.schema.is_some();
     if let Err(message) = Box::pin(upload.read_columns(&app, language)).await {
         upload.staged.faults.push(("schema", message));
     }
+    if let (Some(definition), Some(chosen)) = (&mut upload.staged.definition, &upload.population) {
+        // A schema file may name a table of its own, which stays unless another is chosen.
+        if !(has_schema && chosen.is_empty()) {
+            population::choose(definition, chosen);
+        }
+    }
+
     let is_valid = upload.staged.faults.is_empty();
     app.with_workspace(&signed.key, |workspace| workspace.specification = Some(upload.staged));
     if is_valid {

@@ -9,7 +9,7 @@ use dela_search::{Filters, Term};
 use maud::{Markup, html};
 
 use super::draft::{PATH, StagedSpecification, TECHNICAL};
-use super::find_own;
+use super::{find_own, population};
 use crate::admin::auth::SignedIn;
 use crate::admin::findings::technical;
 use crate::admin::{AdminUi, Workspaces as _};
@@ -35,7 +35,10 @@ pub(super) async fn show(app: App, signed: SignedIn) -> PageResult {
         None => StagedSpecification::revising(find_own(&app, &of).await?),
     };
     let make = move |index: &Index, ui: &AdminUi<'_>| {
-        Ok(Form { ui, staged: &staged }.page(&own_tables(index, ui)?))
+        let chosen = staged.definition.as_ref().map(|it| population::value_of(&it.population));
+        let form = Form { ui, staged: &staged };
+        let population = form.population(index, &chosen.unwrap_or_default())?;
+        Ok(form.page(&own_tables(index, ui)?, &population))
     };
     Ok(signed.show(app, make).await)
 }
@@ -74,7 +77,7 @@ struct Form<'a> {
 }
 
 impl Form<'_> {
-    fn page(&self, tables: &[(String, String)]) -> Markup {
+    fn page(&self, tables: &[(String, String)], population: &Markup) -> Markup {
         let Self { ui, staged } = *self;
         let heading = ui.text(if staged.of.is_some() { msg::NEW_VERSION } else { msg::NEW });
         let main = html! {
@@ -98,6 +101,7 @@ impl Form<'_> {
                 (self.text("version", (general::VERSION, msg::VERSION_HINT), &staged.version, None))
                 (self.text("iris", (msg::ADDRESSES, msg::ADDRESSES_HINT), &staged.iris, Some(2)))
                 (self.columns(tables))
+                (population)
                 (ui.submit_or_cancel(form::PREVIEW, super::PATH))
             }
         };
@@ -130,6 +134,20 @@ impl Form<'_> {
                 input #aliases type="file" name="aliases" multiple aria-describedby="aliases-hint";
             }
         }
+    }
+
+    fn population(&self, index: &Index, chosen: &str) -> Result<Markup, ApiError> {
+        let name = population::FIELD;
+        Ok(html! {
+            div.field {
+                (self.label(name, (population::LABEL, population::HINT)))
+                select id=(name) name=(name) aria-describedby=(self.described_by(name)) {
+                    @for (value, label) in population::options(index, self.ui, chosen)? {
+                        option value=(value) selected[value == chosen] { (label) }
+                    }
+                }
+            }
+        })
     }
 
     fn fault(&self, name: &str) -> Option<&str> {

@@ -12,8 +12,8 @@ use dela_protocol::api::ChangeKind;
 use dela_tables::specification::{Definition, Term, iri_key};
 use maud::{Markup, html};
 
-use super::affected;
 use super::draft::{self, StagedSpecification};
+use super::{affected, population};
 use crate::admin::auth::{SignedIn, Submitted};
 use crate::admin::joining::mapping::describe;
 use crate::admin::layout::redirect;
@@ -75,6 +75,7 @@ pub(super) async fn show(app: App, signed: SignedIn) -> PageResult {
                 }
             }
             (content(ui, &staged))
+            @if let Some(definition) = &staged.definition { (population::summary(index, ui, &definition.population)?) }
             (ui.form(PUBLISH_PATH, &[("shown", &staged.fingerprint())], &html! {
                 p.buttons {
                     button.button type="submit" { (ui.text(form::PUBLISH)) }
