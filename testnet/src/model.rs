@@ -16,6 +16,7 @@ pub mod listing;
 pub mod mirror;
 pub mod operation;
 mod preconditions;
+pub mod reports;
 pub mod run;
 pub mod state;
 pub mod system;

@@ -22,9 +22,10 @@ use crate::tidy::root;
 const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
 
 /// The operations that the fixed seeds leave out because they are slow or need mounts. The
-/// handover, the renaming, the listings and the snapshots have sequences of their own.
+/// handovers, the resignation, the renaming, the listings and the snapshots have sequences of their own.
 const UNSUITED: &str = "wrong-month,expire,low-disk,full-disk,free-disk,separate-store,hand-over,rename-agency,join,date,split,\
-                        list,unlist,owner-joins,owner-removes,confirm,claim,snapshot,snapshot-memory,roll-back";
+                        list,unlist,owner-joins,owner-removes,confirm,claim,snapshot,snapshot-memory,roll-back,\
+                        close-month,hand-over-specification,resign,rejoin";
 
 /// Parses a sequence whose lines are separated by commas.
 fn sequence(text: &str) -> Sequence {
@@ -189,7 +190,7 @@ fn a_missing_tool_is_an_error_that_names_the_operations_to_leave_out() {
     let mut command = model_command(&["--replay", file.to_str().unwrap()]);
     let output = command.env("FAKETIME_LIB", "missing.so").output().unwrap();
     assert_eq!(output.status.code(), Some(1));
-    let hint = "--without next-hour,next-month,wrong-month,wrong-year,back-up-ahead";
+    let hint = "--without next-hour,next-month,close-month,wrong-month,wrong-year,back-up-ahead";
     assert!(messages(&output).contains(hint), "{}", messages(&output));
 }
 
@@ -211,6 +212,13 @@ fn a_backup_leaves_out_the_bytes_that_the_privacy_check_stopped() {
 fn data_outlive_an_agency_that_hands_them_over_and_closes() {
     let file = root().join("testnet/model/handover-and-keep.txt");
     assert!(model_after(&fs::read_to_string(&file).unwrap()).nodes[1].is_kept);
+    let output = model_command(&["--replay", file.to_str().unwrap()]).output().unwrap();
+    assert!(output.status.success(), "{}", messages(&output));
+}
+
+#[test]
+fn the_specification_and_the_report_outlast_members_that_come_and_go() {
+    let file = root().join("testnet/model/members-come-and-go.txt");
     let output = model_command(&["--replay", file.to_str().unwrap()]).output().unwrap();
     assert!(output.status.success(), "{}", messages(&output));
 }

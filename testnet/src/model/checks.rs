@@ -5,6 +5,7 @@
 
 mod answers;
 mod availability;
+mod community;
 mod links;
 mod listings;
 mod privacy;
@@ -36,6 +37,8 @@ pub(super) fn settle(system: &System, model: &mut Model) -> anyhow::Result<()> {
         Check::titles,
         Check::other_files,
         Check::redirects,
+        Check::author,
+        Check::notices,
         Check::combined_table,
         Check::multi_file_tables,
         Check::listings,

@@ -60,6 +60,7 @@ impl Model {
 
         if node.catalogue.datasets != before.catalogue.datasets
             || node.catalogue.harvested != before.catalogue.harvested
+            || node.catalogue.notice != before.catalogue.notice
         {
             node.current_at = BTreeSet::from([index]);
         }
@@ -117,6 +118,11 @@ impl Model {
                 node.catalogue.harvested = Harvested::Dropped;
             }
             Kind::Ask => node.local.submissions.push(self.serial),
+            Kind::PostNotice => {
+                node.catalogue.notice = Some(self.serial);
+                self.has_notices = true;
+            }
+            Kind::WithdrawNotice => node.catalogue.notice = None,
             _ => {}
         }
     }
@@ -253,7 +259,7 @@ impl Model {
             Kind::Redact => self.nodes[index].rules = Rules::First,
             Kind::MaskMore => self.mask_more(index),
             Kind::Discard => self.nodes[index].drop_held(),
-            Kind::NextHour | Kind::NextMonth => {
+            Kind::NextHour | Kind::NextMonth | Kind::CloseMonth => {
                 (0..self.nodes.len()).for_each(|node| self.run_on_schedule(node));
             }
             _ => {}
@@ -332,14 +338,28 @@ impl Model {
             Kind::Revoke => {
                 node.is_kept = is_kept && node.standing == Standing::Member;
                 node.standing = Standing::Revoked;
+                if !is_kept {
+                    self.replace_author(operation.node);
+                }
             }
+            Kind::Resign => {
+                node.standing = Standing::Revoked;
+                node.has_resigned = true;
+                self.replace_author(operation.node);
+            }
+            Kind::Rejoin => {
+                node.standing = Standing::Member;
+                node.has_resigned = false;
+                node.current_at = BTreeSet::from([operation.node]);
+            }
+            Kind::HandOverSpecification => self.author = self.successor(self.author),
             Kind::Move => {
                 node.backup = None;
                 if !is_single {
                     node.freeze(Standing::Moved);
                 }
             }
-            Kind::NextMonth => {
+            Kind::NextMonth | Kind::CloseMonth => {
                 self.has_changed_month = true;
                 for index in 0..self.nodes.len() {
                     let claimed = self.claimed_datasets(index);
@@ -354,6 +374,13 @@ impl Model {
                 }
             }
             _ => {}
+        }
+    }
+
+    /// Gives the hub the specification of an agency that leaves.
+    const fn replace_author(&mut self, leaver: usize) {
+        if self.author == leaver {
+            self.author = HUB;
         }
     }
 

@@ -102,6 +102,10 @@ const fn companions(kind: Kind) -> &'static [Kind] {
         Kind::Start => &[Kind::Stop],
         Kind::Stop | Kind::Kill => &[Kind::Start],
         Kind::Suspend | Kind::Readmit => &[Kind::Suspend, Kind::Readmit],
+        Kind::Resign | Kind::Rejoin => &[Kind::Resign, Kind::Rejoin, Kind::NextMonth],
+        Kind::HandOverSpecification => &[Kind::Resign, Kind::Revoke],
+        Kind::CloseMonth => &[Kind::Resign, Kind::Revoke, Kind::Rejoin],
+        Kind::WithdrawNotice => &[Kind::PostNotice],
         Kind::FreeDisk => &[Kind::LowDisk],
         Kind::LowDisk | Kind::FullDisk => &[Kind::FreeDisk],
         Kind::SeparateStore | Kind::NoSwap => &[Kind::Erase],
@@ -139,7 +143,7 @@ fn weight(kind: Kind, earlier: &[Operation]) -> usize {
         Kind::WrongMonth if count > 0 => 0,
         Kind::Expire | Kind::WrongYear if count > 0 => 1,
         // These need data to act on, or leave a node with little to do.
-        Kind::Revoke | Kind::Move | Kind::NextMonth => 2,
+        Kind::Revoke | Kind::Resign | Kind::Move | Kind::NextMonth => 2,
         _ if count == 0 => 10,
         _ => 3,
     }

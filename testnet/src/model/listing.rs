@@ -95,7 +95,7 @@ impl Model {
             }
             Kind::Claim => is_ready && node != OWNER && is_new && has_begun && claimant.is_none(),
             Kind::Suspend | Kind::Move if has_begun => false,
-            Kind::Revoke if has_begun && node != OWNER => false,
+            Kind::Revoke | Kind::Resign if has_begun && node != OWNER => false,
             // A restored source waits for a person, so its listings would not return.
             Kind::Restore | Kind::RollBack
                 if has_begun && (self.is_alone(node) || confirmed.contains(&node)) =>

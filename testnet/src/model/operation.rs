@@ -53,6 +53,8 @@ pub enum Kind {
     ReopenWhole,
     /// Hand a dataset over to the next node
     HandOver,
+    /// Hand the specification over to the next node
+    HandOverSpecification,
     /// Empty the trash
     EmptyTrash,
     /// Upload an edition
@@ -121,6 +123,10 @@ pub enum Kind {
     Claim,
     /// Submit a question through the public form
     Ask,
+    /// Post a notice to all members, or correct it
+    PostNotice,
+    /// Withdraw that notice
+    WithdrawNotice,
     /// Make a backup
     BackUp,
     /// Make a backup while the job publishes
@@ -153,6 +159,10 @@ pub enum Kind {
     Readmit,
     /// Revoke a leaf's membership
     Revoke,
+    /// Let a leaf resign
+    Resign,
+    /// Admit a leaf that has resigned, with a new card
+    Rejoin,
     /// Move to a new federation
     Move,
     /// Rotate the agency's key
@@ -183,6 +193,8 @@ pub enum Kind {
     NextHour,
     /// Let time pass at all nodes until the next month
     NextMonth,
+    /// The same, and wait until every member's summary has reached the others
+    CloseMonth,
     /// Run a node in the next month for long enough to sign a summary
     WrongMonth,
     /// Run a node more than a year ahead for some seconds
@@ -203,6 +215,8 @@ impl Kind {
             Self::Settle
             | Self::NextHour
             | Self::NextMonth
+            | Self::CloseMonth
+            | Self::HandOverSpecification
             | Self::OwnerRemoves
             | Self::ChangeIris => 0,
             Self::Publish
@@ -245,8 +259,11 @@ impl Kind {
                     | Self::SnapshotMemory
                     | Self::RollBack
                     | Self::HandOver
+                    | Self::HandOverSpecification
                     | Self::Suspend
                     | Self::Revoke
+                    | Self::Resign
+                    | Self::Rejoin
                     | Self::Move
                     | Self::OwnerJoins
                     | Self::OwnerUploads
@@ -279,6 +296,7 @@ impl Kind {
             self,
             Self::NextHour
                 | Self::NextMonth
+                | Self::CloseMonth
                 | Self::WrongMonth
                 | Self::WrongYear
                 | Self::BackUpAhead

@@ -48,11 +48,18 @@ impl Model {
             Kind::NextHour => self.is_calm(),
             Kind::Rehearse => node.backup.is_some() && node.saved_as == SavedAs::Backup,
             Kind::HandOver => self.is_calm() && self.allows_handover(operation),
-            Kind::NextMonth | Kind::WrongMonth => self.is_calm() && !self.has_changed_month,
-            Kind::WrongYear | Kind::BackUpAhead => self.is_calm() && is_usable,
-            Kind::Restore | Kind::Suspend | Kind::Readmit | Kind::Revoke | Kind::Move => {
-                self.is_calm() && self.allows_upheaval(operation)
+            Kind::HandOverSpecification => self.is_calm() && self.allows_new_author(),
+            Kind::NextMonth | Kind::CloseMonth | Kind::WrongMonth => {
+                self.is_calm() && !self.has_changed_month
             }
+            Kind::WrongYear | Kind::BackUpAhead => self.is_calm() && is_usable,
+            Kind::Restore
+            | Kind::Suspend
+            | Kind::Readmit
+            | Kind::Revoke
+            | Kind::Resign
+            | Kind::Rejoin
+            | Kind::Move => self.is_calm() && self.allows_upheaval(operation),
             // Both a closed dataset and a removal have put a file of this name into the trash.
             Kind::Remove if dataset.is_closed() && !file.trashed.is_empty() => false,
             Kind::Remove | Kind::Erase => {
@@ -112,6 +119,12 @@ impl Model {
         })
     }
 
+    fn allows_new_author(&self) -> bool {
+        let parties = [self.author, self.successor(self.author)];
+        self.nodes.len() > 1
+            && parties.iter().all(|node| self.nodes[*node].standing == Standing::Member)
+    }
+
     /// Decides on restores and on changes of membership.
     fn allows_upheaval(&self, operation: Operation) -> bool {
         let node = &self.nodes[operation.node];
@@ -125,7 +138,8 @@ impl Model {
                 node.backup.is_some() && node.saved_as == SavedAs::Backup
             }
             (Kind::Move, Standing::Member) => is_spare_leaf || self.nodes.len() == 1,
-            (Kind::Suspend | Kind::Revoke, Standing::Member) => is_spare_leaf,
+            (Kind::Suspend | Kind::Revoke | Kind::Resign, Standing::Member) => is_spare_leaf,
+            (Kind::Rejoin, Standing::Revoked) => node.has_resigned,
             (Kind::Readmit | Kind::Revoke, Standing::Suspended) => true,
             _ => false,
         }
@@ -199,7 +213,8 @@ impl Model {
             Kind::Discard => matches!(node.local.held, Some(Held::Waiting(_))),
             Kind::Harvest => has_source || node.local.source.is_none(),
             Kind::DropSource => has_source,
-            Kind::BackUp => true,
+            Kind::BackUp | Kind::PostNotice => true,
+            Kind::WithdrawNotice => node.catalogue.notice.is_some(),
             Kind::Rotate => node.standing != Standing::Suspended,
             _ => false,
         }

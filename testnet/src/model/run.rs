@@ -4,6 +4,7 @@ use super::checks;
 use super::links::Links;
 use super::mirror::Mirror;
 use super::operation::{Kind, Operation, Sequence};
+use super::reports::Reports;
 use super::state::{Disk, Model};
 use super::system::{Outcome, Settings, Step, System};
 
@@ -16,6 +17,8 @@ pub struct Run {
     pub mirrors: Vec<Mirror>,
     /// The URLs that the nodes have handed out. Releases up to 0.5.0 have no lasting ones.
     pub links: Option<Links>,
+    /// The reports on the month that has ended. Releases up to 0.5.0 rewrite them.
+    pub reports: Option<Reports>,
     /// The operations so far, including one that has failed.
     pub performed: Vec<Operation>,
 }
@@ -29,9 +32,10 @@ impl Run {
         let has_events = system.apis[0].get("/api/v1/events/batch")?.status != 404;
         let mirrors =
             system.apis.iter().filter(|_| has_events).map(|_| Mirror::default()).collect();
-        let description = system.apis[0].get("/api/v1/openapi.json")?.body;
-        let links = String::from_utf8(description)?.contains("citation_url").then(Links::default);
-        Ok(Self { system, model, mirrors, links, performed: Vec::new() })
+        let description = String::from_utf8(system.apis[0].get("/api/v1/openapi.json")?.body)?;
+        let links = description.contains("citation_url").then(Links::default);
+        let reports = description.contains("left_members").then(Reports::default);
+        Ok(Self { system, model, mirrors, links, reports, performed: Vec::new() })
     }
 
     /// Performs an operation. It is skipped if the model does not allow it, as after a refused upload.
@@ -46,6 +50,13 @@ impl Run {
             checks::settle(&self.system, &mut self.model)?;
         }
         self.update_mirrors(settles)?;
+        if let Some(reports) = &mut self.reports {
+            if settles {
+                reports.check(&self.system, &self.model)?;
+            }
+            reports.follow(operation);
+        }
+
         let mut after = self.model.clone();
         after.apply(operation);
         match self.system.perform(Step { operation, before: &self.model, after: &after })? {

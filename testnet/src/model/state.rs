@@ -9,7 +9,7 @@ use super::edition::{Edition, EditionId};
 use super::listing::Listing;
 use super::operation::{DATASETS, FILES, NODES, Topology};
 
-/// The index of the hub, which has the council's only seat and publishes the specification.
+/// The index of the hub, which has the council's only seat and first publishes the specification.
 pub const HUB: usize = 0;
 
 /// The number of editions that a file keeps.
@@ -27,6 +27,10 @@ pub struct Model {
     /// The number of titles and submissions so far, which makes each unique.
     pub serial: usize,
     pub has_changed_month: bool,
+    /// Whether any agency has posted a notice.
+    pub has_notices: bool,
+    /// The node that publishes the specification.
+    pub author: usize,
     /// The datasets, by node and index, whose withdrawal has expired or stayed in another federation.
     pub forgotten: BTreeSet<(usize, usize)>,
     /// Whether a restored node may still be fetching editions that its backup lacks.
@@ -49,6 +53,8 @@ pub struct Node {
     pub standing: Standing,
     /// Whether it is revoked, and the council keeps its records.
     pub is_kept: bool,
+    /// Whether it has ended its membership itself. Its standing is then that of a revoked agency.
+    pub has_resigned: bool,
     pub process: Process,
     pub disk: Disk,
     pub store: Store,
@@ -95,6 +101,8 @@ pub struct Catalogue {
     /// The editions that must not be served.
     pub secrets: BTreeMap<EditionId, Secret>,
     pub harvested: Harvested,
+    /// The serial number in its notice.
+    pub notice: Option<usize>,
     /// The number of datasets at the end of last month, if it is known.
     pub last_month: Option<usize>,
 }
@@ -280,6 +288,8 @@ impl Model {
             editions: Vec::new(),
             serial: 0,
             has_changed_month: false,
+            has_notices: false,
+            author: HUB,
             forgotten: BTreeSet::new(),
             is_fetching_back: false,
             listing: Listing::default(),

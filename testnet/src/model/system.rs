@@ -7,6 +7,7 @@ mod api;
 mod backups;
 mod catalogues;
 mod clock;
+mod community;
 mod council;
 mod jobs;
 mod listings;
@@ -85,6 +86,7 @@ pub struct System {
     elapsed: Duration,
     pub apis: Vec<Api>,
     pub agencies: Vec<String>,
+    /// The specification's first id, which must keep working after every handover.
     pub specification: String,
     /// The specification that the listed datasets follow, once there is one.
     pub listed_specification: String,
@@ -171,6 +173,10 @@ impl System {
             Kind::Patch => self.patch(step)?,
             Kind::Join | Kind::Date | Kind::Split => self.group_files(step)?,
             Kind::HandOver => self.hand_over(step)?,
+            Kind::HandOverSpecification => {
+                self.hand_over_specification(step.before.author, step.after.author)?;
+            }
+            Kind::PostNotice | Kind::WithdrawNotice => self.change_notice(step)?,
             Kind::Nightly => return self.run_script(step),
             Kind::UploadPage => self.upload_page(step)?,
             Kind::Redact | Kind::MaskMore => self.redact(step)?,
@@ -207,27 +213,38 @@ impl System {
             Kind::SnapshotMemory => self.take_snapshot_with_memory(step)?,
             Kind::RollBack => self.roll_back(step)?,
             Kind::AddToken | Kind::RevokeToken | Kind::EnableToken => self.change_token(step)?,
-            Kind::Stop => self.stop(node, step.before)?,
-            Kind::Kill => self.cluster.members[node].kill()?,
-            Kind::Start => self.launch(node, step.after)?,
-            Kind::Suspend | Kind::Readmit | Kind::Revoke => self.change_standing(step)?,
-            Kind::Move => self.move_away(node)?,
-            Kind::RenameAgency => self.rename_agency(step)?,
-            Kind::Rotate => self.rotate(node)?,
-            Kind::LowDisk | Kind::FullDisk | Kind::FreeDisk => self.change_disk(step)?,
+            _ => self.perform_on_node(step)?,
+        }
+        Ok(Outcome::Acknowledged)
+    }
+
+    /// Performs an operation on a node's process, membership, disk or clock.
+    fn perform_on_node(&mut self, step: Step<'_>) -> anyhow::Result<()> {
+        let Operation { kind, node, .. } = step.operation;
+        match kind {
+            Kind::Stop => self.stop(node, step.before),
+            Kind::Kill => self.cluster.members[node].kill(),
+            Kind::Start => self.launch(node, step.after),
+            Kind::Suspend | Kind::Readmit | Kind::Revoke | Kind::Resign | Kind::Rejoin => {
+                self.change_standing(step)
+            }
+            Kind::Move => self.move_away(node),
+            Kind::RenameAgency => self.rename_agency(step),
+            Kind::Rotate => self.rotate(node),
+            Kind::LowDisk | Kind::FullDisk | Kind::FreeDisk => self.change_disk(step),
             Kind::SeparateStore
             | Kind::NoSwap
             | Kind::DamageCaches
             | Kind::DamageJob
             | Kind::DamageHeld
-            | Kind::DamageSource => self.change_data_folder(step)?,
-            Kind::DamageState => self.damage_state(step)?,
-            Kind::NextHour | Kind::NextMonth => self.let_time_pass(step)?,
+            | Kind::DamageSource => self.change_data_folder(step),
+            Kind::DamageState => self.damage_state(step),
+            Kind::NextHour | Kind::NextMonth | Kind::CloseMonth => self.let_time_pass(step),
             Kind::WrongMonth | Kind::WrongYear | Kind::BackUpAhead => {
-                self.run_with_wrong_clock(step)?;
+                self.run_with_wrong_clock(step)
             }
+            _ => bail!("{kind} is not implemented"),
         }
-        Ok(Outcome::Acknowledged)
     }
 
     /// Repeats an attempt until it succeeds. After the timeout, returns its last error.

@@ -21,6 +21,8 @@ pub enum Invariant {
     /// A link to the latest data gives the whole table. A citation gives the same figure until a
     /// documented rule ends it, and then status 410.
     LastingLinks,
+    /// A report on a month that has ended changes only by a late summary, and then says so.
+    LastingReports,
 }
 
 impl Invariant {
@@ -52,6 +54,7 @@ impl fmt::Display for Violation {
             Invariant::LastWord => "a person's last word stands",
             Invariant::ExactCopy => "an exact copy",
             Invariant::LastingLinks => "lasting links",
+            Invariant::LastingReports => "lasting reports",
         };
         write!(formatter, "\"{name}\" is violated: {}", self.evidence)
     }

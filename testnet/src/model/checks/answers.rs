@@ -246,13 +246,8 @@ impl Check<'_> {
         let agency = &self.model.nodes[self.node];
         let expected = agency.catalogue.last_month.filter(|_| agency.standing == Standing::Member);
         let Some(expected) = expected else { return Ok(()) };
-        let period = &self.system.last_month;
-        let path =
-            format!("/api/v1/report?period={period}&agency={}", self.system.agencies[self.node]);
         self.system.wait(|| {
-            let report = self.system.apis[self.node].read(&path)?;
-            let month = items(&report["months"]).iter().find(|month| month["month"] == *period);
-            let month = month.unwrap_or(&Value::Null);
+            let month = self.system.finished_month(self.node, self.node)?;
             let is_true = month["basis"] != "signed" || month["datasets"] == expected;
             Invariant::OneAnswer.require(is_true, || {
                 format!("{} had {expected} datasets, but reports {month}", NODES[self.node])

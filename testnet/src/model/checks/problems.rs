@@ -27,7 +27,8 @@ impl Check<'_> {
     fn needs(self) -> Vec<(&'static str, &'static str)> {
         let agency = &self.model.nodes[self.node];
         let job = agency.local.job;
-        let is_excluded = matches!(agency.standing, Standing::Suspended | Standing::Revoked);
+        let is_excluded = matches!(agency.standing, Standing::Suspended | Standing::Revoked)
+            && !agency.has_resigned;
         let needs = [
             (matches!(agency.local.held, Some(Held::Waiting(_))), "an edition is held", "edition"),
             (job == Some(Job::Failing), "its job fails", "job"),

@@ -5,10 +5,11 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use anyhow::ensure;
 use dela_protocol::time::Timestamp;
+use serde_json::Value;
 
 use super::{Step, System, items, text};
-use crate::model::operation::Kind;
-use crate::model::state::Standing;
+use crate::model::operation::{Kind, NODES};
+use crate::model::state::{Model, Standing};
 use crate::model::violation::Invariant;
 
 const HOUR: Duration = Duration::from_secs(60 * 60);
@@ -27,11 +28,11 @@ impl System {
             self.stop(node, step.before)?;
             self.write_exports(node, step.after)?;
         }
-        if step.operation.kind == Kind::NextMonth {
+        if step.operation.kind == Kind::NextHour {
+            self.elapsed += 2 * HOUR;
+        } else {
             self.elapsed = self.next_month();
             self.last_month = format!("{:.7}", date(self.elapsed.saturating_sub(15 * DAY)));
-        } else {
-            self.elapsed += 2 * HOUR;
         }
         for node in nodes.clone() {
             self.launch(node, step.after)?;
@@ -40,7 +41,34 @@ impl System {
             self.wait_until_ready(node)?;
             self.wait_for_schedule(node)?;
         }
+        if step.operation.kind == Kind::CloseMonth {
+            self.wait_for_summaries(step.after)?;
+        }
         Ok(())
+    }
+
+    fn wait_for_summaries(&self, model: &Model) -> anyhow::Result<()> {
+        let mut members: Vec<usize> = (0..model.nodes.len()).collect();
+        members.retain(|node| model.nodes[*node].standing == Standing::Member);
+        for node in &members {
+            for signer in &members {
+                self.wait(|| {
+                    let month = self.finished_month(*node, *signer)?;
+                    ensure!(month["basis"] == "signed", "{} has no summary", NODES[*signer]);
+                    Ok(())
+                })?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns one member's figures for the month that has ended, as a node reports them.
+    pub fn finished_month(&self, node: usize, member: usize) -> anyhow::Result<Value> {
+        let period = &self.last_month;
+        let path = format!("/api/v1/report?period={period}&agency={}", self.agencies[member]);
+        let report = self.apis[node].read(&path)?;
+        let month = items(&report["months"]).iter().find(|month| month["month"] == *period);
+        Ok(month.cloned().unwrap_or_default())
     }
 
     pub(super) fn run_with_wrong_clock(&mut self, step: Step<'_>) -> anyhow::Result<()> {

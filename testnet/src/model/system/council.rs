@@ -5,22 +5,15 @@ use std::time::Duration;
 use anyhow::ensure;
 use serde_json::{Value, json};
 
-use super::catalogues::SPECIFICATION;
 use super::{Step, System, items, require_success, text};
 use crate::model::operation::{Kind, NODES};
-use crate::model::state::{HUB, Store};
+use crate::model::state::{HUB, Model, Standing, Store};
 
 impl System {
     /// Starts the hub, which publishes the specification, and admits the leaves.
     pub(super) fn found_federation(&mut self) -> anyhow::Result<()> {
         self.launch_at(HUB, Store::Ordinary, Duration::ZERO)?;
-        let fields = json!([
-            {"name": "name", "type": "string"},
-            {"name": "amount", "type": "integer", "dela:summing": "always"},
-        ]);
-        let new = json!({"title": "Bidrag", "iris": [SPECIFICATION], "schema": {"fields": fields}});
-        let published = self.apis[HUB].change("POST", "/api/v1/specifications", &new)?;
-        text(&published["id"]).clone_into(&mut self.specification);
+        self.specification = self.publish_specification()?;
         let leaves = HUB + 1..self.apis.len();
         for leaf in leaves.clone() {
             let invitation = self.apis[HUB].read("/api/v1/federation/invitation")?;
@@ -36,8 +29,7 @@ impl System {
             self.agencies.push(member.client.status()?.value.agency.to_string());
         }
         for leaf in leaves.clone() {
-            let card = self.apis[leaf].read("/api/v1/federation/card")?;
-            self.decide(leaf, &json!({"kind": "admit", "card": card["card"]}), "member")?;
+            self.admit(leaf)?;
         }
         let specification = format!("/api/v1/specifications/{}", self.specification);
         for leaf in leaves {
@@ -57,31 +49,60 @@ impl System {
             Kind::Readmit => {
                 self.decide(leaf, &json!({"kind": "admit", "agency": agency}), "member")
             }
+            Kind::Rejoin => {
+                self.admit(leaf)?;
+                self.wait_until_ready(leaf)?;
+                self.wait_for_members(step.after)
+            }
+            Kind::Resign => {
+                if step.before.author == leaf {
+                    self.hand_over_specification(leaf, HUB)?;
+                }
+                self.apis[leaf].change("POST", "/api/v1/federation/resignation", &json!({}))?;
+                self.wait_for_standing(leaf, "resigned")?;
+                self.wait_for_members(step.after)
+            }
             _ => {
                 let disposition = step.after.disposition();
                 let motion =
                     json!({"kind": "revoke", "agency": agency, "disposition": disposition});
                 self.decide(leaf, &motion, "revoked")?;
-                // The hub and the other leaf remain, whether or not the records are kept.
-                self.wait(|| {
-                    let report = self.apis[HUB].read("/api/v1/report")?;
-                    let mut figures = items(&report["sections"])
-                        .iter()
-                        .flat_map(|section| items(&section["figures"]));
-                    let members = figures.find(|figure| figure["name"] == "members");
-                    ensure!(
-                        members.is_some_and(|figure| figure["value"] == 2),
-                        "the report has {members:?}"
-                    );
-                    Ok(())
-                })
+                if step.before.author != step.after.author {
+                    self.publish_specification()?;
+                }
+                self.wait_for_members(step.after)
             }
         }
+    }
+
+    fn admit(&self, leaf: usize) -> anyhow::Result<()> {
+        let card = self.apis[leaf].read("/api/v1/federation/card")?;
+        self.decide(leaf, &json!({"kind": "admit", "card": card["card"]}), "member")
+    }
+
+    /// Waits until the hub's report counts no leaver, whether or not its records are kept.
+    fn wait_for_members(&self, model: &Model) -> anyhow::Result<()> {
+        let expected = model.nodes.iter().filter(|node| node.standing != Standing::Revoked).count();
+        self.wait(|| {
+            let report = self.apis[HUB].read("/api/v1/report")?;
+            let mut figures =
+                items(&report["sections"]).iter().flat_map(|section| items(&section["figures"]));
+            let members = figures.find(|figure| figure["name"] == "members");
+            ensure!(
+                members.is_some_and(|figure| figure["value"] == expected),
+                "the report has {members:?}"
+            );
+            Ok(())
+        })
     }
 
     /// Passes a motion with the hub's vote, and waits until the federation's nodes know the standing.
     fn decide(&self, leaf: usize, motion: &Value, standing: &str) -> anyhow::Result<()> {
         self.apis[HUB].change("POST", "/api/v1/federation/motions", motion)?;
+        self.wait_for_standing(leaf, standing)
+    }
+
+    fn wait_for_standing(&self, leaf: usize, standing: &str) -> anyhow::Result<()> {
         for (api, name) in self.apis.iter().zip(NODES) {
             self.wait(|| {
                 let council = api.read("/api/v1/federation/council")?;
