@@ -15,7 +15,7 @@ package_this_tree() {
 # package_previous_release BINARIES TARGET FOLDER: writes FOLDER/old.deb with the release's own
 # script. If BINARIES is empty, they are built under TARGET, where try-previous-release has them too.
 package_previous_release() {
-  local release=73972142 binaries=$1 tree=$3/old version
+  local release=872b1d75 binaries=$1 tree=$3/old version
   say "package of $release"
   git cat-file -e "$release^{commit}" || fail "commit $release is missing; run git fetch --unshallow"
   [ -n "$binaries" ] || tree=$2/releases/$release
@@ -26,7 +26,7 @@ package_previous_release() {
     binaries=$tree/target/debug
   fi
   # This is the version that the script derives in a checkout.
-  version=$(TZ=UTC git log -1 --date=format-local:%Y%m%d%H%M%S --format=0.4.0+%cd.%h --abbrev=9 "$release")
+  version=$(TZ=UTC git log -1 --date=format-local:%Y%m%d%H%M%S --format=0.5.0+%cd.%h --abbrev=9 "$release")
   "$tree/scripts/package" --binaries "$binaries" --version "$version" --output "$3/old" >/dev/null
   mv "$3"/old/*.deb "$3/old.deb"
   rm -r "$3/old"

@@ -8,7 +8,7 @@ region=data.region.example
 proxy_address=203.0.113.1
 ledger_iri=https://spec.example/ledger/1.0
 
-# Prints the short name of a municipality by its number: provby-ba for 10.
+# Prints the short name of a municipality by its number: provby-bc for 12.
 municipality() { printf 'provby-%02d\n' "$1" | tr 0-9 a-j; }
 
 # region_files FOLDER COUNT: writes the spreadsheet, a specification, and each municipality's ledger.
@@ -157,6 +157,35 @@ try_lost_agency() {
   eventually prints Reskontra on dela-agency "$name" dela spec list
 }
 
+# datasets_at COMMAND...: prints the number of datasets that a node has indexed.
+datasets_at() { "$@" --json search --limit 1 | grep -o '"total":[0-9]*' | sed -n '1s/.*://p'; }
+
+# has_datasets NAME COUNT
+has_datasets() { [ "$(datasets_at on dela-agency "$1" dela)" = "$2" ]; }
+
+# Prints a hosted node's private memory and the size of its data folder.
+print_usage() {
+  local memory disk
+  memory=$(on cat "/proc/$(process_of "$1")/smaps_rollup" |
+    awk '/^Private_/ { kilobytes += $2 } END { printf "%d", kilobytes * 1024 / 1e6 }')
+  disk=$(on du --summarize --block-size=MB "/var/lib/dela-agencies/$1" | cut -f 1)
+  say "$1: $memory MB of private memory, ${disk%MB} MB on disk"
+}
+
+# measure_agencies FOLDER COUNT: the node that is not hosted imports the catalogues in FOLDER, if any.
+measure_agencies() {
+  local file datasets number
+  for file in "$1"/catalogues/*; do
+    if [ -e "$file" ]; then on dela import --quiet "/try/catalogues/${file##*/}" >/dev/null; fi
+  done
+  eventually on dela status --check
+  datasets=$(datasets_at on dela)
+
+  for number in $(seq "$2"); do eventually has_datasets "$(municipality "$number")" "$datasets"; done
+  say "each hosted node has $datasets datasets"
+  for number in $(seq "$2"); do print_usage "$(municipality "$number")"; done
+}
+
 # try_region FOLDER COUNT: the machine has FOLDER as /try. COUNT is at least 3.
 try_region() {
   region_files "$1" "$2"
@@ -165,6 +194,7 @@ try_region() {
   publish_ledgers "$1" "$2"
   eventually has_sum "$2"
   say "the node that is not hosted sums all $2 ledgers"
+  measure_agencies "$1" "$2"
 
   try_running_as_one "$(municipality 1)" "$(municipality 2)"
   try_moving_out "$(municipality 2)" "$2"

@@ -73,7 +73,7 @@ def test_suspending_sharing_the_council_and_leaving(members):
 
 
 def test_running_a_campaign(members):
-    announce, take_part, follow, report = read_guide("run-a-campaign").values()
+    announce, take_part, follow, reach, report = read_guide("run-a-campaign").values()
     havsvik, tallmark = members.havsvik, members.tallmark
     fields = [{"name": "Association"}, {"name": "Activity"}, {"name": "Amount", "type": "number"}]
     Path("schema.json").write_text(json.dumps({"fields": fields}))
@@ -89,7 +89,8 @@ def test_running_a_campaign(members):
     find(tallmark, "dela suggestions", "Campaign")
     members.follow(take_part)
     find(havsvik, "dela campaign show 813ea0c8", r"Tallmarks kommun +\d")
-    members.follow(follow, report)
+    members.follow(follow, reach, report)
+    find(tallmark, "dela suggestions", "Spring meeting")
     assert "Members that share data,1,2" in Path("report.csv").read_text()
 
 
