@@ -31,6 +31,9 @@ jobs:
           fetch-depth: 0 # Previous releases are built from the history.
           persist-credentials: false
       - uses: ./.github/actions/rust
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       # The model test mounts its small disks in a user namespace, which Ubuntu restricts.
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: .ci/run ${{ matrix.stage }}

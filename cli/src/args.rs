@@ -296,7 +296,7 @@ pub(crate) fn parse(arguments: impl IntoIterator<Item = OsString>) -> Invocation
     let mut stderr = anstream::stderr();
     let style = anstyle::AnsiColor::Cyan.on_default().bold();
     let (path, _) = command_path(&arguments);
-    let examples = help::examples(&path).map(|text| format!("\n{text}\n\n")).unwrap_or_default();
+    let examples = help::examples(&path).map_or_default(|text| format!("\n{text}\n\n"));
     let command = if path.is_empty() { "dela".to_owned() } else { format!("dela {path}") };
     let hint = format!("{style}hint:{style:#} run `{command} --help` for usage");
     drop(writeln!(stderr, "{text}\n{examples}{hint}"));
@@ -332,14 +332,14 @@ mod tests {
     fn every_subcommand_and_flag_has_help_without_a_full_stop() {
         let command = Cli::command();
         for subcommand in command.get_subcommands() {
-            let about = subcommand.get_about().map(ToString::to_string).unwrap_or_default();
+            let about = subcommand.get_about().map_or_default(ToString::to_string);
             assert!(
                 !about.is_empty() && !about.ends_with('.'),
                 "{}: {about}",
                 subcommand.get_name()
             );
             for argument in subcommand.get_arguments() {
-                let help = argument.get_help().map(ToString::to_string).unwrap_or_default();
+                let help = argument.get_help().map_or_default(ToString::to_string);
                 let name = format!("{} {}", subcommand.get_name(), argument.get_id());
                 assert!(!help.is_empty() && !help.ends_with('.'), "{name}: {help}");
             }

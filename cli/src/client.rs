@@ -149,7 +149,7 @@ impl<T: DeserializeOwned> Answer<T> {
     /// Returns the enum values in `json` that this version does not know, and for which `value`
     /// holds a placeholder.
     pub fn unknown_values(&self) -> Vec<UnknownValue> {
-        decode::decode::<T>(&self.json).map(|(_, unknown)| unknown).unwrap_or_default()
+        decode::decode::<T>(&self.json).map_or_default(|(_, unknown)| unknown)
     }
 }
 

@@ -24,7 +24,7 @@ pub(crate) fn address(name: &str) -> Option<&str> {
     let is_url = |scheme: &str| {
         name.get(..scheme.len()).is_some_and(|start| start.eq_ignore_ascii_case(scheme))
     };
-    Some(name).filter(|_| is_url("http://") || is_url("https://"))
+    (is_url("http://") || is_url("https://")).then_some(name)
 }
 
 /// Rejects `--format` and `--base` for a URL, because its server states the format and the URL is

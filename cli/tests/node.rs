@@ -355,7 +355,7 @@ fn source(number: u8) -> Source {
         next_run_at: Some(at().after(std::time::Duration::from_secs(6 * 60 * 60))),
         error: None,
         failures: 0,
-        waiting: Some(waiting).filter(|_| !is_in_sync),
+        waiting: (!is_in_sync).then_some(waiting),
         runs: vec![run],
     }
 }

@@ -384,7 +384,7 @@ fn write_until_killed(dir: &Path) {
         .pop()
         .unwrap_or_else(|| Catalogue::new(publisher.agency.clone()));
     let begin = catalogue.cursor.seq / 2 + 1;
-    for number in begin.. {
+    for number in begin..=u64::MAX {
         let batch = step(&publisher, &catalogue, number);
         catalogue = batch.catalogue.clone();
         store.commit(batch).unwrap();

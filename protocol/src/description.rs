@@ -388,7 +388,7 @@ mod tests {
             description.objects(&Node::Blank(0), "urn:name"),
             [Object::plain("Registrator")]
         );
-        assert!(description.objects(&dataset, "urn:none").is_empty());
+        assert_eq!(description.objects(&dataset, "urn:none"), []);
     }
 
     #[test]

@@ -559,8 +559,9 @@ pub fn catalogue(data: &[u8]) {
         let has_head = catalogue.head.is_some() || catalogue.claimed.is_some();
         let elsewhere = Catalogue::decode(data, &FIXTURE.elsewhere);
         assert!(!has_head || elsewhere.is_ok_and(|held| held.head.is_none()));
-        assert!(
-            catalogue.is_complete() == (catalogue.head.is_some() && catalogue.claimed.is_none())
+        assert_eq!(
+            catalogue.is_complete(),
+            (catalogue.head.is_some() && catalogue.claimed.is_none())
         );
     }
 }

@@ -71,8 +71,10 @@ impl Handover {
 
     /// Returns the body of a record, if it is a valid one about its signer's own entry.
     pub fn of(record: &Record) -> Option<Self> {
-        let body = Some(record.body()).filter(|_| record.kind() == Self::KIND)?;
-        let (iri, other, copy, accepts) = codec::decode(body, RECORD_BYTES_MAX).ok()?;
+        if record.kind() != Self::KIND {
+            return None;
+        }
+        let (iri, other, copy, accepts) = codec::decode(record.body(), RECORD_BYTES_MAX).ok()?;
         let signer = record.agency();
         Some(Self { iri, other, copy, accepts })
             .filter(|it| other != signer && record.states(&it.statement(&signer)))

@@ -72,10 +72,9 @@ impl Leaves {
 
     /// Decodes leaves from an untrusted peer, and verifies them against the file's id and length.
     pub fn read(bytes: &[u8], file: &FileId, length: u64) -> Option<Self> {
-        let leaves: Vec<ChainingValue> =
-            bytes.chunks_exact(32).filter_map(|leaf| leaf.try_into().ok()).collect();
-        let leaves = Self(leaves);
-        let is_whole = bytes.len() == leaves.0.len() * 32;
+        let (leaves, rest) = bytes.as_chunks::<32>();
+        let leaves = Self(leaves.to_vec());
+        let is_whole = rest.is_empty();
         let count = u64::try_from(leaves.0.len()).ok()?;
         let fits = is_whole && count == self::count(length) && count <= PIECES_MAX;
         // A single piece is verified against the file's id directly, so its leaf is unused.

@@ -403,7 +403,10 @@ impl Record {
 
     /// Returns its specification, if the body is a valid one for the record's entity.
     pub fn specification(&self) -> Option<SpecificationBody> {
-        let body = Some(self.body()).filter(|_| self.kind() == SpecificationBody::KIND)?;
+        if self.kind() != SpecificationBody::KIND {
+            return None;
+        }
+        let body = self.body();
         let agency = self.agency();
         let decoded = SpecificationBody::decode(body).ok();
         decoded.filter(|it| EntityId::of(&agency, &it.iri(&agency)) == self.entity())
@@ -411,7 +414,10 @@ impl Record {
 
     /// Returns its table schemas, if the body is a valid list of them for the record's entity.
     pub fn file_schemas(&self) -> Option<FileSchemas> {
-        let body = Some(self.body()).filter(|_| self.kind() == FileSchemas::KIND)?;
+        if self.kind() != FileSchemas::KIND {
+            return None;
+        }
+        let body = self.body();
         FileSchemas::decode(body).ok().filter(|schemas| {
             let iri = FileSchemas::iri(&schemas.dataset, &schemas.name);
             EntityId::of(&self.agency(), &iri) == self.entity()

@@ -37,7 +37,7 @@ install_debian() {
 install_npm() {
   local folder=$1 package=$2
   if ! command -v node >/dev/null || ! command -v npm >/dev/null; then
-    echo "error: Node.js and npm are needed (on Debian: apt install nodejs npm)" >&2
+    echo "error: Node.js 26 and npm are needed, see https://nodejs.org/en/download" >&2
     exit 2
   fi
   [ "$(cat "$folder/version" 2>/dev/null)" != "$package" ] || return 0

@@ -75,7 +75,7 @@ const provider = new Provider(`http://localhost:${port}`, {
   ],
   jwks: { keys: [{ ...key.export({ format: "jwk" }), kid: "first" }] },
   cookies: { keys: [secret] },
-  pkce: { methods: ["S256"], required: () => true },
+  pkce: { required: () => true },
   claims: { openid: ["sub"], profile: ["name", "groups", "realm_access"] },
   conformIdTokenClaims: false,
   features: { devInteractions: { enabled: false } },

@@ -291,7 +291,7 @@ impl Scenario {
     }
 
     fn help(self) -> String {
-        self.named().get_help().map(ToString::to_string).unwrap_or_default()
+        self.named().get_help().map_or_default(ToString::to_string)
     }
 }
 

@@ -66,7 +66,7 @@ fn a_failed_reload_is_reported_until_one_succeeds() {
         fs::write(&file, settings).unwrap();
         assert!(Command::new("kill").args(["-HUP", &process]).status().unwrap().success());
         let is_reported = || {
-            let parts = client.health("en").map(|report| report.value.parts).unwrap_or_default();
+            let parts = client.health("en").map_or_default(|report| report.value.parts);
             parts.iter().any(|one| {
                 let has_failed = one.message.contains("reload of the settings failed");
                 (one.part, one.state, has_failed)

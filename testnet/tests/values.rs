@@ -182,7 +182,7 @@ fn a_value_is_counted_and_linked_in_its_whole_table() {
     let client = cluster.members[1].client.clone();
     let query = SearchQuery { words: "Ekebybadet".to_owned(), ..SearchQuery::default() };
     let values = || {
-        let page = client.search(&query).map(|page| page.json).unwrap_or_default();
+        let page = client.search(&query).map_or_default(|page| page.json);
         serde_json::from_str::<Value>(&page).unwrap_or_default()["values"].clone()
     };
     let is_counted = |it: &Value| it[0]["rows"] == 6 && it[0]["may_have_more_rows"].is_null();

@@ -114,7 +114,7 @@ Name a dataset by its id, its exact title or the URL of its page.
 /// Replaces the list of commands with their groups.
 pub(super) fn with_overview(root: Command) -> Command {
     let mut lines = vec![
-        root.get_about().map(ToString::to_string).unwrap_or_default(),
+        root.get_about().map_or_default(ToString::to_string),
         "\n{usage-heading} {usage}".to_owned(),
         format!("\n{HEADING}Global options:{HEADING:#}\n{OPTIONS}"),
     ];

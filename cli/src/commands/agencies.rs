@@ -70,7 +70,7 @@ fn list(client: &Client, output: &mut Output) -> Result<(), Error> {
             format!("{}{own}", agency.name),
             number(agency.datasets),
             output.label(agency, "state", state(agency.state)),
-            agency.confirmed_at.map(moment).unwrap_or_default(),
+            agency.confirmed_at.map_or_default(moment),
         ]);
     }
     output.table(&table)?;
@@ -119,11 +119,11 @@ fn show(agency: &AgencySummary, output: &mut Output) -> Result<(), Error> {
     let bytes = count(agency.bytes, "byte", "bytes");
     output.field("records", &format!("{}, together {bytes}", number(agency.records)))?;
     output.field("position", &position(agency.position))?;
-    output.field("announced", &agency.announced.map(position).unwrap_or_default())?;
-    output.field("confirmed", &agency.confirmed_at.map(moment).unwrap_or_default())?;
-    output.field("confirms by", &agency.confirm_by.map(moment).unwrap_or_default())?;
+    output.field("announced", &agency.announced.map_or_default(position))?;
+    output.field("confirmed", &agency.confirmed_at.map_or_default(moment))?;
+    output.field("confirms by", &agency.confirm_by.map_or_default(moment))?;
     output.field("digest", &agency.digest.to_string())?;
-    output.field("head", &agency.head.map(|head| head.to_string()).unwrap_or_default())?;
+    output.field("head", &agency.head.map_or_default(|head| head.to_string()))?;
     output.suggest(&format!("`dela search --agency {}` lists its datasets", agency.id.short()));
     Ok(())
 }

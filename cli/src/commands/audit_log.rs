@@ -100,6 +100,6 @@ fn is_by(deed: &Deed, by: &str) -> bool {
 fn line(deed: &Deed, json: &str) -> Option<String> {
     let fields: Value = serde_json::from_str(json).ok()?;
     let sentence = fields.get("sentence")?.as_str()?;
-    let account = person(deed).map(|(_, id)| format!(" [account {id}]")).unwrap_or_default();
+    let account = person(deed).map_or_default(|(_, id)| format!(" [account {id}]"));
     Some(format!("{}  {}", moment(deed.at), clean(&format!("{sentence}{account}"))))
 }

@@ -152,8 +152,7 @@ fn run(client: &Client, id: &str, output: &mut Output) -> Result<(), Error> {
     let run = run.ok_or_else(|| Error::refused("the run was cancelled"))?;
     let is_every_file = answer.value.definition.is_every_file();
     let why = clean(run.message.as_deref().unwrap_or_default());
-    let rows =
-        run.rows.map(|rows| format!(" with {}", count(rows, "row", "rows"))).unwrap_or_default();
+    let rows = run.rows.map_or_default(|rows| format!(" with {}", count(rows, "row", "rows")));
     match run.known_outcome() {
         Some(JobOutcome::Published | JobOutcome::Unchanged) if output.is_json() => Ok(()),
         Some(JobOutcome::Published) if is_every_file => {
@@ -189,8 +188,8 @@ fn list(list: &JobList, output: &mut Output) -> Result<(), Error> {
     for job in &list.jobs {
         let NewJob { dataset, file, from, .. } = job.definition.clone();
         let file = job.published_as.clone().unwrap_or(file);
-        let next = job.next_at.map(moment).unwrap_or_default();
-        let changed = job.changed_at.map(|at| format!("{:.10}", moment(at))).unwrap_or_default();
+        let next = job.next_at.map_or_default(moment);
+        let changed = job.changed_at.map_or_default(|at| format!("{:.10}", moment(at)));
         table.row([job.id.clone(), state(job), changed, next, format!("{dataset:.8}"), file, from]);
     }
     if list.jobs.is_empty() {
@@ -227,10 +226,8 @@ fn log(log: &JobLog, output: &mut Output) -> Result<(), Error> {
         Left("MESSAGE"),
     ]);
     for run in log.runs.iter().cloned() {
-        let (seconds, rows) = (
-            run.ended_at.since(run.started_at).as_secs(),
-            run.rows.map(number).unwrap_or_default(),
-        );
+        let (seconds, rows) =
+            (run.ended_at.since(run.started_at).as_secs(), run.rows.map_or_default(number));
         table.row([
             moment(run.started_at),
             number(seconds),

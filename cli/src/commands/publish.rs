@@ -207,8 +207,7 @@ pub(super) fn show_outcome(
     output.field("id", &report.id.to_string())?;
     for (label, values) in [("removed", &changes.removed), ("added", &changes.added)] {
         for changed in values {
-            let language =
-                changed.language.as_ref().map(|tag| format!("@{tag}")).unwrap_or_default();
+            let language = changed.language.as_ref().map_or_default(|tag| format!("@{tag}"));
             output.field(label, &format!("{}: {}{language}", changed.property, changed.value))?;
         }
     }

@@ -308,11 +308,7 @@ impl RedactArgs {
 fn show_files(files: &[RedactedFile], output: &mut Output) -> Result<(), Error> {
     let mut table = Table::new([Left("FILE"), Right("ROWS HIDDEN"), Left("RESULT")]);
     for file in files {
-        table.row([
-            file.name.clone(),
-            file.rows.map(number).unwrap_or_default(),
-            file.outcome.clone(),
-        ]);
+        table.row([file.name.clone(), file.rows.map_or_default(number), file.outcome.clone()]);
     }
     output.line("")?;
     output.table(&table)?;
@@ -335,7 +331,7 @@ fn show_files(files: &[RedactedFile], output: &mut Output) -> Result<(), Error> 
 pub(super) fn show(redaction: &FileRedaction, output: &mut Output) -> Result<(), Error> {
     output.field("rules from", &clean(redaction.inherited_from.as_deref().unwrap_or_default()))?;
     for (index, rule) in redaction.rules.iter().enumerate() {
-        let rows = rule.rows.map(|rows| format!(" (rows: {})", number(rows))).unwrap_or_default();
+        let rows = rule.rows.map_or_default(|rows| format!(" (rows: {})", number(rows)));
         output.field("redaction", &format!("{}{rows}", clean(&rule.text)))?;
         if let Some(partial) = redaction.partial_rules.iter().find(|it| it.index == index) {
             output.field("not in", &clean(&partial.not_in.join(", ")))?;

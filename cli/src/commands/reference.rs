@@ -72,7 +72,7 @@ fn section(page: &mut String, heading: &str, command: &Command) {
 
 fn describe(page: &mut String, command: &Command) {
     let about = command.get_long_about().or(command.get_about());
-    let about = about.map(ToString::to_string).unwrap_or_default();
+    let about = about.map_or_default(ToString::to_string);
     for paragraph in about.split("\n\n") {
         let end = if paragraph.ends_with('.') { "" } else { "." };
         page.extend([paragraph, end, "\n\n"]);
@@ -96,8 +96,8 @@ fn arguments<'a>(page: &mut String, arguments: impl Iterator<Item = &'a Arg>) {
 }
 
 fn row(argument: &Arg) -> String {
-    let short = argument.get_short().map(|short| format!("-{short}, ")).unwrap_or_default();
-    let mut name = short + &argument.get_long().map(|long| format!("--{long}")).unwrap_or_default();
+    let short = argument.get_short().map_or_default(|short| format!("-{short}, "));
+    let mut name = short + &argument.get_long().map_or_default(|long| format!("--{long}"));
     if argument.get_action().takes_values() {
         let values = argument.get_value_names().unwrap_or_default();
         let values: Vec<String> = values.iter().map(|value| format!("<{value}>")).collect();
@@ -107,7 +107,7 @@ fn row(argument: &Arg) -> String {
         name.push_str(if name.is_empty() { "" } else { " " });
         name.push_str(&values);
     }
-    let mut meaning = argument.get_help().map(ToString::to_string).unwrap_or_default();
+    let mut meaning = argument.get_help().map_or_default(ToString::to_string);
     let possible: Vec<String> = argument
         .get_possible_values()
         .iter()

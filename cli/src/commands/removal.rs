@@ -124,7 +124,7 @@ impl RemovalArgs {
             ));
         }
         // Nodes before 0.3.0 have no jobs. `dela doctor` lists a stopped job too.
-        for job in client.jobs().map(|list| list.value.jobs).unwrap_or_default() {
+        for job in client.jobs().map_or_default(|list| list.value.jobs) {
             let is_its_file = places.iter().any(|(dataset, name)| {
                 job.definition.dataset == dataset.to_string() && job.label() == **name
             });
@@ -152,7 +152,7 @@ pub(super) fn confirm_despite_twin(
     output: &mut Output,
 ) -> Result<(), Error> {
     // A node that cannot report its status may still be able to erase personal data.
-    let troubles = client.status().map(|answer| answer.value.troubles).unwrap_or_default();
+    let troubles = client.status().map_or_default(|answer| answer.value.troubles);
     if !troubles.iter().any(|trouble| trouble.kind == TroubleKind::Identity) {
         return Ok(());
     }

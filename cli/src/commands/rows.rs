@@ -308,7 +308,8 @@ impl RowsArgs {
         if let Some(format) = format {
             return self.download(client, table, format, output);
         }
-        let limit = self.limit.or(Some(DEFAULT_ROWS).filter(|_| !output.is_json()));
+        let default_limit = if output.is_json() { None } else { Some(DEFAULT_ROWS) };
+        let limit = self.limit.or(default_limit);
         // A program that reads the JSON gets the whole lists of sources.
         let is_whole = output.is_json();
         let request = || fetch_page(client, table, &self.parameters(limit, self.offset), is_whole);

@@ -47,7 +47,7 @@ fn show(suggestion: &Suggestion, output: &mut Output) -> Result<(), Error> {
     let state = if suggestion.dismissed { " (dismissed)" } else { "" };
     output.heading(&format!("{}{state}", clean(&suggestion.title)))?;
     output.field("why", &suggestion.reason)?;
-    let target = suggestion.target.map(|id| id.short()).unwrap_or_default();
+    let target = suggestion.target.map_or_default(|id| id.short());
     let command = match suggestion.action.as_str() {
         "follow" => format!("dela spec show {target}"),
         "read" if target.is_empty() => "dela notice".to_owned(),

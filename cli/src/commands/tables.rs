@@ -71,7 +71,7 @@ pub(super) fn warn<'a>(warnings: impl IntoIterator<Item = &'a Finding>, output: 
 pub(super) fn listed(file: &ListedFile, output: &mut Output) -> io::Result<()> {
     output.field("schema", &clean(file.schema_status.as_deref().unwrap_or_default()))?;
     if let Some(newest) = file.editions.first() {
-        output.field("changes", &newest.changes.map(counts).unwrap_or_default())?;
+        output.field("changes", &newest.changes.map_or_default(counts))?;
         output.field("cite as", &clean(&newest.citation))?;
     }
     file.warnings.iter().try_for_each(|one| output.field("warning", &clean(&one.message)))
@@ -148,7 +148,7 @@ fn dialect(dialect: &Dialect, output: &mut Output) -> io::Result<()> {
         if rows.is_empty() { "none".to_owned() } else { rows.join(" and ") }
     });
     output.field("header", &header.unwrap_or_default())?;
-    output.field("units", &dialect.unit_row.map(|row| format!("row {row}")).unwrap_or_default())?;
+    output.field("units", &dialect.unit_row.map_or_default(|row| format!("row {row}")))?;
     let footer = dialect.footer_rows.filter(|rows| *rows > 0);
     let footer = footer.map(|rows| count(rows as u64, "row", "rows"));
     output.field("notes below", &footer.unwrap_or_default())

@@ -200,8 +200,7 @@ impl RestoreArgs {
         output: &mut Output,
     ) -> Result<(), Error> {
         let describe = |file: &TrashedFile| {
-            let title =
-                file.title.as_ref().map(|title| format!(" \"{title}\"")).unwrap_or_default();
+            let title = file.title.as_ref().map_or_default(|title| format!(" \"{title}\""));
             format!("restoring {} publishes the withdrawn dataset{title} again", name_of(file))
         };
         let withdrawn = files.iter().filter(|file| file.reason == "withdrawn");

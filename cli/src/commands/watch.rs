@@ -83,8 +83,7 @@ fn show(event: &ServerEvent, output: &mut Output) -> Result<(), Error> {
     let what = output.label(event, "event", what);
     let title = if event.title.is_empty() { &event.iri } else { &event.title };
     // The kind comes last, so that scripts find the other columns in the same place on each line.
-    let kind =
-        kind.map(|kind| format!("  [{}]", clean(kind).replace('_', " "))).unwrap_or_default();
+    let kind = kind.map_or_default(|kind| format!("  [{}]", clean(kind).replace('_', " ")));
     Ok(output.line(&format!(
         "{}  {:>6}  {what}  {}  {}  ({}){kind}",
         moment(event.at),

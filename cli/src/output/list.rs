@@ -25,7 +25,7 @@ impl Output {
     pub(super) fn print_list(&mut self, json: &str, format: ListFormat) -> io::Result<()> {
         let response: Value = serde_json::from_str(json)?;
         let list = format.fields.iter().find_map(|field| response[field].as_array());
-        let items = list.map(Vec::as_slice).unwrap_or_default();
+        let items = list.map_or_default(Vec::as_slice);
         if format.is_csv {
             self.stream(csv(items, self.languages()).as_bytes())?;
         } else {

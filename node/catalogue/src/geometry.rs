@@ -125,7 +125,7 @@ fn wkt_points(text: &str, points: &mut Vec<(f64, f64)>) -> Option<()> {
 fn add(geometry: &Wkt<f64>, points: &mut Vec<(f64, f64)>) {
     let mut all = |coords: &[Coord<f64>]| points.extend(coords.iter().map(|at| (at.x, at.y)));
     match geometry {
-        Wkt::Point(point) => all(point.coord().map(core::slice::from_ref).unwrap_or_default()),
+        Wkt::Point(point) => all(point.coord().map_or_default(core::slice::from_ref)),
         Wkt::LineString(line) => all(line.coords()),
         Wkt::Polygon(polygon) => polygon.rings().iter().for_each(|ring| all(ring.coords())),
         Wkt::MultiPoint(many) => {

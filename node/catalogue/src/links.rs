@@ -202,7 +202,7 @@ fn file_name(link: &Link<'_>, mark: &str) -> String {
             (&*last, stated.filter_map(|raw| end(raw)).map(|(_, end)| *end).next())
         }
     };
-    let end = end.map(|end| format!(".{end}")).unwrap_or_default();
+    let end = end.map_or_default(|end| format!(".{end}"));
     let before = [plain(host).as_str(), &plain(stem)].join("_");
     let before = before.trim_matches(['.', '_', ' ']);
     let room = FILE_NAME_BYTES_MAX - mark.len() - end.len();

@@ -200,7 +200,7 @@ impl fmt::Display for Format {
 
 /// Why a file could not be read as RDF.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{}{message}", line.map(|line| format!("line {line}: ")).unwrap_or_default())]
+#[error("{}{message}", line.map_or_default(|line| format!("line {line}: ")))]
 pub struct ParseError {
     /// The line, counted from 1, if the parser reports it.
     pub line: Option<u64>,

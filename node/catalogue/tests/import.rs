@@ -357,8 +357,7 @@ fn turtle_and_rdf_xml_of_the_same_dataset_are_the_same_bytes() {
     let mut rows = catalogues("swedish/forebild");
     assert_eq!(rows.len(), 2);
     rows.extend(optional_catalogues("swedish/digg-rekommenderat"));
-    for pair in rows.chunks_exact(2) {
-        let [one, other] = pair else { continue };
+    for [one, other] in rows.as_chunks::<2>().0 {
         assert_eq!(one.import().unwrap().entries, other.import().unwrap().entries, "{}", one.file);
     }
 }

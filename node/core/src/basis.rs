@@ -189,7 +189,7 @@ fn add_up(publisher: &str, files: &[&FileTally], days: Option<&DaySet>) -> Publi
     own.unjudged_sum = messages::known_sum(unjudged);
     own.repeated = Some(repeated.rows);
     own.repeated_sum = messages::known_sum(repeated);
-    own.days = days.map(intervals).unwrap_or_default();
+    own.days = days.map_or_default(intervals);
     own
 }
 

@@ -310,7 +310,7 @@ impl Combiner {
     ) -> Result<Vec<(String, Vec<String>)>, IndexError> {
         let plan = plan::Plan::update(&self.multi_file.index, table.into(), None, None)?;
         let own = plan.and_then(|(plan, _)| plan.own_columns.clone());
-        Ok(own.map(|own| own.incomplete_columns()).unwrap_or_default())
+        Ok(own.map_or_default(|own| own.incomplete_columns()))
     }
 
     /// Reports how a file follows a definition: first its main table, whatever its columns, and

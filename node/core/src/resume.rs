@@ -25,7 +25,7 @@ pub fn resume(services: &HealthReporter<'_>) -> io::Result<Resumed> {
     }
     resumed.had_gone_back = flag.since.is_some();
     resumed.disabled_tokens.extend(flag.disabled_tokens);
-    resumed.silent_members = services.index.silent_members().map(|it| it.names).unwrap_or_default();
+    resumed.silent_members = services.index.silent_members().map_or_default(|it| it.names);
     Ok(resumed)
 }
 
@@ -45,7 +45,7 @@ pub fn accept_loss(services: &HealthReporter<'_>) -> Result<Resumed, NoAnswer> {
         return Err(NoAnswer);
     }
 
-    resumed.silent_members = services.index.silent_members().map(|it| it.names).unwrap_or_default();
+    resumed.silent_members = services.index.silent_members().map_or_default(|it| it.names);
     wait.accept();
     Ok(resumed)
 }

@@ -180,7 +180,7 @@ impl State {
         let feed = known.and_then(|file| file.feed(job, name).cloned());
         JobFile {
             name: name_now.unwrap_or(name).to_owned(),
-            editions: file.map(|file| file.editions.clone()).unwrap_or_default(),
+            editions: file.map_or_default(|file| file.editions.clone()),
             has_hold: file.is_some_and(|file| file.hold.is_some()),
             is_known: known.is_some(),
             feed: feed.unwrap_or_else(|| new_feed(job, name, file, removals)),

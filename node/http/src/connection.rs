@@ -112,7 +112,7 @@ impl Lag {
 
     /// Notes a write. A client that is ahead saves no time for later.
     fn advance(&mut self, bytes: usize, now: Instant) {
-        let waited = self.blocked_since.take().map(|since| now - since).unwrap_or_default();
+        let waited = self.blocked_since.take().map_or_default(|since| now - since);
         let earned = Duration::from_secs(bytes as u64) / PACE_BYTES_PER_SECOND;
         self.behind = (self.behind + waited).saturating_sub(earned);
     }

@@ -71,7 +71,7 @@ impl Connector for ProxyConnector {
         })?;
         let host = uri.host().unwrap_or_default();
         if !details.needs_tls() {
-            let port = uri.port_u16().map(|port| format!(":{port}")).unwrap_or_default();
+            let port = uri.port_u16().map_or_default(|port| format!(":{port}"));
             let origin = format!("http://{host}{port}");
             let rewrite = Some((origin, proxy.authorization_line()));
             return Ok(Some(Box::new(ProxyTransport { inner, rewrite, is_tunnel: false })));

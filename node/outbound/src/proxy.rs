@@ -157,7 +157,7 @@ impl Proxy {
     /// Returns the header line with the credentials, or an empty string.
     pub(crate) fn authorization_line(&self) -> String {
         let line = |credentials| format!("Proxy-Authorization: Basic {credentials}\r\n");
-        self.credentials.as_ref().map(line).unwrap_or_default()
+        self.credentials.as_ref().map_or_default(line)
     }
 }
 
@@ -206,7 +206,7 @@ mod tests {
                 variables.iter().find(|(key, _)| *key == name).map(|(_, value)| (*value).to_owned())
             };
             let proxy = Proxy::from_environment(is_https, variable);
-            proxy.map(|proxy| proxy.map(|proxy| proxy.authority().to_owned()).unwrap_or_default())
+            proxy.map(|proxy| proxy.map_or_default(|proxy| proxy.authority().to_owned()))
         };
         let all = [("HTTPS_PROXY", "s:1"), ("http_proxy", "h:1"), ("ALL_PROXY", "a:1")];
         assert_eq!(chosen(true, &all).unwrap(), "s:1");

@@ -488,7 +488,7 @@ impl AddressBook {
 
     /// Returns the addresses at which a node can be dialled, regardless of its backoff.
     pub(crate) fn places_of(&self, peer: &PeerId) -> Vec<Multiaddr> {
-        self.entries.get(peer).map(BookEntry::addresses).unwrap_or_default()
+        self.entries.get(peer).map_or_default(BookEntry::addresses)
     }
 
     /// Returns the network groups of these nodes.

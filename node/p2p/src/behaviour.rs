@@ -3,6 +3,8 @@
 //! Invariant: nodes of different federations share no topic or protocol name, so they cannot
 //! exchange data even if they connect.
 
+#![allow(unreachable_code, reason = "libp2p's derive macro wraps events that cannot occur")]
+
 use std::collections::HashSet;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::time::Duration;

@@ -64,10 +64,7 @@ impl Compression {
     fn applies_to(&self, bytes: usize) -> bool {
         let count_down = |left: u32| left.checked_sub(1);
         bytes < FULL_PIECE_BYTES
-            || self
-                .pieces_left
-                .fetch_update(Ordering::Relaxed, Ordering::Relaxed, count_down)
-                .is_ok()
+            || self.pieces_left.try_update(Ordering::Relaxed, Ordering::Relaxed, count_down).is_ok()
     }
 
     /// Records how long an uncompressed piece took to write.

@@ -594,7 +594,7 @@ impl Network {
 
     /// Returns the traffic with a node since it connected.
     pub fn bytes(&self, node: &NodeId) -> Bytes {
-        address::peer_of(node).map(|peer| self.traffic.of(&peer)).unwrap_or_default()
+        address::peer_of(node).map_or_default(|peer| self.traffic.of(&peer))
     }
 
     /// Returns the traffic with all nodes since the start.

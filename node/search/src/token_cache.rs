@@ -37,7 +37,7 @@ pub(crate) struct Forms {
 
 impl Forms {
     fn of_word(word: &str, analysis: &mut Analysis) -> Self {
-        let spaced = |term: Option<String>| term.map(|term| term + " ").unwrap_or_default();
+        let spaced = |term: Option<String>| term.map_or_default(|term| term + " ");
         let swedish = analysis.swedish(word);
         let compound = swedish.as_deref().filter(|_| word.chars().count() >= COMPOUND_CHARS_MIN);
         let folded = analysis.folded(word);

@@ -119,7 +119,7 @@ impl Contract {
         let mut before = core::mem::take(&mut self.tables);
         for (table, pair) in edition.tables.iter().zip(pairs) {
             let known = pair.and_then(|index| before.get_mut(index));
-            let mut known = known.map(core::mem::take).unwrap_or_default();
+            let mut known = known.map_or_default(core::mem::take);
             if approval == Approval::Reviewed {
                 self.habits.learn(&known, table);
             }

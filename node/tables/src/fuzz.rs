@@ -216,11 +216,9 @@ pub fn table_packed(data: &[u8]) {
     let mut parts = parts(data);
     let (file, changes) = (parts.next().unwrap_or_default(), parts.next().unwrap_or_default());
     let tables = read(file, Hint::default()).unwrap_or_default();
-    let mut changed = tables.first().map(Table::encode).unwrap_or_default();
-    for change in changes.chunks_exact(3) {
-        if let [low, high, value] = *change
-            && let Some(byte) = changed.iter_mut().nth_back(u16::from_le_bytes([low, high]).into())
-        {
+    let mut changed = tables.first().map_or_default(Table::encode);
+    for &[low, high, value] in changes.as_chunks::<3>().0 {
+        if let Some(byte) = changed.iter_mut().nth_back(u16::from_le_bytes([low, high]).into()) {
             *byte = value;
         }
     }

@@ -146,7 +146,7 @@ impl ColumnReader {
 
     fn with<T: Default>(&self, read: impl FnOnce(Cells<'_>) -> T) -> Result<T, QueryError> {
         let scan = self.table.scan();
-        let result = scan.column(self.column.index).map(read).unwrap_or_default();
+        let result = scan.column(self.column.index).map_or_default(read);
         scan.finish(Ok(result))
     }
 

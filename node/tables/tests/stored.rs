@@ -110,7 +110,7 @@ struct Failing(Vec<u8>, AtomicU64);
 
 impl Storage for Failing {
     fn read_at(&self, offset: u64, buffer: &mut [u8]) -> io::Result<()> {
-        let left = self.1.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |n| n.checked_sub(1));
+        let left = self.1.try_update(Ordering::Relaxed, Ordering::Relaxed, |n| n.checked_sub(1));
         left.map_err(|_| io::Error::other("the disk has failed"))?;
         self.0.read_at(offset, buffer)
     }

@@ -62,7 +62,7 @@ fn a_stray_row_or_an_empty_amount_in_an_ordered_series_is_counted_right() {
         expected[day].0 += amount.unwrap_or(0);
         expected[day].1 += usize::from(amount.is_some());
         let time = format!("{:02}:{:02}:{:02}", row / 3_600, row / 60 % 60, row % 60);
-        let amount = amount.map(|amount| amount.to_string()).unwrap_or_default();
+        let amount = amount.map_or_default(|amount| amount.to_string());
         text.extend([format!("2025-01-0{} {time};{amount}\n", day + 1)]);
     }
     let table = TableFile::of(&read(text.as_bytes(), Hint::default()).unwrap()[0]);

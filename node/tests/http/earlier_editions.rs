@@ -57,9 +57,9 @@ async fn a_compressed_edition_keeps_its_bytes_ranges_and_rows() {
     assert!(contract.contains("Belopp"), "the contract learns from it again: {contract}");
     assert_eq!(ok(&get(&node, &format!("{api}/rows")).await)["total"], 40_000);
     assert!(call("DELETE", &api).await.status.is_success());
-    assert!(call("GET", "/api/v1/trash/a.csv").await.text() == first);
+    assert_eq!(call("GET", "/api/v1/trash/a.csv").await.text(), first);
     ok(&call("POST", "/api/v1/trash/a.csv/restore").await);
-    assert!(get(&node, &path).await.text() == first);
+    assert_eq!(get(&node, &path).await.text(), first);
 }
 
 #[tokio::test]

@@ -140,7 +140,7 @@ impl Lister {
         let sum = |row: &Value| {
             format!("{} {}", row["source_publisher"], row["belopp__sum"]).replace('"', "")
         };
-        let warnings = answer.get("warnings").map(|all| each(all, "code")).unwrap_or_default();
+        let warnings = answer.get("warnings").map_or_default(|all| each(all, "code"));
         (answer["rows"].as_array().unwrap().iter().map(sum).collect(), warnings)
     }
 

@@ -7,6 +7,7 @@ pub(crate) mod drill;
 pub(crate) mod external_link;
 pub(crate) mod file_pages;
 pub(crate) mod headings;
+pub(crate) mod html_source;
 pub(crate) mod layout;
 pub(crate) mod map;
 pub(crate) mod ranking;

@@ -28,7 +28,7 @@ use dela_http::request::blocking;
 use dela_protocol::id::EntityId;
 use dela_protocol::record::RecordKind;
 use dela_protocol::time::Timestamp;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use self::content::{Failure, WithdrawnEntry};
 use super::components::layout::{self, Frame, Masthead};
@@ -96,7 +96,7 @@ pub(crate) async fn render(State(app): State<App>, http_request: Request, next: 
 }
 
 /// Explains an error above the form that caused it.
-pub(crate) fn above_form(language: Language, error: &ApiError) -> Markup {
+pub(crate) fn above_form(language: Language, error: &ApiError) -> Html {
     let (error, uri) = (error.clone(), Uri::default());
     Failure { error, language, uri, can_repeat: false, request_id: None }.in_short()
 }
@@ -111,7 +111,7 @@ fn is_for_page(http_request: &Parts) -> bool {
     is_admin_path(path) || (is_public && prefers_html)
 }
 
-async fn page(app: App, request: &PageRequest, failure: Failure, is_staff: bool) -> Markup {
+async fn page(app: App, request: &PageRequest, failure: Failure, is_staff: bool) -> Html {
     let kind = failure.error.kind;
     let masthead = match kind {
         Kind::WrongHost => Masthead::from(request.language),
@@ -140,7 +140,7 @@ fn framed(
     masthead: Masthead,
     failure: &Failure,
     is_staff: bool,
-) -> Result<Markup, IndexError> {
+) -> Result<Html, IndexError> {
     let frame = Frame::new(&app.index, masthead)?;
     let withdrawn = match failure.error.cause.as_deref() {
         Some(Cause::Withdrawn { iri, at, .. }) => find_withdrawn(app, iri, *at, is_staff)?,

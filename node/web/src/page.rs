@@ -16,7 +16,7 @@ use dela_http::public_url::PublicAddress;
 use dela_http::request::table::TableRequest;
 use dela_http::request::{Parameters, Segment, blocking};
 use dela_protocol::id::AgencyId;
-use maud::Markup;
+use maud::Html;
 
 use crate::components::layout::{Frame, Masthead};
 use crate::error_page;
@@ -94,7 +94,7 @@ impl PageRequest {
     pub(crate) async fn show(
         self,
         app: App,
-        make: impl FnOnce(&Index, &Frame) -> Result<Markup, ApiError> + Send + 'static,
+        make: impl FnOnce(&Index, &Frame) -> Result<Html, ApiError> + Send + 'static,
     ) -> Response {
         let masthead = Masthead::from(&self);
         let around = masthead.clone();
@@ -111,7 +111,7 @@ impl PageRequest {
         self,
         app: App,
         parsed: Result<T, ApiError>,
-        make: impl FnOnce(&Index, &Frame, T) -> Result<Markup, ApiError> + Send + 'static,
+        make: impl FnOnce(&Index, &Frame, T) -> Result<Html, ApiError> + Send + 'static,
     ) -> Response {
         self.show(app, move |index, frame| make(index, frame, parsed?)).await
     }
@@ -120,9 +120,7 @@ impl PageRequest {
     pub(crate) async fn show_of(
         self,
         app: App,
-        make: impl FnOnce(&Index, &Frame, Option<&AgencyId>) -> Result<Markup, ApiError>
-        + Send
-        + 'static,
+        make: impl FnOnce(&Index, &Frame, Option<&AgencyId>) -> Result<Html, ApiError> + Send + 'static,
     ) -> Response {
         let agency = self.parse(|parameters| parameters.one("agency"));
         self.show_parsed(app, agency, move |index, frame, agency| {
@@ -134,7 +132,7 @@ impl PageRequest {
 }
 
 /// Responds with a page. An error is marked so that [`error_page::render`] turns it into one.
-pub(crate) fn respond(shown: Result<Markup, ApiError>, masthead: impl Into<Masthead>) -> Response {
+pub(crate) fn respond(shown: Result<Html, ApiError>, masthead: impl Into<Masthead>) -> Response {
     match shown {
         Ok(page) => {
             let mut response = visible(page.into_string()).into_response();

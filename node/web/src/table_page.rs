@@ -51,7 +51,7 @@ where
         Some(_) => Subject::Combined(id.clone()),
     };
     // A combined table is cited with today's date.
-    let today = tab.map(|_| Day::of(now()).to_string()).unwrap_or_default();
+    let today = tab.map_or_default(|_| Day::of(now()).to_string());
     let inputs =
         inputs.with(request.address.of(&request.here)).with(request.language.tag()).with(today);
     let headers = request.headers.clone();
@@ -79,7 +79,8 @@ where
     let frame = frame_of(&app, &request).await?.around("", &html! {}, &html! {});
     let index = app.index.clone();
     let inputs =
-        blocking(move || Version::of("page").with(frame.0).with_index_state(&index)).await?;
+        blocking(move || Version::of("page").with(frame.into_string()).with_index_state(&index))
+            .await?;
     Ok(Box::pin(cached(app, (id, tab), request, inputs, compute)).await)
 }
 

@@ -210,7 +210,7 @@ fn step(script: &mut Script<'_>, federation: &Federation) -> Vec<u8> {
         3 => [&[3], &*cose::sign(key, Domain::Vote, &id, &script.chunk())].concat(),
         4 => {
             let acts = federation.acts();
-            let mut bytes = script.pick(&acts).map(Act::encode).unwrap_or_default();
+            let mut bytes = script.pick(&acts).map_or_default(Act::encode);
             let at = usize::from(script.byte()) * bytes.len() / 256;
             if let Some(byte) = bytes.get_mut(at) {
                 *byte ^= script.byte();

@@ -408,7 +408,7 @@ impl<S: Store> Replica<S> {
         }
         let last = records.last().map_or(held.cursor, Record::position);
         let SiftedRecords { good, bad } = self.sift(&held, records)?;
-        let head = Some(&head).filter(|_| !more);
+        let head = (!more).then_some(&head);
         if let Some(head) = head.filter(|_| !bad.is_empty()) {
             // The head may commit to records with invalid signatures.
             let bad = bad.into_iter().map(|record| (record, Standing::Quarantined));

@@ -37,7 +37,7 @@ impl<S: Store> Replica<S> {
     /// Save it with the keys after [`Replica::change_key`], before performing the outputs. The
     /// positions are valid only in this federation.
     pub fn retired_keys(&self) -> BTreeMap<u32, Retirement> {
-        self.own.as_ref().map(|own| own.retired.clone()).unwrap_or_default()
+        self.own.as_ref().map_or_default(|own| own.retired.clone())
     }
 
     /// Restores the saved result of [`Replica::retired_keys`]. Call it before the first input.

@@ -331,7 +331,7 @@ impl Simulation {
         };
         let subject = self.nodes.get(node).and_then(|one| {
             let member = one.replica()?.federation().member(&one.agency.id())?;
-            Some(member.card.resignation()).filter(|_| member.standing == Standing::Member)
+            (member.standing == Standing::Member).then(|| member.card.resignation())
         });
         let Some(subject) = subject else {
             self.schedule(LATER, Happening::Move { number });

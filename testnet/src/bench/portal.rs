@@ -75,7 +75,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     rows.push(row("records that a repeated harvest signs", Unit::Count, signed).at_most(0.0));
 
     let copied = || {
-        let links = client.links(false).map(|list| list.value.links).unwrap_or_default();
+        let links = client.links(false).map_or_default(|list| list.value.links);
         links.iter().filter(|link| link.state == LinkState::Shared).count()
     };
     cluster.wait_longer_for(0, PATIENCE, "a listed file", |_| copied() > 0)?;

@@ -115,7 +115,7 @@ impl Scene {
 }
 
 fn problems(client: &dela_cli::Client, kind: &str) -> Vec<String> {
-    let problems = client.problems("en").map(|list| list.value.problems).unwrap_or_default();
+    let problems = client.problems("en").map_or_default(|list| list.value.problems);
     problems
         .into_iter()
         .filter(|problem| problem.kind == kind)

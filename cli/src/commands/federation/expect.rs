@@ -86,7 +86,7 @@ fn show(list: &ExpectedMembers, output: &mut Output) -> Result<(), Error> {
     }
     let mut table = Table::new([Cut("NAME"), Left("ORG NUMBER"), Cut("DOMAIN"), Left("VOTED FOR")]);
     for one in list.members.iter().cloned() {
-        let used = one.used_for.map(|agency| agency.short()).unwrap_or_default();
+        let used = one.used_for.map_or_default(|agency| agency.short());
         table.row([one.name, one.organisation_number, one.domain, used]);
     }
     Ok(output.table(&table)?)

@@ -96,7 +96,7 @@ impl AllowArgs {
         let client = global.writing_client(&self.token, output);
         let ids = self.agencies.iter().map(|name| named(&client, name));
         let ids = ids.collect::<Result<Vec<_>, _>>()?;
-        let allowed = Some(ids).filter(|_| !self.all);
+        let allowed = (!self.all).then_some(ids);
         let policy = NodePolicy { allowed, ..client.policy()?.value };
         output.json_or(&client.set_policy(&policy)?, show)
     }

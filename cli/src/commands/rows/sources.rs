@@ -23,7 +23,7 @@ pub(super) fn print(sources: &CombinedSources, specification: &str, output: &mut
 }
 
 fn missing_line(missing: &MissingRows) -> String {
-    let file = missing.file.as_ref().map(|file| format!(", {file}")).unwrap_or_default();
+    let file = missing.file.as_ref().map_or_default(|file| format!(", {file}"));
     clean(&format!("missing: {}{file}: {}", missing.origin.publisher, missing.message)).to_string()
 }
 

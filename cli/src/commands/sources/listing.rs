@@ -100,7 +100,7 @@ pub(super) fn ask(
     }
     // The first harvest reports why a catalogue cannot be read, and an older node has no preview.
     let preview = output.with_spinner("Reading the catalogue", || client.preview_source(address));
-    let others = preview.map(|answer| answer.value.other_publishers).unwrap_or_default();
+    let others = preview.map_or_default(|answer| answer.value.other_publishers);
     if others.is_empty() {
         return Ok(None);
     }

@@ -89,7 +89,7 @@ impl AddArgs {
         output.field("id", &view.id.to_string())?;
         output.field("iri", &view.iri)?;
         output.field("columns", &number(view.columns.len() as u64))?;
-        output.field("datasets", &view.datasets.map(number).unwrap_or_default())?;
+        output.field("datasets", &view.datasets.map_or_default(number))?;
         tables::warn(&view.warnings, output);
         let id = view.id.short();
         output.suggest(&format!("a dataset joins it with `dela put FILE --conforms-to {id}`"));

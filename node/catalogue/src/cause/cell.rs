@@ -27,7 +27,7 @@ pub struct CellError<'a> {
 impl CellError<'_> {
     /// Returns the line that reports an error.
     pub(crate) fn line(row: usize, column: Option<&str>, message: impl Display) -> String {
-        let column = column.map(|name| format!("{BEFORE_COLUMN}{name}")).unwrap_or_default();
+        let column = column.map_or_default(|name| format!("{BEFORE_COLUMN}{name}"));
         format!("{BEFORE_ROW}{row}{column}{BEFORE_MESSAGE}{message}")
     }
 }

@@ -34,7 +34,7 @@ impl Nodes {
     /// `dcat:distribution[2]/dcterms:license`.
     pub(super) fn path(&self, node: &Node, property: Option<&str>) -> String {
         let prefix = self.paths.get(node).map_or("", String::as_str);
-        let steps = [prefix.into(), property.map(rdf::shortened).unwrap_or_default()];
+        let steps = [prefix.into(), property.map_or_default(rdf::shortened)];
         let steps: Vec<&str> =
             steps.iter().map(AsRef::as_ref).filter(|step: &&str| !step.is_empty()).collect();
         steps.join("/")

@@ -80,7 +80,7 @@ impl Shape {
         if let Some(form) = self.form.filter(|form| !values.iter().all(|value| form.fits(value))) {
             return Some(Test::HasForm(form));
         }
-        Some(Test::AtMostOne).filter(|_| values.len() > self.count.1)
+        (values.len() > self.count.1).then_some(Test::AtMostOne)
     }
 }
 

@@ -190,7 +190,7 @@ impl Entity<'_> {
         fields.one("conformsTo", self.texts_of(term::DCTERMS_CONFORMS_TO).into_iter().next());
         fields.one("describedBy", self.texts_of(DESCRIBED_BY).into_iter().next());
         let subject = self.description.subject(&self.node);
-        for property in subject.map(|one| one.properties.as_slice()).unwrap_or_default() {
+        for property in subject.map_or_default(|one| one.properties.as_slice()) {
             let Some(name) = property.predicate.strip_prefix(POD) else { continue };
             let mut values: Vec<Value> = property.objects.iter().filter_map(value).collect();
             if name == "accessLevel" || values.is_empty() {
@@ -274,7 +274,10 @@ fn organization(name: &str) -> Value {
 /// Returns a dataset's licence, or `None` unless it and its distributions have exactly one.
 fn licence(resource: &Resource) -> Option<String> {
     let is_one = vocabulary::licences_of(resource).len() == 1;
-    let licence = Some(ckan::licence_of(resource)).filter(|_| is_one)?;
+    if !is_one {
+        return None;
+    }
+    let licence = ckan::licence_of(resource);
     Some(licence.url.unwrap_or(licence.title))
 }
 

@@ -136,7 +136,7 @@ impl<'a> BlankTrees<'a> {
         let name = Node::Blank(blank);
         let mut statements: Vec<Vec<u8>> = Vec::new();
         let subject = self.subjects.get(&name).copied();
-        for property in subject.map(|subject| subject.properties.as_slice()).unwrap_or_default() {
+        for property in subject.map_or_default(|subject| subject.properties.as_slice()) {
             for object in &property.objects {
                 let mut bytes = property.predicate.as_bytes().to_vec();
                 bytes.push(0);

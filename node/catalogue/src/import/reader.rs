@@ -141,7 +141,7 @@ pub(super) fn whole(bytes: &[u8], options: &ImportOptions) -> Result<Page, Impor
         if !total.map_or_else(|| page.paging.has_other_pages(), |total| items < total) {
             return Ok(page);
         }
-        let share = total.map(|total| format!("{items}/{total}")).unwrap_or_default();
+        let share = total.map_or_default(|total| format!("{items}/{total}"));
         (
             ImportError::incomplete(items, total),
             Remark::new(Noticed::OnePage { next: String::new() }, share),

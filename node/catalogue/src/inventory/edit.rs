@@ -130,7 +130,7 @@ pub(super) fn key(field: Field, text: &str) -> Option<Object> {
 
 /// Returns the display text of the first value, or an empty string.
 pub(super) fn first(graph: &Graph, node: &Node, field: Field, language: Language) -> String {
-    shown(graph, node, field, language).into_iter().next().map(|(_, it)| it).unwrap_or_default()
+    shown(graph, node, field, language).into_iter().next().map_or_default(|(_, it)| it)
 }
 
 /// Returns the cell that an export has for a field.
@@ -142,7 +142,7 @@ pub(super) fn exported(graph: &Graph, field: Field, language: Language) -> Strin
         distributions::exported(graph, field)
     } else if let Some(part) = [CONTACT, PERIOD].iter().find(|it| it.fields.contains(&field)) {
         let parts = graph.parts(part.predicate);
-        parts.first().map(|node| first(graph, node, field, language)).unwrap_or_default()
+        parts.first().map_or_default(|node| first(graph, node, field, language))
     } else if LISTS.contains(&field) {
         let all = shown(graph, &dataset, field, language).into_iter().map(|(_, words)| words);
         all.collect::<Vec<_>>().join("; ")

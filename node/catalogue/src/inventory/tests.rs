@@ -400,7 +400,7 @@ fn a_merge_stops_at_the_row_that_exceeds_its_budget() {
     let merge = |values, bytes| {
         let (published, budget) = (published(Vec::new()), Budget::new(values, bytes));
         let merged = apply_within(&rows, &published, Problems::default(), budget);
-        merged.err().map(|error| error.to_string()).unwrap_or_default()
+        merged.err().map_or_default(|error| error.to_string())
     };
     assert_eq!(merge(50, 100_000), "");
     assert!(merge(25, 100_000).contains("at row 3, the inventory exceeds the limit of 25 values"));

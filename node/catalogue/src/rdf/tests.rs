@@ -101,7 +101,7 @@ fn json_ld(context: &str, rest: &str) -> Result<Graph, ParseError> {
 
 fn refused(read: Result<Graph, ParseError>) -> String {
     let error = read.unwrap_err();
-    assert!(!error.hint.is_empty());
+    assert_ne!(error.hint, "");
     error.to_string()
 }
 

@@ -47,7 +47,7 @@ const PREFIXES: [(&str, &str); 18] = [
 pub fn shortened(iri: &str) -> Cow<'_, str> {
     let known = PREFIXES.iter().find_map(|(prefix, namespace)| {
         let name = iri.strip_prefix(namespace)?;
-        Some(format!("{prefix}:{name}")).filter(|_| !name.is_empty() && !name.contains('/'))
+        (!name.is_empty() && !name.contains('/')).then(|| format!("{prefix}:{name}"))
     });
     known.map_or(Cow::Borrowed(iri), Cow::Owned)
 }

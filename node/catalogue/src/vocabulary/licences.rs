@@ -288,7 +288,7 @@ fn short_name(squeezed_name: &str) -> Option<(String, String)> {
     let country = match country.len() {
         0 => None,
         _ if country == "int" || country == "igo" => None,
-        2 if !digits.is_empty() => Some(country.to_uppercase()).filter(|_| version != "4.0"),
+        2 if !digits.is_empty() => (version != "4.0").then(|| country.to_uppercase()),
         _ => return None,
     };
     Some(named(condition, version, country.as_deref()))

@@ -78,7 +78,7 @@ pub(crate) fn counted(
 ) -> Warning {
     let all: Portion = doubted.iter().map(|(_, portion)| *portion).sum();
     let unit = tally.summed.as_ref().and_then(|key| table.field(key)?.column().unit());
-    let unit = unit.map(|unit| format!(" {unit:.NAME_CHARS_MAX$}")).unwrap_or_default();
+    let unit = unit.map_or_default(|unit| format!(" {unit:.NAME_CHARS_MAX$}"));
     let write = |[start, one, many, with]: [&str; 4], marks| {
         let rows = written(&all.rows.to_string(), marks);
         let noun = if all.rows == 1 { one } else { many };

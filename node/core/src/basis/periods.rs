@@ -262,7 +262,7 @@ impl<'a> Dating<'a> {
             let is_stray = own.days.intersection(&self.selected).is_empty();
             let months = self.step().or(is_stray.then_some(1));
             let with_rows = own.with_rows.intersection(&self.selected);
-            months.map(|months| with_rows.widened(months)).unwrap_or_default()
+            months.map_or_default(|months| with_rows.widened(months))
         };
         needed.without(&DaySet::from_iter(own.days.extent()))
     }

@@ -142,7 +142,7 @@ const OTHER_VARIABLES: [&str; 6] =
 /// Returns the platform's default data folder, or an empty path if the user has no home folder.
 pub(super) fn platform_data_folder() -> PathBuf {
     let home = env::var_os("HOME").filter(|home| !home.is_empty()).map(PathBuf::from);
-    let under_home = |folder| home.map(|home| home.join(folder)).unwrap_or_default();
+    let under_home = |folder| home.map_or_default(|home| home.join(folder));
     if cfg!(target_os = "macos") {
         return under_home("Library/Application Support/dela");
     }

@@ -86,7 +86,7 @@ impl Driver {
             // Of a new agency, only the entries that arrived before its name.
             None => {
                 let profile = self.reader.newest(&EntityId::of(&agency, &profile_iri(&agency)))?;
-                let named_at = profile.map(|record| record.position()).unwrap_or_default();
+                let named_at = profile.map_or_default(|record| record.position());
                 self.entries_of(agency, Some(named_at))?
             }
         };

@@ -217,7 +217,7 @@ fn match_agency(named: &[String], agency: AgencyId, place: &str) -> DomainAnswer
     if named.iter().any(|id| id.eq_ignore_ascii_case(&agency.to_string())) {
         return answer(DomainOutcome::Confirmed, "");
     }
-    let first: String = named.first().map(|id| id.chars().take(8).collect()).unwrap_or_default();
+    let first: String = named.first().map_or_default(|id| id.chars().take(8).collect());
     answer(DomainOutcome::Other, &format!("{place} lists only other agencies: {first}…"))
 }
 

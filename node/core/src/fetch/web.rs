@@ -183,7 +183,7 @@ impl Web {
                 .timeout_connect(Some(self.limits.connect))
                 .timeout_recv_response(Some(self.limits.pause))
                 .timeout_per_read(Some(self.limits.pause));
-            let named = self.named.as_ref().map(CheckedUrl::host).unwrap_or_default();
+            let named = self.named.as_ref().map_or_default(CheckedUrl::host);
             self.outbound.web.guarded_agent(config, guard(self.networks.clone(), named))
         })
     }

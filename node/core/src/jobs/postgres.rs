@@ -42,7 +42,7 @@ const SET_ZONE: &str = "SELECT pg_catalog.set_config('TimeZone', 'Europe/Stockho
 impl From<tokio_postgres::Error> for JobError {
     fn from(error: tokio_postgres::Error) -> Self {
         let Some(error) = error.as_db_error() else {
-            let cause = error.source().map(|cause| format!(": {cause}")).unwrap_or_default();
+            let cause = error.source().map_or_default(|cause| format!(": {cause}"));
             return Reason::Database.because(format!("{error}{cause}"));
         };
         let code = error.code().code();

@@ -257,7 +257,7 @@ impl LinkEntry {
     /// Returns the validators of the last response, unless they are older than `for_at_most`.
     pub(crate) fn known(&self, now: Timestamp, for_at_most: Duration) -> Option<&Validators> {
         let (known, at) = self.known.as_ref()?;
-        Some(known).filter(|_| now >= *at && now.since(*at) < for_at_most)
+        (now >= *at && now.since(*at) < for_at_most).then_some(known)
     }
 
     /// Returns whether a day has passed since its last edition was shared.
@@ -302,7 +302,7 @@ impl LinkEntry {
 
     /// Records that a person has published its held edition.
     pub(crate) fn accept(&mut self, bytes: u64, now: Timestamp) {
-        let validators = self.known.take().map(|(known, _)| known).unwrap_or_default();
+        let validators = self.known.take().map_or_default(|(known, _)| known);
         let shared = SharedLinkFile { is_new: true, bytes, validators, warning: None };
         self.record_check(CheckOutcome::Shared(shared), now, 0);
     }
@@ -429,8 +429,8 @@ impl LinkEntry {
             failing_since: self.failing_since,
             reason: self.error.clone().or_else(|| self.reason.clone()),
             asked_at: self.asked_at,
-            next_at: Some(self.next_at).filter(|_| self.is_checked()),
-            file_name: Some(self.wanted.file_name.clone()).filter(|_| is_shared),
+            next_at: self.is_checked().then_some(self.next_at),
+            file_name: is_shared.then(|| self.wanted.file_name.clone()),
             shared_at: self.shared_at.filter(|_| is_shared),
         }
     }

@@ -392,7 +392,7 @@ impl Dispatcher {
         let id = format!("{}-{}", notice.id, first_seen.as_millis());
         let sent = self.webhook.send(&id, notice, now, &self.stop);
         let pause = self.deliveries.record(sent.map_err(|error| failure_reason(&error)));
-        self.next_try = pause.map(|pause| now.after(pause)).unwrap_or_default();
+        self.next_try = pause.map_or_default(|pause| now.after(pause));
         pause.is_none()
     }
 

@@ -199,7 +199,7 @@ fn found_at(path: &Path) -> Option<KeptBackup> {
 /// Returns the known backups that were made at or after a time, oldest first. They include the
 /// contents that a restore has set aside.
 pub fn kept_since(folder: &Path, time: Timestamp) -> Vec<KeptBackup> {
-    let mut kept = BackupReceipt::read(folder).map(|receipt| receipt.kept).unwrap_or_default();
+    let mut kept = BackupReceipt::read(folder).map_or_default(|receipt| receipt.kept);
     kept.extend(unrecorded(&kept).unwrap_or_default());
     kept.extend(data_folder::replaced_contents(folder).iter().filter_map(|path| found_at(path)));
     kept.retain(|backup| backup.made_at >= time);

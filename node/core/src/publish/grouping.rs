@@ -348,7 +348,7 @@ impl<'a> Editor<'a> {
     /// cannot be read is one, so that the table is marked as partial.
     fn takes(&self, table: &StatedTable, name: &str) -> bool {
         let extension = |name: &str| name.rsplit_once('.').map(|(_, end)| end.to_lowercase());
-        let parts = self.groups.table(&table.name).map(|table| table.files).unwrap_or_default();
+        let parts = self.groups.table(&table.name).map_or_default(|table| table.files);
         let mut patterns = table.patterns.iter().filter_map(|pattern| Pattern::new(pattern).ok());
         patterns.any(|pattern| pattern.matches_with(name, MATCHING))
             && (self.groups.file(name).is_some_and(DataFile::has_table)

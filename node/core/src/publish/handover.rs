@@ -46,7 +46,7 @@ impl Entry {
         let Some(description) = description(&record)? else { return Ok(None) };
         let editions = index.signed_editions(&agency, &named.dataset)?;
         let public = editions.filter(|_| !dela_catalogue::vocabulary::is_restricted(&description));
-        let files = public.map(|it| it.files).unwrap_or_default();
+        let files = public.map_or_default(|it| it.files);
         let schemas =
             files.iter().filter_map(|it| file_schemas(index, named, &it.name).transpose());
         let schemas = schemas.collect::<Result<_, _>>()?;

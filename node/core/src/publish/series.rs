@@ -64,7 +64,7 @@ impl Candidate {
                 stated.and_then(|stated| groups.table(&stated.name))
             }
         };
-        table.map(|table| table.files).unwrap_or_default()
+        table.map_or_default(|table| table.files)
     }
 }
 

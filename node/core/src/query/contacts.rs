@@ -53,7 +53,7 @@ impl Index {
                 id,
                 email: self.contact_of(&id)?,
                 organisation_number: self.profile_number(&id)?,
-                since: member.member_since().map(|month| month.to_string()).unwrap_or_default(),
+                since: member.member_since().map_or_default(|month| month.to_string()),
                 is_suspended: council
                     .member(&id)
                     .is_some_and(|it| it.standing == Standing::Suspended),

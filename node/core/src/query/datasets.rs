@@ -292,7 +292,7 @@ impl Index {
             position,
             issued_at,
         });
-        let files = editions.map(|editions| editions.files).unwrap_or_default();
+        let files = editions.map_or_default(|editions| editions.files);
         Ok(DatasetView { summary, resource, triples, related, files, earlier: earlier.collect() })
     }
 
@@ -325,7 +325,7 @@ impl Index {
         agency: &AgencyId,
         dataset: &EntityId,
     ) -> Result<Vec<DataFile>, IndexError> {
-        Ok(self.editions(agency, dataset)?.map(|editions| editions.files).unwrap_or_default())
+        Ok(self.editions(agency, dataset)?.map_or_default(|editions| editions.files))
     }
 
     /// Returns the signed editions of a dataset, public or not.
@@ -344,7 +344,7 @@ impl Index {
         let record = self.reader().newest_of(&own, &EntityId::of(&own, &Editions::iri(dataset)))?;
         let record = record.filter(|record| record.kind() == RecordKind::Editions);
         let editions = record.and_then(|record| Editions::decode(record.body()).ok());
-        Ok(editions.map(|editions| editions.files).unwrap_or_default())
+        Ok(editions.map_or_default(|editions| editions.files))
     }
 
     /// Returns the record of a live entry and its description.
@@ -669,7 +669,7 @@ fn summary(
         formats: vocabulary::formats_of(resource).into_iter().map(|format| format.key).collect(),
         licences: vocabulary::licences_of(resource).into_iter().map(|known| known.key).collect(),
         themes: vocabulary::themes_of(resource).into_iter().map(str::to_owned).collect(),
-        columns: editions.map(columns_of).unwrap_or_default(),
+        columns: editions.map_or_default(columns_of),
         publisher: Vec::new(),
         modified: modified(resource),
         verified: true,
@@ -686,7 +686,7 @@ fn summary(
 }
 
 fn key_of(record: &Record, catalogue: &Catalogue) -> String {
-    catalogue.agency.key(record.key_index()).map(ToString::to_string).unwrap_or_default()
+    catalogue.agency.key(record.key_index()).map_or_default(ToString::to_string)
 }
 
 pub(super) fn shorten(text: &mut Text) {

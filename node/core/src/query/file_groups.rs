@@ -233,7 +233,7 @@ impl<'a> FileGroups<'a> {
         let first = &files.first()?.name;
         let suffix = if *first == self.first_table_file()?.name { "" } else { first };
         let stated = files.iter().find_map(|file| self.grouping.table_of(&file.name));
-        let renamed = stated.map(|table| table.renamed.clone()).unwrap_or_default();
+        let renamed = stated.map_or_default(|table| table.renamed.clone());
         self.table_with(format!("{TOGETHER}{suffix}"), &files, renamed)
     }
 

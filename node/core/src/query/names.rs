@@ -61,8 +61,9 @@ impl Index {
             [only] => return Ok(*only),
             [] => names::similar(typed, known.iter().map(|(name, _)| (name.clone(), name)))
                 .first()
-                .map(|name| format!("; did you mean {}?", printable(name, SHOWN_CHARS_MAX)))
-                .unwrap_or_default(),
+                .map_or_default(|name| {
+                    format!("; did you mean {}?", printable(name, SHOWN_CHARS_MAX))
+                }),
             several => format!(" that is unique: {} agencies match, so use an id", several.len()),
         };
         Err(IndexError::NoAgency(format!("{}{remark}", printable(typed, SHOWN_CHARS_MAX))))

@@ -57,7 +57,7 @@ impl<T: Extract> RecordCache<T> {
                 let changes = reader.changes_after(through, count)?;
                 // The log may have dropped the oldest of them.
                 let first = changes.first().map(|change| change.number);
-                Some(changes).filter(|_| first == Some(through + 1))
+                (first == Some(through + 1)).then_some(changes)
             }
             _ => None,
         };

@@ -92,6 +92,6 @@ impl Index {
 fn entry(record: &Record, relation: Relation) -> Result<Option<Related>, IndexError> {
     let Some(kind) = dataset_kind(record.kind()) else { return Ok(None) };
     let described = description(record)?;
-    let title = described.map(|described| Resource::of(&described).title).unwrap_or_default();
+    let title = described.map_or_default(|described| Resource::of(&described).title);
     Ok(Some(Related { relation, id: record.entity(), kind, title }))
 }

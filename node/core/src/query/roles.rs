@@ -41,7 +41,7 @@ impl Index {
     }
 
     pub(crate) fn topology(&self) -> Arc<Topology> {
-        self.caches.topology.get().map(|it| Arc::clone(&it.borrow())).unwrap_or_default()
+        self.caches.topology.get().map_or_default(|it| Arc::clone(&it.borrow()))
     }
 
     /// Returns the nodes that claim to be a member's, including this one, each with its name.

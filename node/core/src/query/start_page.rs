@@ -86,7 +86,7 @@ impl Index {
         // A search supplies the counts for themes, so that they match the results behind each link.
         let found = self.search(&SearchRequest { limit: 1, ..SearchRequest::default() })?;
         let themes = found.facets.into_iter().find(|facet| facet.name == Term::Theme.name());
-        let themes = themes.map(|facet| facet.values).unwrap_or_default();
+        let themes = themes.map_or_default(|facet| facet.values);
         let tallies = self.parts.search.tallies().map_err(IndexError::Search)?;
         let datasets =
             |agency: Option<&AgencyId>| tallies.of(agency).map_or(0, |tally| tally.datasets);

@@ -148,8 +148,7 @@ impl Exchange {
         agencies.extend(theirs.is_empty().then(|| self.index.own()));
         let mut signatures = 0;
         for agency in agencies {
-            let bundle =
-                reader.removals().of(&agency).map(|set| set.bundle_of(kind)).unwrap_or_default();
+            let bundle = reader.removals().of(&agency).map_or_default(|set| set.bundle_of(kind));
             let request = Message::new(Vec::new(), Some((agency, bundle)));
             let response = ask(&self.requests, node, kind, request).await?;
             signatures += response.signatures();

@@ -106,13 +106,13 @@ impl HealthReporter<'_> {
 
     /// Returns the status of the harvest sources.
     pub fn sources_status(&self) -> SourcesStatus {
-        self.scheduler.map(|scheduler| scheduler.sources().status()).unwrap_or_default()
+        self.scheduler.map_or_default(|scheduler| scheduler.sources().status())
     }
 
     /// Returns the unpublished submissions that a role may see.
     pub fn submissions_for(&self, role: Role) -> Vec<Received> {
         let inbox = self.inbox.filter(|_| role >= SEES_SUBMISSIONS);
-        inbox.map(Inbox::waiting).unwrap_or_default()
+        inbox.map_or_default(Inbox::waiting)
     }
 
     /// Examines the node for the holder of a token. Below [`SEES_SUBMISSIONS`], the report shows
@@ -191,8 +191,7 @@ impl HealthReporter<'_> {
             survey.found.extend(problems::went_back::find(data, say));
             survey.found.extend(problems::went_back::rehearsal(data, say));
         }
-        let sources =
-            self.scheduler.map(|scheduler| scheduler.sources().list()).unwrap_or_default();
+        let sources = self.scheduler.map_or_default(|scheduler| scheduler.sources().list());
         survey.found.extend(problems::sources::find(&sources, now, say));
         if let Some(scheduler) = self.scheduler {
             survey.found.extend(problems::sources::cut_off(scheduler.sources(), say));

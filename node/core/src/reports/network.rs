@@ -219,7 +219,7 @@ impl Comparison<'_> {
     }
 
     fn figures(&self, first: Figure, last: Figure) -> Vec<ReportFigure> {
-        let filter = self.agency.map(|id| format!("?agency={id}")).unwrap_or_default();
+        let filter = self.agency.map_or_default(|id| format!("?agency={id}"));
         let wanted = Figure::ALL.into_iter().filter(|(figure, _)| (first..=last).contains(figure));
         let rows = wanted.map(|(figure, name)| {
             let page = format!("/report/{name}{filter}");

@@ -91,7 +91,7 @@ pub(super) fn header(kind: FrameKind, body: &[u8]) -> [u8; HEADER_BYTES] {
 pub(super) fn read_header([letter, a, b, c, d]: [u8; HEADER_BYTES]) -> Option<(FrameKind, usize)> {
     let kind = FrameKind::ALL.into_iter().find(|kind| *kind as u8 == letter)?;
     let length = usize::try_from(u32::from_be_bytes([a, b, c, d])).ok()?;
-    Some((kind, length)).filter(|_| length <= kind.bytes_max())
+    (length <= kind.bytes_max()).then_some((kind, length))
 }
 
 pub(super) fn send(to: &mut impl Write, kind: FrameKind, body: &[u8]) -> io::Result<()> {

@@ -84,7 +84,7 @@ fn published(reader: &Reader, agency: &AgencyId) -> Result<Option<Description>, 
 
 /// Returns the name that an agency has published, unless it is the placeholder.
 pub fn chosen_name(reader: &Reader, agency: &AgencyId) -> Result<Option<String>, StoreError> {
-    let names = published(reader, agency)?.map(|it| Agent::of(&it).name).unwrap_or_default();
+    let names = published(reader, agency)?.map_or_default(|it| Agent::of(&it).name);
     let name = Text::in_languages(&names, &["sv", "en"]).map(str::to_owned);
     Ok(name.filter(|name| *name != placeholder_name(agency)))
 }

@@ -56,7 +56,7 @@ impl Conditions {
         let warning = combined.warnings.iter().find(|warning| warning.is(WarningCode::Partial));
         Err(TableError::Partial {
             specification: combined.specification.id,
-            message: warning.map(|warning| warning.message.english.clone()).unwrap_or_default(),
+            message: warning.map_or_default(|warning| warning.message.english.clone()),
             is_temporary: !combined.gaps.is_empty()
                 || combined.missing.iter().any(|missing| missing.reason.is_temporary()),
         })

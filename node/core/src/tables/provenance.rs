@@ -95,7 +95,7 @@ impl Provenance {
         ];
         for missing in &combined.missing {
             let (participant, reason) = (&missing.participant, missing.reason.message());
-            let file = missing.file.as_ref().map(|file| format!(", {file}")).unwrap_or_default();
+            let file = missing.file.as_ref().map_or_default(|file| format!(", {file}"));
             let line = |reason: &str| {
                 format!("{}{file} ({}): {reason}", participant.publisher, participant.named.dataset)
             };
@@ -129,8 +129,7 @@ impl Provenance {
             let names = own.table.iter().chain(&own.publisher).chain(&own.days);
             let line =
                 |counts| names.clone().cloned().chain([counts]).collect::<Vec<_>>().join("; ");
-            let repeats =
-                |word| repeated.map(|rows| format!(", {rows} {word}")).unwrap_or_default();
+            let repeats = |word| repeated.map_or_default(|rows| format!(", {rows} {word}"));
             let swedish =
                 format!("{used} rader använda, {unread} utan värde, {unjudged} ej bedömda");
             let english = format!("{used} rows used, {unread} unread, {unjudged} unjudged");

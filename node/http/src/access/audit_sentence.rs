@@ -109,7 +109,7 @@ fn first_word(text: &str) -> (&str, &str) {
 pub(crate) fn target(entry: &AuditEntry) -> Option<(TargetKind, &str)> {
     let (action, id) = action(entry);
     let (_, kind, ..) = TARGETS.iter().find(|(name, ..)| action.english.contains(name))?;
-    Some((*kind, id)).filter(|_| !id.is_empty())
+    (!id.is_empty()).then_some((*kind, id))
 }
 
 /// Returns the sentence for an entry.

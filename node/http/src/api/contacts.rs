@@ -90,7 +90,7 @@ fn table(members: &[MemberContact], language: Language) -> Table {
             .row()
             .text(&member.name)
             .text(member.email.as_deref().unwrap_or_default())
-            .text(&number.map(|(start, end)| format!("{start}-{end}")).unwrap_or_default())
+            .text(&number.map_or_default(|(start, end)| format!("{start}-{end}")))
             .text(&member.since)
             .text(if member.is_suspended { "suspended" } else { "member" })
             .text(state.map_or("", |(name, _)| name))

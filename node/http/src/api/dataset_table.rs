@@ -171,7 +171,7 @@ impl<'a> RowWriter<'a> {
             text(&resource.title),
             entry.agency.to_string(),
             self.names.get(&entry.agency).cloned().unwrap_or_default(),
-            publisher.map(|publisher| text(&publisher.name)).unwrap_or_default(),
+            publisher.map_or_default(|publisher| text(&publisher.name)),
             publisher.and_then(|publisher| publisher.iri.clone()).unwrap_or_default(),
             joined(licences.iter().map(|licence| licence.key.as_str())),
             joined(vocabulary::access_rights_of(&resource)),

@@ -118,7 +118,7 @@ impl WaitingEdition {
             PendingEdition::Held(held) => Some(held),
             PendingEdition::Published(_) => None,
         };
-        let questions = held.map(HeldEdition::questions).unwrap_or_default();
+        let questions = held.map_or_default(HeldEdition::questions);
         Self {
             closed_file: held.and_then(|held| held.closed_file.clone()),
             questions: questions.into_iter().filter_map(HeldQuestion::new).collect(),

@@ -115,7 +115,7 @@ async fn import_from(
     let scheduler = app.scheduler()?.clone();
     let publisher = app.publisher.clone();
     run_to_completion(async move {
-        let check = Some(request.check).filter(|_| request.strict);
+        let check = request.strict.then_some(request.check);
         let read = scheduler.read_once(&address, check).await??;
         refuse_errors(read.account.findings(), request.check.profile)?;
         Ok::<_, ApiError>(publisher.import_read_with(read, &request, uploads).await?)

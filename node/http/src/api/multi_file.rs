@@ -105,7 +105,7 @@ pub(super) fn views(groups: &FileGroups<'_>, urls: Urls<'_>) -> Vec<MultiFileTab
         view.name.clone_from(&stated.name);
         let table = groups.table(&stated.name);
         view.urls = urls.of_table(table.as_ref().map_or(&stated.name, |table| &table.address));
-        view.files = table.map(|table| table.files).unwrap_or_default();
+        view.files = table.map_or_default(|table| table.files);
         view.patterns.clone_from(&stated.patterns);
         view.renamed = stated.renamed.iter().cloned().collect();
         view

@@ -45,7 +45,7 @@ pub(crate) async fn own_catalogue(
     let context = RequestContext::here();
     blocking_large(move || {
         let agency = named.map_or(Ok(app.index.own()), |name| app.index.agency_named(&name))?;
-        let details = app.own_details.as_ref().map(OwnDetails::current).unwrap_or_default();
+        let details = app.own_details.as_ref().map_or_default(OwnDetails::current);
         let export = national::export(&app.index, agency, &details, here.of(""))?;
         let version = version_in(&app, &agency, "portal", (format, profile))?
             .with(format!("{export:?}"))

@@ -440,7 +440,7 @@ async fn change_series(
 impl App {
     /// Returns the files that a dataset has from jobs that publish every file of a folder.
     pub fn folder_files(&self, dataset: EntityId) -> Vec<String> {
-        self.jobs().map(|jobs| jobs.folder_files(dataset)).unwrap_or_default()
+        self.jobs().map_or_default(|jobs| jobs.folder_files(dataset))
     }
 
     /// Returns the series of one of the agency's files. It is empty for a file without a table. Reads

@@ -15,7 +15,7 @@ use super::{ApiError, Cause, Kind, Situation, shown};
 
 /// Converts a rejected query to a 400 error.
 pub(crate) fn refused(refusal: &dela_tables::Refusal) -> ApiError {
-    let hint = refusal.hint.as_ref().map(ToString::to_string).unwrap_or_default();
+    let hint = refusal.hint.as_ref().map_or_default(ToString::to_string);
     ApiError::bad_request(refusal.message.to_string(), hint)
 }
 

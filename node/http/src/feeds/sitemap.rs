@@ -113,7 +113,7 @@ fn begin(element: &str) -> String {
 
 fn entry(text: &mut String, element: &str, address: &str, at: Option<Timestamp>) {
     let address = address.replace('&', "&amp;").replace('<', "&lt;");
-    let at = at.map(|at| format!("<lastmod>{at}</lastmod>")).unwrap_or_default();
+    let at = at.map_or_default(|at| format!("<lastmod>{at}</lastmod>"));
     writeln!(text, "<{element}><loc>{address}</loc>{at}</{element}>")
         .expect("writing to a string cannot fail");
 }

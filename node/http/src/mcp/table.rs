@@ -282,9 +282,7 @@ fn range(table: &OpenTable, field: &Field) -> ApiResult<Value> {
 fn first_batch(table: &OpenTable, request: &Request) -> ApiResult<Vec<Value>> {
     let mut cursor = table.answer(request, &Conditions::default())?.cursor;
     let batch = cursor.next_batch()?;
-    Ok(batch
-        .map(|batch| cells(&batch, cursor.fields()).take(FIRST_ROWS).collect())
-        .unwrap_or_default())
+    Ok(batch.map_or_default(|batch| cells(&batch, cursor.fields()).take(FIRST_ROWS).collect()))
 }
 
 /// Returns each row of a batch as a list of its first cells.

@@ -139,7 +139,7 @@ impl About {
     }
 
     fn path(&self) -> String {
-        self.0.lock().deed.as_ref().map(|deed| deed.path.clone()).unwrap_or_default()
+        self.0.lock().deed.as_ref().map_or_default(|deed| deed.path.clone())
     }
 
     /// Returns the entry as it would be written now.

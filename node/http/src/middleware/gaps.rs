@@ -23,7 +23,7 @@ pub(crate) async fn mark(State(app): State<App>, request: Request, next: Next) -
     let uri = request.uri();
     let agencies = covered(&app.index, uri.path(), uri.query().unwrap_or_default());
     // Records that arrive during the request may be too late for its response.
-    let gaps = agencies.map(|agencies| app.index.gaps_among(&agencies)).unwrap_or_default();
+    let gaps = agencies.map_or_default(|agencies| app.index.gaps_among(&agencies));
     let mut response = next.run(request).await;
     let status = response.status();
     if !gaps.is_empty() && (status.is_success() || status == StatusCode::NOT_MODIFIED) {

@@ -16,7 +16,7 @@ pub(crate) fn shared_with(
 ) -> Result<(EntityId, Vec<DataFile>), IndexError> {
     let dataset = EntityId::of(agency, iri);
     let editions = index.editions(agency, &dataset)?;
-    Ok((dataset, editions.map(|editions| editions.files).unwrap_or_default()))
+    Ok((dataset, editions.map_or_default(|editions| editions.files)))
 }
 
 /// Returns the URL of a file at this node, which is the same for all its editions.

@@ -58,12 +58,12 @@ impl Table {
 
     /// Adds a cell with a number, or an empty cell for `None`.
     pub(crate) fn optional(&mut self, number: Option<u64>) -> &mut Self {
-        self.cell(&number.map(|number| number.to_string()).unwrap_or_default())
+        self.cell(&number.map_or_default(|number| number.to_string()))
     }
 
     /// Adds a cell with a number that may be negative, or an empty cell for `None`.
     pub(crate) fn signed(&mut self, number: Option<i64>) -> &mut Self {
-        self.cell(&number.map(|number| number.to_string()).unwrap_or_default())
+        self.cell(&number.map_or_default(|number| number.to_string()))
     }
 
     /// Adds a cell with a number, rounded to one decimal place.

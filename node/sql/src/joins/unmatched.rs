@@ -79,7 +79,7 @@ pub(crate) fn keys(join: &Join, side: usize) -> Vec<Expr> {
     if !join.on.is_empty() {
         return join.on.iter().map(|(left, right)| [left, right][side].clone()).collect();
     }
-    let used = join.filter.as_ref().map(Expr::column_refs).unwrap_or_default();
+    let used = join.filter.as_ref().map_or_default(Expr::column_refs);
     let columns = [&join.left, &join.right][side].schema().columns().into_iter();
     columns.filter(|column| used.contains(column)).map(Expr::Column).collect()
 }

@@ -39,7 +39,7 @@ fn row(version: &str, backed_up_at: Option<Timestamp>, problems: &[NodeProblem])
         Some(_) => "warning",
         None => "good",
     };
-    let mut note = first.map(|problem| problem.cause.clone()).unwrap_or_default();
+    let mut note = first.map_or_default(|problem| problem.cause.clone());
     if problems.len() > 1 {
         note = format!("{note} (and {} more)", problems.len() - 1);
     }

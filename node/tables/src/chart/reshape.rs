@@ -221,9 +221,8 @@ fn measure(subject: &str, parts: &[Option<Column>], rows: usize) -> Option<Colum
         let plain = part.plain_number(text).map(|it| it.trim_end_matches(['%', ' ']).to_owned());
         plain.unwrap_or_else(|| if is_blank(text) { "" } else { ".." }.to_owned())
     };
-    let cells = (0..rows).flat_map(|row| {
-        parts.iter().map(move |it| it.as_ref().map(|it| cell(row, it)).unwrap_or_default())
-    });
+    let cells = (0..rows)
+        .flat_map(|row| parts.iter().map(move |it| it.as_ref().map_or_default(|it| cell(row, it))));
     let mut column = unsorted(heading, cells);
     column.set_type(Typing { kind: Kind::Number, notation: Notation::default() });
     Some(column)

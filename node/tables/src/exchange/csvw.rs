@@ -60,7 +60,7 @@ fn table(scopes: &[&Object<'_>], report: &mut Report) -> Result<Described, Refus
         read_dialect(&dialect, &mut schema.dialect, report)?;
     }
     check_names(&schema, object)?;
-    let path = object.text("url")?.map(percent_decode).unwrap_or_default();
+    let path = object.text("url")?.map_or_default(percent_decode);
     Ok(Described { path, ..Described::new(object, schema) })
 }
 
@@ -183,7 +183,7 @@ fn datatype(name: &str) -> Option<Type> {
 /// Returns the texts of a text, a list, a JSON-LD value or a map by language, Swedish first.
 pub(crate) fn natural_texts(value: Option<&Value>) -> Vec<&str> {
     let mut texts = Vec::new();
-    for item in value.map(one_or_many).unwrap_or_default() {
+    for item in value.map_or_default(one_or_many) {
         match item.get("@value").unwrap_or(item) {
             Value::Object(languages) => {
                 let all = languages.get("sv").into_iter().chain(languages.values());

@@ -35,7 +35,7 @@ impl Report {
 
     /// Reports a value that is valid but not supported, and what happens instead.
     pub(super) fn unsupported(&mut self, object: &Object<'_>, key: &str, instead: (&str, &str)) {
-        let value = object.get(key).map(|value| excerpt(&value.to_string())).unwrap_or_default();
+        let value = object.get(key).map_or_default(|value| excerpt(&value.to_string()));
         let note = say(
             format!("”{key}”: {value} stöds inte; {}", instead.0),
             format!("“{key}”: {value} is not supported; {}", instead.1),

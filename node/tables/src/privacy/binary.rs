@@ -20,8 +20,8 @@ pub(super) fn search(bytes: &[u8], field: Field<'_>, tally: &mut Tally<'_>) {
     let is_readable = |unit: &[u8]| matches!(unit, [b' '..=0xff, 0] | [_, 0x20 | 0x22]);
     for offset in [0, 1] {
         let mut start = offset;
-        let units = bytes.get(offset..).unwrap_or_default().chunks_exact(2);
-        for (index, unit) in units.chain([[0, 0].as_slice()]).enumerate() {
+        let (units, _) = bytes.get(offset..).unwrap_or_default().as_chunks::<2>();
+        for (index, unit) in units.iter().chain([&[0, 0]]).enumerate() {
             if is_readable(unit) {
                 continue;
             }

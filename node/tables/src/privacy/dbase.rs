@@ -31,11 +31,12 @@ impl<'a> DbaseFile<'a> {
         }
         let (header, records) = bytes.split_at_checked(place::<2>(bytes, 8)?)?;
         let record_bytes = place::<2>(bytes, 10)?;
-        let descriptors = header.get(BLOCK_BYTES..)?.chunks_exact(BLOCK_BYTES);
-        let fields = descriptors.take_while(|block| !block.starts_with(b"\r")).map(|block| {
-            let name = block.get(..11)?.split(|byte| *byte == 0).next()?;
-            Some((decode(name), *block.get(11)?, place::<1>(block, 16)?))
-        });
+        let (descriptors, _) = header.get(BLOCK_BYTES..)?.as_chunks::<BLOCK_BYTES>();
+        let fields =
+            descriptors.iter().take_while(|block| !block.starts_with(b"\r")).map(|block| {
+                let name = block.get(..11)?.split(|byte| *byte == 0).next()?;
+                Some((decode(name), *block.get(11)?, place::<1>(block, 16)?))
+            });
         let fields: Vec<_> = fields.collect::<Option<_>>()?;
         // Each record begins with its deletion flag.
         let width = 1 + fields.iter().map(|(.., width)| width).sum::<usize>();

@@ -79,7 +79,7 @@ pub(crate) fn may_have_candidates(text: &str, digits_min: usize) -> bool {
     let three = digits & digits >> 1 & digits >> 2;
     let (four, six) = (three & three >> 1, three & three >> 3);
     // The forms without six digits in a row are `80-01-01-1234` and `8 001 011 234`.
-    let after_first = |bits: u64| bits & bits.wrapping_add(bits & bits.wrapping_neg());
+    let after_first = |bits: u64| bits & bits.wrapping_add(bits.isolate_lowest_one());
     let ends_with_four = || four & after_first(after_first(after_first(digits))) != 0;
     let has_thousands = || after_first(after_first(three)) != 0;
     (six != 0 || ends_with_four() || has_thousands()) && digits.count_ones() as usize >= digits_min

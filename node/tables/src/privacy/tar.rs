@@ -22,7 +22,7 @@ pub(super) fn members(bytes: &[u8]) -> impl Iterator<Item = Option<Member<'_>>> 
         // Empty blocks end an archive, but another one may have been appended.
         let zeros = rest.iter().position(|byte| *byte != 0)?;
         let next = member(rest.get(zeros - zeros % BLOCK_BYTES..)?);
-        rest = next.as_ref().map(|(_, rest)| *rest).unwrap_or_default();
+        rest = next.as_ref().map_or_default(|(_, rest)| *rest);
         Some(next.map(|(member, _)| member))
     })
 }

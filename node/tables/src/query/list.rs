@@ -33,7 +33,7 @@ impl Filter {
         }
 
         let list = List::new(&text);
-        let known = cells.map(|cells| list.texts_in(cells)).unwrap_or_default();
+        let known = cells.map_or_default(|cells| list.texts_in(cells));
         list.values(&known)
     }
 }

@@ -74,7 +74,7 @@ impl Placing {
 
 /// Returns how many bits the numbers below `count` take.
 const fn bits(count: usize) -> u32 {
-    usize::BITS - count.saturating_sub(1).leading_zeros()
+    count.saturating_sub(1).bit_width()
 }
 
 impl Order {
@@ -112,7 +112,7 @@ impl Order {
     /// Makes the spellings of one number tie, which takes a pass over each column's values.
     pub(crate) fn by_value(mut self, scan: &Scan<'_>) -> Self {
         for placing in &mut self.columns {
-            placing.firsts = scan.column(placing.index).map(first_spellings).unwrap_or_default();
+            placing.firsts = scan.column(placing.index).map_or_default(first_spellings);
         }
         self
     }

@@ -13,7 +13,7 @@ use crate::text::bytes::Finder;
 use crate::text::sentence::{beginning, is_blank};
 
 /// The delimiters that are tried, the most trustworthy first.
-const DELIMITERS: [u8; 4] = [b'\t', b';', b'|', b','];
+const DELIMITERS: [u8; 4] = *b"\t;|,";
 
 /// How the cells of a file are written.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -359,7 +359,12 @@ impl<'a> Rows<'a> {
             match self.plain() {
                 Some(cell) if is_kept => cells.push(cell.into()),
                 Some(_) => {}
-                None => cells.extend(Some(self.cell()).filter(|_| is_kept)),
+                None => {
+                    let cell = self.cell();
+                    if is_kept {
+                        cells.push(cell);
+                    }
+                }
             }
             match self.byte(self.at) {
                 None => return true,

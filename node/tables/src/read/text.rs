@@ -175,7 +175,7 @@ fn utf32(bytes: &[u8]) -> Option<Text<'static>> {
         (b"\0\0\xfe\xff", rest) => (u32::from_be_bytes, rest),
         _ => return None,
     };
-    let letters = rest.chunks_exact(4).filter_map(|four| four.first_chunk().copied().map(order));
+    let letters = rest.as_chunks::<4>().0.iter().copied().map(order);
     let text = letters.map(|letter| char::from_u32(letter).unwrap_or('\u{fffd}')).collect();
     Some(Text::new(Cow::Owned(text), "utf-32"))
 }

@@ -232,7 +232,7 @@ impl<'a> Zip<'a> {
     pub(crate) fn salvage(&self, name: &str) -> (Vec<u8>, bool) {
         let salvage =
             |entry: &ZipEntry<'_>| self.room.salvage(entry.inflate(&self.room.held), entry.stated);
-        self.entry(name).map(salvage).unwrap_or_default()
+        self.entry(name).map_or_default(salvage)
     }
 
     /// Finds a member by its exact name, or else without regard to case.

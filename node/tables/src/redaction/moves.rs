@@ -74,7 +74,7 @@ impl ColumnHistory {
             for target in &columns {
                 let past = before.get(&target.key);
                 let mut facts = target.facts.clone();
-                facts.repeats = past.map(|past| past.repeats.clone()).unwrap_or_default();
+                facts.repeats = past.map_or_default(|past| past.repeats.clone());
                 for source in columns.iter().filter(|source| source.may_leak_into(target)) {
                     let is_newly_copied =
                         target.repeats(source, &sample) && facts.repeats.insert(source.key);

@@ -95,7 +95,7 @@ pub(super) fn layouts(
             dialect: Dialect {
                 range: table.original.dialect.range.clone(),
                 label_below_range: table.original.dialect.label_below_range.clone(),
-                ..schema.map(|schema| lasting_part(&schema.dialect)).unwrap_or_default()
+                ..schema.map_or_default(|schema| lasting_part(&schema.dialect))
             },
             columns: table.original.columns.iter().filter_map(with_convention).collect(),
             ..TableSchema::default()

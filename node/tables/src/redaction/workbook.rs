@@ -154,7 +154,7 @@ fn write_row<'a>(
 }
 
 fn column_letters(index: usize) -> String {
-    let mut letters = (index / 26).checked_sub(1).map(column_letters).unwrap_or_default();
+    let mut letters = (index / 26).checked_sub(1).map_or_default(column_letters);
     letters.extend(('A'..='Z').nth(index % 26));
     letters
 }

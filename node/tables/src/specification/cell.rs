@@ -140,8 +140,7 @@ fn wrong_format(term: &Term) -> Sentence {
         _ => ("ett värde", "a value"),
     };
     let pattern = term.constraints.pattern.as_deref().map(excerpt);
-    let rest =
-        |words: &str| pattern.as_ref().map(|it| format!(" {words} {it}")).unwrap_or_default();
+    let rest = |words: &str| pattern.as_ref().map_or_default(|it| format!(" {words} {it}"));
     say(
         format!("Här väntas {swedish}{}.", rest("som följer mönstret")),
         format!("The cell must be {english}{}.", rest("that matches the pattern")),

@@ -78,7 +78,7 @@ impl Layout {
 
         let leading = parts().max_by_key(|table| authority(table));
         let chart_title = leading.and_then(|leading| chart_title(leading, parts()));
-        let leading = leading.map(|table| matcher.with_table_names(table)).unwrap_or_default();
+        let leading = leading.map_or_default(|table| matcher.with_table_names(table));
         let leading = TableSchema { chart_title, ..leading };
         Self { definition: Definition { columns: terms, ..Definition::default() }, files, leading }
     }
@@ -141,7 +141,7 @@ fn term(name: &str, found: &[Occurrence<'_>]) -> Term {
 
     let kind = common_kind(found);
     let typed = columns().find(|column| column.kind == Some(kind));
-    let meaning = typed.map(|column| column.meaning.clone()).unwrap_or_default();
+    let meaning = typed.map_or_default(|column| column.meaning.clone());
     let totals: BTreeSet<_> =
         columns().flat_map(|column| &column.meaning.totals).cloned().collect();
     Term {

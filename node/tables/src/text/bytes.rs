@@ -79,7 +79,7 @@ fn bits(bytes: &[u8], is_wanted: impl Fn(u8) -> bool) -> u64 {
     for (flag, byte) in flags.iter_mut().zip(block) {
         *flag = u8::from(is_wanted(*byte));
     }
-    let words = flags.chunks_exact(8).filter_map(|word| word.first_chunk().copied());
+    let words = flags.as_chunks::<8>().0.iter().copied();
     words.rfold(0, |bits, word| bits << 8 | gather(u64::from_le_bytes(word)))
 }
 
@@ -96,7 +96,7 @@ pub(crate) fn digit_bits(bytes: &[u8]) -> Option<u64> {
         return None;
     }
     let Some(last) = bytes.last_chunk() else { return Some(bits(bytes, |it| it.is_ascii_digit())) };
-    let words = bytes.chunks_exact(8).filter_map(<[u8]>::first_chunk);
+    let words = bytes.as_chunks::<8>().0.iter();
     // The last eight bytes may overlap the whole words.
     Some(
         words.rfold(0, |bits, word| bits << 8 | of_word(word)) | of_word(last) << (bytes.len() - 8),
@@ -144,7 +144,7 @@ mod tests {
         for length in 0..70 {
             for part in (0..bytes.len() - length).map(|start| &bytes[start..start + length]) {
                 let digits = (0..length.min(BLOCK)).filter(|at| part[*at].is_ascii_digit());
-                let expected = Some(digits.map(|at| 1 << at).sum()).filter(|_| length <= BLOCK);
+                let expected = (length <= BLOCK).then(|| digits.map(|at| 1 << at).sum());
                 assert_eq!(digit_bits(part), expected, "{part:?}");
             }
         }

@@ -241,7 +241,7 @@ pub fn check_export_size(
     let is_json_lines =
         matches!(format, Some(ExportFormat::JsonLines | ExportFormat::TypedJsonLines));
     let name_bytes = if is_geojson || is_json_lines { keys.sum() } else { 0 };
-    check_text_size(cursor, Some(table).filter(|_| !request.is_grouped()), name_bytes, file_bytes)
+    check_text_size(cursor, (!request.is_grouped()).then_some(table), name_bytes, file_bytes)
 }
 
 /// Refuses the remaining rows of `cursor` if their text is out of all proportion to their file and

@@ -196,7 +196,7 @@ fn the_coordinate_system_is_named_by_its_code() {
         let table = geojson(&crs, "674032,6580822");
         assert_eq!(remarks(&table), ["The coordinates use EPSG 3006, not WGS 84."], "{crs}");
     }
-    assert!(geojson(&named("urn:ogc:def:crs:OGC:1.3:CRS84"), "18,59").notes().is_empty());
+    assert_eq!(geojson(&named("urn:ogc:def:crs:OGC:1.3:CRS84"), "18,59").notes(), []);
     let other = geojson(&named("urn:ogc:def:crs:EPSG::27700"), "597000,6643000");
     assert!(warnings(&other)[0].contains("EPSG 27700"));
     assert_eq!(codes(&geojson("null", "674032,6580822")), ["coordinate-system"]);

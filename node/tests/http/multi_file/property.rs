@@ -78,7 +78,7 @@ impl Style {
             date,
             payment.supplier.to_owned(),
             payment.municipality.to_owned(),
-            payment.hundredths.map(|amount| self.amount(amount)).unwrap_or_default(),
+            payment.hundredths.map_or_default(|amount| self.amount(amount)),
             payment.lines.to_string(),
         ]
     }

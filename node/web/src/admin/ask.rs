@@ -25,7 +25,7 @@ use dela_http::{App, url};
 use dela_os::clock::now;
 use dela_protocol::api::{DatasetKind, DatasetSummary, DatasetView, NoteView, Subject};
 use dela_protocol::note::NoteKind;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::auth::{Fields, param, run_blocking};
 use super::field::{Fields as Form, Line};
@@ -134,7 +134,7 @@ fn read_submission(fields: &Fields, language: Language) -> Submission {
         title: line("title"),
         text: fields.one("text").trim().replace('\r', ""),
         creator: line("creator"),
-        page: url::followable(&page).map(Cow::into_owned).unwrap_or_default(),
+        page: url::followable(&page).map_or_default(Cow::into_owned),
         about: fields
             .pairs()
             .filter(|(name, _)| *name == "about")
@@ -171,7 +171,7 @@ async fn show(
         let about = submission.about.first().and_then(|name| index.subject_named(name).ok());
         let about = about.map(|iri| index.subject_of(&iri)).transpose()?;
         let notice = others_dataset(index, frame, submission.about.first())?;
-        let notice = notice.map(|view| publisher_notice(frame, &view)).unwrap_or_default();
+        let notice = notice.map_or_default(|view| publisher_notice(frame, &view));
         Ok(page(frame, &submission, (about.as_ref(), &notice), &proof, error))
     });
     let response = mark_private(response.await);
@@ -202,10 +202,10 @@ fn others_dataset(
 fn page(
     frame: &Frame,
     submission: &Submission,
-    (about, notice): (Option<&Subject>, &Markup),
+    (about, notice): (Option<&Subject>, &Html),
     proof: &str,
     error: Option<Words>,
-) -> Markup {
+) -> Html {
     let fields = Form { language: frame.language, faults: &[], kept: &[] };
     let kinds = KINDS.map(|kind| (kind.name(), msg::choice(kind), None));
     let main = html! {
@@ -232,7 +232,7 @@ fn page(
     frame.around(frame.text(msg::TITLE), &html! {}, &main)
 }
 
-fn outcome(frame: &Frame, received: &Received, note: Option<&NoteView>) -> Markup {
+fn outcome(frame: &Frame, received: &Received, note: Option<&NoteView>) -> Html {
     let event = if received.outcome.is_some() { msg::HANDLED } else { msg::RECEIVED };
     let main = html! {
         div.wide.narrow {

@@ -22,7 +22,7 @@ use dela_http::paths::required_role;
 use dela_http::request::{blocking, body};
 use dela_http::session::{Secret, SessionKey};
 use dela_protocol::api::Role;
-use maud::Markup;
+use maud::Html;
 
 use super::AdminUi;
 use super::layout::{redirect, reject_with};
@@ -53,6 +53,7 @@ pub(super) struct SignedIn {
 
 impl SignedIn {
     /// Finds the session that a request belongs to.
+    #[allow(clippy::result_large_err, reason = "a session contains the same request")]
     async fn find(parts: &mut Parts, app: &App) -> Result<Self, PageRequest> {
         let Ok(request) = PageRequest::from_request_parts(parts, app).await;
         let about = parts.extensions.get::<About>().cloned().unwrap_or_default();
@@ -96,7 +97,7 @@ impl SignedIn {
     pub(super) async fn show(
         self,
         app: App,
-        make: impl FnOnce(&Index, &AdminUi<'_>) -> Result<Markup, ApiError> + Send + 'static,
+        make: impl FnOnce(&Index, &AdminUi<'_>) -> Result<Html, ApiError> + Send + 'static,
     ) -> Response {
         let Self { csrf_token, holder, request, .. } = self;
         let show = move |index: &Index, frame: &Frame| {
@@ -109,7 +110,7 @@ impl SignedIn {
 /// Returns the first value of a query parameter, or an empty string if it is absent.
 pub(super) fn param(request: &PageRequest, name: &str) -> String {
     let mut pairs = form_urlencoded::parse(request.query.as_bytes());
-    pairs.find(|(key, _)| key == name).map(|(_, value)| value.into_owned()).unwrap_or_default()
+    pairs.find(|(key, _)| key == name).map_or_default(|(_, value)| value.into_owned())
 }
 
 impl FromRequestParts<App> for SignedIn {
@@ -118,7 +119,7 @@ impl FromRequestParts<App> for SignedIn {
     /// Without a session, redirects a GET or HEAD request to the sign-in page, which later returns
     /// to it. Other requests get a 403 page.
     async fn from_request_parts(parts: &mut Parts, app: &App) -> PageResult<Self> {
-        let here = parts.uri.path_and_query().map(ToString::to_string).unwrap_or_default();
+        let here = parts.uri.path_and_query().map_or_default(ToString::to_string);
         match Self::find(parts, app).await {
             Ok(signed) => signed.lacks_role(parts).map_or(Ok(signed), Err),
             Err(request) if parts.method == Method::GET || parts.method == Method::HEAD => Err(

@@ -8,7 +8,7 @@ use dela_core::query::calendar::{Calendar, CalendarPeriod, PeriodState, period_l
 use dela_core::query::file_groups::MultiFileTable;
 use dela_protocol::api::TableChange;
 use dela_protocol::table_details::PeriodLength;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::AdminUi;
 use super::auth::Fields;
@@ -69,7 +69,7 @@ const fn length_words(length: PeriodLength) -> Words {
 }
 
 /// Draws one row for each year, the latest first. A table of years has one row.
-pub(super) fn strip(ui: &AdminUi<'_>, calendar: &Calendar) -> Markup {
+pub(super) fn strip(ui: &AdminUi<'_>, calendar: &Calendar) -> Html {
     let periods = calendar.periods();
     let shown = &periods[periods.len().saturating_sub(SHOWN_MAX)..];
     let row_of = |period: &CalendarPeriod<'_>| {
@@ -84,7 +84,7 @@ pub(super) fn strip(ui: &AdminUi<'_>, calendar: &Calendar) -> Markup {
 
     html! { div.calendar {
         @for row in rows {
-            @let start = row.first().map(row_of).unwrap_or_default();
+            @let start = row.first().map_or_default(row_of);
             div {
                 @if !start.is_empty() { strong { (start) } }
                 ol { @for period in row { (cell(ui, period, &start)) } }
@@ -95,7 +95,7 @@ pub(super) fn strip(ui: &AdminUi<'_>, calendar: &Calendar) -> Markup {
     } }
 }
 
-fn cell(ui: &AdminUi<'_>, period: &CalendarPeriod<'_>, row: &str) -> Markup {
+fn cell(ui: &AdminUi<'_>, period: &CalendarPeriod<'_>, row: &str) -> Html {
     let label = period_label(period.days);
     let first = label.split('/').next().filter(|_| !row.is_empty());
     let short =
@@ -107,12 +107,12 @@ fn cell(ui: &AdminUi<'_>, period: &CalendarPeriod<'_>, row: &str) -> Markup {
     } }
 }
 
-fn form(ui: &AdminUi<'_>, table: &MultiFileTable, content: &Markup) -> Markup {
+fn form(ui: &AdminUi<'_>, table: &MultiFileTable, content: &Html) -> Html {
     ui.form(PATH, &[("dataset", &table.named.dataset), ("table", &table.name)], content)
 }
 
 /// Asks staff to confirm the proposed periods. No answer is preselected.
-pub(super) fn question(ui: &AdminUi<'_>, table: &MultiFileTable, proposed: &Calendar) -> Markup {
+pub(super) fn question(ui: &AdminUi<'_>, table: &MultiFileTable, proposed: &Calendar) -> Html {
     html! { section.preview.periods-question {
         h2 { (ui.text(QUESTION)) }
         (strip(ui, proposed))
@@ -129,7 +129,7 @@ pub(super) fn question(ui: &AdminUi<'_>, table: &MultiFileTable, proposed: &Cale
 }
 
 /// Offers to change the length and kind of a table's periods, and the period of one file.
-pub(super) fn forms(ui: &AdminUi<'_>, table: &MultiFileTable, number: usize) -> Markup {
+pub(super) fn forms(ui: &AdminUi<'_>, table: &MultiFileTable, number: usize) -> Html {
     let calendar = table.calendar.as_ref();
     let id = |name: &str| format!("{name}-{number}");
     let checkbox = |name: &str, label: Words, is_checked: bool| {

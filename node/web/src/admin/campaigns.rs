@@ -8,7 +8,7 @@ use dela_core::query::Index;
 use dela_http::App;
 use dela_http::error::ApiError;
 use dela_protocol::api::{CampaignSummary, NewCampaign};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::AdminUi;
 use super::auth::{SignedIn, Submitted};
@@ -45,7 +45,7 @@ fn page(
     ui: &AdminUi<'_>,
     new: &NewCampaign,
     error: Option<&str>,
-) -> Result<Markup, ApiError> {
+) -> Result<Html, ApiError> {
     let own = index.own().to_string();
     let fields = Fields { language: ui.language(), faults: &[], kept: &[] };
     let specifications = index.specifications()?;
@@ -86,7 +86,7 @@ fn page(
 }
 
 /// Shows a campaign with the buttons that edit and withdraw it.
-fn own_campaign(ui: &AdminUi<'_>, campaign: &CampaignSummary) -> Markup {
+fn own_campaign(ui: &AdminUi<'_>, campaign: &CampaignSummary) -> Html {
     let CampaignSummary { id, title, deadline, .. } = campaign;
     html! {
         div { (link(ui.frame, campaign)) div.quiet { (ui.text(msg::DEADLINE)) " " (deadline) } }

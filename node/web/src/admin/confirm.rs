@@ -20,7 +20,7 @@ use dela_protocol::api::{
     NewResignation, NewVote, Resignation, Voted, is_typed,
 };
 use dela_protocol::federation::decision::Disposition;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::auth::{Fields, SignedIn, Submitted, run_blocking};
 use super::govern::{self, PATH, invite, join};
@@ -255,16 +255,10 @@ fn of_motion(voted: &Voted) -> String {
 /// The heading and the explanation on a confirmation page.
 struct Preview {
     title: String,
-    text: Markup,
+    text: Html,
 }
 
-fn page(
-    ui: &AdminUi<'_>,
-    name: &str,
-    fields: &Fields,
-    preview: &Preview,
-    impact: &Impact,
-) -> Markup {
+fn page(ui: &AdminUi<'_>, name: &str, fields: &Fields, preview: &Preview, impact: &Impact) -> Html {
     let is_wrong = fields.one("fault") == "typed";
     let parameters = fields.pairs().filter(|(name, _)| !PAGE_FIELDS.contains(name));
     let main = html! {
@@ -347,7 +341,7 @@ fn explain(ui: &AdminUi<'_>, app: &App, impact: &Impact, before: Option<&Charter
 }
 
 /// Explains how a resignation affects the agency's datasets and its council seat.
-fn of_resignation(ui: &AdminUi<'_>, resigned: &Resignation) -> Markup {
+fn of_resignation(ui: &AdminUi<'_>, resigned: &Resignation) -> Html {
     html! {
         p { (ui.text(msg::RESIGN_MEANS)) }
         dl {
@@ -375,7 +369,7 @@ fn of_vote(
     motion: &MotionView,
     foresight: Option<&Foresight>,
     before: Option<&CharterView>,
-) -> Markup {
+) -> Html {
     let (means, datasets) = match (motion.kind, motion.disposition) {
         (MotionKind::Admit, _) => (msg::ADMIT_MEANS, None),
         (MotionKind::Refuse, _) => (msg::REFUSE_MEANS, None),
@@ -411,7 +405,7 @@ fn of_vote(
     }
 }
 
-fn count(ui: &AdminUi<'_>, label: Words, count: Option<u64>) -> Markup {
+fn count(ui: &AdminUi<'_>, label: Words, count: Option<u64>) -> Html {
     html! {
         dt { (ui.text(label)) }
         dd {
@@ -424,7 +418,7 @@ fn count(ui: &AdminUi<'_>, label: Words, count: Option<u64>) -> Markup {
 }
 
 /// States whether this vote passes the motion, or else who has yet to vote.
-fn deciding(ui: &AdminUi<'_>, motion: &MotionView) -> Markup {
+fn deciding(ui: &AdminUi<'_>, motion: &MotionView) -> Html {
     html! {
         @if motion.progress == MotionProgress::Passed { (ui.text(msg::AT_ONCE)) }
         @else { (shown::awaited(ui.frame, motion)) }
@@ -432,7 +426,7 @@ fn deciding(ui: &AdminUi<'_>, motion: &MotionView) -> Markup {
 }
 
 /// Lists the differences between two charters.
-fn changes(ui: &AdminUi<'_>, before: &CharterView, after: &CharterView) -> Markup {
+fn changes(ui: &AdminUi<'_>, before: &CharterView, after: &CharterView) -> Html {
     let lacking = |these: &CharterView, those: &CharterView| {
         let sits = |agency| these.seats.iter().any(|seat| seat.agency == agency);
         let names = those.seats.iter().filter(|seat| !sits(seat.agency));

@@ -9,7 +9,7 @@ use dela_http::App;
 use dela_http::error::ApiError;
 use dela_protocol::id::EntityId;
 use dela_tables::contract::Rule;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::AdminUi;
 use super::auth::{SignedIn, Submitted};
@@ -46,7 +46,7 @@ pub(super) fn routes() -> Router<App> {
 }
 
 /// Returns a link to the contract of a file.
-pub(super) fn link(ui: &AdminUi<'_>, dataset: EntityId, name: &str) -> Markup {
+pub(super) fn link(ui: &AdminUi<'_>, dataset: EntityId, name: &str) -> Html {
     let address = ui.path_with(PATH, [("dataset", dataset.to_string().as_str()), ("name", name)]);
     html! { a href=(address) { (ui.text(NAME)) " " (name) } }
 }
@@ -57,7 +57,7 @@ async fn show(app: App, signed: SignedIn) -> PageResult {
     let name = signed.param("name");
     let is_saved = signed.param("done") == "saved";
     let publisher = app.publisher.clone();
-    let page = move |_: &Index, ui: &AdminUi<'_>| -> Result<Markup, ApiError> {
+    let page = move |_: &Index, ui: &AdminUi<'_>| -> Result<Html, ApiError> {
         let terms = publisher.review().contract_terms(dataset, &name)?;
         let title = format!("{} {name}", ui.text(NAME));
         let back = ui.path_with(files::PATH, [("dataset", dataset.to_string().as_str())]);

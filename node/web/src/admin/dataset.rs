@@ -17,7 +17,7 @@ use dela_protocol::dcat::Resource;
 use dela_protocol::description::Description;
 use dela_protocol::id::EntityId;
 use dela_protocol::record::RecordKind;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::auth::{Fields, SignedIn, Submitted, run_blocking};
 use super::dataset_form::FormView;
@@ -72,7 +72,7 @@ impl Caution {
 
 /// Shows cautions within a form. `form` is the URL of the description's fields, if they are on
 /// another page.
-pub(super) fn cautions(ui: &AdminUi<'_>, cautions: &[Caution], form: &str) -> Markup {
+pub(super) fn cautions(ui: &AdminUi<'_>, cautions: &[Caution], form: &str) -> Html {
     html! {
         div #cautions tabindex="-1" { @for caution in cautions {
             input type="hidden" name=(CAUTIONED) value=(caution.name());
@@ -142,7 +142,7 @@ pub(super) async fn form(app: App, signed: SignedIn) -> PageResult {
             _ => Vec::new(),
         };
         let existing = existing.as_ref();
-        let kept = existing.map(|(_, one)| one.kept(&saved.draft)).unwrap_or_default();
+        let kept = existing.map_or_default(|(_, one)| one.kept(&saved.draft));
         Ok(dataset_form::page(
             ui,
             &FormView {
@@ -280,7 +280,7 @@ pub(super) async fn preview(app: App, signed: SignedIn) -> PageResult {
     }
     let (description, read_only) = validate(&app, saved.clone(), &draft, language).await?;
     let own_files = app.publisher.own_files().clone();
-    let make = move |index: &Index, ui: &AdminUi<'_>| -> Result<Markup, ApiError> {
+    let make = move |index: &Index, ui: &AdminUi<'_>| -> Result<Html, ApiError> {
         let id = EntityId::of(&index.own(), description.iri());
         let named = DatasetFiles::new(id, title_of(&description), own_files.uploaded(&id)?);
         let trashed = Some(named).filter(|it| !it.files.is_empty() && is_restricted(&description));

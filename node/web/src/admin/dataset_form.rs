@@ -11,7 +11,7 @@ use dela_catalogue::compose::draft::{Draft, Fault, FieldFault, Kept, OTHER_LICEN
 use dela_catalogue::language::{Language, Words};
 use dela_catalogue::vocabulary;
 use dela_protocol::edition::DataFile;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::AdminUi;
 use super::draft::SavedDraft;
@@ -67,7 +67,7 @@ impl<'a> FormView<'a> {
 }
 
 /// Returns the page that edits a description without a file under review.
-pub(super) fn page(ui: &AdminUi<'_>, shown: &FormView<'_>) -> Markup {
+pub(super) fn page(ui: &AdminUi<'_>, shown: &FormView<'_>) -> Html {
     let (saved, fields) = (shown.saved, shown.fields(ui));
     let heading = ui.text(if saved.of.is_some() { msg::EDIT_TITLE } else { files::DESCRIBE_ONLY });
     let buttons = html! {
@@ -119,7 +119,7 @@ pub(super) fn page(ui: &AdminUi<'_>, shown: &FormView<'_>) -> Markup {
 }
 
 /// Shows the title, the description and the licence.
-pub(super) fn essentials(ui: &AdminUi<'_>, shown: &FormView<'_>) -> Markup {
+pub(super) fn essentials(ui: &AdminUi<'_>, shown: &FormView<'_>) -> Html {
     let (fields, language) = (shown.fields(ui), shown.saved.main_language(ui.language()));
     html! {
         div.essentials {
@@ -130,7 +130,7 @@ pub(super) fn essentials(ui: &AdminUi<'_>, shown: &FormView<'_>) -> Markup {
 }
 
 /// Shows the other fields, folded.
-pub(super) fn more(ui: &AdminUi<'_>, shown: &FormView<'_>) -> Markup {
+pub(super) fn more(ui: &AdminUi<'_>, shown: &FormView<'_>) -> Html {
     let fields = shown.fields(ui);
     html! {
         h2 { (ui.text(general::MORE_DETAILS)) }
@@ -163,14 +163,14 @@ fn section_of(field: &str, main: Language) -> &str {
 }
 
 /// Shows the optional fields. Each section's heading repeats its main values, defaults included.
-fn folded_sections(fields: &Fields<'_>, shown: &FormView<'_>, main: Language) -> Markup {
+fn folded_sections(fields: &Fields<'_>, shown: &FormView<'_>, main: Language) -> Html {
     let (draft, tag) = (&shown.saved.draft, fields.language.tag());
     let (is_new, has_files) = (shown.saved.of.is_none(), !shown.files.is_empty());
     let mut wanted: Vec<&str> = fields.faults.iter().map(|fault| fault.field.as_str()).collect();
     wanted.push(shown.linked);
     wanted.extend((is_new && draft.publisher_name.trim().is_empty()).then_some("issuer"));
     wanted.extend((has_files && is_restricted(draft)).then_some("access"));
-    let fold = |id: &str, title: Words, values: &[&str], inside: Markup| {
+    let fold = |id: &str, title: Words, values: &[&str], inside: Html| {
         let values: Vec<&str> =
             values.iter().map(|it| it.trim()).filter(|it| !it.is_empty()).collect();
         html! {
@@ -212,7 +212,7 @@ fn folded_sections(fields: &Fields<'_>, shown: &FormView<'_>, main: Language) ->
 }
 
 /// Lists the faults above the form, if there are any.
-pub(super) fn summary(ui: &AdminUi<'_>, shown: &FormView<'_>) -> Markup {
+pub(super) fn summary(ui: &AdminUi<'_>, shown: &FormView<'_>) -> Html {
     html! {
         @if !shown.faults.is_empty() {
             div.errors #errors tabindex="-1" role="alert" aria-labelledby="errors-title" {
@@ -224,7 +224,7 @@ pub(super) fn summary(ui: &AdminUi<'_>, shown: &FormView<'_>) -> Markup {
 }
 
 /// Lists the validation errors, each with a link to its field.
-pub(super) fn faults(fields: &Fields<'_>, draft: &Draft) -> Markup {
+pub(super) fn faults(fields: &Fields<'_>, draft: &Draft) -> Html {
     html! {
         ul {
             @for fault in fields.faults {
@@ -311,7 +311,7 @@ fn texts_of(draft: &Draft, language: Language) -> [&str; 2] {
 
 /// Shows the title and the description in one language. The main ones are required unless the other
 /// language has them. A dataset with files needs no description.
-fn texts(fields: &Fields<'_>, shown: &FormView<'_>, language: Language, is_main: bool) -> Markup {
+fn texts(fields: &Fields<'_>, shown: &FormView<'_>, language: Language, is_main: bool) -> Html {
     let draft = &shown.saved.draft;
     let [title_name, description_name] =
         ["title", "description"].map(|name| format!("{name}_{}", language.tag()));
@@ -332,7 +332,7 @@ fn texts(fields: &Fields<'_>, shown: &FormView<'_>, language: Language, is_main:
 }
 
 /// Shows the licences, with their explanations folded.
-fn licence(fields: &Fields<'_>, saved: &SavedDraft) -> Markup {
+fn licence(fields: &Fields<'_>, saved: &SavedDraft) -> Html {
     let draft = &saved.draft;
     let explained = [
         ("CC0-1.0", msg::CC0, msg::CC0_HINT),

@@ -14,7 +14,7 @@ use dela_http::session::Secret;
 use dela_os::clock::now;
 use dela_protocol::api::{DatasetFiles, DatasetView, FileReplicas};
 use dela_protocol::edition::DataFile;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::auth::SignedIn;
 use super::draft::{ReadOnlyFields, own_dataset};
@@ -37,7 +37,7 @@ use crate::public::statistics::usage_link;
 const HOLDERS_WAIT: Duration = Duration::from_millis(250);
 
 /// Lets a signed-in publisher update or edit a dataset from its public page.
-pub(crate) fn offer(frame: &Frame, secret: &Secret, view: &DatasetView) -> Markup {
+pub(crate) fn offer(frame: &Frame, secret: &Secret, view: &DatasetView) -> Html {
     let dataset = view.summary.id.to_string();
     if frame.is_listed(&view.summary.agency, &view.summary.id) {
         let href = frame.url(PATH, [("dataset", &*dataset)]);
@@ -63,7 +63,7 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
     // Rendering the page reports an unknown dataset, and copies that have not been checked.
     app.check_holders(name.clone(), Coverage::Newest, HOLDERS_WAIT).await.ok();
     let node = app.clone();
-    let all_jobs = app.jobs().map(|jobs| jobs.list().jobs).unwrap_or_default();
+    let all_jobs = app.jobs().map_or_default(|jobs| jobs.list().jobs);
     let make = move |index: &Index, ui: &AdminUi<'_>| {
         let view = index.dataset(&name)?;
         let (id, publisher) = (view.summary.id, &node.publisher);
@@ -131,7 +131,7 @@ fn copies(app: &App, ui: &AdminUi<'_>, view: &DatasetView) -> Result<Vec<FileRep
 }
 
 /// Lists what DCAT-AP-SE asks of the description, with links to the fields. Reads the disk.
-fn to_improve(index: &Index, ui: &AdminUi<'_>, view: &DatasetView) -> Markup {
+fn to_improve(index: &Index, ui: &AdminUi<'_>, view: &DatasetView) -> Html {
     // Only the agency's own datasets have a form.
     let Ok((described, existing)) = own_dataset(index, view.summary.id) else { return html! {} };
     let address = ui.path_with("/share/dataset", [("of", &*view.summary.id.to_string())]);
@@ -140,7 +140,7 @@ fn to_improve(index: &Index, ui: &AdminUi<'_>, view: &DatasetView) -> Markup {
     findings::published(ui.language(), &described.description, &form)
 }
 
-fn heading(ui: &AdminUi<'_>, view: &DatasetView) -> Markup {
+fn heading(ui: &AdminUi<'_>, view: &DatasetView) -> Html {
     let (title, lang) = ui.frame.title(&view.summary.title);
     let id = view.summary.id.to_string();
     html! {
@@ -159,7 +159,7 @@ fn notices(
     publisher: &Publisher,
     (view, membership): (&DatasetView, &Membership),
     done: &str,
-) -> Markup {
+) -> Html {
     let address = ui.path(&format!("/dataset/{}", view.summary.id));
     let notice = match done {
         "shared" | "corrected" => Some(msg::IS_PUBLISHED),
@@ -200,7 +200,7 @@ fn notices(
 }
 
 /// Lists a dataset's files, with their copies and the buttons that review and delete them.
-pub(super) fn list(ui: &AdminUi<'_>, view: &DatasetView, copies: &[FileReplicas]) -> Markup {
+pub(super) fn list(ui: &AdminUi<'_>, view: &DatasetView, copies: &[FileReplicas]) -> Html {
     html! {
         h2 #files { (ui.text(general::FILES)) }
         @if view.files.is_empty() { p { (ui.text(msg::NO_FILES)) } } @else {
@@ -226,7 +226,7 @@ pub(super) fn list(ui: &AdminUi<'_>, view: &DatasetView, copies: &[FileReplicas]
 }
 
 /// The button that starts the review of a published file, if it has a table.
-fn review_form(ui: &AdminUi<'_>, view: &DatasetView, file: &DataFile) -> Markup {
+fn review_form(ui: &AdminUi<'_>, view: &DatasetView, file: &DataFile) -> Html {
     html! {
         @if file.has_table() {
             (ui.form(review::PATH, &[("dataset", &view.summary.id), ("name", &file.name)], &html! {
@@ -239,7 +239,7 @@ fn review_form(ui: &AdminUi<'_>, view: &DatasetView, file: &DataFile) -> Markup 
 }
 
 /// Lists datasets with their uploaded files under a lead sentence; nothing if there are none.
-pub(super) fn by_dataset(ui: &AdminUi<'_>, lead: Words, datasets: &[DatasetFiles]) -> Markup {
+pub(super) fn by_dataset(ui: &AdminUi<'_>, lead: Words, datasets: &[DatasetFiles]) -> Html {
     html! {
         @if !datasets.is_empty() {
             p.warning { (ui.text(lead)) }

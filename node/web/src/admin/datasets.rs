@@ -14,7 +14,7 @@ use dela_http::request::run_to_completion;
 use dela_protocol::api::{DatasetKind, DatasetSummary, SearchPage, Sort};
 use dela_protocol::id::EntityId;
 use dela_search::{Filters, Matching, Term};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::AdminUi;
 use super::auth::{SignedIn, Submitted, run_blocking};
@@ -41,7 +41,7 @@ pub(super) async fn list(app: App, signed: SignedIn) -> Response {
     }
     let (words, after) = (signed.param("q"), signed.param("after"));
     let (done, id) = (signed.param("done"), signed.param("id"));
-    let waiting = app.withdrawals.as_ref().map(Withdrawals::list).unwrap_or_default();
+    let waiting = app.withdrawals.as_ref().map_or_default(Withdrawals::list);
     signed
         .show(app, move |index, ui| {
             let request = SearchRequest {
@@ -101,7 +101,7 @@ struct DatasetsView {
     found: Option<SearchPage>,
 }
 
-fn page(ui: &AdminUi<'_>, shown: &DatasetsView) -> Markup {
+fn page(ui: &AdminUi<'_>, shown: &DatasetsView) -> Html {
     let hits = shown.found.as_ref().map_or(&[][..], |found| &found.datasets);
     let total = shown.found.as_ref().map_or(0, |found| found.total);
     let main = html! {
@@ -131,7 +131,7 @@ fn page(ui: &AdminUi<'_>, shown: &DatasetsView) -> Markup {
     ui.around(ui.text(msg::OWN), "/share/datasets", &main)
 }
 
-fn done(ui: &AdminUi<'_>, shown: &DatasetsView) -> Markup {
+fn done(ui: &AdminUi<'_>, shown: &DatasetsView) -> Html {
     let notice = match shown.done.as_str() {
         "published" => msg::PUBLISHED,
         "unchanged" => msg::UNCHANGED,
@@ -152,7 +152,7 @@ fn done(ui: &AdminUi<'_>, shown: &DatasetsView) -> Markup {
     }
 }
 
-fn row(ui: &AdminUi<'_>, hit: &DatasetSummary, waiting: &[Postponed]) -> Markup {
+fn row(ui: &AdminUi<'_>, hit: &DatasetSummary, waiting: &[Postponed]) -> Html {
     let language = ui.language();
     let (title, lang) = ui.frame.title(&hit.title);
     let id = hit.id.to_string();
@@ -184,7 +184,7 @@ fn row(ui: &AdminUi<'_>, hit: &DatasetSummary, waiting: &[Postponed]) -> Markup 
 }
 
 /// Lists the unsigned withdrawals, with buttons to confirm or cancel them.
-fn waiting(ui: &AdminUi<'_>, waiting: &[Postponed]) -> Markup {
+fn waiting(ui: &AdminUi<'_>, waiting: &[Postponed]) -> Html {
     html! {
         @if !waiting.is_empty() {
             section.pending aria-labelledby="pending" {
@@ -195,7 +195,7 @@ fn waiting(ui: &AdminUi<'_>, waiting: &[Postponed]) -> Markup {
     }
 }
 
-fn pending(ui: &AdminUi<'_>, one: &Postponed) -> Markup {
+fn pending(ui: &AdminUi<'_>, one: &Postponed) -> Html {
     let button = |path: &str, name: Words, class: &str| {
         ui.form(path, &[("id", &one.id)], &html! {
             button class=(class) type="submit" { (ui.text(name)) span.hidden { " " (one.title) } }

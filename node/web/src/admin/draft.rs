@@ -158,7 +158,7 @@ impl SavedDraft {
     /// Returns the files that the dataset will share: the published ones and the one that waits.
     pub(super) fn files(&self, index: &Index) -> Result<Vec<DataFile>, ApiError> {
         let published = self.of.map(|of| index.editions(&index.own(), &of.id)).transpose()?;
-        let mut files = published.flatten().map(|editions| editions.files).unwrap_or_default();
+        let mut files = published.flatten().map_or_default(|editions| editions.files);
         files.extend(self.file.as_ref().map(WaitingFile::listed));
         Ok(files)
     }

@@ -10,7 +10,7 @@ use dela_http::{App, url};
 use dela_protocol::api::DatasetView;
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::FileId;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::AdminUi;
 use super::auth::{SignedIn, Submitted, csrf_failure};
@@ -46,7 +46,7 @@ const EARLIER: Words = words("Tidigare utgåvor", "Earlier editions");
 const MAKE_CURRENT: Words = words("Gå tillbaka till den här", "Go back to this one");
 
 /// Lists the earlier editions of a file, each once.
-pub(super) fn earlier(ui: &AdminUi<'_>, view: &DatasetView, file: &DataFile) -> Markup {
+pub(super) fn earlier(ui: &AdminUi<'_>, view: &DatasetView, file: &DataFile) -> Html {
     let (dataset, mut seen) = (view.summary.id, BTreeSet::new());
     let distinct = file.editions.iter().filter(|edition| seen.insert(edition.file));
     let earlier: Vec<_> = distinct.skip(1).collect();

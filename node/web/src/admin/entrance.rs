@@ -4,7 +4,7 @@ use axum::response::Response;
 use dela_http::App;
 use dela_http::session::Secret;
 use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::auth::SignedIn;
 use super::files::Chosen;
@@ -37,7 +37,7 @@ pub(super) async fn page(app: App, signed: SignedIn) -> Response {
 
 /// Shows the form, which also takes a file that is dropped on the page. `lacks_file` is set if it
 /// was sent without one.
-pub(super) fn form(frame: &Frame, secret: &Secret, chosen: Chosen<'_>, lacks_file: bool) -> Markup {
+pub(super) fn form(frame: &Frame, secret: &Secret, chosen: Chosen<'_>, lacks_file: bool) -> Html {
     form_for(frame, secret, chosen, None, lacks_file)
 }
 
@@ -48,7 +48,7 @@ pub(super) fn form_for(
     chosen: Chosen<'_>,
     specification: Option<&str>,
     lacks_file: bool,
-) -> Markup {
+) -> Html {
     let (field, id) = chosen.pair();
     let following = specification.map(|id| ("specification", id));
     let fetch = frame.url(jobs::address::PATH, following);

@@ -6,7 +6,7 @@
 use dela_catalogue::compose::draft::{Draft, Fault, FieldFault, Kept};
 use dela_catalogue::language::Words;
 use dela_catalogue::vocabulary::Concept;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::i18n::admin::form as msg;
 use crate::i18n::language::Language;
@@ -77,7 +77,7 @@ impl Fields<'_> {
     }
 
     /// Shows such values as read-only text, in place of their field.
-    pub(super) fn unchanged(&self, name: &str, label: Words, kept: &Kept) -> Markup {
+    pub(super) fn unchanged(&self, name: &str, label: Words, kept: &Kept) -> Html {
         html! {
             div.field id=(name) tabindex="-1" {
                 strong { (self.text(label)) }
@@ -95,7 +95,7 @@ impl Fields<'_> {
     }
 
     /// Shows a field's hint and its error.
-    pub(super) fn beside(&self, name: &str, hint: Option<Words>) -> Markup {
+    pub(super) fn beside(&self, name: &str, hint: Option<Words>) -> Html {
         html! {
             @if let Some(hint) = hint { p.hint id=(format!("{name}-hint")) { (self.text(hint)) } }
             @if let Some(fault) = self.fault(name) {
@@ -105,7 +105,7 @@ impl Fields<'_> {
     }
 
     /// Puts a field's label, hint and error above its control, unless the field is read-only.
-    fn labelled(&self, line: &Line<'_>, control: &Markup) -> Markup {
+    fn labelled(&self, line: &Line<'_>, control: &Html) -> Html {
         if let Some(kept) = self.kept(line.name) {
             return self.unchanged(line.name, line.label, kept);
         }
@@ -122,7 +122,7 @@ impl Fields<'_> {
     }
 
     /// Shows a single-line text input.
-    pub(super) fn line(&self, line: Line<'_>) -> Markup {
+    pub(super) fn line(&self, line: Line<'_>) -> Html {
         let name = line.name;
         let control = html! {
             input id=(name) name=(name) type="text" inputmode=(line.kind) value=(line.value)
@@ -136,7 +136,7 @@ impl Fields<'_> {
     }
 
     /// Shows a text area.
-    pub(super) fn area(&self, line: Line<'_>, rows: u8) -> Markup {
+    pub(super) fn area(&self, line: Line<'_>, rows: u8) -> Html {
         let name = line.name;
         let control = html! {
             // Browsers drop the first line break of a text area.
@@ -151,7 +151,7 @@ impl Fields<'_> {
     }
 
     /// Shows a drop-down list.
-    pub(super) fn select(&self, line: Line<'_>, options: &[(&str, &str)]) -> Markup {
+    pub(super) fn select(&self, line: Line<'_>, options: &[(&str, &str)]) -> Html {
         let name = line.name;
         let is_listed = options.iter().any(|(value, _)| *value == line.value);
         let control = html! {
@@ -177,7 +177,7 @@ impl Fields<'_> {
         hint: Option<Words>,
         value: &str,
         options: &[(&str, Words, Option<Words>)],
-    ) -> Markup {
+    ) -> Html {
         if let Some(kept) = self.kept(name) {
             return self.unchanged(name, legend, kept);
         }
@@ -206,7 +206,7 @@ impl Fields<'_> {
     }
 
     /// Shows a checkbox for each concept.
-    pub(super) fn boxes(&self, name: &str, concepts: &[Concept], chosen: &[String]) -> Markup {
+    pub(super) fn boxes(&self, name: &str, concepts: &[Concept], chosen: &[String]) -> Html {
         html! {
             div.choices {
                 @for (number, concept) in concepts.iter().enumerate() {
@@ -223,7 +223,7 @@ impl Fields<'_> {
 }
 
 /// Lists the values of a read-only property.
-pub(super) fn values(kept: &Kept) -> Markup {
+pub(super) fn values(kept: &Kept) -> Html {
     html! {
         ul.quiet { @for one in &kept.values { li lang=[one.language.as_deref()] { (one.text) } } }
     }

@@ -12,7 +12,7 @@ use dela_protocol::dcat::Resource;
 use dela_protocol::description::Description;
 use dela_protocol::edition::DataFile;
 use dela_protocol::record::RecordKind;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::draft::ReadOnlyFields;
 use crate::components::text::capitalised;
@@ -59,7 +59,7 @@ pub(super) fn field_for(language: Language, rule_or_indicator: &str) -> Option<(
 }
 
 /// Shows a dataset's findings and its quality score.
-pub(super) fn dataset(language: Language, description: &Description, form: &Form<'_>) -> Markup {
+pub(super) fn dataset(language: Language, description: &Description, form: &Form<'_>) -> Html {
     let findings = check::description(RecordKind::Dataset, description, options(language));
     html! {
         h2 { (msg::CHECKED.text(language)) }
@@ -69,22 +69,22 @@ pub(super) fn dataset(language: Language, description: &Description, form: &Form
 }
 
 /// Warns that a text which is about to be published has a personal identity number.
-pub(super) fn identity_number(language: Language) -> Markup {
+pub(super) fn identity_number(language: Language) -> Html {
     html! { p.warning role="alert" { (msg::IDENTITY_NUMBER.text(language)) } }
 }
 
 /// Lists findings in a file, the errors first.
-pub(super) fn findings(language: Language, findings: &[Finding]) -> Markup {
+pub(super) fn findings(language: Language, findings: &[Finding]) -> Html {
     listed_by_severity(language, findings, None)
 }
 
 /// Lists the findings of a description that is already published.
-pub(super) fn published(language: Language, description: &Description, form: &Form<'_>) -> Markup {
+pub(super) fn published(language: Language, description: &Description, form: &Form<'_>) -> Html {
     let findings = check::description(RecordKind::Dataset, description, options(language));
     html! { @if !findings.is_empty() { (listed_by_severity(language, &findings, Some(form))) } }
 }
 
-fn listed_by_severity(language: Language, findings: &[Finding], form: Option<&Form<'_>>) -> Markup {
+fn listed_by_severity(language: Language, findings: &[Finding], form: Option<&Form<'_>>) -> Html {
     let of = |severity| {
         let of_severity = findings.iter().filter(|found| found.severity == severity);
         let mut found: Vec<&Finding> = of_severity.collect();
@@ -107,7 +107,7 @@ fn listed_by_severity(language: Language, findings: &[Finding], form: Option<&Fo
     }
 }
 
-fn listed(language: Language, findings: &[&Finding], form: Option<&Form<'_>>) -> Markup {
+fn listed(language: Language, findings: &[&Finding], form: Option<&Form<'_>>) -> Html {
     html! {
         ul.findings {
             @for found in findings.iter().take(FINDINGS_SHOWN) {
@@ -125,7 +125,7 @@ fn listed(language: Language, findings: &[&Finding], form: Option<&Form<'_>>) ->
 
 /// Shows a finding in plain words, and folds its technical parts. A `link` to a field of the form
 /// takes the place of the remedy.
-pub(super) fn remark(language: Language, found: &Finding, link: Option<Markup>) -> Markup {
+pub(super) fn remark(language: Language, found: &Finding, link: Option<Html>) -> Html {
     let sentence = |text: &str| format!("{}.", capitalised(text.trim_end_matches('.')));
     let plain = PlainFinding::new(found, language, Medium::Page);
     let (remedy, plain_remedy) =
@@ -148,7 +148,7 @@ pub(super) fn remark(language: Language, found: &Finding, link: Option<Markup>) 
 }
 
 /// Links to the field in which something can be fixed.
-fn fix_link(language: Language, form: &Form<'_>, (anchor, label): &(String, Words)) -> Markup {
+fn fix_link(language: Language, form: &Form<'_>, (anchor, label): &(String, Words)) -> Html {
     // On another page, `open` unfolds the field's section.
     let query = if form.address.is_empty() { String::new() } else { format!("&open={anchor}") };
     html! {
@@ -190,7 +190,7 @@ const fn anchor(of: Field) -> (&'static str, Words) {
 }
 
 /// Shows the quality score, and the fields that would raise it most.
-fn score(language: Language, description: &Description, form: &Form<'_>) -> Markup {
+fn score(language: Language, description: &Description, form: &Form<'_>) -> Html {
     let text = |words: Words| words.text(language);
     let score = Marks::with_files(description, &Resource::of(description), form.files).score();
     let missed = score.outcomes().filter(|(_, outcome)| *outcome == Outcome::Missed);

@@ -14,7 +14,7 @@ use dela_protocol::api::{
     MotionProgress, MotionView, StandingView,
 };
 use dela_protocol::id::AgencyId;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::AdminUi;
 use super::auth::{Fields, SignedIn, Submitted, run_blocking};
@@ -56,7 +56,7 @@ pub(super) async fn refused(
     error: ApiError,
 ) -> Response {
     let status = error.status();
-    let opened = typed.one("agency").parse::<AgencyId>().map(|it| it.short()).unwrap_or_default();
+    let opened = typed.one("agency").parse::<AgencyId>().map_or_default(|it| it.short());
     let state = State { opened, error: Some(error), action, typed, ..State::default() };
     with_status(
         signed.show(app, move |index, ui| Ok(all(ui, index, &council, &state))).await,
@@ -89,7 +89,7 @@ fn entered<'a>(typed: Option<&'a Fields>, name: &str, usual: &'a str) -> &'a str
     typed.map_or(usual, |typed| typed.one(name))
 }
 
-fn all(ui: &AdminUi<'_>, index: &Index, council: &Council, state: &State) -> Markup {
+fn all(ui: &AdminUi<'_>, index: &Index, council: &Council, state: &State) -> Html {
     let (done, fault, opened) = (&*state.done, &*state.fault, &*state.opened);
     let (text, report) = (|words| ui.text(words), &council.report());
     let open = report.motions.iter().filter(|one| one.progress == MotionProgress::Open);
@@ -154,7 +154,7 @@ fn all(ui: &AdminUi<'_>, index: &Index, council: &Council, state: &State) -> Mar
 }
 
 /// Confirms the last action: the state of the motion whose id is `done`, or else a fixed message.
-fn done(ui: &AdminUi<'_>, report: &CouncilReport, done: &str) -> Markup {
+fn done(ui: &AdminUi<'_>, report: &CouncilReport, done: &str) -> Html {
     let plain = match done {
         "charter" => msg::HAS_SIGNED,
         "key" => msg::HAS_NEW_KEY,
@@ -216,7 +216,7 @@ fn has_vote(report: &CouncilReport, motion: &MotionView) -> bool {
 }
 
 /// Returns a GET form that opens the confirmation page of an action.
-fn ask(ui: &AdminUi<'_>, path: &str, pairs: &[(&str, &str)], inside: &Markup) -> Markup {
+fn ask(ui: &AdminUi<'_>, path: &str, pairs: &[(&str, &str)], inside: &Html) -> Html {
     html! {
         form action=(format!("{PATH}/{path}")) {
             input type="hidden" name="lang" value=(ui.language().tag());
@@ -227,11 +227,11 @@ fn ask(ui: &AdminUi<'_>, path: &str, pairs: &[(&str, &str)], inside: &Markup) ->
 }
 
 /// Returns a POST form for a harmless action, which is executed without confirmation.
-fn form(ui: &AdminUi<'_>, path: &str, (name, value): (&str, &str), inside: &Markup) -> Markup {
+fn form(ui: &AdminUi<'_>, path: &str, (name, value): (&str, &str), inside: &Html) -> Html {
     ui.form(&format!("{PATH}/{path}"), &[(name, &value)], inside)
 }
 
-fn button(ui: &AdminUi<'_>, name: Words, about: &str, class: &str) -> Markup {
+fn button(ui: &AdminUi<'_>, name: Words, about: &str, class: &str) -> Html {
     html! {
         button class=(class) type="submit" {
             (ui.text(name)) @if !about.is_empty() { span.hidden { ": " (about) } }
@@ -239,7 +239,7 @@ fn button(ui: &AdminUi<'_>, name: Words, about: &str, class: &str) -> Markup {
     }
 }
 
-fn founding(ui: &AdminUi<'_>, report: &CouncilReport) -> Markup {
+fn founding(ui: &AdminUi<'_>, report: &CouncilReport) -> Html {
     let seats = report.charter.iter().flat_map(|charter| &charter.seats);
     let has_signed = seats
         .filter(|seat| seat.agency == report.own.agency)
@@ -259,7 +259,7 @@ fn motion(
     report: &CouncilReport,
     one: &MotionView,
     has_rivals: bool,
-) -> Markup {
+) -> Html {
     let is_doubtful = one.kind == MotionKind::Amend && (has_rivals || !one.ends.is_empty());
     let id = one.id.to_string();
     html! {
@@ -281,7 +281,7 @@ fn motion(
 }
 
 /// Returns the checkbox that overrides a warning about an amendment.
-fn anyway(ui: &AdminUi<'_>, id: &str) -> Markup {
+fn anyway(ui: &AdminUi<'_>, id: &str) -> Html {
     let field = format!("anyway-{id}");
     html! {
         p.check {
@@ -291,7 +291,7 @@ fn anyway(ui: &AdminUi<'_>, id: &str) -> Markup {
     }
 }
 
-fn reason(ui: &AdminUi<'_>, id: &str, typed: Option<&Fields>) -> Markup {
+fn reason(ui: &AdminUi<'_>, id: &str, typed: Option<&Fields>) -> Html {
     let field = format!("reason-{id}");
     let content = html! {
         input #(field) type="text" name="reason" value=(entered(typed, "reason", "")) autocomplete="off" maxlength="500";
@@ -299,13 +299,13 @@ fn reason(ui: &AdminUi<'_>, id: &str, typed: Option<&Fields>) -> Markup {
     ui.field(&field, msg::REASON, None, &content)
 }
 
-fn ask_domain(ui: &AdminUi<'_>, id: &str, domain: &str, name: &str) -> Markup {
+fn ask_domain(ui: &AdminUi<'_>, id: &str, domain: &str, name: &str) -> Html {
     let ask = button(ui, msg::CHECK_DOMAIN, name, "button second");
     html! { @if !domain.is_empty() { (form(ui, "domain", ("agency", id), &ask)) } }
 }
 
 /// Shows the forms for each member, or in a large federation for the one that is chosen.
-fn members(ui: &AdminUi<'_>, members: &[MemberView], state: &State) -> Markup {
+fn members(ui: &AdminUi<'_>, members: &[MemberView], state: &State) -> Html {
     let is_few = members.len() <= shown::SHOWN_MAX;
     let names = members.iter().map(|one| (one.name.as_str(), one.agency));
     html! {
@@ -323,7 +323,7 @@ fn members(ui: &AdminUi<'_>, members: &[MemberView], state: &State) -> Markup {
 }
 
 /// Returns the field that selects one of these agencies, by a prefix of its id.
-fn choose_agency(ui: &AdminUi<'_>, name: &str, mut agencies: Vec<(&str, AgencyId)>) -> Markup {
+fn choose_agency(ui: &AdminUi<'_>, name: &str, mut agencies: Vec<(&str, AgencyId)>) -> Html {
     agencies.sort_unstable();
     let id = format!("choose-{name}");
     ui.field(&id, general::AGENCY, None, &html! {
@@ -333,7 +333,7 @@ fn choose_agency(ui: &AdminUi<'_>, name: &str, mut agencies: Vec<(&str, AgencyId
     })
 }
 
-fn member(ui: &AdminUi<'_>, one: &MemberView, state: &State) -> Markup {
+fn member(ui: &AdminUi<'_>, one: &MemberView, state: &State) -> Html {
     let id = one.agency.to_string();
     let text = |words| ui.text(words);
     let is_member = matches!(one.standing, StandingView::Member | StandingView::Suspended);
@@ -357,7 +357,7 @@ fn member(ui: &AdminUi<'_>, one: &MemberView, state: &State) -> Markup {
     }
 }
 
-fn suspend(ui: &AdminUi<'_>, one: &MemberView, id: &str, typed: Option<&Fields>) -> Markup {
+fn suspend(ui: &AdminUi<'_>, one: &MemberView, id: &str, typed: Option<&Fields>) -> Html {
     let inside = html! {
         h4 { (ui.text(msg::SUSPEND)) }
         (reason(ui, &format!("suspend-{id}"), typed))
@@ -366,7 +366,7 @@ fn suspend(ui: &AdminUi<'_>, one: &MemberView, id: &str, typed: Option<&Fields>)
     ask(ui, "suspend", &[("agency", id)], &inside)
 }
 
-fn quota(ui: &AdminUi<'_>, one: &MemberView, id: &str, typed: Option<&Fields>) -> Markup {
+fn quota(ui: &AdminUi<'_>, one: &MemberView, id: &str, typed: Option<&Fields>) -> Html {
     let field = format!("records-{id}");
     let inside = html! {
         h4 { (ui.text(msg::MOST_RECORDS)) }
@@ -380,7 +380,7 @@ fn quota(ui: &AdminUi<'_>, one: &MemberView, id: &str, typed: Option<&Fields>) -
     ask(ui, "quota", &[("agency", id)], &inside)
 }
 
-fn revoke(ui: &AdminUi<'_>, one: &MemberView, id: &str, typed: Option<&Fields>) -> Markup {
+fn revoke(ui: &AdminUi<'_>, one: &MemberView, id: &str, typed: Option<&Fields>) -> Html {
     let inside = html! {
         fieldset.field {
             legend { (ui.text(msg::REVOKE)) ": " (ui.text(msg::CHOOSE_DISPOSITION)) }
@@ -404,7 +404,7 @@ fn amend(
     charter: &CharterView,
     has_rivals: bool,
     typed: Option<&Fields>,
-) -> Markup {
+) -> Html {
     let text = |words| ui.text(words);
     // Current seat holders are ticked, so they keep their seats by default.
     let sits = |one: &MemberView| charter.seats.iter().any(|seat| seat.agency == one.agency);
@@ -446,7 +446,7 @@ fn amend(
 }
 
 /// Lists the entries that are hidden on this node, with the form that hides another.
-fn hiding(ui: &AdminUi<'_>, hidden: &[HiddenEntry], typed: Option<&Fields>) -> Markup {
+fn hiding(ui: &AdminUi<'_>, hidden: &[HiddenEntry], typed: Option<&Fields>) -> Html {
     let text = |words| ui.text(words);
     let inside = html! {
         p { (text(msg::HIDE_ENTRY_MEANS)) }
@@ -476,12 +476,12 @@ fn hiding(ui: &AdminUi<'_>, hidden: &[HiddenEntry], typed: Option<&Fields>) -> M
     }
 }
 
-fn folded(ui: &AdminUi<'_>, title: Words, content: &Markup) -> Markup {
+fn folded(ui: &AdminUi<'_>, title: Words, content: &Html) -> Html {
     html! { section { details { summary { (ui.text(title)) } (content) } } }
 }
 
 /// Returns the form for an action that has no fields.
-fn plain_action(ui: &AdminUi<'_>, path: &str, explanation: Words, label: Words) -> Markup {
+fn plain_action(ui: &AdminUi<'_>, path: &str, explanation: Words, label: Words) -> Html {
     let inside = html! {
         p { (ui.text(explanation)) }
         p { (button(ui, label, "", "button second")) }

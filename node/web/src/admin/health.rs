@@ -5,7 +5,7 @@ use dela_catalogue::language::{Words, words};
 use dela_core::reports::health::FullHealth;
 use dela_http::App;
 use dela_protocol::api::{HealthPart, HealthState};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::AdminUi;
 use super::auth::{SignedIn, Submitted};
@@ -51,7 +51,7 @@ pub(super) async fn test_mail(app: App, Submitted { signed, .. }: Submitted) -> 
     redirect(signed.language(), PATH, [("done", done)], done)
 }
 
-fn mail(ui: &AdminUi<'_>, recipients: Option<String>, is_sent: bool) -> Markup {
+fn mail(ui: &AdminUi<'_>, recipients: Option<String>, is_sent: bool) -> Html {
     html! {
         h2 #mail { (ui.text(jobs::MAIL)) }
         @if is_sent { (ui.success(jobs::MAIL_SENT)) }
@@ -64,7 +64,7 @@ fn mail(ui: &AdminUi<'_>, recipients: Option<String>, is_sent: bool) -> Markup {
     }
 }
 
-fn show(ui: &AdminUi<'_>, report: &FullHealth, mail: &Markup) -> Markup {
+fn show(ui: &AdminUi<'_>, report: &FullHealth, mail: &Html) -> Html {
     let mut parts: Vec<_> = report.all().collect();
     // The most urgent checks come first.
     parts.sort_by_key(|part| core::cmp::Reverse(part.state));
@@ -92,7 +92,7 @@ fn details(
     state: HealthState,
     message: &str,
     hint: Option<&str>,
-) -> Markup {
+) -> Html {
     let plain = technical::before_commands(message);
     let is_cut = plain != message;
     // A node without any peers can join a federation on the page.

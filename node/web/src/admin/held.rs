@@ -10,7 +10,7 @@ use dela_http::App;
 use dela_http::error::ApiError;
 use dela_http::request::run_to_completion;
 use dela_protocol::api::DatasetView;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::AdminUi;
 use super::auth::{Fields, SignedIn, Submitted};
@@ -110,7 +110,7 @@ pub(super) fn routes() -> Router<App> {
 
 async fn list(app: App, signed: SignedIn) -> Response {
     let (done, publisher) = (signed.param("done"), app.publisher.clone());
-    let page = move |ui: &AdminUi<'_>| -> Result<Markup, ApiError> {
+    let page = move |ui: &AdminUi<'_>| -> Result<Html, ApiError> {
         let pending = publisher.review().pending_editions()?;
         let result = match done.as_str() {
             "kept" => Some(KEPT),
@@ -134,7 +134,7 @@ async fn list(app: App, signed: SignedIn) -> Response {
     signed.show(app, move |_, ui| page(ui)).await
 }
 
-fn entry(ui: &AdminUi<'_>, pending: &PendingEdition, title: Option<&str>) -> Markup {
+fn entry(ui: &AdminUi<'_>, pending: &PendingEdition, title: Option<&str>) -> Html {
     let (id, (dataset, name)) = (pending.id(), pending.file());
     let held = match pending {
         PendingEdition::Held(held) => Some(held),
@@ -195,9 +195,9 @@ fn entry(ui: &AdminUi<'_>, pending: &PendingEdition, title: Option<&str>) -> Mar
 /// The parts of a dataset's page of files that concern doubtful editions.
 pub(super) struct Sections {
     /// Its editions that wait for review.
-    pub(super) pending: Markup,
+    pub(super) pending: Html,
     /// The form for its guard.
-    pub(super) guard: Markup,
+    pub(super) guard: Html,
 }
 
 /// Reads the disk.
@@ -279,7 +279,7 @@ async fn review(app: App, Submitted { signed, fields }: Submitted) -> PageResult
             file = file.corrected(publisher, schemas).await?;
         }
         file.joins = held.conforms_to.into_iter().next();
-        Ok((held.dataset.map(|id| id.to_string()).unwrap_or_default(), file))
+        Ok((held.dataset.map_or_default(|id| id.to_string()), file))
     };
     match Box::pin(open).await {
         Ok((dataset, file)) => {

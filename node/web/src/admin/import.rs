@@ -25,7 +25,7 @@ use dela_http::request::run_to_completion;
 use dela_os::clock::now;
 use dela_protocol::api::{ChangeKind, Finding, ImportReport, Problem};
 use dela_protocol::time::Timestamp;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::auth::{SignedIn, Submitted, begin_upload, csrf_failure};
 use super::dataset_page::by_dataset;
@@ -112,7 +112,7 @@ fn form_page(
     fault: &str,
     typed: &str,
     failed: Option<(String, Box<Problem>)>,
-) -> Markup {
+) -> Html {
     let wrong = |name: &str| (fault == name).then_some("true");
     let text = |words| ui.text(words);
     let main = html! {
@@ -154,7 +154,7 @@ fn form_page(
 }
 
 /// Explains why a catalogue could not be read, and folds the parser's own message.
-fn failure(language: Language, problem: &Problem) -> Markup {
+fn failure(language: Language, problem: &Problem) -> Html {
     let message = problem.detail.as_str();
     let cells: Vec<_> = message.lines().skip(1).filter_map(from_message::cell_error).collect();
     let located = match problem.line {
@@ -177,7 +177,7 @@ fn failure(language: Language, problem: &Problem) -> Markup {
     }
 }
 
-fn inventory_links(ui: &AdminUi<'_>) -> Markup {
+fn inventory_links(ui: &AdminUi<'_>) -> Html {
     let files =
         [("template", general::TEMPLATE), ("xlsx", inventory::WORKBOOK), ("csv", inventory::CSV)];
     html! {
@@ -351,7 +351,7 @@ fn shrinks(report: &ImportReport) -> bool {
     report.warnings.iter().any(|found| found.rule == "shrink")
 }
 
-fn difference_page(ui: &AdminUi<'_>, staged: &StagedImport, fault: &str) -> Markup {
+fn difference_page(ui: &AdminUi<'_>, staged: &StagedImport, fault: &str) -> Html {
     let report = &staged.report;
     let text = |words| ui.text(words);
     let nothing = report.created + report.changed + report.withdrawn == 0;
@@ -400,14 +400,14 @@ fn difference_page(ui: &AdminUi<'_>, staged: &StagedImport, fault: &str) -> Mark
 }
 
 /// Lists the files that move to the trash, and the datasets that are kept for their files.
-fn files(ui: &AdminUi<'_>, report: &ImportOutcome) -> Markup {
+fn files(ui: &AdminUi<'_>, report: &ImportOutcome) -> Html {
     html! {
         (by_dataset(ui, FILES_WILL_BE_TRASHED, &report.more.trashed_files))
         (by_dataset(ui, KEPT_FOR_FILES, &report.more.kept_for_files))
     }
 }
 
-fn counts(ui: &AdminUi<'_>, report: &ImportReport) -> Markup {
+fn counts(ui: &AdminUi<'_>, report: &ImportReport) -> Html {
     let rows = [
         (msg::CREATED, report.created),
         (msg::CHANGED, report.changed),
@@ -424,7 +424,7 @@ fn counts(ui: &AdminUi<'_>, report: &ImportReport) -> Markup {
 }
 
 /// Lists the changes by kind, withdrawals first.
-fn changes(ui: &AdminUi<'_>, report: &ImportReport) -> Markup {
+fn changes(ui: &AdminUi<'_>, report: &ImportReport) -> Html {
     let kinds: [(ChangeKind, Words, u64); 3] = [
         (ChangeKind::Withdrawn, msg::WITHDRAWN, report.withdrawn),
         (ChangeKind::Created, msg::CREATED, report.created),
@@ -453,7 +453,7 @@ fn changes(ui: &AdminUi<'_>, report: &ImportReport) -> Markup {
 }
 
 /// Shows the warnings, the statements that are not imported, and the validation findings.
-fn more(ui: &AdminUi<'_>, staged: &StagedImport) -> Markup {
+fn more(ui: &AdminUi<'_>, staged: &StagedImport) -> Html {
     let StagedImport { report, findings, .. } = staged;
     let of_rule = |rule: &'static str| report.warnings.iter().filter(move |it| it.rule == rule);
     let warning = ui.text(crate::i18n::admin::IDENTITY_NUMBER);

@@ -11,7 +11,7 @@ use dela_protocol::api::{
     Job, JobChange, JobFile, JobLog, JobOutcome, JobProgress, JobRun, JobState, NewJob,
 };
 use dela_protocol::id::EntityId;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::auth::{self, SignedIn, Submitted, run_blocking};
 use super::field::{Fields, Line};
@@ -64,7 +64,7 @@ async fn page(app: App, signed: SignedIn) -> PageResult {
     Ok(signed.show(app, make).await)
 }
 
-fn list(ui: &AdminUi<'_>, jobs: &[Job], first: usize) -> Markup {
+fn list(ui: &AdminUi<'_>, jobs: &[Job], first: usize) -> Html {
     let next = first.saturating_add(LISTED);
     let main = html! {
         h1 { (ui.text(super::places::FETCHING)) }
@@ -83,7 +83,7 @@ fn list(ui: &AdminUi<'_>, jobs: &[Job], first: usize) -> Markup {
     ui.around(ui.text(msg::NAME), PATH, &main)
 }
 
-fn row(ui: &AdminUi<'_>, job: &Job) -> Markup {
+fn row(ui: &AdminUi<'_>, job: &Job) -> Html {
     html! { li {
         div { (summary(ui, job)) }
         (ui.link_button(&ui.path_with(PATH, [("id", &*job.id)]), msg::OPEN, &job.label()))
@@ -91,7 +91,7 @@ fn row(ui: &AdminUi<'_>, job: &Job) -> Markup {
 }
 
 /// Lists the jobs of one dataset, if it has any.
-pub(super) fn of_dataset(ui: &AdminUi<'_>, all: &[Job], dataset: EntityId) -> Markup {
+pub(super) fn of_dataset(ui: &AdminUi<'_>, all: &[Job], dataset: EntityId) -> Html {
     let dataset = dataset.to_string();
     let own: Vec<_> = all.iter().filter(|job| job.definition.dataset == dataset).collect();
     html! {
@@ -102,7 +102,7 @@ pub(super) fn of_dataset(ui: &AdminUi<'_>, all: &[Job], dataset: EntityId) -> Ma
     }
 }
 
-fn summary(ui: &AdminUi<'_>, job: &Job) -> Markup {
+fn summary(ui: &AdminUi<'_>, job: &Job) -> Html {
     let dataset = &job.definition.dataset;
     let file = job.label();
     html! {
@@ -125,7 +125,7 @@ fn summary(ui: &AdminUi<'_>, job: &Job) -> Markup {
     }
 }
 
-fn file_state(ui: &AdminUi<'_>, file: &JobFile) -> Markup {
+fn file_state(ui: &AdminUi<'_>, file: &JobFile) -> Html {
     let state = file.known_state();
     html! {
         (file.name) ": " (ui.text(msg::state(state)))
@@ -136,7 +136,7 @@ fn file_state(ui: &AdminUi<'_>, file: &JobFile) -> Markup {
     }
 }
 
-fn progress(ui: &AdminUi<'_>, so_far: &JobProgress) -> Markup {
+fn progress(ui: &AdminUi<'_>, so_far: &JobProgress) -> Html {
     html! {
         p role="status" {
             progress aria-label=(ui.text(msg::FETCHING)) max=[so_far.rows_total]
@@ -147,14 +147,14 @@ fn progress(ui: &AdminUi<'_>, so_far: &JobProgress) -> Markup {
     }
 }
 
-fn failure(ui: &AdminUi<'_>, reason: Reason, message: Option<&str>) -> Markup {
+fn failure(ui: &AdminUi<'_>, reason: Reason, message: Option<&str>) -> Html {
     html! {
         p { (plain(ui.text(reason.remedy()))) }
         @if let Some(message) = message { (technical::english(ui.language(), [message])) }
     }
 }
 
-fn refusal(ui: &AdminUi<'_>, error: Option<&JobError>) -> Markup {
+fn refusal(ui: &AdminUi<'_>, error: Option<&JobError>) -> Html {
     html! {
         @if let Some(error) = error {
             div.errors role="alert" {
@@ -174,7 +174,7 @@ fn interval(frame: &Frame, job: &NewJob) -> String {
 }
 
 /// States that publishing the file under review also adds its job.
-pub(super) fn notice(frame: &Frame, job: &NewJob) -> Markup {
+pub(super) fn notice(frame: &Frame, job: &NewJob) -> Html {
     let text = if job.is_every_file() { msg::SCHEDULED_EVERY_FILE } else { msg::SCHEDULED };
     html! { p.notice role="note" { (frame.text(text)) " " (interval(frame, job).to_lowercase()) "." } }
 }
@@ -183,7 +183,7 @@ fn controls(ui: &AdminUi<'_>) -> Fields<'static> {
     Fields { language: ui.language(), faults: &[], kept: &[] }
 }
 
-fn schedule_fields(ui: &AdminUi<'_>, job: &NewJob) -> Markup {
+fn schedule_fields(ui: &AdminUi<'_>, job: &NewJob) -> Html {
     let (every, current) =
         (job.every_minutes.unwrap_or(1_440).to_string(), interval(ui.frame, job));
     let mut options = msg::INTERVALS.map(|(value, name)| (value, ui.text(name))).to_vec();
@@ -196,7 +196,7 @@ fn schedule_fields(ui: &AdminUi<'_>, job: &NewJob) -> Markup {
     }
 }
 
-fn query_field(ui: &AdminUi<'_>, job: &NewJob) -> Markup {
+fn query_field(ui: &AdminUi<'_>, job: &NewJob) -> Html {
     let line = Line::new("query", msg::QUERY, job.query.as_deref().unwrap_or_default());
     controls(ui).area(line.hint(msg::QUERY_HINT).required(), 5)
 }
@@ -211,7 +211,7 @@ fn typed(fields: &auth::Fields) -> NewJob {
     job
 }
 
-fn one(ui: &AdminUi<'_>, job: &Job, log: &JobLog, refused: Option<&(NewJob, JobError)>) -> Markup {
+fn one(ui: &AdminUi<'_>, job: &Job, log: &JobLog, refused: Option<&(NewJob, JobError)>) -> Html {
     let id = &job.id;
     let file = job.label();
     let shown = refused.map_or(&job.definition, |(typed, _)| typed);

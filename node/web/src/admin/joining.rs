@@ -14,7 +14,7 @@ use dela_core::query::{DatasetName, Index};
 use dela_http::App;
 use dela_http::error::ApiError;
 use dela_tables::schema::TableSchema;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::auth::{SignedIn, run_blocking};
 use super::files::Chosen;
@@ -87,7 +87,7 @@ impl Candidates {
     }
 
     /// Shows each suggestion with the control that `action` returns for it.
-    fn suggestions(&self, ui: &AdminUi<'_>, action: impl Fn(&Specification) -> Markup) -> Markup {
+    fn suggestions(&self, ui: &AdminUi<'_>, action: impl Fn(&Specification) -> Html) -> Html {
         html! {
             @for Suggestion { specification, matched, datasets } in &self.suggested {
                 div.suggestion {
@@ -107,7 +107,7 @@ impl Candidates {
     }
 
     /// The list from which a specification is chosen by hand.
-    fn list(&self, ui: &AdminUi<'_>, id: &str) -> Markup {
+    fn list(&self, ui: &AdminUi<'_>, id: &str) -> Html {
         let content = html! {
             select id=(id) name="specification" {
                 @for one in &self.offered { option value=(one.id) { (label(one)) } }
@@ -156,7 +156,7 @@ impl Following {
     }
 
     /// Links to the specifications from above the table and its chart, which can fill several screens.
-    pub(super) fn notice(&self, ui: &AdminUi<'_>) -> Markup {
+    pub(super) fn notice(&self, ui: &AdminUi<'_>) -> Html {
         html! {
             @for (one, _) in &self.followed {
                 p.suggestion { a href="#following" { (ui.text(msg::FOLLOWS)) " " (one.title) } }
@@ -168,7 +168,7 @@ impl Following {
     }
 
     /// Shows the checks and the suggestions, within the form of the review.
-    pub(super) fn panel(&self, ui: &AdminUi<'_>) -> Markup {
+    pub(super) fn panel(&self, ui: &AdminUi<'_>) -> Html {
         let Self { followed, candidates } = self;
         let open = |one: &Specification, text: Words| {
             let text = html! { (ui.text(text)) span.hidden { " " (one.title) } };
@@ -222,7 +222,7 @@ async fn stated(
 
 /// Returns a specification's label in a list. The author distinguishes those with the same title.
 fn label(specification: &Specification) -> String {
-    let version = specification.version.as_ref().map(|it| format!(" {it}")).unwrap_or_default();
+    let version = specification.version.as_ref().map_or_default(|it| format!(" {it}"));
     format!("{}{version} ({})", cut(&specification.title), cut(&specification.agency_name))
 }
 
@@ -233,7 +233,7 @@ fn matched_columns(ui: &AdminUi<'_>, matched: usize, specification: &Specificati
 }
 
 /// Links to the combined table of a specification.
-pub(super) fn combined_link(ui: &AdminUi<'_>, specification: &Specification) -> Markup {
+pub(super) fn combined_link(ui: &AdminUi<'_>, specification: &Specification) -> Html {
     html! {
         a href=(ui.path(&format!("/specification/{}", specification.id))) {
             (ui.text(msg::SEE_COMBINED)) " " (specification.title)
@@ -242,7 +242,7 @@ pub(super) fn combined_link(ui: &AdminUi<'_>, specification: &Specification) -> 
 }
 
 /// Links to the empty workbook of a specification.
-pub(super) fn template_link(ui: &AdminUi<'_>, specification: &Specification) -> Markup {
+pub(super) fn template_link(ui: &AdminUi<'_>, specification: &Specification) -> Html {
     let path = format!("/api/v1/specifications/{}/template.xlsx", specification.id);
     let path = format!("{path}?language={}", ui.language().tag());
     html! {

@@ -11,7 +11,7 @@ use dela_http::paths::required_role;
 use dela_http::session::Secret;
 use dela_http::url;
 use dela_protocol::api::Role;
-use maud::{Markup, Render, html};
+use maud::{Html, ToHtml, html};
 
 use super::{guide, places};
 use crate::components::layout;
@@ -54,17 +54,12 @@ impl AdminUi<'_> {
     }
 
     /// Returns the hidden field with the session's CSRF token.
-    pub(super) fn csrf_field(&self) -> Markup {
+    pub(super) fn csrf_field(&self) -> Html {
         csrf_field(self.csrf_token)
     }
 
     /// Returns a POST form that begins with the CSRF token and the `hidden` fields.
-    pub(super) fn form(
-        &self,
-        path: &str,
-        hidden: &[(&str, &dyn Display)],
-        content: &Markup,
-    ) -> Markup {
+    pub(super) fn form(&self, path: &str, hidden: &[(&str, &dyn Display)], content: &Html) -> Html {
         html! {
             form method="post" action=(self.path(path)) {
                 (self.csrf_field())
@@ -80,8 +75,8 @@ impl AdminUi<'_> {
         id: &str,
         label: Words,
         hint: Option<Words>,
-        control: &Markup,
-    ) -> Markup {
+        control: &Html,
+    ) -> Html {
         html! {
             div.field {
                 label for=(id) { (self.text(label)) }
@@ -92,7 +87,7 @@ impl AdminUi<'_> {
     }
 
     /// Returns a checkbox that submits `yes`.
-    pub(super) fn checkbox(&self, id: &str, name: &str, label: Words, is_checked: bool) -> Markup {
+    pub(super) fn checkbox(&self, id: &str, name: &str, label: Words, is_checked: bool) -> Html {
         html! {
             div.choice {
                 input id=(id) type="checkbox" name=(name) value="yes" checked[is_checked];
@@ -102,26 +97,26 @@ impl AdminUi<'_> {
     }
 
     /// Returns a secondary submit button. Screen readers also announce the `subject` it acts on.
-    pub(super) fn button(&self, label: Words, subject: &impl Render) -> Markup {
+    pub(super) fn button(&self, label: Words, subject: &impl ToHtml) -> Html {
         html! {
             button.button.second type="submit" { (self.text(label)) span.hidden { " " (subject) } }
         }
     }
 
     /// Like [`Self::button`], for deleting something for good.
-    pub(super) fn delete_button(&self, label: Words, subject: &impl Render) -> Markup {
+    pub(super) fn delete_button(&self, label: Words, subject: &impl ToHtml) -> Html {
         html! {
             button.button.danger type="submit" { (self.text(label)) span.hidden { " " (subject) } }
         }
     }
 
     /// Like [`Self::button`], as a link.
-    pub(super) fn link_button(&self, href: &str, label: Words, subject: &impl Render) -> Markup {
+    pub(super) fn link_button(&self, href: &str, label: Words, subject: &impl ToHtml) -> Html {
         html! { a.button.second href=(href) { (self.text(label)) span.hidden { " " (subject) } } }
     }
 
     /// Returns a form's submit button, and a link that cancels by returning to `back`.
-    pub(super) fn submit_or_cancel(&self, label: Words, back: &str) -> Markup {
+    pub(super) fn submit_or_cancel(&self, label: Words, back: &str) -> Html {
         html! {
             p.buttons {
                 button.button type="submit" { (self.text(label)) }
@@ -131,7 +126,7 @@ impl AdminUi<'_> {
     }
 
     /// Confirms that an action succeeded.
-    pub(super) fn success(&self, message: Words) -> Markup {
+    pub(super) fn success(&self, message: Words) -> Html {
         html! { p.done role="status" { "✓ " (self.text(message)) } }
     }
 
@@ -142,7 +137,7 @@ impl AdminUi<'_> {
 
     /// Wraps content in the admin menu and the site layout. `here` is the path of the current menu
     /// item.
-    pub(super) fn around(&self, title: &str, here: &str, main: &Markup) -> Markup {
+    pub(super) fn around(&self, title: &str, here: &str, main: &Html) -> Html {
         let whole = html! {
             div.wide.share {
                 div.tools {
@@ -164,7 +159,7 @@ impl AdminUi<'_> {
 }
 
 /// Returns the hidden field with a CSRF token.
-pub(super) fn csrf_field(secret: &Secret) -> Markup {
+pub(super) fn csrf_field(secret: &Secret) -> Html {
     html! { input type="hidden" name="secret" value=(secret.reveal()); }
 }
 
@@ -205,7 +200,7 @@ pub(super) fn redirect<'a>(
 }
 
 /// Responds with an HTML fragment, for the script to insert.
-pub(super) fn fragment(part: Markup) -> Response {
+pub(super) fn fragment(part: Html) -> Response {
     let headers = [(CONTENT_TYPE, "text/html; charset=utf-8")];
     (headers, part.into_string()).into_response()
 }

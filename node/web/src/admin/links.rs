@@ -7,7 +7,7 @@ use dela_core::links::closed::ClosedLink;
 use dela_core::links::{Links, needs_somebody};
 use dela_http::App;
 use dela_protocol::api::{ImportReport, Link, LinkList, LinkState};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::auth::{SignedIn, Submitted};
 use super::findings::technical;
@@ -30,8 +30,8 @@ const LISTED: usize = 100;
 
 /// Shows the link checking page.
 pub(super) async fn list(app: App, signed: SignedIn) -> Response {
-    let listed = app.links().map(Links::own_list).unwrap_or_default();
-    let closed = app.links().map(Links::closed).unwrap_or_default();
+    let listed = app.links().map_or_default(Links::own_list);
+    let closed = app.links().map_or_default(Links::closed);
     let is_fetching = signed.param("done") == "fetch";
     signed.show(app, move |_, ui| Ok(page(ui, &listed, &closed, is_fetching))).await
 }
@@ -50,7 +50,7 @@ pub(super) async fn fetch(app: App, Submitted { signed, fields }: Submitted) -> 
     redirect(signed.language(), PATH, [("done", "fetch")], "")
 }
 
-fn page(ui: &AdminUi<'_>, list: &LinkList, closed: &[ClosedLink], is_fetching: bool) -> Markup {
+fn page(ui: &AdminUi<'_>, list: &LinkList, closed: &[ClosedLink], is_fetching: bool) -> Html {
     let text = |words| ui.text(words);
     let mut counts: BTreeMap<LinkState, u64> = BTreeMap::new();
     for link in &list.links {
@@ -107,13 +107,13 @@ fn page(ui: &AdminUi<'_>, list: &LinkList, closed: &[ClosedLink], is_fetching: b
     ui.around(text(msg::LINKS), PATH, &main)
 }
 
-fn button(ui: &AdminUi<'_>, is_on: bool, class: &str, text: &str) -> Markup {
+fn button(ui: &AdminUi<'_>, is_on: bool, class: &str, text: &str) -> Html {
     let button = html! { p { button class=(class) type="submit" { (text) } } };
     ui.form(PATH, &[("is_on", &if is_on { "yes" } else { "no" })], &button)
 }
 
 /// Lists the links that need the publisher's attention.
-fn table(ui: &AdminUi<'_>, links: &[(&Link, Option<&ClosedLink>)]) -> Markup {
+fn table(ui: &AdminUi<'_>, links: &[(&Link, Option<&ClosedLink>)]) -> Html {
     let text = |words| ui.text(words);
     html! {
         h2 { (text(msg::LOOK)) }
@@ -151,7 +151,7 @@ fn table(ui: &AdminUi<'_>, links: &[(&Link, Option<&ClosedLink>)]) -> Markup {
 }
 
 /// Explains that a PxWeb version 1 link does not work, and offers its version 2 URL.
-fn successor(ui: &AdminUi<'_>, link: &ClosedLink) -> Markup {
+fn successor(ui: &AdminUi<'_>, link: &ClosedLink) -> Html {
     html! {
         p {
             (ui.text(msg::VERSION_1)) " "
@@ -166,7 +166,7 @@ fn successor(ui: &AdminUi<'_>, link: &ClosedLink) -> Markup {
 }
 
 /// Suggests turning on link checking after an import that has unchecked links.
-pub(super) fn suggestion(ui: &AdminUi<'_>, report: &ImportReport) -> Markup {
+pub(super) fn suggestion(ui: &AdminUi<'_>, report: &ImportReport) -> Html {
     html! {
         @if report.unread_links > 0 {
             section {

@@ -14,7 +14,7 @@ use dela_http::request::run_to_completion;
 use dela_protocol::api::{DatasetView, TableChange};
 use dela_protocol::file_grouping::StatedTable;
 use dela_protocol::id::EntityId;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::auth::{Fields, SignedIn, Submitted};
 use super::files::{self, own_dataset};
@@ -69,7 +69,7 @@ pub(super) fn routes() -> Router<App> {
 }
 
 /// Shows the open question and the tables on a dataset's page for staff. It reads the disk.
-pub(super) fn summary(app: &App, ui: &AdminUi<'_>, view: &DatasetView) -> Result<Markup, ApiError> {
+pub(super) fn summary(app: &App, ui: &AdminUi<'_>, view: &DatasetView) -> Result<Html, ApiError> {
     let groups = app.index.file_groups(view)?;
     let tables: Vec<_> = groups.tables().collect();
     // Staff often go on to the public page, which has a chart only of a table that is built.
@@ -97,7 +97,7 @@ pub(super) fn summary(app: &App, ui: &AdminUi<'_>, view: &DatasetView) -> Result
 }
 
 /// Asks about the first group of like files that nobody has decided on.
-fn question(ui: &AdminUi<'_>, dataset: EntityId, groups: &FileGroups<'_>) -> Markup {
+fn question(ui: &AdminUi<'_>, dataset: EntityId, groups: &FileGroups<'_>) -> Html {
     let Some(&first) = groups.undecided().first() else { return html! {} };
     let mut files = groups.joined_with(first);
     let table = files.iter().find_map(|file| groups.grouping().table_of(file));
@@ -115,7 +115,7 @@ fn question(ui: &AdminUi<'_>, dataset: EntityId, groups: &FileGroups<'_>) -> Mar
     } }
 }
 
-pub(super) fn button(ui: &AdminUi<'_>, action: &str, label: Words) -> Markup {
+pub(super) fn button(ui: &AdminUi<'_>, action: &str, label: Words) -> Html {
     html! { button.button.second type="submit" name="do" value=(action) { (ui.text(label)) } }
 }
 
@@ -123,7 +123,7 @@ async fn show(app: App, signed: SignedIn) -> PageResult {
     let dataset = own_dataset(&app, &signed.param("dataset"), signed.language()).await?;
     let is_saved = signed.param("done") == "tables";
     let node = app.clone();
-    let page = move |index: &Index, ui: &AdminUi<'_>| -> Result<Markup, ApiError> {
+    let page = move |index: &Index, ui: &AdminUi<'_>| -> Result<Html, ApiError> {
         let view = index.dataset(&DatasetName::Id(dataset))?;
         let groups = index.file_groups(&view)?;
         let back = ui.path_with(files::PATH, [("dataset", &*dataset.to_string())]);
@@ -156,7 +156,7 @@ fn file_choices(
     groups: &FileGroups<'_>,
     table: Option<&StatedTable>,
     number: usize,
-) -> Markup {
+) -> Html {
     html! { fieldset {
         legend { (ui.text(FILES)) }
         @for (index, file) in groups.files().iter().enumerate() {
@@ -176,10 +176,10 @@ fn table_forms(
     groups: &FileGroups<'_>,
     table: &StatedTable,
     number: usize,
-) -> Markup {
+) -> Html {
     let dataset = groups.grouping().dataset;
     let form =
-        |content: Markup| ui.form(PATH, &[("dataset", &dataset), ("table", &table.name)], &content);
+        |content: Html| ui.form(PATH, &[("dataset", &dataset), ("table", &table.name)], &content);
     let rule = |text: String, field: &str, value: &str| {
         form(
             html! { p { (text) " " button.plain type="submit" name=(field) value=(value) { (ui.text(UNDO)) } } },
@@ -205,7 +205,7 @@ fn rename_form(
     table: &str,
     columns: &[(String, Vec<String>)],
     number: usize,
-) -> Markup {
+) -> Html {
     if columns.len() < 2 {
         return html! {};
     }

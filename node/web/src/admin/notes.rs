@@ -14,7 +14,7 @@ use dela_protocol::dcat::Text;
 use dela_protocol::id::EntityId;
 use dela_protocol::note::{NoteKind, RequestState};
 use dela_search::note_words;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::auth::{Fields, SignedIn, Submitted};
 use super::field::{Fields as Form, Line};
@@ -126,7 +126,7 @@ fn note_form(
     fields: &Fields,
     known: Option<&NoteOutcome>,
     why: Option<&ApiError>,
-) -> Result<Markup, ApiError> {
+) -> Result<Html, ApiError> {
     let text = |words| ui.text(words);
     let answers = fields.one("answers");
     let answered = match answers {
@@ -171,7 +171,7 @@ fn note_form(
     Ok(ui.around(text(msg::NAME), PATH, &main))
 }
 
-fn refusal(ui: &AdminUi<'_>, why: Option<&ApiError>) -> Markup {
+fn refusal(ui: &AdminUi<'_>, why: Option<&ApiError>) -> Html {
     html! {
         @if let Some(why) = why {
             div.errors role="alert" {
@@ -186,7 +186,7 @@ fn state_of(fields: &Fields) -> Option<RequestState> {
     RequestState::ALL.into_iter().find(|state| state.name() == fields.one("state"))
 }
 
-fn state_field(form: &Form<'_>, chosen: Option<RequestState>) -> Markup {
+fn state_field(form: &Form<'_>, chosen: Option<RequestState>) -> Html {
     let mut states = vec![("", form.text(msg::NO_STATE))];
     states.extend(RequestState::ALL.map(|state| (state.name(), form.text(words::state(state)))));
     form.select(Line::new("state", msg::STATE, chosen.map_or("", RequestState::name)), &states)
@@ -206,7 +206,7 @@ fn explanation(error: &ApiError) -> Words {
     }
 }
 
-fn note_fields(ui: &AdminUi<'_>, form: &Form<'_>, fields: &Fields) -> Markup {
+fn note_fields(ui: &AdminUi<'_>, form: &Form<'_>, fields: &Fields) -> Html {
     let line = |name, label| Line::new(name, label, fields.one(name));
     let kinds = KINDS.map(|kind| (kind.name(), ui.text(note_words(kind))));
     html! {
@@ -220,7 +220,7 @@ fn note_fields(ui: &AdminUi<'_>, form: &Form<'_>, fields: &Fields) -> Markup {
     }
 }
 
-fn answer_fields(form: &Form<'_>, fields: &Fields) -> Markup {
+fn answer_fields(form: &Form<'_>, fields: &Fields) -> Html {
     let line = |name, label| Line::new(name, label, fields.one(name));
 
     html! {
@@ -231,7 +231,7 @@ fn answer_fields(form: &Form<'_>, fields: &Fields) -> Markup {
 }
 
 /// Lists the similar notes and datasets that already exist.
-fn similar_entries(ui: &AdminUi<'_>, known: &NoteReport) -> Markup {
+fn similar_entries(ui: &AdminUi<'_>, known: &NoteReport) -> Html {
     let notes = NoteList { total: None, notes: known.similar.clone(), next: None };
     html! {
         section.warning {

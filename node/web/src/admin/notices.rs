@@ -10,7 +10,7 @@ use dela_core::query::Index;
 use dela_http::App;
 use dela_http::error::ApiError;
 use dela_protocol::api::{NewNotice, NoticeSummary};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::AdminUi;
 use super::auth::{SignedIn, Submitted};
@@ -54,12 +54,7 @@ async fn form(app: App, signed: SignedIn) -> Response {
     signed.show(app, show).await
 }
 
-fn page(
-    index: &Index,
-    ui: &AdminUi<'_>,
-    new: &NewNotice,
-    result: &Markup,
-) -> Result<Markup, ApiError> {
+fn page(index: &Index, ui: &AdminUi<'_>, new: &NewNotice, result: &Html) -> Result<Html, ApiError> {
     let own = index.own().to_string();
     let fields = Fields { language: ui.language(), faults: &[], kept: &[] };
     let main = html! {
@@ -82,7 +77,7 @@ fn page(
     Ok(ui.around(ui.text(NAME), PATH, &main))
 }
 
-fn own_notice(ui: &AdminUi<'_>, notice: &NoticeSummary) -> Markup {
+fn own_notice(ui: &AdminUi<'_>, notice: &NoticeSummary) -> Html {
     let NoticeSummary { id, title, day, text, .. } = notice;
     html! {
         div { strong { (day) ": " (title) } div.quiet { (text) } }

@@ -12,7 +12,7 @@ use dela_protocol::api::{
     AttachmentCandidate, DatasetView, ListedFiles, MemberClaim, MemberConfirmation, NewAttachment,
     OrganisationAlias,
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::auth::{Fields, SignedIn, Submitted};
 use super::field::{Fields as Form, Line};
@@ -148,7 +148,7 @@ fn page(
     ui: &AdminUi<'_>,
     candidates: &[AttachmentCandidate],
     Outcome { done, error, typed }: &Outcome,
-) -> ApiResult<Markup> {
+) -> ApiResult<Html> {
     let list = index.organisations()?;
     let files = index.listed_files()?;
     let form = Form { language: ui.language(), faults: &[], kept: &[] };
@@ -207,7 +207,7 @@ fn page(
     Ok(ui.around(ui.text(msg::NAME), PATH, &main))
 }
 
-fn claims(ui: &AdminUi<'_>, claims: &[MemberClaim]) -> Markup {
+fn claims(ui: &AdminUi<'_>, claims: &[MemberClaim]) -> Html {
     html! {
         @if !claims.is_empty() {
             section #claims {
@@ -236,7 +236,7 @@ fn claims(ui: &AdminUi<'_>, claims: &[MemberClaim]) -> Markup {
     }
 }
 
-fn progress(ui: &AdminUi<'_>, files: &ListedFiles) -> Markup {
+fn progress(ui: &AdminUi<'_>, files: &ListedFiles) -> Html {
     let bytes = |bytes: u64| size(ui.language(), &bytes.to_string()).unwrap_or_else(|| "0".into());
     let counts = [
         (msg::COPIED, files.copied),
@@ -266,7 +266,7 @@ fn progress(ui: &AdminUi<'_>, files: &ListedFiles) -> Markup {
     }
 }
 
-fn suggestions(ui: &AdminUi<'_>, candidates: &[AttachmentCandidate]) -> Markup {
+fn suggestions(ui: &AdminUi<'_>, candidates: &[AttachmentCandidate]) -> Html {
     html! {
         @if !candidates.is_empty() {
             section #candidates {
@@ -293,7 +293,7 @@ fn suggestions(ui: &AdminUi<'_>, candidates: &[AttachmentCandidate]) -> Markup {
     }
 }
 
-fn aliases(ui: &AdminUi<'_>, aliases: &[OrganisationAlias]) -> Markup {
+fn aliases(ui: &AdminUi<'_>, aliases: &[OrganisationAlias]) -> Html {
     html! {
         @if !aliases.is_empty() {
             ul.own { @for alias in aliases { li {
@@ -310,7 +310,7 @@ pub(super) fn dataset_page(
     ui: &AdminUi<'_>,
     view: &DatasetView,
     done: &str,
-) -> ApiResult<Markup> {
+) -> ApiResult<Html> {
     let (title, lang) = ui.frame.title(&view.summary.title);
     let id = view.summary.id.to_string();
     let main = html! {

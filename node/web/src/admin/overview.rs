@@ -9,7 +9,7 @@ use dela_http::app::App;
 use dela_protocol::agency::profile_iri;
 use dela_protocol::api::{CouncilReport, MotionProgress};
 use dela_protocol::note::NoteKind;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::auth::SignedIn;
 use super::files::Chosen;
@@ -53,7 +53,7 @@ pub(super) async fn page(
         .await
 }
 
-fn overview(app: &App, ui: &AdminUi<'_>, uploads: Vec<Markup>, done: &str) -> Markup {
+fn overview(app: &App, ui: &AdminUi<'_>, uploads: Vec<Html>, done: &str) -> Html {
     let council = app.council.as_ref().filter(|_| ui.may_open(govern::PATH));
     let council = council.map(|council| (council, council.report()));
     let details = app.own_details.as_ref().filter(|_| ui.may_open(setup::PATH));
@@ -64,8 +64,7 @@ fn overview(app: &App, ui: &AdminUi<'_>, uploads: Vec<Markup>, done: &str) -> Ma
     let found = problems.as_deref().unwrap_or_default();
     let mut waiting = council
         .as_ref()
-        .map(|(council, report)| decisions(ui, report, council.awaiting_own()))
-        .unwrap_or_default();
+        .map_or_default(|(council, report)| decisions(ui, report, council.awaiting_own()));
     waiting.extend(uploads);
     let questions = questions(app, ui);
     let shown = questions.len();
@@ -78,8 +77,7 @@ fn overview(app: &App, ui: &AdminUi<'_>, uploads: Vec<Markup>, done: &str) -> Ma
     let is_new = steps.is_some_and(|steps| !steps.has_data);
     let guide = details
         .zip(steps)
-        .map(|(details, steps)| first_steps::guide(ui, details, steps, &file))
-        .unwrap_or_default();
+        .map_or_default(|(details, steps)| first_steps::guide(ui, details, steps, &file));
     let main = html! {
         h1 { (ui.text(places::TO_DO)) }
         (tokens::reminder(ui))
@@ -110,7 +108,7 @@ fn overview(app: &App, ui: &AdminUi<'_>, uploads: Vec<Markup>, done: &str) -> Ma
 
 /// Returns the first messages from the public, and then the newest published question to the
 /// agency. Published requests are among the suggestions, where the members take turns.
-fn questions(app: &App, ui: &AdminUi<'_>) -> Vec<Markup> {
+fn questions(app: &App, ui: &AdminUi<'_>) -> Vec<Html> {
     let messages = app.reporter().submissions_for(ui.holder.role);
     let messages = messages.iter().map(|message| {
         (QUESTION, &*message.letter.title, ui.path_with(notes::PATH, [("id", &*message.id)]))
@@ -118,7 +116,7 @@ fn questions(app: &App, ui: &AdminUi<'_>) -> Vec<Markup> {
     // While the index is unavailable, that is among the problems.
     let wanted =
         NotesRequest::newest(&[NoteKind::Question], 1).about([profile_iri(&app.index.own())]);
-    let asked = app.index.notes(&wanted.unanswered()).map(|list| list.notes).unwrap_or_default();
+    let asked = app.index.notes(&wanted.unanswered()).map_or_default(|list| list.notes);
     let asked = asked.iter().map(|one| {
         (
             PUBLIC_QUESTION,
@@ -137,7 +135,7 @@ fn questions(app: &App, ui: &AdminUi<'_>) -> Vec<Markup> {
 }
 
 /// Returns the rows for applications, and for the motions that await the agency's vote.
-fn decisions(ui: &AdminUi<'_>, report: &CouncilReport, motions: usize) -> Vec<Markup> {
+fn decisions(ui: &AdminUi<'_>, report: &CouncilReport, motions: usize) -> Vec<Html> {
     let kinds = [
         (
             "applications-waiting",
@@ -156,7 +154,7 @@ fn decisions(ui: &AdminUi<'_>, report: &CouncilReport, motions: usize) -> Vec<Ma
     kinds.into_iter().filter(|(.., count)| *count > 0).map(row).collect()
 }
 
-fn membership(ui: &AdminUi<'_>, report: &CouncilReport) -> Markup {
+fn membership(ui: &AdminUi<'_>, report: &CouncilReport) -> Html {
     html! {
         @if report.own.is_member && report.members.len() > 1 {
             p.quiet #membership {

@@ -12,7 +12,7 @@ use dela_core::query::upload_names::has_namesake;
 use dela_core::tasks::blocking;
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::EntityId;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::auth::Fields;
 use super::waiting::{Placement, WaitingFile};
@@ -67,7 +67,7 @@ pub(super) fn question(
     others: &[DataFile],
     file: &WaitingFile,
     is_unanswered: bool,
-) -> Markup {
+) -> Html {
     let (answer, can_change) = match &file.placement {
         _ if file.upload().is_none() || others.is_empty() => return html! {},
         Placement::Undecided => (choices(ui, &file.listed(), others, is_unanswered), false),
@@ -98,19 +98,14 @@ pub(super) fn question(
     }
 }
 
-fn choices(
-    ui: &AdminUi<'_>,
-    upload: &DataFile,
-    others: &[DataFile],
-    is_unanswered: bool,
-) -> Markup {
+fn choices(ui: &AdminUi<'_>, upload: &DataFile, others: &[DataFile], is_unanswered: bool) -> Html {
     let name = &upload.name;
     let mut names: Vec<&str> = others.iter().map(|other| other.name.as_str()).collect();
     names.sort_by_key(|other| Reverse((similarity(name, other), *other)));
     let replace = |other: &str| {
         (format!("replaces:{other}"), format!("{} {other}", ui.text(msg::YES_REPLACES)))
     };
-    let like = Appearance::of(upload).map(|new| like_files(&new, others)).unwrap_or_default();
+    let like = Appearance::of(upload).map_or_default(|new| like_files(&new, others));
     let additions = match like.first() {
         Some(like) => vec![
             (format!("joins:{}", like.name), format!("{} {}", ui.text(msg::NO_JOINS), like.name)),

@@ -1,7 +1,7 @@
 //! The five places for staff, and the pages of each.
 
 use dela_catalogue::language::{Words, words};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{
     AdminUi, campaigns, entrance, govern, health, held, jobs, links, notes, notices, organisations,
@@ -64,7 +64,7 @@ fn is_among(pages: &[Page], here: &str) -> bool {
 }
 
 /// Links to the first page of each place that the user may open.
-pub(super) fn menu(ui: &AdminUi<'_>, here: &str) -> Markup {
+pub(super) fn menu(ui: &AdminUi<'_>, here: &str) -> Html {
     html! {
         nav aria-label=(ui.text(admin::MENU)) {
             @for (name, pages) in PLACES {
@@ -77,7 +77,7 @@ pub(super) fn menu(ui: &AdminUi<'_>, here: &str) -> Markup {
 }
 
 /// Links to the pages of the current place.
-pub(super) fn pages(ui: &AdminUi<'_>, here: &str) -> Markup {
+pub(super) fn pages(ui: &AdminUi<'_>, here: &str) -> Html {
     html! {
         @if let Some((_, pages)) = PLACES.iter().find(|(_, pages)| is_among(pages, here)) {
             nav.options.within aria-label=(ui.text(PAGES)) {

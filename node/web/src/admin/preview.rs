@@ -6,7 +6,7 @@ use dela_protocol::api::DatasetFiles;
 use dela_protocol::dcat::{Distribution, Period, Resource, Text};
 use dela_protocol::description::Description;
 use dela_protocol::edition::DataFile;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::dataset::{self, Caution};
 use super::dataset_page::by_dataset;
@@ -26,7 +26,7 @@ pub(super) fn page(
     read_only: ReadOnlyFields,
     files: &[DataFile],
     trashed: &[DatasetFiles],
-) -> Markup {
+) -> Html {
     let address = ui.path_with("/share/dataset", [("draft", draft)]);
     let mut cautions = Caution::all(description, ui.language());
     cautions.retain(|caution| *caution != Caution::Restricted);
@@ -48,7 +48,7 @@ pub(super) fn page(
 }
 
 /// Shows the description as the public will see it.
-fn seen(language: Language, resource: &Resource, has_file: bool) -> Markup {
+fn seen(language: Language, resource: &Resource, has_file: bool) -> Html {
     let is_foreign = |text: &&Text| text.language.as_deref() != Some(language.tag());
     let in_order = |texts: &[Text]| {
         // Texts in the language of the page come first.
@@ -79,7 +79,7 @@ fn seen(language: Language, resource: &Resource, has_file: bool) -> Markup {
     }
 }
 
-fn distribution(language: Language, one: &Distribution) -> Markup {
+fn distribution(language: Language, one: &Distribution) -> Html {
     let preferred = language.preferred();
     let title = Text::in_languages(&one.title, &preferred);
     let addresses = one.download_url.iter().chain(&one.access_url);

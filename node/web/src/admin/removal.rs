@@ -14,7 +14,7 @@ use dela_protocol::edition::DataFile;
 use dela_protocol::id::FileId;
 use dela_protocol::time::Timestamp;
 use dela_tables::diff::Difference;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::auth::{SignedIn, Submitted, csrf_failure};
 use super::layout::redirect;
@@ -114,7 +114,7 @@ const IS_RESUMED: Words = words(
 );
 
 /// The action that deletes a file with personal data which is in the trash.
-pub(super) fn personal_data(ui: &AdminUi<'_>, dataset: &str, name: &str) -> Markup {
+pub(super) fn personal_data(ui: &AdminUi<'_>, dataset: &str, name: &str) -> Html {
     html! {
         details {
             summary { (ui.text(PERSONAL_DATA)) span.hidden { " " (name) } }
@@ -136,7 +136,7 @@ pub(super) fn deletes_text(difference: &Difference) -> bool {
 }
 
 /// Points out that the earlier editions of the file that was just corrected are still public.
-pub(super) fn offer_after_correction(ui: &AdminUi<'_>, view: &DatasetView) -> Markup {
+pub(super) fn offer_after_correction(ui: &AdminUi<'_>, view: &DatasetView) -> Html {
     let latest = view.files.iter().max_by_key(|file| file.newest().map(|it| it.issued_at));
     html! {
         @if let Some(file) = latest.filter(|file| file.editions.len() > 1) {
@@ -146,7 +146,7 @@ pub(super) fn offer_after_correction(ui: &AdminUi<'_>, view: &DatasetView) -> Ma
 }
 
 /// The form that withdraws or deletes a file, or one of its editions.
-pub(super) fn of_file(ui: &AdminUi<'_>, view: &DatasetView, file: &DataFile) -> Markup {
+pub(super) fn of_file(ui: &AdminUi<'_>, view: &DatasetView, file: &DataFile) -> Html {
     let address = crate::public::dataset::files::address(view, file);
     html! {
             details {
@@ -184,7 +184,7 @@ pub(super) fn of_edition(
     view: &DatasetView,
     file: &DataFile,
     edition: FileId,
-) -> Markup {
+) -> Html {
     ui.form(
         PATH,
         &[
@@ -203,7 +203,7 @@ pub(super) fn notices(
     publisher: &Publisher,
     view: &DatasetView,
     done: &str,
-) -> Markup {
+) -> Html {
     let links = publisher.paused_links().links;
     html! {
         @if done == "removal-pending" { p.warning role="status" { (ui.text(IS_PENDING)) } }

@@ -13,7 +13,7 @@ use dela_protocol::api::{
 };
 use dela_protocol::file_replicas::{Role, Shortfall};
 use dela_protocol::id::EntityId;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::AdminUi;
 use super::auth::SignedIn;
@@ -66,11 +66,11 @@ fn bytes(language: Language, bytes: u64) -> String {
     size(language, &bytes.to_string()).unwrap_or_else(|| "0 B".to_owned())
 }
 
-fn figure(ui: &AdminUi<'_>, name: Words, value: u64) -> Markup {
+fn figure(ui: &AdminUi<'_>, name: Words, value: u64) -> Html {
     html! { div { dt { (ui.text(name)) } dd { (ui.language().number(value)) } } }
 }
 
-fn dataset_link(ui: &AdminUi<'_>, dataset: EntityId, title: &str) -> Markup {
+fn dataset_link(ui: &AdminUi<'_>, dataset: EntityId, title: &str) -> Html {
     html! {
         a href=(ui.path(&format!("/dataset/{dataset}"))) {
             @if title.is_empty() { (dataset.short()) } @else { (title) }
@@ -79,7 +79,7 @@ fn dataset_link(ui: &AdminUi<'_>, dataset: EntityId, title: &str) -> Markup {
 }
 
 /// States how many items a list omits, and names the command that lists them all.
-fn the_rest(ui: &AdminUi<'_>, (shown, total): (usize, u64), command: &str) -> Markup {
+fn the_rest(ui: &AdminUi<'_>, (shown, total): (usize, u64), command: &str) -> Html {
     let left_out = total.saturating_sub(u64::try_from(shown).unwrap_or(u64::MAX));
     html! {
         @if left_out > 0 {
@@ -92,7 +92,7 @@ fn the_rest(ui: &AdminUi<'_>, (shown, total): (usize, u64), command: &str) -> Ma
     }
 }
 
-fn own_files(ui: &AdminUi<'_>, overview: &ReplicaOverview, short: &ShortfallList) -> Markup {
+fn own_files(ui: &AdminUi<'_>, overview: &ReplicaOverview, short: &ShortfallList) -> Html {
     let own = &overview.own;
     let reasons = Shortfall::ALL.into_iter().filter(|it| own.shortfalls.contains_key(it.word()));
     html! {
@@ -117,7 +117,7 @@ fn own_files(ui: &AdminUi<'_>, overview: &ReplicaOverview, short: &ShortfallList
 }
 
 /// Suggests how the publisher can resolve a shortfall, and folds the commands and settings.
-fn advice(ui: &AdminUi<'_>, shortfall: Shortfall) -> Markup {
+fn advice(ui: &AdminUi<'_>, shortfall: Shortfall) -> Html {
     let Some(remedy) = remedy(shortfall).map(|remedy| ui.text(remedy)) else { return html! {} };
     let plain = match shortfall {
         Shortfall::TooFewOffers => msg::ASK_TO_KEEP,
@@ -131,7 +131,7 @@ fn advice(ui: &AdminUi<'_>, shortfall: Shortfall) -> Markup {
     }
 }
 
-fn shortfall(ui: &AdminUi<'_>, file: &FileReplicas) -> Markup {
+fn shortfall(ui: &AdminUi<'_>, file: &FileReplicas) -> Html {
     html! {
         div {
             strong { (file.name) } " · " (dataset_link(ui, file.dataset, &file.title))
@@ -149,7 +149,7 @@ fn shortfall(ui: &AdminUi<'_>, file: &FileReplicas) -> Markup {
     }
 }
 
-fn removals(ui: &AdminUi<'_>, list: &RemovalList) -> Markup {
+fn removals(ui: &AdminUi<'_>, list: &RemovalList) -> Html {
     html! {
         section #removals tabindex="-1" {
             h2 { (ui.text(msg::REMOVALS)) }
@@ -175,7 +175,7 @@ const ERASURE_PENDING: Words = words(
     "Your own server has not erased the first rows of the file yet.",
 );
 
-fn removal(ui: &AdminUi<'_>, removal: &FileRemoval) -> Markup {
+fn removal(ui: &AdminUi<'_>, removal: &FileRemoval) -> Html {
     let groups = [
         (msg::UNCONFIRMED, &removal.waiting),
         (msg::STILL_KEPT, &removal.kept),
@@ -202,7 +202,7 @@ fn removal(ui: &AdminUi<'_>, removal: &FileRemoval) -> Markup {
     }
 }
 
-fn parties(ui: &AdminUi<'_>, agencies: &[RemovalParty]) -> Markup {
+fn parties(ui: &AdminUi<'_>, agencies: &[RemovalParty]) -> Html {
     let names: Vec<&str> = agencies.iter().take(AGENCIES_SHOWN).map(|it| &*it.name).collect();
     html! {
         (names.join(", "))
@@ -212,7 +212,7 @@ fn parties(ui: &AdminUi<'_>, agencies: &[RemovalParty]) -> Markup {
     }
 }
 
-fn held(ui: &AdminUi<'_>, overview: &ReplicaOverview) -> Markup {
+fn held(ui: &AdminUi<'_>, overview: &ReplicaOverview) -> Html {
     let (language, shown) = (ui.language(), overview.agencies.iter().take(COPIES_SHOWN));
     let agencies = u64::try_from(overview.agencies.len()).unwrap_or(u64::MAX);
     html! {
@@ -270,7 +270,7 @@ pub(super) async fn copies(app: App, signed: SignedIn) -> Response {
     Box::pin(shown).await
 }
 
-fn copies_page(ui: &AdminUi<'_>, list: &ReplicaCopyList, agency: &str) -> Markup {
+fn copies_page(ui: &AdminUi<'_>, list: &ReplicaCopyList, agency: &str) -> Html {
     let main = html! {
         p.by { a href=(ui.path(PATH)) { (ui.text(general::COPIES_OF_FILES)) } }
         h1 { (ui.text(msg::THEIRS)) }
@@ -293,7 +293,7 @@ fn copies_page(ui: &AdminUi<'_>, list: &ReplicaCopyList, agency: &str) -> Markup
     ui.around(ui.text(msg::THEIRS), PATH, &main)
 }
 
-fn dataset_copies(ui: &AdminUi<'_>, copies: &[ReplicaCopy]) -> Markup {
+fn dataset_copies(ui: &AdminUi<'_>, copies: &[ReplicaCopy]) -> Html {
     let Some(first) = copies.first() else { return html! {} };
     html! {
         div {

@@ -7,7 +7,7 @@
 
 use dela_core::publish::EditionPlan;
 use dela_http::App;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::AdminUi;
 use super::auth::{SignedIn, Submitted};
@@ -48,7 +48,7 @@ pub(super) const PATH: &str = "/share/files/review";
 const LOOK_AGAIN: &str = "look-again";
 
 /// Returns the hidden fields that identify the file under review and how it is read.
-pub(super) fn hidden_fields(ui: &AdminUi<'_>, target: Chosen<'_>, file: &WaitingFile) -> Markup {
+pub(super) fn hidden_fields(ui: &AdminUi<'_>, target: Chosen<'_>, file: &WaitingFile) -> Html {
     let (field, id) = target.pair();
     html! {
         (ui.csrf_field())

@@ -15,7 +15,7 @@ use dela_protocol::api::DatasetView;
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::EntityId;
 use dela_tables::redaction::{Action, Redaction, Rule};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::AdminUi;
 use super::auth::{Fields, SignedIn, Submitted, run_blocking};
@@ -66,7 +66,7 @@ pub(super) fn of_dataset(
     app: &App,
     ui: &AdminUi<'_>,
     view: &DatasetView,
-) -> Result<(Markup, Markup), ApiError> {
+) -> Result<(Html, Html), ApiError> {
     let dataset = view.summary.id;
     let id = dataset.to_string();
     let redactor = app.publisher.redactor();
@@ -182,7 +182,7 @@ async fn respond(
     outcome: Outcome,
 ) -> PageResult {
     let node = app.clone();
-    let page = move |index: &Index, ui: &AdminUi<'_>| -> Result<Markup, ApiError> {
+    let page = move |index: &Index, ui: &AdminUi<'_>| -> Result<Html, ApiError> {
         let series = node.series_with(dataset, &name)?;
         let rules = node.publisher.redactor().series_rules(dataset, &series)?.rules;
         let target: [(&str, &dyn std::fmt::Display); 2] = [("dataset", &dataset), ("name", &name)];
@@ -223,7 +223,7 @@ fn columns(index: &Index, dataset: EntityId, series: &Series) -> Result<Vec<Stri
     Ok(columns.map(|column| column.name.clone()).collect())
 }
 
-fn rule_fields(ui: &AdminUi<'_>, names: &[String]) -> Markup {
+fn rule_fields(ui: &AdminUi<'_>, names: &[String]) -> Html {
     let fields = field::Fields { language: ui.language(), faults: &[], kept: &[] };
     let columns: Vec<_> = names.iter().map(|name| (name.as_str(), name.as_str())).collect();
     let texts = COMPARISONS.map(|(suffix, comparison)| {
@@ -250,7 +250,7 @@ fn rule_fields(ui: &AdminUi<'_>, names: &[String]) -> Markup {
     }
 }
 
-fn result(ui: &AdminUi<'_>, outcome: &Outcome) -> Markup {
+fn result(ui: &AdminUi<'_>, outcome: &Outcome) -> Html {
     html! { @match outcome {
         Outcome::None => {},
         Outcome::Invalid => p.errors role="alert" { (ui.text(msg::INVALID)) },
@@ -273,7 +273,7 @@ fn result(ui: &AdminUi<'_>, outcome: &Outcome) -> Markup {
     } }
 }
 
-fn effect(ui: &AdminUi<'_>, file: &ChangedFile) -> Markup {
+fn effect(ui: &AdminUi<'_>, file: &ChangedFile) -> Html {
     html! { @match &file.outcome {
         FileOutcome::Redacted(report) => {
             @match file.hidden_rows() {

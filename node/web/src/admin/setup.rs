@@ -13,7 +13,7 @@ use dela_core::site::{LOGO_BYTES_MAX, national};
 use dela_http::app::App;
 use dela_http::error::ApiError;
 use dela_os::clock::now;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use self::form::DetailsForm;
 use super::AdminUi;
@@ -67,7 +67,7 @@ pub(super) async fn page(app: App, signed: SignedIn) -> Response {
 }
 
 /// Shows a leaf the URL to register with the national portal, which cannot reach the leaf itself.
-fn portal_urls(form: &DetailsForm<'_>) -> Markup {
+fn portal_urls(form: &DetailsForm<'_>) -> Html {
     let delivers = form.values.get(Field::Licence) != Some(national::NO_PORTAL);
     html! {
         @if let Some(urls) = national::urls_at_hubs(form.details.index()).filter(|_| delivers) {
@@ -81,7 +81,7 @@ fn portal_urls(form: &DetailsForm<'_>) -> Markup {
     }
 }
 
-fn around(form: &DetailsForm<'_>, notices: &Markup) -> Markup {
+fn around(form: &DetailsForm<'_>, notices: &Html) -> Html {
     let ui = form.ui;
     let main = html! {
         h1 { (ui.text(msg::TITLE)) }
@@ -127,7 +127,7 @@ pub(super) async fn save(app: App, request: Request) -> PageResult {
     Ok(with_status(signed.show(app, make).await, StatusCode::UNPROCESSABLE_ENTITY))
 }
 
-fn errors(ui: &AdminUi<'_>, faults: &[(Field, Fault)], is_logo_lost: bool) -> Markup {
+fn errors(ui: &AdminUi<'_>, faults: &[(Field, Fault)], is_logo_lost: bool) -> Html {
     html! {
         div.errors role="alert" {
             h2 { (ui.text(msg::NOT_SAVED)) }

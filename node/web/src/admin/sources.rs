@@ -8,7 +8,7 @@ use dela_http::App;
 use dela_os::clock::now;
 use dela_protocol::api::ListingSettings;
 use dela_protocol::api::{Extended, NewSource, Source, SourceChange, SourceError, SourceFiles};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::auth::{Fields, SignedIn, Submitted, run_blocking};
 use super::dataset_page::by_dataset;
@@ -75,7 +75,7 @@ fn page(
     done: &str,
     fault: &str,
     typed: &RejectedInput,
-) -> Markup {
+) -> Html {
     let text = |words| ui.text(words);
     let notice = match done {
         "added" => Some(msg::SOURCE_ADDED),
@@ -112,7 +112,7 @@ fn page(
 }
 
 /// Returns the form that adds a source.
-pub(super) fn form(ui: &AdminUi<'_>, typed: &RejectedInput, fault: &str) -> Markup {
+pub(super) fn form(ui: &AdminUi<'_>, typed: &RejectedInput, fault: &str) -> Html {
     ui.form(PATH, &[], &html! {
         (ui.field("address", msg::ADDRESS, Some(msg::ADDRESS_HINT), &html! {
             input #address inputmode="url" name="address" value=(typed.address) autocomplete="off"
@@ -134,7 +134,7 @@ fn or<'a>(typed: &'a str, usual: &'a str) -> &'a str {
 }
 
 /// Shows the fields for the harvest interval and for the grace period of vanished records.
-fn times(ui: &AdminUi<'_>, id: &str, minutes: &str, hours: &str) -> Markup {
+fn times(ui: &AdminUi<'_>, id: &str, minutes: &str, hours: &str) -> Html {
     let fields = [
         ("every", msg::EVERY, msg::EVERY_UNIT, minutes),
         ("grace", msg::GRACE, msg::GRACE_UNIT, hours),
@@ -154,7 +154,7 @@ fn times(ui: &AdminUi<'_>, id: &str, minutes: &str, hours: &str) -> Markup {
     }
 }
 
-fn one(ui: &AdminUi<'_>, ShownSource { source, is_incomplete, listing }: &ShownSource) -> Markup {
+fn one(ui: &AdminUi<'_>, ShownSource { source, is_incomplete, listing }: &ShownSource) -> Html {
     let language = ui.language();
     let text = |words| ui.text(words);
     html! {
@@ -187,7 +187,7 @@ fn one(ui: &AdminUi<'_>, ShownSource { source, is_incomplete, listing }: &ShownS
 }
 
 /// Explains why the last harvest failed, and folds the English reason.
-fn failure(ui: &AdminUi<'_>, error: &SourceError) -> Markup {
+fn failure(ui: &AdminUi<'_>, error: &SourceError) -> Html {
     let language = ui.language();
     let explanation = if error.findings.is_empty() {
         let unknown =
@@ -208,7 +208,7 @@ fn failure(ui: &AdminUi<'_>, error: &SourceError) -> Markup {
     }
 }
 
-fn buttons(ui: &AdminUi<'_>, source: &Source) -> Markup {
+fn buttons(ui: &AdminUi<'_>, source: &Source) -> Html {
     let button = |path: &str, name, class: &str| {
         let content = html! {
             button class=(class) type="submit" {
@@ -229,7 +229,7 @@ fn buttons(ui: &AdminUi<'_>, source: &Source) -> Markup {
     }
 }
 
-fn settings(ui: &AdminUi<'_>, source: &Source, listing: &ListingSettings) -> Markup {
+fn settings(ui: &AdminUi<'_>, source: &Source, listing: &ListingSettings) -> Html {
     let text = |words| ui.text(words);
     let (paused, sure) = (format!("{}-paused", source.id), format!("{}-sure", source.id));
     html! {
@@ -277,7 +277,7 @@ pub(super) async fn add(app: App, Submitted { signed, fields }: Submitted) -> Pa
     if listing.listed.is_none() {
         // The first harvest reports why a catalogue cannot be read.
         let preview = Box::pin(app.scheduler()?.find_catalogue(&new.address)).await?;
-        others = preview.map(|preview| preview.other_publishers).unwrap_or_default();
+        others = preview.map_or_default(|preview| preview.other_publishers);
     }
     let is_unanswered = !others.is_empty();
     let typed = |name: &str| fields.one(name).chars().take(TYPED_CHARS_MAX).collect();

@@ -14,7 +14,7 @@ use dela_http::error::ApiError;
 use dela_http::request::run_to_completion;
 use dela_protocol::id::EntityId;
 use dela_tables::specification::iri_key;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::auth::{SignedIn, Submitted};
 use super::datasets::REASON_CHARS_MAX;
@@ -128,7 +128,7 @@ async fn list(app: App, signed: SignedIn) -> Response {
     signed.show(app, make).await
 }
 
-fn heading(ui: &AdminUi<'_>, listed: &Listed) -> Markup {
+fn heading(ui: &AdminUi<'_>, listed: &Listed) -> Html {
     let one = &listed.specification;
     html! {
         a href=(ui.path(&format!("/specification/{}", one.id))) { (one.title) }
@@ -141,7 +141,7 @@ fn heading(ui: &AdminUi<'_>, listed: &Listed) -> Markup {
     }
 }
 
-fn followed_row(ui: &AdminUi<'_>, listed: &Listed) -> Markup {
+fn followed_row(ui: &AdminUi<'_>, listed: &Listed) -> Html {
     html! {
         div {
             (heading(ui, listed))
@@ -163,7 +163,7 @@ fn followed_row(ui: &AdminUi<'_>, listed: &Listed) -> Markup {
     }
 }
 
-fn authored_row(ui: &AdminUi<'_>, listed: &Listed) -> Markup {
+fn authored_row(ui: &AdminUi<'_>, listed: &Listed) -> Html {
     let (id, title) = (listed.specification.id.to_string(), &listed.specification.title);
     let action =
         |path, key, label| ui.link_button(&ui.path_with(path, [(key, id.as_str())]), label, &title);
@@ -179,7 +179,7 @@ fn authored_row(ui: &AdminUi<'_>, listed: &Listed) -> Markup {
 }
 
 /// Names the publishers whose datasets follow a specification.
-fn affected(ui: &AdminUi<'_>, participants: &[Participant]) -> Markup {
+fn affected(ui: &AdminUi<'_>, participants: &[Participant]) -> Html {
     let names: BTreeSet<&str> = participants.iter().map(|one| one.publisher.as_str()).collect();
     let named: Vec<&str> = names.iter().copied().take(NAMED_MAX).collect();
     html! {

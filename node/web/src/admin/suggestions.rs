@@ -8,7 +8,7 @@ use dela_core::reports::suggestions::{Action, Suggestion};
 use dela_http::App;
 use dela_http::error::ApiError;
 use dela_protocol::api::NodeProblem;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::AdminUi;
 use super::auth::{SignedIn, Submitted, run_blocking};
@@ -67,7 +67,7 @@ pub(super) fn for_overview(
 }
 
 /// Returns the rows for the first of the other members' messages.
-pub(super) fn messages(ui: &AdminUi<'_>, all: &[Suggestion]) -> Vec<Markup> {
+pub(super) fn messages(ui: &AdminUi<'_>, all: &[Suggestion]) -> Vec<Html> {
     let open = all.iter().filter(|one| one.action.is_message() && !one.is_dismissed);
     open.take(MESSAGES_ON_OVERVIEW).map(|message| item(ui, message, "/share")).collect()
 }
@@ -80,7 +80,7 @@ pub(super) fn first(
     problems: &[NodeProblem],
     room: usize,
     has_first_steps: bool,
-) -> Markup {
+) -> Html {
     let is_further = |one: &&Suggestion| {
         !(has_first_steps && matches!(one.action, Action::Import | Action::Share))
     };
@@ -154,7 +154,7 @@ fn first_step(ui: &AdminUi<'_>, action: Action) -> Option<(String, Words)> {
     })
 }
 
-fn item(ui: &AdminUi<'_>, suggestion: &Suggestion, back: &str) -> Markup {
+fn item(ui: &AdminUi<'_>, suggestion: &Suggestion, back: &str) -> Html {
     let Suggestion { id, title, reason, action, .. } = suggestion;
     // Screen readers announce this with each button, and repairs share their title.
     let subject = if suggestion.problem.is_some() { reason } else { title };
@@ -185,8 +185,7 @@ async fn start(app: App, signed: SignedIn) -> PageResult {
     let lacks_file = signed.param("done") == "none";
     let shown = signed.show(app, move |index, ui| {
         // A dataset that only describes such data gets the file.
-        let described =
-            index.own_without_rows(&specification)?.map(|id| id.to_string()).unwrap_or_default();
+        let described = index.own_without_rows(&specification)?.map_or_default(|id| id.to_string());
         let target = Chosen::from_fields(&described, "");
         let id = specification.id.to_string();
         let main = html! {

@@ -12,7 +12,7 @@ use dela_http::middleware::signed_in;
 use dela_http::session::{Credential, Secret};
 use dela_os::clock::now;
 use dela_protocol::api::{MadeToken, NamedToken, NewToken, Role, UserAccess};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::AdminUi;
 use super::auth::{SignedIn, Submitted, run_blocking};
@@ -145,7 +145,7 @@ pub(super) async fn enable(app: App, Submitted { signed, fields }: Submitted) ->
 }
 
 /// Reminds the user of a one-time link to create a token. It is empty for other users.
-pub(super) fn reminder(ui: &AdminUi<'_>) -> Markup {
+pub(super) fn reminder(ui: &AdminUi<'_>) -> Html {
     // No token and no person has parentheses in their name.
     let came_by_link = ui.holder.name == ui.text(msg::LINK_USER);
     html! {
@@ -158,7 +158,7 @@ pub(super) fn reminder(ui: &AdminUi<'_>) -> Markup {
     }
 }
 
-fn show(ui: &AdminUi<'_>, view: &AccessView<'_>, audit_log: &Markup) -> Markup {
+fn show(ui: &AdminUi<'_>, view: &AccessView<'_>, audit_log: &Html) -> Html {
     let text = |words| ui.text(words);
     let tokens = view.tokens.list(now()).tokens;
     let main = html! {
@@ -206,7 +206,7 @@ fn show(ui: &AdminUi<'_>, view: &AccessView<'_>, audit_log: &Markup) -> Markup {
 }
 
 /// Returns the form with which the user of a one-time link creates a personal token.
-fn own_token_form(ui: &AdminUi<'_>, has_sign_on: bool) -> Markup {
+fn own_token_form(ui: &AdminUi<'_>, has_sign_on: bool) -> Html {
     let text = |words| ui.text(words);
     html! {
         section #own {
@@ -265,7 +265,7 @@ fn fault_text(fault: &str) -> Option<Words> {
 }
 
 /// Returns the form that creates a token, which must expire by `latest_expiry` if there is one.
-fn form(ui: &AdminUi<'_>, latest_expiry: Option<&str>) -> Markup {
+fn form(ui: &AdminUi<'_>, latest_expiry: Option<&str>) -> Html {
     let text = |words| ui.text(words);
     html! {
         section #add {
@@ -303,7 +303,7 @@ fn form(ui: &AdminUi<'_>, latest_expiry: Option<&str>) -> Markup {
     }
 }
 
-fn table_of_tokens(ui: &AdminUi<'_>, tokens: &[NamedToken], stored: &Tokens) -> Markup {
+fn table_of_tokens(ui: &AdminUi<'_>, tokens: &[NamedToken], stored: &Tokens) -> Html {
     let text = |words| ui.text(words);
     let revoke = words("Ta bort", "Revoke");
     html! {

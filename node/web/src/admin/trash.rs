@@ -9,7 +9,7 @@ use dela_http::error::ApiError;
 use dela_http::request::run_to_completion;
 use dela_protocol::api::TrashedFile;
 use dela_protocol::id::EntityId;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::AdminUi;
 use super::auth::{SignedIn, Submitted};
@@ -84,7 +84,7 @@ fn page(
     groups: &[(EntityId, Vec<String>)],
     done: &str,
     id: &str,
-) -> Markup {
+) -> Html {
     let failure = |of: &str| if of == id { done } else { "" };
     let success = match done {
         "restored" => Some(RESTORED),
@@ -145,7 +145,7 @@ fn reason(file: &TrashedFile) -> Words {
 }
 
 /// Shows why a restore has failed, if it has.
-fn failure_message(ui: &AdminUi<'_>, failure: &str) -> Markup {
+fn failure_message(ui: &AdminUi<'_>, failure: &str) -> Html {
     let text = match failure {
         "findings" => Some(HAS_FINDINGS),
         "restricted" => Some(STILL_RESTRICTED),
@@ -156,7 +156,7 @@ fn failure_message(ui: &AdminUi<'_>, failure: &str) -> Markup {
 }
 
 /// Shows a dataset, with the one action that brings back all its files.
-fn group(ui: &AdminUi<'_>, dataset: &str, files: &[&TrashedFile], failure: &str) -> Markup {
+fn group(ui: &AdminUi<'_>, dataset: &str, files: &[&TrashedFile], failure: &str) -> Html {
     let title = files.iter().find_map(|file| file.title.as_deref()).unwrap_or(dataset);
     let names: Vec<&str> = files.iter().filter_map(|file| file.name.as_deref()).collect();
     html! {
@@ -176,7 +176,7 @@ fn group(ui: &AdminUi<'_>, dataset: &str, files: &[&TrashedFile], failure: &str)
     }
 }
 
-fn entry(ui: &AdminUi<'_>, file: &TrashedFile, is_grouped: bool, failure: &str) -> Markup {
+fn entry(ui: &AdminUi<'_>, file: &TrashedFile, is_grouped: bool, failure: &str) -> Html {
     let name = file.name.as_deref().unwrap_or(ui.text(UNNAMED));
     let restore = if is_grouped { RESTORE_ONLY } else { RESTORE };
     html! {

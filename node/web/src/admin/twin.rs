@@ -4,7 +4,7 @@ use axum::response::Response;
 use dela_catalogue::language::{Words, words};
 use dela_core::ops::problems::went_back::describe_twin;
 use dela_http::App;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::auth::{Fields, SignedIn, Submitted};
 use super::findings::technical::before_commands;
@@ -31,7 +31,7 @@ const CONSEQUENCE: Words = words(
 const REMOVE_ANYWAY: Words = words("Ja, ta bort", "Yes, remove it");
 
 /// The form that ends the wait of a restored or copied node.
-pub(super) fn confirmation(ui: &AdminUi<'_>) -> Markup {
+pub(super) fn confirmation(ui: &AdminUi<'_>) -> Html {
     let [cause, remedy] = describe_twin(ui.language());
     html! {
         p.warning { (cause) }

@@ -4,7 +4,7 @@ use dela_catalogue::language::{Words, words};
 use dela_core::files::uploads::UploadId;
 use dela_http::App;
 use dela_http::error::ApiError;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::auth::{SignedIn, Submitted, csrf_failure, run_blocking};
 use super::files;
@@ -40,11 +40,7 @@ pub(super) fn open_in(app: &App, signed: &SignedIn) -> OpenUploads {
 }
 
 /// Returns the rows. Reads the disk.
-pub(super) fn rows(
-    app: &App,
-    ui: &AdminUi<'_>,
-    open: &OpenUploads,
-) -> Result<Vec<Markup>, ApiError> {
+pub(super) fn rows(app: &App, ui: &AdminUi<'_>, open: &OpenUploads) -> Result<Vec<Html>, ApiError> {
     let mut all =
         app.publisher.uploads().unpublished().map_err(|error| ApiError::internal(&error))?;
     all.retain(|_| ui.may_open(DISCARD_PATH));

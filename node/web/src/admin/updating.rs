@@ -10,7 +10,7 @@ use dela_http::error::ApiError;
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::EntityId;
 use dela_tables::About;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::auth::{SignedIn, Submitted};
 use super::draft::find_draft;
@@ -125,7 +125,7 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
 }
 
 /// Shows a file's name, rows and period, by which the publisher tells a correction from a new month.
-fn facts(ui: &AdminUi<'_>, file: &DataFile, about: Option<&About>) -> Markup {
+fn facts(ui: &AdminUi<'_>, file: &DataFile, about: Option<&About>) -> Html {
     let table = file.newest().and_then(|edition| edition.tables.first());
     html! {
         strong { (file.name) }
@@ -143,7 +143,7 @@ fn choice(
     similar: &SimilarFile,
     about: Option<&About>,
     notice: Option<Words>,
-) -> Markup {
+) -> Html {
     let (title, lang) = ui.frame.title(&similar.title);
     let answer = |name: &str, value: &str, label, hint| {
         html! {

@@ -10,7 +10,7 @@
 
 use core::fmt::{Display, Write as _};
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::components::text::shorten_trimmed;
 use crate::i18n::language::{Language, Localised as _};
@@ -119,13 +119,13 @@ pub(super) struct Paths {
 
 impl Chart<'_> {
     /// Draws the values as lines, above zero.
-    pub(crate) fn lines(&self) -> Markup {
+    pub(crate) fn lines(&self) -> Html {
         self.draw_lines(&self.ticks_above(0.0), &Spacing::Even(self.places()), &html! {})
     }
 
     /// Draws the values as lines, with `details` in the caption. The axis starts above zero if the
     /// lines would otherwise be flat.
-    pub(super) fn near_lines(&self, spacing: &Spacing<'_>, details: &Markup) -> Markup {
+    pub(super) fn near_lines(&self, spacing: &Spacing<'_>, details: &Html) -> Html {
         self.draw_lines(&self.near_ticks(), spacing, details)
     }
 
@@ -149,7 +149,7 @@ impl Chart<'_> {
         Ticks::around(least.min(ground), greatest.max(ground), self.is_whole())
     }
 
-    fn draw_lines(&self, ticks: &Ticks, spacing: &Spacing<'_>, details: &Markup) -> Markup {
+    fn draw_lines(&self, ticks: &Ticks, spacing: &Spacing<'_>, details: &Html) -> Html {
         let drawn = self.paths(spacing, |at, value| (WIDTH * at, ticks.height(value)));
         let ends = if self.series.len() > 1 { self.ends(ticks) } else { Vec::new() };
         self.figure("lines", ticks, &drawn, &ends, details, |place| spacing.at(place))
@@ -238,7 +238,7 @@ impl Chart<'_> {
     }
 
     /// Draws the first two series as stacked columns. A third series is drawn below the baseline.
-    pub(crate) fn columns(&self) -> Markup {
+    pub(crate) fn columns(&self) -> Html {
         let places = self.places().max(1);
         let value = |series: usize, place: usize| {
             let series = self.series.get(series)?;
@@ -284,9 +284,9 @@ impl Chart<'_> {
         ticks: &Ticks,
         drawn: &[Paths],
         ends: &[(usize, f64)],
-        details: &Markup,
+        details: &Html,
         across: impl Fn(usize) -> f64,
-    ) -> Markup {
+    ) -> Html {
         let name = |part: &str| format!("{}-{part}", self.id);
         // Columns below the baseline also show positive counts.
         let named = |value: f64| if class == "columns" { value.abs() } else { value };
@@ -346,7 +346,7 @@ impl Chart<'_> {
     }
 
     /// Returns one set of labels for each width. The style sheet shows the set that fits.
-    fn axis_labels(&self, across: &impl Fn(usize) -> f64) -> Markup {
+    fn axis_labels(&self, across: &impl Fn(usize) -> f64) -> Html {
         html! {
             div.across aria-hidden="true" {
                 @for width in LABEL_WIDTHS {
@@ -482,7 +482,7 @@ pub(crate) fn for_reading(language: Language, value: f64, largest: f64) -> Optio
 const BAR_WIDTH: f64 = 200.0;
 
 /// Draws a part of a whole as a bar, for a cell beside the number it shows.
-pub(crate) fn bar(part: u64, whole: u64) -> Markup {
+pub(crate) fn bar(part: u64, whole: u64) -> Html {
     #[expect(clippy::cast_precision_loss, reason = "counts are far below 2^52")]
     let part = if whole == 0 { 0.0 } else { part as f64 / whole as f64 };
     let long = if part > 0.0 { (part.min(1.0) * BAR_WIDTH).max(1.0) } else { 0.0 };

@@ -1,6 +1,8 @@
 //! A table of data, which scrolls sideways under its headings where its columns do not fit.
 
-use maud::{Markup, Render, html};
+use maud::{Html, ToHtml, html};
+
+use super::html_source::HtmlSource as _;
 
 /// How the values of a column are set.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -52,7 +54,7 @@ impl Screen {
 
 /// The heading of a column.
 pub(crate) struct Column {
-    name: Markup,
+    name: Html,
     note: Option<String>,
     flow: Flow,
     order: Option<&'static str>,
@@ -60,8 +62,8 @@ pub(crate) struct Column {
 }
 
 impl Column {
-    pub(crate) fn new(name: impl Render, flow: Flow) -> Self {
-        Self { name: name.render(), note: None, flow, order: None, screen: Screen::Phone }
+    pub(crate) fn new(name: impl ToHtml, flow: Flow) -> Self {
+        Self { name: name.to_html(), note: None, flow, order: None, screen: Screen::Phone }
     }
 
     pub(crate) fn shown_from(self, screen: Screen) -> Self {
@@ -89,13 +91,13 @@ impl Column {
 
 /// A cell of a row.
 pub(crate) struct Cell {
-    content: Markup,
+    content: Html,
     is_heading: bool,
 }
 
 impl Cell {
-    pub(crate) fn new(content: impl Render) -> Self {
-        Self { content: content.render(), is_heading: false }
+    pub(crate) fn new(content: impl ToHtml) -> Self {
+        Self { content: content.to_html(), is_heading: false }
     }
 
     /// Makes it the heading of its row.
@@ -112,7 +114,7 @@ pub(crate) struct DataTable<'a> {
     rows: Vec<Vec<Cell>>,
     caption: Option<&'a str>,
     /// The row that is opened, and what is shown below it.
-    opened: Option<(usize, Markup)>,
+    opened: Option<(usize, Html)>,
 }
 
 impl<'a> DataTable<'a> {
@@ -120,7 +122,7 @@ impl<'a> DataTable<'a> {
         Self { name, columns, rows, caption: None, opened: None }
     }
 
-    pub(crate) fn with_opened(self, opened: Option<(usize, Markup)>) -> Self {
+    pub(crate) fn with_opened(self, opened: Option<(usize, Html)>) -> Self {
         Self { opened, ..self }
     }
 
@@ -128,7 +130,7 @@ impl<'a> DataTable<'a> {
         Self { caption: Some(caption).filter(|text| !text.is_empty()), ..self }
     }
 
-    pub(crate) fn show(&self) -> Markup {
+    pub(crate) fn show(&self) -> Html {
         html! {
             div.rows role="region" tabindex="0" aria-label=(self.name) {
                 table {
@@ -145,7 +147,7 @@ impl<'a> DataTable<'a> {
                         tr id=[opened.map(|_| "open")] { @for (cell, column) in row.iter().zip(&self.columns) {
                             @if cell.is_heading {
                                 th class=[column.classes(column.flow)] scope="row" { (cell.content) }
-                            } @else if cell.content.0.trim().is_empty() {
+                            } @else if cell.content.source().trim().is_empty() {
                                 td class=[column.screen.class()] {}
                             } @else {
                                 td class=[column.classes(column.flow)] { (cell.content) }

@@ -2,10 +2,10 @@
 
 use dela_catalogue::vocabulary;
 use dela_http::url::followable;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// Shows a URL as a link if it is safe to follow, and otherwise as the text that the agency wrote.
-pub(crate) fn address(address: &str) -> Markup {
+pub(crate) fn address(address: &str) -> Html {
     html! {
         @match followable(address) {
             Some(href) => a href=(href) rel="external noopener" { (href) },

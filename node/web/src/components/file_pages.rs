@@ -4,7 +4,7 @@ use core::ops::Range;
 
 use dela_catalogue::language::{Words, words};
 use dela_protocol::limits::FILES_PER_DATASET_MAX;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::layout::Frame;
 
@@ -53,7 +53,7 @@ impl FilePage {
     }
 
     /// Shows which files the page has, and links to its neighbours. `url` gets a value of [`FROM`].
-    pub(crate) fn links(&self, frame: &Frame, url: impl Fn(&str) -> String) -> Markup {
+    pub(crate) fn links(&self, frame: &Frame, url: impl Fn(&str) -> String) -> Html {
         let Range { start, end } = self.shown;
         let link = |first: usize, label: Words| {
             html! { " " a href={ (url(&first.to_string())) "#files" } { (frame.text(label)) } }

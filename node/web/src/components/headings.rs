@@ -1,7 +1,7 @@
 //! Simple tables and their heading rows.
 
 use dela_catalogue::language::Words;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::layout::Frame;
 
@@ -18,7 +18,7 @@ pub(crate) enum Heading {
 }
 
 /// Returns the `thead` of a table.
-pub(crate) fn headings(frame: &Frame, columns: impl IntoIterator<Item = Heading>) -> Markup {
+pub(crate) fn headings(frame: &Frame, columns: impl IntoIterator<Item = Heading>) -> Html {
     let cells = columns.into_iter().map(|column| match column {
         Heading::Plain(name) => (name, None),
         Heading::Number(name) => (name, Some("number")),
@@ -34,7 +34,7 @@ pub(crate) fn headings(frame: &Frame, columns: impl IntoIterator<Item = Heading>
 pub(crate) fn scrolling_table(
     frame: &Frame,
     columns: impl IntoIterator<Item = Heading>,
-    rows: &Markup,
-) -> Markup {
+    rows: &Html,
+) -> Html {
     html! { div.scroll { table { (headings(frame, columns)) tbody { (rows) } } } }
 }

@@ -17,9 +17,10 @@ use dela_protocol::api::SourcesStatus;
 use dela_protocol::dcat::Text;
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_tables::Sentence;
-use maud::{DOCTYPE, Markup, Render, html};
+use maud::{DOCTYPE, Html, ToHtml, html};
 
 use crate::assets;
+use crate::components::html_source::HtmlSource as _;
 use crate::components::text::{capitalised, shorten_trimmed};
 use crate::i18n::language::{Language, Localised as _};
 use crate::i18n::{about, admin, general, specification, start};
@@ -185,7 +186,7 @@ impl Frame {
     }
 
     /// Returns a term and its value, for a description list.
-    pub(crate) fn fact(&self, term: Words, value: impl Render) -> Markup {
+    pub(crate) fn fact(&self, term: Words, value: impl ToHtml) -> Html {
         html! { dt { (self.text(term)) } dd { (value) } }
     }
 
@@ -195,7 +196,7 @@ impl Frame {
     }
 
     /// Links to a dataset by its title.
-    pub(crate) fn dataset_link(&self, id: EntityId, titles: &[Text]) -> Markup {
+    pub(crate) fn dataset_link(&self, id: EntityId, titles: &[Text]) -> Html {
         let (title, lang) = self.title(titles);
         html! { a href=(self.path(&format!("/dataset/{id}"))) { span lang=[lang] { (title) } } }
     }
@@ -232,7 +233,7 @@ impl Frame {
     }
 
     /// Wraps content in the site layout, and returns the whole HTML document.
-    pub(crate) fn around(&self, title: &str, head: &Markup, main: &Markup) -> Markup {
+    pub(crate) fn around(&self, title: &str, head: &Html, main: &Html) -> Html {
         let language = self.language;
         let state = html! {
             @if self.overview.recovering { p.warning { (general::RECOVERING.text(language)) } }
@@ -256,10 +257,10 @@ struct PageParts<'a> {
     /// The site's name.
     name: &'a str,
     title: &'a str,
-    head: &'a Markup,
-    main: &'a Markup,
+    head: &'a Html,
+    main: &'a Html,
     /// The warnings about the node's state, for the footer.
-    state: &'a Markup,
+    state: &'a Html,
     preview: &'a LinkPreview,
     sections: Sections,
 }
@@ -275,14 +276,14 @@ impl Masthead {
         format!("{}{part}", url::with_query(path, [("lang", self.language.tag())]))
     }
 
-    fn document(&self, page: &PageParts<'_>) -> Markup {
+    fn document(&self, page: &PageParts<'_>) -> Html {
         html! {
             (DOCTYPE)
             html lang=(self.language.tag()) {
                 (self.head(page))
                 body {
                     a.skip href="#main" { (general::SKIP.text(self.language)) }
-                    @if page.main.0.contains(RESULTS) {
+                    @if page.main.source().contains(RESULTS) {
                         a.skip href="#results" { (start::SKIP_TO_RESULTS.text(self.language)) }
                     }
                     (self.header(page))
@@ -293,7 +294,7 @@ impl Masthead {
         }
     }
 
-    fn head(&self, page: &PageParts<'_>) -> Markup {
+    fn head(&self, page: &PageParts<'_>) -> Html {
         let title = if page.title == page.name {
             page.title.to_owned()
         } else {
@@ -342,12 +343,13 @@ impl Masthead {
         }
     }
 
-    fn header(&self, page: &PageParts<'_>) -> Markup {
+    fn header(&self, page: &PageParts<'_>) -> Html {
         let PageParts { name, main, sections, .. } = *page;
         let menu =
             MENU.iter().filter(|(path, ..)| *path != COMPARISONS || sections.has_comparisons);
-        let has_search = !main.0.contains(SEARCH_FORM);
-        let is_for_staff = main.0.starts_with(STAFF_MENU);
+        let main = main.source();
+        let has_search = !main.contains(SEARCH_FORM);
+        let is_for_staff = main.starts_with(STAFF_MENU);
         let language = self.language;
 
         let here = self.here.as_deref().unwrap_or_default();
@@ -387,7 +389,7 @@ impl Masthead {
         }
     }
 
-    fn footer(&self, page: &PageParts<'_>) -> Markup {
+    fn footer(&self, page: &PageParts<'_>) -> Html {
         let links = [
             ("/about", about::TITLE),
             ("/accessibility", about::ACCESSIBILITY),
@@ -415,12 +417,12 @@ impl Masthead {
 }
 
 /// Returns the notice on every page of a rehearsal.
-pub(crate) fn rehearsal_notice(site: &Site, language: Language) -> Markup {
+pub(crate) fn rehearsal_notice(site: &Site, language: Language) -> Html {
     html! { @if site.is_rehearsal() { p.warning.rehearsal { (general::REHEARSAL.text(language)) } } }
 }
 
 /// Returns a compact form that searches all datasets, with `query` filled in.
-pub(crate) fn search_form(language: Language, query: &str) -> Markup {
+pub(crate) fn search_form(language: Language, query: &str) -> Html {
     html! {
         form.site-search role="search" action="/search" method="get" {
             input type="hidden" name="lang" value=(language.tag());
@@ -432,7 +434,7 @@ pub(crate) fn search_form(language: Language, query: &str) -> Markup {
 }
 
 /// Wraps content in the site layout without reading the index.
-pub(crate) fn bare(masthead: impl Into<Masthead>, title: &str, main: &Markup) -> Markup {
+pub(crate) fn bare(masthead: impl Into<Masthead>, title: &str, main: &Html) -> Html {
     let masthead = masthead.into();
     let none = html! {};
     masthead.document(&PageParts {

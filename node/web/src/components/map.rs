@@ -24,7 +24,7 @@ use dela_http::middleware::security_headers::STREETS;
 use dela_http::request::table::TableRequest;
 use dela_http::url;
 use dela_tables::{Locator, Query, QueryError, Request, Table};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 pub(crate) use self::content::MapData;
 pub(crate) use self::figure::{figure, picture};
@@ -103,7 +103,7 @@ impl MapData {
 
 /// Draws all rows of a table, if it has coordinates. With `page`, the URL of the table's page, the
 /// map has links to it.
-pub(crate) fn glance(frame: &Frame, table: &Table, page: Option<&str>) -> Option<Markup> {
+pub(crate) fn glance(frame: &Frame, table: &Table, page: Option<&str>) -> Option<Html> {
     let state = MapState { query_bytes: page.map_or(0, str::len), ..MapState::default() };
     let data = MapData::new(&Locator::of_table(table)?, &Query::default(), &state).ok()?;
     Some(figure(frame, &data, page.map(Links::to_page).as_ref()))
@@ -111,7 +111,7 @@ pub(crate) fn glance(frame: &Frame, table: &Table, page: Option<&str>) -> Option
 
 /// Draws the box around a dataset's geometries, as they are written. Returns `None` if none can be
 /// read.
-pub(crate) fn around(frame: &Frame, geometries: &[String]) -> Option<Markup> {
+pub(crate) fn around(frame: &Frame, geometries: &[String]) -> Option<Html> {
     let boxes = geometries.iter().take(GEOMETRIES_MAX).filter_map(|text| Bounds::of(text));
     let bounds = boxes.reduce(Bounds::and)?;
     let degree = |value: f64| frame.language.decimal(value, 2);

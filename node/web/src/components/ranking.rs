@@ -1,7 +1,7 @@
 //! Named values, which are drawn as bars or as a map of municipalities.
 
 use dela_tables::bars_shown;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::chart::for_reading;
 use super::drill::Drill;
@@ -49,7 +49,7 @@ impl Ranking {
                 self.details,
                 picture::LARGEST.text(language),
                 general::OF.text(language),
-                home.as_ref().map(|home| format!(", {and} {}", home.label)).unwrap_or_default()
+                home.as_ref().map_or_default(|home| format!(", {and} {}", home.label))
             );
             kept.bars.extend(home);
         }
@@ -84,7 +84,7 @@ impl Ranking {
 
     /// Draws a table with a bar in each row, and lists the exact values if any is rounded. With `links`, a
     /// bar leads to its rows, and can be left out.
-    pub(crate) fn show(&self, language: Language, links: Option<&Links>) -> Markup {
+    pub(crate) fn show(&self, language: Language, links: Option<&Links>) -> Html {
         let rounded = self.rounded(language);
         let is_rounded =
             self.bars.iter().zip(&rounded.bars).any(|(exact, it)| exact.text != it.text);
@@ -128,7 +128,7 @@ impl Ranking {
 
 /// Draws a bar between two fractions of the full width. It ends where the bar does, so that the
 /// value follows directly.
-pub(crate) fn bar(from: f64, to: f64) -> Markup {
+pub(crate) fn bar(from: f64, to: f64) -> Html {
     let (from, to) = (from.min(to), from.max(to));
     let percent = |part: f64| format!("{:.1}%", 100.0 * part);
     html! {

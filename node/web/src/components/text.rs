@@ -1,6 +1,6 @@
 //! Shortening and formatting plain text for display.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// Returns the first `chars_max` characters of a text, or `None` if it has no more than that.
 fn prefix(text: &str, chars_max: usize) -> Option<&str> {
@@ -29,7 +29,7 @@ pub(crate) fn capitalised(text: &str) -> String {
 }
 
 /// Shows one of Dela's own messages, with the parts between backticks as code.
-pub(crate) fn with_code(text: &str) -> Markup {
+pub(crate) fn with_code(text: &str) -> Html {
     html! {
         @for (place, part) in text.split('`').enumerate() {
             @if place % 2 == 1 { code { (part) } } @else { (part) }

@@ -2,7 +2,7 @@
 //!
 //! Invariant: icons are decorative, and add no information to the theme name beside them.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// The SVG path of each theme's icon, in a square of 24 by 24.
 const PATHS: [(&str, &str); 14] = [
@@ -41,7 +41,7 @@ const PATHS: [(&str, &str); 14] = [
 ];
 
 /// Returns the icon of the theme with this code.
-pub(crate) fn picture(code: &str) -> Markup {
+pub(crate) fn picture(code: &str) -> Html {
     let drawn = PATHS.iter().find(|(theme, _)| *theme == code);
     html! {
         @if let Some((_, path)) = drawn {

@@ -4,7 +4,7 @@ use chrono::{DateTime, NaiveDateTime};
 use chrono_tz::Europe::Stockholm;
 use dela_catalogue::calendar::Day;
 use dela_protocol::time::Timestamp;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 fn local(at: Timestamp) -> NaiveDateTime {
     let instant = i64::try_from(at.as_millis()).ok().and_then(DateTime::from_timestamp_millis);
@@ -16,12 +16,12 @@ pub(crate) fn local_day(at: Timestamp) -> Day {
 }
 
 /// Shows the day of a timestamp.
-pub(crate) fn day(at: Timestamp) -> Markup {
+pub(crate) fn day(at: Timestamp) -> Html {
     html! { time datetime=(at) { (local_day(at)) } }
 }
 
 /// Shows a timestamp to the minute.
-pub(crate) fn moment(at: Timestamp) -> Markup {
+pub(crate) fn moment(at: Timestamp) -> Html {
     html! { time datetime=(at) { (format!("{:.16}", local(at).to_string())) } }
 }
 
@@ -37,7 +37,7 @@ mod tests {
             ("2026-12-31T23:30:00Z", "2027-01-01 00:30"),
         ] {
             let at = Timestamp::parse_rfc3339(utc).unwrap();
-            assert_eq!(moment(at).0, format!("<time datetime=\"{at}\">{shown}</time>"));
+            assert_eq!(moment(at).into_string(), format!("<time datetime=\"{at}\">{shown}</time>"));
             assert_eq!(local_day(at).to_string(), shown[..10]);
         }
     }

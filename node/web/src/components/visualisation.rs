@@ -16,7 +16,7 @@ use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use caption::Caption;
 use cross::CrossTable;
 use dela_tables::{Chart, Step};
-use maud::{Markup, html};
+use maud::{Html, html};
 pub(crate) use options::{ChartOptions, VIEW, View};
 
 use super::chart::{self, Spacing};
@@ -68,7 +68,7 @@ impl Figure {
     }
 
     /// Draws it for a page. With `links`, a map has controls, and marks lead to their rows.
-    pub(crate) fn show(&self, frame: &Frame, links: Option<&Links>) -> Markup {
+    pub(crate) fn show(&self, frame: &Frame, links: Option<&Links>) -> Html {
         match self {
             Self::Lines(caption) => {
                 html! { (lines(frame, caption)) (listed_values(frame, caption)) }
@@ -102,7 +102,7 @@ impl Figure {
 }
 
 fn plain(value: Option<f64>) -> String {
-    value.map(|value| value.to_string()).unwrap_or_default()
+    value.map_or_default(|value| value.to_string())
 }
 
 /// Returns a column for each line. If any sum is incomplete, a last column says which.
@@ -130,15 +130,14 @@ fn numbers_of_lines(caption: &Caption, language: Language) -> Vec<Vec<String>> {
 }
 
 /// Draws a chart with its caption and its numbers, unless it is not sound.
-pub(crate) fn figure(frame: &Frame, chart: &Chart) -> Markup {
+pub(crate) fn figure(frame: &Frame, chart: &Chart) -> Html {
     Caption::new(frame.language, chart, None)
-        .map(|it| html! { (reading::warnings(frame, &chart.warnings)) (Figure::from(it).show(frame, None)) })
-        .unwrap_or_default()
+        .map_or_default(|it| html! { (reading::warnings(frame, &chart.warnings)) (Figure::from(it).show(frame, None)) })
 }
 
 /// Draws a chart like [`figure`], but without the numbers of its lines, for a page that has the
 /// rows.
-pub(crate) fn figure_beside_rows(frame: &Frame, chart: &Chart) -> Markup {
+pub(crate) fn figure_beside_rows(frame: &Frame, chart: &Chart) -> Html {
     let drawing = match Caption::new(frame.language, chart, None).map(Figure::from) {
         Some(Figure::Lines(caption)) => lines(frame, &caption),
         Some(figure) => figure.show(frame, None),
@@ -187,7 +186,7 @@ fn spacing(caption: &Caption) -> Spacing<'_> {
 }
 
 /// States the last value of a single line, which readers most often look for.
-fn last_value(caption: &Caption) -> Markup {
+fn last_value(caption: &Caption) -> Html {
     let [line] = caption.chart.series.as_slice() else { return html! {} };
     let last = caption.chart.labels.iter().zip(&line.values).rfind(|(_, value)| value.is_some());
     html! {
@@ -198,7 +197,7 @@ fn last_value(caption: &Caption) -> Markup {
     }
 }
 
-fn lines(frame: &Frame, caption: &Caption) -> Markup {
+fn lines(frame: &Frame, caption: &Caption) -> Html {
     let (title, details) = (&caption.title(), caption.details());
     // A page may have several charts.
     let mut hasher = DefaultHasher::new();
@@ -215,7 +214,7 @@ fn lines(frame: &Frame, caption: &Caption) -> Markup {
 }
 
 /// Lists the latest values of a line chart, folded.
-fn listed_values(frame: &Frame, caption: &Caption) -> Markup {
+fn listed_values(frame: &Frame, caption: &Caption) -> Html {
     let (chart, title) = (&caption.chart, caption.title());
     let names: Vec<String> = chart.series.iter().map(|line| caption.series_name(line)).collect();
     let listed = NUMBERS_MAX / names.len().max(1);

@@ -13,7 +13,7 @@ use dela_http::request::table::latest_version;
 use dela_http::url;
 use dela_protocol::id::AgencyId;
 use dela_protocol::time::Timestamp;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::components::layout::{search_form, sentence};
 use crate::i18n::errors::{self as msg, ErrorText};
@@ -40,7 +40,7 @@ pub(super) struct WithdrawnEntry {
 
 impl Failure {
     /// Returns the title and the main part of the page.
-    pub(super) fn content(&self, withdrawn: Option<&WithdrawnEntry>) -> (&'static str, Markup) {
+    pub(super) fn content(&self, withdrawn: Option<&WithdrawnEntry>) -> (&'static str, Html) {
         let cause = self.cause();
         let cause = cause.as_ref();
         let text = self.texts(cause);
@@ -70,7 +70,7 @@ impl Failure {
     }
 
     /// Returns the explanation without its links to other pages.
-    pub(super) fn in_short(&self) -> Markup {
+    pub(super) fn in_short(&self) -> Html {
         let cause = self.cause();
         html! {
             div.errors role="alert" {
@@ -133,7 +133,7 @@ impl Failure {
     }
 
     /// States the parameter, the limit or the removal that caused the error.
-    fn specifics(&self, cause: &Cause, withdrawn: Option<&WithdrawnEntry>) -> Markup {
+    fn specifics(&self, cause: &Cause, withdrawn: Option<&WithdrawnEntry>) -> Html {
         let this = if self.dataset().is_some() { msg::THE_DATASET } else { msg::THIS };
         let agency =
             withdrawn.map_or(self.text(msg::THE_AGENCY), |entry| entry.agency_name.as_str());
@@ -183,12 +183,12 @@ impl Failure {
         }
     }
 
-    fn day(&self, at: Timestamp) -> Markup {
+    fn day(&self, at: Timestamp) -> Html {
         let day = Day::of(at);
         html! { time datetime=(day) { (day.long(self.language)) } }
     }
 
-    fn reason(&self, reason: &str) -> Markup {
+    fn reason(&self, reason: &str) -> Html {
         html! { @if !reason.is_empty() { p { (self.text(msg::REASON)) " " (reason) } } }
     }
 
@@ -248,7 +248,7 @@ impl Failure {
         links
     }
 
-    fn technical_details(&self) -> Markup {
+    fn technical_details(&self) -> Html {
         let problem = &self.error.problem;
         // A hint about the API does not help someone who is looking for a page.
         let is_useful = |hint: &&str| {

@@ -11,7 +11,7 @@ use dela_http::paths::MCP;
 use dela_http::url;
 use dela_os::clock::now;
 use dela_protocol::api::AgencySummary;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::dataset::contact;
 use crate::components::external_link;
@@ -39,7 +39,7 @@ pub(crate) fn page(
     page: OwnPage,
     agency: Option<&AgencySummary>,
     features: Features,
-) -> Markup {
+) -> Html {
     let (title, lede, text) = match page {
         OwnPage::About => (msg::TITLE, msg::WHAT, about(frame, agency)),
         OwnPage::Accessibility => {
@@ -70,12 +70,12 @@ fn agency_name(frame: &Frame) -> &str {
 }
 
 /// Shows a heading with a paragraph below it.
-fn part(frame: &Frame, heading: Words, text: Words) -> Markup {
+fn part(frame: &Frame, heading: Words, text: Words) -> Html {
     html! { h2 { (frame.text(heading)) } p { (frame.text(text)) } }
 }
 
 /// Shows the agency's custom text: paragraphs, headings after `#`, and URLs as links.
-fn own_text(frame: &Frame, page: OwnPage) -> Markup {
+fn own_text(frame: &Frame, page: OwnPage) -> Html {
     let Some((text, language)) = frame.site().text(page, frame.language) else {
         return html! {};
     };
@@ -94,7 +94,7 @@ fn own_text(frame: &Frame, page: OwnPage) -> Markup {
 }
 
 /// Shows a word, as a link if it is a URL. Trailing punctuation stays outside the link.
-fn linked(word: &str) -> Markup {
+fn linked(word: &str) -> Html {
     let bare = word.trim_end_matches(['.', ',', ';', ':', ')']);
     html! {
         @match url::followable(bare) {
@@ -104,7 +104,7 @@ fn linked(word: &str) -> Markup {
     }
 }
 
-fn about(frame: &Frame, agency: Option<&AgencySummary>) -> Markup {
+fn about(frame: &Frame, agency: Option<&AgencySummary>) -> Html {
     let interfaces = [
         ("/api", msg::API_REFERENCE),
         ("/api/v1/datasets?q=vatten", msg::API_SEARCH),
@@ -144,7 +144,7 @@ fn about(frame: &Frame, agency: Option<&AgencySummary>) -> Markup {
 }
 
 /// Shows the contact details from the settings, or else those in the agency's catalogue.
-fn contacts(frame: &Frame, agency: Option<&AgencySummary>) -> Markup {
+fn contacts(frame: &Frame, agency: Option<&AgencySummary>) -> Html {
     let site = frame.site();
     if site.email.is_some() || site.contact.is_some() {
         return html! {
@@ -153,7 +153,7 @@ fn contacts(frame: &Frame, agency: Option<&AgencySummary>) -> Markup {
         };
     }
     let profile = agency.and_then(|agency| agency.profile.as_ref());
-    let named = profile.map(|profile| &*profile.contact_point).unwrap_or_default();
+    let named = profile.map_or_default(|profile| &*profile.contact_point);
     let homepage = agency.and_then(|agency| agency.homepage.as_deref());
     html! {
         @for one in named.iter().take(CONTACTS_SHOWN) { div.contact { (contact(one)) } }
@@ -163,7 +163,7 @@ fn contacts(frame: &Frame, agency: Option<&AgencySummary>) -> Markup {
 }
 
 /// Returns the statement, with the sections of Digg's template in its order.
-fn accessibility(frame: &Frame, agency: Option<&AgencySummary>) -> Markup {
+fn accessibility(frame: &Frame, agency: Option<&AgencySummary>) -> Html {
     let authority = frame.site().authority();
     let shortcomings = [msg::SHORTCOMING_LANGUAGE, msg::SHORTCOMING_FILES, msg::SHORTCOMING_ERRORS];
     html! {
@@ -191,7 +191,7 @@ fn accessibility(frame: &Frame, agency: Option<&AgencySummary>) -> Markup {
 
 /// States how and when the site was assessed, and when the statement last changed. A date in the
 /// settings counts only once it has come.
-fn assessment(frame: &Frame, today: Day) -> Markup {
+fn assessment(frame: &Frame, today: Day) -> Html {
     let review = frame.site().review.as_ref().filter(|review| review.day <= today);
     let built_in = Day::parse(ASSESSED_ON);
     let edited = frame.site().authority().updated().filter(|day| *day <= today);
@@ -212,11 +212,11 @@ fn assessment(frame: &Frame, today: Day) -> Markup {
     }
 }
 
-fn written(frame: &Frame, day: Day) -> Markup {
+fn written(frame: &Frame, day: Day) -> Html {
     html! { time datetime=(day) { (day.long(frame.language)) } }
 }
 
-fn privacy(frame: &Frame, agency: Option<&AgencySummary>, features: Features) -> Markup {
+fn privacy(frame: &Frame, agency: Option<&AgencySummary>, features: Features) -> Html {
     let counted = if features.counts_usage { msg::COUNTED_LONG } else { msg::NOT_COUNTED };
     html! {
         (part(frame, msg::COOKIES, msg::COOKIES_LONG))

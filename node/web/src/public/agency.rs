@@ -10,7 +10,7 @@ use dela_protocol::api::{AgencyProfile, AgencyState, AgencySummary, KnownNode, N
 use dela_protocol::dcat::Contact;
 use dela_protocol::time::Timestamp;
 use dela_tables::Sentence;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::dataset::beginning;
 use super::federation::meaning;
@@ -27,7 +27,7 @@ use crate::i18n::{federation as msg, general, uses};
 const NODES_SHOWN: usize = 3;
 
 /// Shows a catalogue's state with a symbol, so that it is not conveyed by colour alone.
-pub(crate) fn state(frame: &Frame, state: AgencyState) -> Markup {
+pub(crate) fn state(frame: &Frame, state: AgencyState) -> Html {
     let text = frame.language.state(state);
     html! {
         @match state {
@@ -41,7 +41,7 @@ pub(crate) fn state(frame: &Frame, state: AgencyState) -> Markup {
 }
 
 /// Shows the date of a timestamp in words: today, yesterday, 26 November 2026.
-pub(crate) fn when(language: Language, at: Timestamp, now: Timestamp) -> Markup {
+pub(crate) fn when(language: Language, at: Timestamp, now: Timestamp) -> Html {
     html! { time datetime=(at) { (in_words(language, local_day(at), local_day(now))) } }
 }
 
@@ -74,7 +74,7 @@ pub(crate) struct AgencyView {
 }
 
 /// Returns the page of an agency.
-pub(crate) fn page(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Markup {
+pub(crate) fn page(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Html {
     let agency = &shown.year.agency;
     let id = agency.id.to_string();
     let none = AgencyProfile::default();
@@ -125,7 +125,7 @@ pub(crate) fn page(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Markup 
     frame.around(&agency.name, &head, &main)
 }
 
-fn dependants(frame: &Frame, sentences: &[Sentence]) -> Markup {
+fn dependants(frame: &Frame, sentences: &[Sentence]) -> Html {
     html! {
         @if !sentences.is_empty() {
             details #dependants {
@@ -136,7 +136,7 @@ fn dependants(frame: &Frame, sentences: &[Sentence]) -> Markup {
     }
 }
 
-fn description(frame: &Frame, profile: &AgencyProfile) -> Markup {
+fn description(frame: &Frame, profile: &AgencyProfile) -> Html {
     html! {
         @if let Some((text, lang)) = frame.language.choose_text(&profile.description) {
             div.description lang=[lang] {
@@ -150,7 +150,7 @@ fn description(frame: &Frame, profile: &AgencyProfile) -> Markup {
 const DESCRIPTION_BYTES_MAX: usize = 1_500;
 
 /// States when the catalogue was last confirmed, and when the next confirmation is due.
-fn freshness(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Markup {
+fn freshness(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Html {
     let (language, agency) = (frame.language, &shown.year.agency);
     html! {
         section {
@@ -169,7 +169,7 @@ fn freshness(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Markup {
 }
 
 /// Summarises the changes in the last 30 days, or since counting began if that is later.
-fn recent_changes(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Markup {
+fn recent_changes(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Html {
     let language = frame.language;
     let Some(since) = shown.counted_since else {
         return html! { p.quiet { (frame.text(msg::LATELY_UNKNOWN)) } };
@@ -192,7 +192,7 @@ fn recent_changes(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Markup {
 }
 
 /// Shows the usage count.
-fn used(frame: &Frame, id: &str, used: UsageTotals) -> Markup {
+fn used(frame: &Frame, id: &str, used: UsageTotals) -> Html {
     html! {
         @if used.uses.total() > 0 { section {
             h2 { (frame.text(uses::TITLE)) }
@@ -201,7 +201,7 @@ fn used(frame: &Frame, id: &str, used: UsageTotals) -> Markup {
     }
 }
 
-fn contact(frame: &Frame, agency: &AgencySummary, profile: &AgencyProfile) -> Markup {
+fn contact(frame: &Frame, agency: &AgencySummary, profile: &AgencyProfile) -> Html {
     let has_values = |contact: &&Contact| {
         let Contact { name, email, telephone, url } = contact;
         [name, email, telephone, url].iter().any(|values| !values.is_empty())
@@ -237,7 +237,7 @@ fn contact(frame: &Frame, agency: &AgencySummary, profile: &AgencyProfile) -> Ma
 const CONTACTS_SHOWN: usize = 3;
 
 /// Shows whether this node can reach the agency's nodes.
-fn nodes(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Markup {
+fn nodes(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Html {
     html! {
         section {
             h2 { (frame.text(msg::ITS_NODE)) }
@@ -253,7 +253,7 @@ fn nodes(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Markup {
     }
 }
 
-fn node_state(frame: &Frame, node: &KnownNode, now: Timestamp) -> Markup {
+fn node_state(frame: &Frame, node: &KnownNode, now: Timestamp) -> Html {
     let language = frame.language;
     html! {
         @if node.connected {
@@ -274,7 +274,7 @@ fn node_state(frame: &Frame, node: &KnownNode, now: Timestamp) -> Markup {
     }
 }
 
-fn for_checkers(frame: &Frame, id: &str, agency: &AgencySummary) -> Markup {
+fn for_checkers(frame: &Frame, id: &str, agency: &AgencySummary) -> Html {
     html! {
         details.checkers {
             summary { (frame.text(general::TECHNICAL)) }

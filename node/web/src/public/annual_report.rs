@@ -15,7 +15,7 @@ use dela_core::reports::annual::{AnnualReport, DATASETS_SHOWN, Recommendation};
 use dela_http::url;
 use dela_protocol::api::{InsightReport, NoteSummary};
 use dela_protocol::dcat::Text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::dataset::date;
 use super::statistics::{figure, month, percent};
@@ -59,7 +59,7 @@ fn columns(year: &AnnualReport, language: Language) -> Option<(Words, Vec<Column
 type Column = (String, Option<u64>);
 
 /// Returns the report's chart as a standalone SVG image, or `None` if there is nothing to draw.
-pub(crate) fn picture(year: &AnnualReport, language: Language) -> Option<Markup> {
+pub(crate) fn picture(year: &AnnualReport, language: Language) -> Option<Html> {
     let (title, columns) = columns(year, language)?;
     let highest = columns.iter().filter_map(|(_, value)| *value).max().unwrap_or(0).max(1);
     let count = u64::try_from(columns.len()).unwrap_or(1).max(1);
@@ -92,7 +92,7 @@ pub(crate) fn picture(year: &AnnualReport, language: Language) -> Option<Markup>
 const ROOMY_NOTES_MAX: usize = 2;
 
 /// Returns the sheet, which is all that is printed of the agency's page.
-pub(crate) fn sheet(frame: &Frame, year: &AnnualReport) -> Markup {
+pub(crate) fn sheet(frame: &Frame, year: &AnnualReport) -> Html {
     let id = year.agency.id.to_string();
     let notes = year.known.len().max(year.asked.len());
     let picture = picture(year, frame.language);
@@ -120,12 +120,12 @@ pub(crate) fn sheet(frame: &Frame, year: &AnnualReport) -> Markup {
 }
 
 fn name<'a>(frame: &Frame, year: &'a AnnualReport) -> (&'a str, Option<&'a str>) {
-    let names = year.agency.profile.as_ref().map(|profile| &*profile.names).unwrap_or_default();
+    let names = year.agency.profile.as_ref().map_or_default(|profile| &*profile.names);
     frame.language.choose_text(names).unwrap_or((&year.agency.name, None))
 }
 
 /// Shows the print button and the downloads below the report. They are not printed.
-fn tools(frame: &Frame, year: &AnnualReport, id: &str, has_picture: bool) -> Markup {
+fn tools(frame: &Frame, year: &AnnualReport, id: &str, has_picture: bool) -> Html {
     let pairs = [("lang", frame.language.tag()), ("agency", id)];
     let numbers = if year.is_used() { "uses-by-month.csv" } else { "years.csv" };
     html! {
@@ -146,12 +146,12 @@ fn tools(frame: &Frame, year: &AnnualReport, id: &str, has_picture: bool) -> Mar
     }
 }
 
-fn head(frame: &Frame, year: &AnnualReport) -> Markup {
+fn head(frame: &Frame, year: &AnnualReport) -> Html {
     let language = frame.language;
     let (name, lang) = name(frame, year);
     let (datasets, uses) = (year.insight.datasets, year.uses.uses.total());
     let month = |place: Option<&dela_protocol::api::MonthUses>| {
-        place.map(|one| month(language, &one.month)).unwrap_or_default()
+        place.map_or_default(|one| month(language, &one.month))
     };
     let (first, last) = (month(year.uses.months.first()), month(year.uses.months.last()));
     let (shared, used) = match datasets {
@@ -178,7 +178,7 @@ fn head(frame: &Frame, year: &AnnualReport) -> Markup {
     }
 }
 
-fn figures(frame: &Frame, year: &AnnualReport) -> Markup {
+fn figures(frame: &Frame, year: &AnnualReport) -> Html {
     let (language, report) = (frame.language, &year.insight);
     let share = |name: Words, part| {
         figure(frame.text(name), &percent(language, part, report.datasets), &html! {})
@@ -198,7 +198,7 @@ fn figures(frame: &Frame, year: &AnnualReport) -> Markup {
     }
 }
 
-fn themes(frame: &Frame, report: &InsightReport) -> Markup {
+fn themes(frame: &Frame, report: &InsightReport) -> Html {
     let most = report.themes.values.first().map_or(0, |one| one.datasets);
     html! {
         @if most > 0 {
@@ -218,8 +218,8 @@ fn themes(frame: &Frame, report: &InsightReport) -> Markup {
 }
 
 /// Lists the most used datasets, or else the most recently updated.
-fn datasets(frame: &Frame, year: &AnnualReport) -> Markup {
-    let row = |id: String, title: &[Text], beside: Markup, about: &[Text]| {
+fn datasets(frame: &Frame, year: &AnnualReport) -> Html {
+    let row = |id: String, title: &[Text], beside: Html, about: &[Text]| {
         let (title, lang) = frame.title(title);
         html! {
             li {
@@ -256,7 +256,7 @@ fn datasets(frame: &Frame, year: &AnnualReport) -> Markup {
 }
 
 /// Shows a note's title on one line, followed by `beside`.
-fn note(frame: &Frame, one: &NoteSummary, beside: &str) -> Markup {
+fn note(frame: &Frame, one: &NoteSummary, beside: &str) -> Html {
     let (title, lang) = frame
         .language
         .choose_text(&one.note.title)
@@ -270,7 +270,7 @@ fn note(frame: &Frame, one: &NoteSummary, beside: &str) -> Markup {
     }
 }
 
-fn known(frame: &Frame, year: &AnnualReport) -> Markup {
+fn known(frame: &Frame, year: &AnnualReport) -> Html {
     let beside = |one: &NoteSummary| match &one.note.benefit {
         Some(benefit) => format!("{} {}", benefit.value, benefit.unit),
         None => one.note.creator.clone().unwrap_or_else(|| one.agency_name.clone()),
@@ -285,7 +285,7 @@ fn known(frame: &Frame, year: &AnnualReport) -> Markup {
     }
 }
 
-fn asked(frame: &Frame, year: &AnnualReport) -> Markup {
+fn asked(frame: &Frame, year: &AnnualReport) -> Html {
     let beside = |is_waiting: bool, one: &NoteSummary| match one.state {
         Some(alt_text) => frame.text(state(alt_text)).to_lowercase(),
         None => frame.text(if is_waiting { msg::UNANSWERED } else { msg::ANSWERED }).to_owned(),
@@ -331,7 +331,7 @@ const fn step(recommendation: Recommendation) -> Step {
     }
 }
 
-fn next(frame: &Frame, year: &AnnualReport) -> Markup {
+fn next(frame: &Frame, year: &AnnualReport) -> Html {
     html! {
         section.next {
             h3 { (frame.text(msg::NEXT)) }

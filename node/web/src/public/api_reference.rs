@@ -9,7 +9,7 @@ use std::sync::LazyLock;
 
 use axum::response::Response;
 use dela_http::app::App;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::Value;
 
 use crate::PageRequest;
@@ -54,7 +54,7 @@ fn text(value: &Value) -> &str {
 }
 
 fn items(list: &Value) -> &[Value] {
-    list.as_array().map(Vec::as_slice).unwrap_or_default()
+    list.as_array().map_or_default(Vec::as_slice)
 }
 
 fn fields(object: &Value) -> impl Iterator<Item = (&String, &Value)> {
@@ -62,7 +62,7 @@ fn fields(object: &Value) -> impl Iterator<Item = (&String, &Value)> {
 }
 
 /// Shows a description, with its paragraphs and its code spans.
-fn prose(description: &Value) -> Markup {
+fn prose(description: &Value) -> Html {
     html! {
         @for paragraph in text(description).split("\n\n").filter(|paragraph| !paragraph.is_empty()) {
             p {
@@ -88,7 +88,7 @@ fn summary(operation: &Value) -> String {
 }
 
 /// Returns the title and the content of one operation or type.
-fn entry(kind: &str, name: &str) -> Option<(String, Markup)> {
+fn entry(kind: &str, name: &str) -> Option<(String, Html)> {
     match kind {
         "operation" => {
             let (route, found) =
@@ -103,8 +103,8 @@ fn entry(kind: &str, name: &str) -> Option<(String, Markup)> {
     }
 }
 
-fn reference(document: &Value) -> Markup {
-    let mut by_tag: BTreeMap<&str, Vec<Markup>> = BTreeMap::new();
+fn reference(document: &Value) -> Html {
+    let mut by_tag: BTreeMap<&str, Vec<Html>> = BTreeMap::new();
     for (route, described) in operations(document) {
         let id = text(&described["operationId"]);
         by_tag.entry(text(&described["tags"][0])).or_default().push(html! {
@@ -133,7 +133,7 @@ fn reference(document: &Value) -> Markup {
     }
 }
 
-fn operation(route: &str, operation: &Value) -> Markup {
+fn operation(route: &str, operation: &Value) -> Html {
     let parameters = items(&operation["parameters"]);
     html! {
         section {
@@ -167,7 +167,7 @@ fn operation(route: &str, operation: &Value) -> Markup {
     }
 }
 
-fn content(body: &Value) -> Markup {
+fn content(body: &Value) -> Html {
     html! {
         (prose(&body["description"]))
         @for (media_type, content) in fields(&body["content"]) {
@@ -181,7 +181,7 @@ fn alternatives(schema: &Value) -> Vec<&Value> {
 }
 
 /// Shows the fields of a type, or else its values.
-fn definition(schema: &Value) -> Markup {
+fn definition(schema: &Value) -> Html {
     let is_required =
         |name: &str| items(&schema["required"]).iter().any(|required| required == name);
     html! {
@@ -206,7 +206,7 @@ fn definition(schema: &Value) -> Markup {
     }
 }
 
-fn type_name(schema: &Value) -> Markup {
+fn type_name(schema: &Value) -> Html {
     let words = |list: &Value| {
         let words = items(list).iter().map(|word| word.to_string().replace('"', ""));
         words.collect::<Vec<_>>().join(" | ")

@@ -5,7 +5,7 @@ use dela_catalogue::municipalities;
 use dela_http::App;
 use dela_os::clock::now;
 use dela_protocol::api::{CampaignParty, CampaignProgress, CampaignSummary};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::members::contacts_url;
 use super::specification::{and_more, coverage};
@@ -25,7 +25,7 @@ const MISSING_MAX: usize = 400;
 const MONTHS_MAX: usize = 24;
 
 /// Lists the campaigns, if there are any, without the first `after`.
-pub(crate) fn list(frame: &Frame, all: &[CampaignSummary], after: usize) -> Markup {
+pub(crate) fn list(frame: &Frame, all: &[CampaignSummary], after: usize) -> Html {
     let address = |after: usize| {
         frame.url("/specifications", [("campaigns", &*after.to_string())]) + "#campaigns"
     };
@@ -42,17 +42,17 @@ pub(crate) fn list(frame: &Frame, all: &[CampaignSummary], after: usize) -> Mark
     }
 }
 
-fn paging(frame: &Frame, path: &str, after: usize, total: usize) -> Markup {
+fn paging(frame: &Frame, path: &str, after: usize, total: usize) -> Html {
     let link = |after: usize| frame.url(path, [("after", &*after.to_string())]);
     let shown = after.min(total)..after.saturating_add(LISTED).min(total);
     html! { @if total > LISTED { (pages(frame, shown, total, LISTED, link)) } }
 }
 
-pub(crate) fn link(frame: &Frame, campaign: &CampaignSummary) -> Markup {
+pub(crate) fn link(frame: &Frame, campaign: &CampaignSummary) -> Html {
     html! { a href=(frame.path(&format!("/campaign/{}", campaign.id))) { (campaign.title) } }
 }
 
-fn facts(frame: &Frame, campaign: &CampaignSummary) -> Markup {
+fn facts(frame: &Frame, campaign: &CampaignSummary) -> Html {
     let has_ended = campaign.deadline < Day::of(now()).to_string();
     html! {
         p.by {
@@ -72,7 +72,7 @@ pub(crate) async fn page(app: App, id: PathId, request: PageRequest) -> PageResu
         .await)
 }
 
-fn show(frame: &Frame, progress: &CampaignProgress, after: usize) -> Markup {
+fn show(frame: &Frame, progress: &CampaignProgress, after: usize) -> Html {
     let CampaignProgress { campaign, joined, missing, outside, describing, listed, .. } = progress;
     let count = |label, all: &[CampaignParty]| {
         figure(frame.text(label), &number(frame, all.len()), &html! {})
@@ -125,7 +125,7 @@ fn show(frame: &Frame, progress: &CampaignProgress, after: usize) -> Markup {
     frame.around(&campaign.title, &html! {}, &main)
 }
 
-fn missing_members(frame: &Frame, campaign: &CampaignSummary, missing: &[CampaignParty]) -> Markup {
+fn missing_members(frame: &Frame, campaign: &CampaignSummary, missing: &[CampaignParty]) -> Html {
     let names: Vec<_> = missing.iter().take(MISSING_MAX).map(|party| cut(&party.name)).collect();
     let download = contacts_url(frame, &format!("/api/v1/campaigns/{}/missing.csv", campaign.id));
     html! {
@@ -145,7 +145,7 @@ fn missing_members(frame: &Frame, campaign: &CampaignSummary, missing: &[Campaig
 }
 
 /// Names the organisations whose tables a member lists, and which could be invited.
-fn only_listed(frame: &Frame, listed: &[CampaignParty]) -> Markup {
+fn only_listed(frame: &Frame, listed: &[CampaignParty]) -> Html {
     html! {
         @if !listed.is_empty() {
             h2 #listed { (frame.text(listings::IN_CAMPAIGN)) }
@@ -161,7 +161,7 @@ fn only_listed(frame: &Frame, listed: &[CampaignParty]) -> Markup {
     }
 }
 
-fn participant(frame: &Frame, party: &CampaignParty) -> Markup {
+fn participant(frame: &Frame, party: &CampaignParty) -> Html {
     html! {
         @if let Some(id) = &party.dataset {
             a href=(frame.path(&format!("/dataset/{id}"))) { (cut(&party.name)) }
@@ -204,7 +204,7 @@ fn regions(frame: &Frame, progress: &CampaignProgress) -> Option<MapData> {
     MapData::of_stages(ranking)
 }
 
-fn over_time(frame: &Frame, joined: &[CampaignParty]) -> Markup {
+fn over_time(frame: &Frame, joined: &[CampaignParty]) -> Html {
     let mut day = Day::of(now());
     let mut names = Vec::new();
     let mut counts = Vec::new();

@@ -8,7 +8,7 @@ use dela_protocol::api::{
 };
 use dela_protocol::federation::decision::Disposition;
 use dela_protocol::time::Timestamp;
-use maud::{Markup, PreEscaped, html};
+use maud::{Html, html};
 use qrcode::QrCode;
 use qrcode::render::svg;
 
@@ -29,7 +29,7 @@ pub(crate) fn page(
     report: &CouncilReport,
     outcomes: &MotionOutcomes,
     invitation: &InvitationText,
-) -> Markup {
+) -> Html {
     let (title, feed) = (frame.text(msg::TITLE), frame.path("/feeds/council.atom"));
     let main = html! {
         div.wide {
@@ -65,7 +65,7 @@ pub(crate) fn page(
 
 /// States whether the federation is open or has a charter, and warns if it is unfounded or has
 /// rival charters.
-pub(crate) fn state(frame: &Frame, report: &CouncilReport) -> Markup {
+pub(crate) fn state(frame: &Frame, report: &CouncilReport) -> Html {
     let text = match (&report.charter, report.is_open) {
         (_, true) => msg::OPEN,
         (None, false) => msg::UNKNOWN,
@@ -82,7 +82,7 @@ pub(crate) fn state(frame: &Frame, report: &CouncilReport) -> Markup {
     }
 }
 
-fn charter(frame: &Frame, charter: &CharterView) -> Markup {
+fn charter(frame: &Frame, charter: &CharterView) -> Html {
     let seats = charter.seats.len();
     let unit = frame.text(if seats == 1 { msg::OF_ONE_SEAT } else { msg::OF_SEATS });
     let of_seats = |needed: u16| format!("{needed} {} {seats} {unit}", frame.text(general::OF));
@@ -117,15 +117,15 @@ fn charter(frame: &Frame, charter: &CharterView) -> Markup {
     }
 }
 
-fn pair(frame: &Frame, name: Words, value: &str) -> Markup {
+fn pair(frame: &Frame, name: Words, value: &str) -> Html {
     html! { div { dt { (frame.text(name)) } dd { (value) } } }
 }
 
-fn agency(frame: &Frame, id: &str, name: &str) -> Markup {
+fn agency(frame: &Frame, id: &str, name: &str) -> Html {
     html! { a href=(frame.path(&format!("/agency/{id}"))) { (name) } }
 }
 
-fn members(frame: &Frame, report: &CouncilReport, charter: &CharterView) -> Markup {
+fn members(frame: &Frame, report: &CouncilReport, charter: &CharterView) -> Html {
     let columns = [general::AGENCY, msg::IS, general::ORGANISATION_NUMBER, general::DOMAIN];
     html! {
         h2 { (frame.text(msg::MEMBERS)) }
@@ -148,7 +148,7 @@ fn members(frame: &Frame, report: &CouncilReport, charter: &CharterView) -> Mark
 }
 
 /// Shows a member's current standing.
-pub(crate) fn standing(frame: &Frame, member: &MemberView) -> Markup {
+pub(crate) fn standing(frame: &Frame, member: &MemberView) -> Html {
     let (label, records) = match (member.standing, member.disposition) {
         (StandingView::Member, _) => (msg::MEMBER, None),
         (StandingView::Suspended, _) => (msg::SUSPENDED, None),
@@ -171,7 +171,7 @@ pub(crate) const fn of_records(disposition: Disposition) -> Words {
     }
 }
 
-pub(crate) fn number(frame: &Frame, text: &str, is_sound: bool) -> Markup {
+pub(crate) fn number(frame: &Frame, text: &str, is_sound: bool) -> Html {
     html! {
         (text)
         @if !text.is_empty() && !is_sound { " (" (frame.text(msg::UNSOUND)) ")" }
@@ -179,7 +179,7 @@ pub(crate) fn number(frame: &Frame, text: &str, is_sound: bool) -> Markup {
 }
 
 /// Shows a domain, with the result of this node's last verification.
-pub(crate) fn domain(frame: &Frame, text: &str, check: Option<&DomainCheck>) -> Markup {
+pub(crate) fn domain(frame: &Frame, text: &str, check: Option<&DomainCheck>) -> Html {
     html! {
         (text)
         @if let Some(check) = check {
@@ -192,7 +192,7 @@ pub(crate) fn domain(frame: &Frame, text: &str, check: Option<&DomainCheck>) -> 
     }
 }
 
-fn applicants(frame: &Frame, applications: &[ApplicationView]) -> Markup {
+fn applicants(frame: &Frame, applications: &[ApplicationView]) -> Html {
     let waiting: Vec<_> = applications.iter().filter(|one| one.refused.is_none()).collect();
     html! {
         @if !waiting.is_empty() {
@@ -205,7 +205,7 @@ fn applicants(frame: &Frame, applications: &[ApplicationView]) -> Markup {
 }
 
 /// Shows an applicant's self-declared details.
-fn applicant(frame: &Frame, one: &ApplicationView) -> Markup {
+fn applicant(frame: &Frame, one: &ApplicationView) -> Html {
     html! {
         strong { (one.name) } " "
         (number(frame, &one.organisation_number, one.organisation_number_is_sound)) " "
@@ -214,7 +214,7 @@ fn applicant(frame: &Frame, one: &ApplicationView) -> Markup {
     }
 }
 
-fn open_motions(frame: &Frame, report: &CouncilReport) -> Markup {
+fn open_motions(frame: &Frame, report: &CouncilReport) -> Html {
     let open = || report.motions.iter().filter(|one| one.progress == MotionProgress::Open);
     html! {
         @if open().next().is_none() { p { (frame.text(msg::NO_MOTIONS)) } }
@@ -224,7 +224,7 @@ fn open_motions(frame: &Frame, report: &CouncilReport) -> Markup {
 }
 
 /// Shows a motion, its state and its votes.
-pub(crate) fn motion(frame: &Frame, one: &MotionView, outcome: Option<&str>) -> Markup {
+pub(crate) fn motion(frame: &Frame, one: &MotionView, outcome: Option<&str>) -> Html {
     let label = motion_name(one.kind);
     let progress = match (outcome, one.progress) {
         (Some("superseded"), _) => msg::SUPERSEDED,
@@ -273,7 +273,7 @@ pub(crate) fn motion(frame: &Frame, one: &MotionView, outcome: Option<&str>) -> 
 }
 
 /// Lists the decisions that an amendment would end.
-pub(crate) fn ends(frame: &Frame, ends: &[EndedView]) -> Markup {
+pub(crate) fn ends(frame: &Frame, ends: &[EndedView]) -> Html {
     html! {
         div.errors {
             p { (frame.text(msg::ENDS)) ":" }
@@ -283,7 +283,7 @@ pub(crate) fn ends(frame: &Frame, ends: &[EndedView]) -> Markup {
 }
 
 /// States how many more votes a motion needs, and who has yet to vote.
-pub(crate) fn awaited(frame: &Frame, one: &MotionView) -> Markup {
+pub(crate) fn awaited(frame: &Frame, one: &MotionView) -> Html {
     let names: Vec<&str> = one.awaited.iter().map(|seat| seat.name.as_str()).collect();
     html! {
         (frame.text(msg::VOTES_MISSING)) ": " (one.missing()) ". "
@@ -291,7 +291,7 @@ pub(crate) fn awaited(frame: &Frame, one: &MotionView) -> Markup {
     }
 }
 
-fn votes(frame: &Frame, name: Words, votes: &[VoteView], needed: Option<u64>) -> Markup {
+fn votes(frame: &Frame, name: Words, votes: &[VoteView], needed: Option<u64>) -> Html {
     let names: Vec<&str> = votes.iter().map(|vote| vote.name.as_str()).collect();
     html! {
         p {
@@ -302,7 +302,7 @@ fn votes(frame: &Frame, name: Words, votes: &[VoteView], needed: Option<u64>) ->
     }
 }
 
-fn decided(frame: &Frame, report: &CouncilReport, outcomes: &MotionOutcomes) -> Markup {
+fn decided(frame: &Frame, report: &CouncilReport, outcomes: &MotionOutcomes) -> Html {
     let ended = || report.motions.iter().filter(|one| one.progress != MotionProgress::Open);
     html! {
         @if ended().next().is_some() {
@@ -316,7 +316,7 @@ fn decided(frame: &Frame, report: &CouncilReport, outcomes: &MotionOutcomes) -> 
 }
 
 /// Links to the motions beyond [`SHOWN_MAX`], out of `count`.
-fn more_motions(frame: &Frame, count: usize) -> Markup {
+fn more_motions(frame: &Frame, count: usize) -> Html {
     html! {
         @if count > SHOWN_MAX {
             p { a href="/api/v1/federation/council" { (frame.text(msg::MORE_MOTIONS)) ": " (count - SHOWN_MAX) } }
@@ -325,7 +325,7 @@ fn more_motions(frame: &Frame, count: usize) -> Markup {
 }
 
 /// Shows an invitation as text to copy and as a QR code, with further ways to send it.
-pub(crate) fn invitation(frame: &Frame, text: &str, more: &Markup) -> Markup {
+pub(crate) fn invitation(frame: &Frame, text: &str, more: &Html) -> Html {
     html! {
         p { (frame.text(msg::INVITE_TEXT)) }
         pre.line #invitation-text { code { (text) } }
@@ -336,7 +336,7 @@ pub(crate) fn invitation(frame: &Frame, text: &str, more: &Markup) -> Markup {
             (more)
         }
         @if let Some(drawn) = qr_code(text) {
-            figure.square role="img" aria-label=(frame.text(msg::QR_CODE)) { (PreEscaped(drawn)) }
+            figure.square role="img" aria-label=(frame.text(msg::QR_CODE)) { (Html::from_already_escaped(drawn)) }
         }
     }
 }

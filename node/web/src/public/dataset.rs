@@ -10,10 +10,11 @@ use dela_protocol::api::{DatasetKind, DatasetView};
 use dela_protocol::dcat::{Contact, Period, Resource, Text};
 use dela_protocol::time::Timestamp;
 use dela_search::Term;
-use maud::{Markup, PreEscaped, html};
+use maud::{Html, html};
 
 use super::schema_org;
 use super::statistics::usage_link;
+use crate::components::html_source::HtmlSource as _;
 use crate::components::layout::Frame;
 use crate::components::time;
 use crate::components::{external_link, map};
@@ -50,10 +51,10 @@ pub(crate) fn page(
     frame: &Frame,
     view: &DatasetView,
     tables: &files::Tables,
-    (for_own, same_data, known): (Option<&Markup>, &Markup, &Markup),
+    (for_own, same_data, known): (Option<&Html>, &Html, &Html),
     used: UsageTotals,
     freshness: Option<Freshness>,
-) -> Markup {
+) -> Html {
     let summary = &view.summary;
     let (title, lang) = frame.title(&summary.title);
     let description = frame.language.choose_text(&view.resource.description);
@@ -65,7 +66,7 @@ pub(crate) fn page(
     let has_links = distributions::has_data(view);
     let actions = html! {
         (files.actions)
-        @if files.actions.0.is_empty() && is_long && (has_links || !view.files.is_empty()) {
+        @if files.actions.is_empty() && is_long && (has_links || !view.files.is_empty()) {
             div.toolbar {
                 a.main href=(if view.files.is_empty() { "#data" } else { "#files" }) { (frame.text(general::DISTRIBUTIONS)) }
             }
@@ -122,7 +123,7 @@ pub(crate) fn page(
         link rel="alternate" type="application/rdf+xml" href=(format!("/dataset/{id}.rdf"));
         link rel="alternate" type="application/ld+json" href=(format!("/dataset/{id}.jsonld"));
         // Structured data for search engines. Browsers do not execute it.
-        script type="application/ld+json" { (PreEscaped(schema_org::dataset(view, frame.language))) }
+        script type="application/ld+json" { (Html::from_already_escaped(schema_org::dataset(view, frame.language))) }
     };
     frame.with_image(files.image).around(title, &head, &main)
 }
@@ -140,7 +141,7 @@ pub(crate) fn other_publisher(
 }
 
 /// Names the publisher, and the agency that signed the record if they differ.
-fn sender(frame: &Frame, view: &DatasetView) -> Markup {
+fn sender(frame: &Frame, view: &DatasetView) -> Html {
     let summary = &view.summary;
     html! {
         @if let Some((name, lang)) = other_publisher(frame.language, view) {
@@ -156,7 +157,7 @@ fn sender(frame: &Frame, view: &DatasetView) -> Markup {
 }
 
 /// Shows the date on which the data was modified, or else issued, according to its description.
-fn dated(frame: &Frame, resource: &Resource) -> Markup {
+fn dated(frame: &Frame, resource: &Resource) -> Html {
     let issued = vocabulary::issued(resource);
     match (vocabulary::changed(resource), issued) {
         (None, Some(issued)) => html! { (frame.text(msg::ISSUED)) " " (date(issued)) },
@@ -165,7 +166,7 @@ fn dated(frame: &Frame, resource: &Resource) -> Markup {
 }
 
 /// Marks a dataset that has not been updated as often as its description states.
-fn freshness_tag(frame: &Frame, freshness: Option<Freshness>) -> Markup {
+fn freshness_tag(frame: &Frame, freshness: Option<Freshness>) -> Html {
     let text = |words: Words, at: Timestamp| html! { (frame.text(words)) " " (time::day(at)) };
     match freshness {
         Some(Freshness::Overdue(at)) => {
@@ -178,7 +179,7 @@ fn freshness_tag(frame: &Frame, freshness: Option<Freshness>) -> Markup {
 }
 
 /// Shows a modification date, or that it is unknown if `changed` is not a date.
-pub(crate) fn updated(frame: &Frame, changed: &str) -> Markup {
+pub(crate) fn updated(frame: &Frame, changed: &str) -> Html {
     html! {
         @if vocabulary::moment(changed).is_some() {
             (frame.text(general::UPDATED)) " " (date(changed))
@@ -223,7 +224,7 @@ fn stated(language: Language, raw: &str) -> Option<StatedLicence> {
     (!is_none).then_some(StatedLicence { label, address, permission })
 }
 
-fn chip(frame: &Frame, licence: &StatedLicence) -> Markup {
+fn chip(frame: &Frame, licence: &StatedLicence) -> Html {
     let text = html! {
         (licence.label)
         @if let Some(permission) = licence.permission { " – " (frame.text(permission.short())) }
@@ -237,7 +238,7 @@ fn chip(frame: &Frame, licence: &StatedLicence) -> Markup {
 }
 
 /// Lists the licences, each with its permissions and a link to its text.
-fn terms(frame: &Frame, licences: &[StatedLicence]) -> Markup {
+fn terms(frame: &Frame, licences: &[StatedLicence]) -> Html {
     html! {
         @if licences.is_empty() { (frame.text(general::NO_LICENCE)) }
         @for licence in licences.iter().take(EACH_MAX) {
@@ -254,7 +255,7 @@ fn terms(frame: &Frame, licences: &[StatedLicence]) -> Markup {
     }
 }
 
-fn facts(frame: &Frame, view: &DatasetView, used: UsageTotals) -> Markup {
+fn facts(frame: &Frame, view: &DatasetView, used: UsageTotals) -> Html {
     let resource = &view.resource;
     let licences = licences(frame.language, resource);
     let preferred = frame.language.preferred();
@@ -318,7 +319,7 @@ fn facts(frame: &Frame, view: &DatasetView, used: UsageTotals) -> Markup {
 }
 
 /// Shows the followable URLs under a label, as an item of a description list.
-fn addresses(frame: &Frame, name: Words, all: &[String]) -> Markup {
+fn addresses(frame: &Frame, name: Words, all: &[String]) -> Html {
     let leading: Vec<_> = all.iter().filter_map(|one| url::followable(one)).collect();
     html! {
         @if !leading.is_empty() {
@@ -329,7 +330,7 @@ fn addresses(frame: &Frame, name: Words, all: &[String]) -> Markup {
 }
 
 /// Shows the properties whose values come from the EU's controlled vocabularies.
-fn codes(frame: &Frame, resource: &Resource) -> Markup {
+fn codes(frame: &Frame, resource: &Resource) -> Html {
     let all = [
         (Term::Frequency, vocabulary::frequencies_of(resource)),
         (Term::AccessRights, vocabulary::access_rights_of(resource)),
@@ -362,7 +363,7 @@ fn keywords<'a>(resource: &'a Resource, preferred: [&str; 2]) -> Vec<&'a str> {
     found
 }
 
-pub(crate) fn contact(one: &Contact) -> Markup {
+pub(crate) fn contact(one: &Contact) -> Html {
     html! {
         div {
             // The form names a contact by its email address if it has no other name.
@@ -391,13 +392,13 @@ fn is_email(text: &str) -> bool {
     })
 }
 
-fn period(one: &Period) -> Markup {
+fn period(one: &Period) -> Html {
     let part = |text: &Option<String>| text.as_deref().map_or_else(|| html! { "…" }, date);
     html! { (part(&one.start)) " – " (part(&one.end)) }
 }
 
 /// Shows the signature, its key and its hashes.
-fn signature(frame: &Frame, view: &DatasetView) -> Markup {
+fn signature(frame: &Frame, view: &DatasetView) -> Html {
     let provenance = &view.summary.provenance;
     let id = view.summary.id;
     let (label, meaning) = if frame.is_listed(&view.summary.agency, &id) {
@@ -438,7 +439,7 @@ fn signature(frame: &Frame, view: &DatasetView) -> Markup {
     }
 }
 
-fn as_data(frame: &Frame, view: &DatasetView) -> Markup {
+fn as_data(frame: &Frame, view: &DatasetView) -> Html {
     let id = view.summary.id;
     html! {
         section {
@@ -456,7 +457,7 @@ fn as_data(frame: &Frame, view: &DatasetView) -> Markup {
 }
 
 /// Shows the date part of a timestamp in a `time` element. Any other text is shown as it is.
-pub(crate) fn date(text: &str) -> Markup {
+pub(crate) fn date(text: &str) -> Html {
     let day = text.get(..10).filter(|day| {
         day.bytes().enumerate().all(|(at, byte)| match at {
             4 | 7 => byte == b'-',

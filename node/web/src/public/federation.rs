@@ -9,7 +9,7 @@ use dela_protocol::api::{
     AgencyState, AgencyStates, AgencySummary, FederationReport, InsightReport, NetworkRoles,
 };
 use dela_protocol::time::Timestamp;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::agency;
 use super::statistics::{View, tabs};
@@ -29,7 +29,7 @@ pub(crate) struct FederationView {
 }
 
 /// Returns the page of the federation.
-pub(crate) fn page(frame: &Frame, shown: &FederationView, now: Timestamp) -> Markup {
+pub(crate) fn page(frame: &Frame, shown: &FederationView, now: Timestamp) -> Html {
     let title = frame.text(crate::i18n::network::STATUS);
     let feed = url::with_query("/feeds/dataset.atom", [("lang", frame.language.tag())]);
     let head = html! {
@@ -72,7 +72,7 @@ pub(crate) fn page(frame: &Frame, shown: &FederationView, now: Timestamp) -> Mar
     frame.around(title, &head, &main)
 }
 
-fn key_figures(frame: &Frame, report: &FederationReport) -> Markup {
+fn key_figures(frame: &Frame, report: &FederationReport) -> Html {
     let number = |count| frame.language.number(count);
     let peers = html! {
         @if report.peers > 0 {
@@ -94,7 +94,7 @@ fn key_figures(frame: &Frame, report: &FederationReport) -> Markup {
 }
 
 /// Lists the agencies with conflicting catalogues, and explains the remedy.
-fn forks(frame: &Frame, forked: &[AgencySummary]) -> Markup {
+fn forks(frame: &Frame, forked: &[AgencySummary]) -> Html {
     let (ended, open): (Vec<_>, Vec<_>) =
         forked.iter().partition(|agency| agency.state != AgencyState::Conflicting);
     let names = |agencies: &[&AgencySummary]| {
@@ -130,7 +130,7 @@ fn counts(states: &AgencyStates) -> [u64; AGENCY_STATES.len()] {
 }
 
 /// Links to the members in each state that occurs, and explains it.
-fn states(frame: &Frame, states: &AgencyStates) -> Markup {
+fn states(frame: &Frame, states: &AgencyStates) -> Html {
     let found = AGENCY_STATES.into_iter().zip(counts(states)).filter(|(_, count)| *count > 0);
     html! {
         dl.terms { @for ((key, state), count) in found {
@@ -159,7 +159,7 @@ pub(crate) fn paging(
     is_first_page: bool,
     next: Option<&str>,
     address: impl Fn(Option<&str>) -> String,
-) -> Markup {
+) -> Html {
     html! {
         @if !is_first_page || next.is_some() {
             nav.paging aria-label=(frame.text(general::PAGING)) {
@@ -173,7 +173,7 @@ pub(crate) fn paging(
 }
 
 /// States this node's role, and names the hubs if the federation has leaves.
-pub(crate) fn roles(frame: &Frame, roles: &NetworkRoles) -> Markup {
+pub(crate) fn roles(frame: &Frame, roles: &NetworkRoles) -> Html {
     html! {
         @if roles.role.is_some() {
             p #role {

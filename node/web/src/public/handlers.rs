@@ -374,6 +374,6 @@ pub(crate) async fn quality(app: App, request: PageRequest) -> Response {
 
 /// Shows the status of the harvest sources.
 pub(crate) async fn sources(app: App, request: PageRequest) -> Response {
-    let listed = app.scheduler.as_ref().map(|keeper| keeper.sources().list()).unwrap_or_default();
+    let listed = app.scheduler.as_ref().map_or_default(|keeper| keeper.sources().list());
     request.show(app, move |_, frame| Ok(sources::page(frame, &listed))).await
 }

@@ -8,7 +8,7 @@ use dela_http::App;
 use dela_http::request::lists::{INSIGHT_SORTS, agency_request};
 use dela_os::clock::now;
 use dela_protocol::api::{AgencyInsight, AgencyState, AgencySummary, InsightSort};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::agency::{state, when};
 use super::federation::{meaning, paging};
@@ -93,7 +93,7 @@ fn select(
     Ok((list.agencies.iter().filter_map(|one| by_id.remove(&one.id)).collect(), list.next))
 }
 
-fn table(frame: &Frame, index: &Index, agencies: &[AgencySummary]) -> Result<Markup, IndexError> {
+fn table(frame: &Frame, index: &Index, agencies: &[AgencySummary]) -> Result<Html, IndexError> {
     let all = index.insight_of_agencies(InsightSort::Datasets, usize::MAX, None)?.agencies;
     let figures: BTreeMap<_, _> = all.iter().map(|one| (one.id, one)).collect();
     let columns = [
@@ -122,7 +122,7 @@ fn table(frame: &Frame, index: &Index, agencies: &[AgencySummary]) -> Result<Mar
     })
 }
 
-fn name(frame: &Frame, agency: &AgencySummary, has_left: bool) -> Markup {
+fn name(frame: &Frame, agency: &AgencySummary, has_left: bool) -> Html {
     html! {
         a href=(frame.path(&format!("/agency/{}", agency.id))) { (agency.name) }
         @if agency.own { " " span.tag { (frame.text(general::OWN)) } }
@@ -136,7 +136,7 @@ fn name(frame: &Frame, agency: &AgencySummary, has_left: bool) -> Markup {
     }
 }
 
-fn cells(frame: &Frame, one: &AgencyInsight, is_lister: bool) -> Markup {
+fn cells(frame: &Frame, one: &AgencyInsight, is_lister: bool) -> Html {
     let language = frame.language;
     html! {
         td.number { (language.number(one.datasets)) }
@@ -149,7 +149,7 @@ fn cells(frame: &Frame, one: &AgencyInsight, is_lister: bool) -> Markup {
     }
 }
 
-fn sorts(frame: &Frame, current: &str) -> Markup {
+fn sorts(frame: &Frame, current: &str) -> Html {
     html! {
         nav.options aria-label=(frame.text(general::SORT_LABEL)) {
             span { (frame.text(general::SORT_LABEL)) ":" }

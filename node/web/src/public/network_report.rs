@@ -10,7 +10,7 @@ use dela_protocol::api::{
 use dela_protocol::dcat::Resource;
 use dela_protocol::id::EntityId;
 use dela_protocol::record::RecordKind;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::specification::and_more;
 use super::statistics::{self, View, month, percent, tabs};
@@ -35,7 +35,7 @@ pub(crate) async fn page(app: App, request: PageRequest) -> PageResult {
     Ok(request.show(app, move |_, frame| Ok(show(frame, &report, agency.as_deref()))).await)
 }
 
-fn show(frame: &Frame, report: &NetworkReport, agency: Option<&str>) -> Markup {
+fn show(frame: &Frame, report: &NetworkReport, agency: Option<&str>) -> Html {
     let title = format!("{}, {}", frame.text(msg::REPORT), period_name(frame, &report.period));
     let key_figures = report
         .sections
@@ -66,7 +66,7 @@ fn show(frame: &Frame, report: &NetworkReport, agency: Option<&str>) -> Markup {
 }
 
 /// Shows a share with its counts, or a count with its change.
-fn key_figure(frame: &Frame, figure: &ReportFigure) -> Markup {
+fn key_figure(frame: &Frame, figure: &ReportFigure) -> Html {
     if figure.of.is_some() {
         let share = share(frame, figure.value, figure.of);
         statistics::figure(&figure.label, &share, &count(frame, figure))
@@ -80,7 +80,7 @@ fn period_name(frame: &Frame, period: &str) -> String {
     if period.contains('-') { month(frame.language, period) } else { period.to_owned() }
 }
 
-fn tools(frame: &Frame, report: &NetworkReport, agency: Option<&str>) -> Markup {
+fn tools(frame: &Frame, report: &NetworkReport, agency: Option<&str>) -> Html {
     let query_for =
         |period| [("period", period)].into_iter().chain(agency.map(|agency| ("agency", agency)));
     let download = url::with_query(
@@ -121,7 +121,7 @@ fn share(frame: &Frame, value: Option<u64>, of: Option<u64>) -> String {
         .map_or_else(|| known(frame, None), |(part, whole)| percent(frame.language, part, whole))
 }
 
-fn count(frame: &Frame, figure: &ReportFigure) -> Markup {
+fn count(frame: &Frame, figure: &ReportFigure) -> Html {
     html! {
         (known(frame, figure.value))
         @if let Some(of) = figure.of { " " (frame.text(general::OF)) " " (frame.language.number(of)) }
@@ -140,13 +140,13 @@ fn change(frame: &Frame, figure: &ReportFigure) -> String {
     }
 }
 
-fn link(frame: &Frame, page: Option<&String>, text: &str) -> Markup {
+fn link(frame: &Frame, page: Option<&String>, text: &str) -> Html {
     let Some(page) = page else { return html! { (text) } };
     let separator = if page.contains('?') { '&' } else { '?' };
     html! { a href={ (page) (separator) "lang=" (frame.language.tag()) } rel="nofollow" { (text) } }
 }
 
-fn section(frame: &Frame, section: &ReportSection, rows_max: usize) -> Markup {
+fn section(frame: &Frame, section: &ReportSection, rows_max: usize) -> Html {
     let figures: Vec<_> = section.figures.iter().filter(|figure| !figure.is_secondary).collect();
     html! {
         section id=(section.name) {
@@ -169,7 +169,7 @@ fn section(frame: &Frame, section: &ReportSection, rows_max: usize) -> Markup {
     }
 }
 
-fn figure_row(frame: &Frame, figure: &ReportFigure) -> Markup {
+fn figure_row(frame: &Frame, figure: &ReportFigure) -> Html {
     html! {
         tr {
             th scope="row" { (link(frame, figure.page.as_ref(), &cut(&figure.label))) }
@@ -184,7 +184,7 @@ fn figure_row(frame: &Frame, figure: &ReportFigure) -> Markup {
     }
 }
 
-fn progress(frame: &Frame, months: &[ReportMonth]) -> Markup {
+fn progress(frame: &Frame, months: &[ReportMonth]) -> Html {
     let months: Vec<_> = months.iter().filter(|totals| totals.members > 0).collect();
     let names: Vec<_> = months.iter().map(|totals| month(frame.language, &totals.month)).collect();
     let line = |label, value: fn(&ReportMonth) -> Option<u64>| Series {
@@ -241,7 +241,7 @@ fn progress(frame: &Frame, months: &[ReportMonth]) -> Markup {
     }
 }
 
-fn evidence(frame: &Frame, evidence: &MaturityEvidence) -> Markup {
+fn evidence(frame: &Frame, evidence: &MaturityEvidence) -> Html {
     html! {
         section #maturity {
             h2 { (frame.text(msg::EVIDENCE)) " " span lang="en" { (evidence.edition) } }
@@ -253,7 +253,7 @@ fn evidence(frame: &Frame, evidence: &MaturityEvidence) -> Markup {
     }
 }
 
-fn question_list(frame: &Frame, questions: &[MaturityQuestion]) -> Markup {
+fn question_list(frame: &Frame, questions: &[MaturityQuestion]) -> Html {
     html! {
         ul.parts {
             @for question in questions {
@@ -328,7 +328,7 @@ pub(crate) async fn entries(app: App, name: PathId, request: PageRequest) -> Pag
     Ok(shown.await)
 }
 
-fn list_item(index: &Index, frame: &Frame, id: EntityId) -> Result<Markup, IndexError> {
+fn list_item(index: &Index, frame: &Frame, id: EntityId) -> Result<Html, IndexError> {
     let entry = match index.described(&DatasetName::Id(id)) {
         // The search index may be behind the store.
         Err(IndexError::NotFound(_) | IndexError::Withdrawn { .. } | IndexError::Hidden { .. }) => {

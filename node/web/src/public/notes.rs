@@ -12,7 +12,7 @@ use dela_protocol::dcat::Text;
 use dela_protocol::id::AgencyId;
 use dela_protocol::note::{Benefit, NoteKind, RequestState};
 use dela_search::{Term, note_words};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::dataset::prose;
 use crate::components::external_link;
@@ -51,7 +51,7 @@ pub(crate) const FRONT_SHOWN: usize = 5;
 pub(crate) const KNOWN: [NoteKind; 3] = [NoteKind::Lesson, NoteKind::Use, NoteKind::Tool];
 
 /// Returns the front page of notes, which begins with the unanswered ones.
-pub(crate) fn front(frame: &Frame, front: &Front) -> Markup {
+pub(crate) fn front(frame: &Frame, front: &Front) -> Html {
     let is_empty = front.waiting.notes.is_empty() && front.known.is_empty();
     let main = html! {
         (head(frame, &NotesRequest::default()))
@@ -88,12 +88,7 @@ pub(crate) fn front(frame: &Frame, front: &Front) -> Markup {
 }
 
 /// Returns a page of the notes that match a request.
-pub(crate) fn list(
-    frame: &Frame,
-    query: &NotesRequest,
-    about: &[String],
-    list: &NoteList,
-) -> Markup {
+pub(crate) fn list(frame: &Frame, query: &NotesRequest, about: &[String], list: &NoteList) -> Html {
     let mut pairs = pairs(query, about);
     let feed_of: Vec<_> = pairs.iter().map(|(name, value)| (*name, value.as_str())).collect();
     let feed = feed(frame, &feed_of);
@@ -145,7 +140,7 @@ pub(crate) fn address(frame: &Frame, pairs: &[(&str, &str)]) -> String {
 }
 
 /// Links to the feed of a list, with those of its filters that feeds support.
-fn feed(frame: &Frame, pairs: &[(&str, &str)]) -> Markup {
+fn feed(frame: &Frame, pairs: &[(&str, &str)]) -> Html {
     let kept = pairs.iter().filter_map(|(name, value)| match *name {
         "kind" => Some(("note", *value)),
         "q" | "agency" => Some((*name, *value)),
@@ -163,7 +158,7 @@ fn feed(frame: &Frame, pairs: &[(&str, &str)]) -> Markup {
 }
 
 /// Shows the title, the search field and the tabs for the kinds of note.
-fn head(frame: &Frame, query: &NotesRequest) -> Markup {
+fn head(frame: &Frame, query: &NotesRequest) -> Html {
     let kinds = query.search.filters.of(Term::Note);
     let tab = |name: Words, pairs: &[(&str, &str)], is_chosen: bool| {
         html! {
@@ -193,7 +188,7 @@ fn head(frame: &Frame, query: &NotesRequest) -> Markup {
 }
 
 /// Shows the notes about a dataset, and links to the submission form.
-pub(crate) fn on_dataset(frame: &Frame, iri: &str, id: &str, list: &NoteList) -> Markup {
+pub(crate) fn on_dataset(frame: &Frame, iri: &str, id: &str, list: &NoteList) -> Html {
     html! {
         (section(frame, msg::ON_DATASET, &[("about", iri)], list))
         p { a href=(frame.url("/ask", [("about", id)])) rel="nofollow" { (frame.text(ask::OF_DATASET)) } }
@@ -201,12 +196,7 @@ pub(crate) fn on_dataset(frame: &Frame, iri: &str, id: &str, list: &NoteList) ->
 }
 
 /// Shows a section of notes on a dataset's or an agency's page, or nothing if there are none.
-pub(crate) fn section(
-    frame: &Frame,
-    title: Words,
-    all: &[(&str, &str)],
-    list: &NoteList,
-) -> Markup {
+pub(crate) fn section(frame: &Frame, title: Words, all: &[(&str, &str)], list: &NoteList) -> Html {
     html! {
         @if !list.notes.is_empty() {
             section {
@@ -220,12 +210,12 @@ pub(crate) fn section(
     }
 }
 
-pub(crate) fn rows(frame: &Frame, list: &NoteList) -> Markup {
+pub(crate) fn rows(frame: &Frame, list: &NoteList) -> Html {
     html! { ul.hits { @for note in &list.notes { li { (row(frame, note)) } } } }
 }
 
 /// Shows a note in a list. An answer is headed by the note that it answers.
-fn row(frame: &Frame, summary: &NoteSummary) -> Markup {
+fn row(frame: &Frame, summary: &NoteSummary) -> Html {
     let answered = summary.subjects.iter().find(|subject| subject.kind == SubjectKind::Note);
     let answered = answered.filter(|_| summary.note.kind == NoteKind::Answer);
     let (title, lang) = title(frame, summary);
@@ -256,7 +246,7 @@ fn row(frame: &Frame, summary: &NoteSummary) -> Markup {
 }
 
 /// Shows a note's kind, author, signing agency and date.
-fn by(frame: &Frame, summary: &NoteSummary) -> Markup {
+fn by(frame: &Frame, summary: &NoteSummary) -> Html {
     html! {
         p.by {
             (frame.text(note_words(summary.note.kind))) " · "
@@ -266,7 +256,7 @@ fn by(frame: &Frame, summary: &NoteSummary) -> Markup {
     }
 }
 
-fn sender(frame: &Frame, summary: &NoteSummary) -> Markup {
+fn sender(frame: &Frame, summary: &NoteSummary) -> Html {
     html! {
         @if let Some(creator) = &summary.note.creator { (creator) ", " (frame.text(general::PASSED_ON_BY)) " " }
         a href=(frame.path(&format!("/agency/{}", summary.agency))) { (summary.agency_name) }
@@ -274,7 +264,7 @@ fn sender(frame: &Frame, summary: &NoteSummary) -> Markup {
 }
 
 /// Shows the state of a request or a question, and how many have answered or joined it.
-pub(crate) fn standing(frame: &Frame, summary: &NoteSummary) -> Markup {
+pub(crate) fn standing(frame: &Frame, summary: &NoteSummary) -> Html {
     let (kind, answers) = (summary.note.kind, summary.answer_count);
     let expects_answer = matches!(kind, NoteKind::Request | NoteKind::Question);
     html! {
@@ -289,7 +279,7 @@ pub(crate) fn standing(frame: &Frame, summary: &NoteSummary) -> Markup {
     }
 }
 
-fn state_tag(frame: &Frame, state: RequestState) -> Markup {
+fn state_tag(frame: &Frame, state: RequestState) -> Html {
     let text = frame.text(msg::state(state));
     html! {
         @match state {
@@ -328,7 +318,7 @@ fn path(frame: &Frame, subject: &Subject) -> Option<String> {
     }
 }
 
-fn name(frame: &Frame, subject: &Subject) -> Markup {
+fn name(frame: &Frame, subject: &Subject) -> Html {
     html! {
         @match frame.language.choose_text(&subject.title) {
             Some((text, lang)) => span lang=[lang] { (text) },
@@ -337,14 +327,14 @@ fn name(frame: &Frame, subject: &Subject) -> Markup {
     }
 }
 
-fn tag(frame: &Frame, subject: &Subject) -> Markup {
+fn tag(frame: &Frame, subject: &Subject) -> Html {
     html! {
         @if let Some(path) = path(frame, subject) { a.tag href=(path) { (name(frame, subject)) } }
     }
 }
 
 /// Links to the form that corrects a note, for the staff of the agency that signed it.
-fn edit_link(frame: &Frame, summary: &NoteSummary, staff_of: Option<AgencyId>) -> Markup {
+fn edit_link(frame: &Frame, summary: &NoteSummary, staff_of: Option<AgencyId>) -> Html {
     let href = frame.url("/share/note/edit", [("id", &*summary.id.to_string())]);
     html! {
         @if staff_of == Some(summary.agency) {
@@ -354,7 +344,7 @@ fn edit_link(frame: &Frame, summary: &NoteSummary, staff_of: Option<AgencyId>) -
 }
 
 /// Returns the page of one note. `staff_of` is the agency for which the reader may publish.
-pub(crate) fn page(frame: &Frame, view: &NoteView, staff_of: Option<AgencyId>) -> Markup {
+pub(crate) fn page(frame: &Frame, view: &NoteView, staff_of: Option<AgencyId>) -> Html {
     let summary = &view.summary;
     let note = &summary.note;
     let (heading, lang) = title(frame, summary);
@@ -401,7 +391,7 @@ pub(crate) fn page(frame: &Frame, view: &NoteView, staff_of: Option<AgencyId>) -
 }
 
 /// Shows the buttons for answering a note and for joining a request.
-fn note_actions(frame: &Frame, summary: &NoteSummary, may_answer: bool) -> Markup {
+fn note_actions(frame: &Frame, summary: &NoteSummary, may_answer: bool) -> Html {
     let (id, lang) = (summary.id.to_string(), ("lang", frame.language.tag()));
     let ask = [lang, ("kind", "request"), ("about", &id)];
     let is_settled =
@@ -419,7 +409,7 @@ fn note_actions(frame: &Frame, summary: &NoteSummary, may_answer: bool) -> Marku
 }
 
 /// Shows the stages of a request, and marks the current one.
-fn progress(frame: &Frame, summary: &NoteSummary) -> Markup {
+fn progress(frame: &Frame, summary: &NoteSummary) -> Html {
     let end = match summary.state {
         Some(RequestState::Declined) => RequestState::Declined,
         _ => RequestState::Published,
@@ -440,7 +430,7 @@ fn progress(frame: &Frame, summary: &NoteSummary) -> Markup {
 }
 
 /// Links to the feed of the answers to a note.
-pub(crate) fn follow(frame: &Frame, summary: &NoteSummary) -> Markup {
+pub(crate) fn follow(frame: &Frame, summary: &NoteSummary) -> Html {
     let pairs = [("lang", frame.language.tag()), ("kind", "note"), ("about", &summary.note.iri)];
     html! {
         p.quiet {
@@ -450,7 +440,7 @@ pub(crate) fn follow(frame: &Frame, summary: &NoteSummary) -> Markup {
 }
 
 /// Shows an answer to a note, or a request that joined it.
-pub(crate) fn reply(frame: &Frame, summary: &NoteSummary) -> Markup {
+pub(crate) fn reply(frame: &Frame, summary: &NoteSummary) -> Html {
     html! {
         article.hit id=(summary.id) {
             p.by {
@@ -467,7 +457,7 @@ pub(crate) fn reply(frame: &Frame, summary: &NoteSummary) -> Markup {
     }
 }
 
-pub(crate) fn subject(frame: &Frame, subject: &Subject) -> Markup {
+pub(crate) fn subject(frame: &Frame, subject: &Subject) -> Html {
     html! {
         @match path(frame, subject) {
             Some(path) => a href=(path) { (name(frame, subject)) },
@@ -476,7 +466,7 @@ pub(crate) fn subject(frame: &Frame, subject: &Subject) -> Markup {
     }
 }
 
-fn facts(frame: &Frame, summary: &NoteSummary) -> Markup {
+fn facts(frame: &Frame, summary: &NoteSummary) -> Html {
     let note = &summary.note;
     let code = note.code_repository.as_ref();
     html! {
@@ -506,7 +496,7 @@ fn facts(frame: &Frame, summary: &NoteSummary) -> Markup {
 }
 
 /// Shows the benefit of a use: `1200 timmar, 2026 (färre samtal)`.
-fn benefit_text(benefit: &Benefit) -> Markup {
+fn benefit_text(benefit: &Benefit) -> Html {
     html! {
         (benefit.value) " " (benefit.unit)
         @if let Some(period) = &benefit.period { ", " (period) }
@@ -514,7 +504,7 @@ fn benefit_text(benefit: &Benefit) -> Markup {
     }
 }
 
-fn trust(frame: &Frame, summary: &NoteSummary) -> Markup {
+fn trust(frame: &Frame, summary: &NoteSummary) -> Html {
     let id = summary.id;
     html! {
         section.trust {

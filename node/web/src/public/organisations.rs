@@ -9,7 +9,7 @@ use dela_protocol::api::{
     AgencyInsight, DatasetSummary, DatasetView, InsightSort, ListedOrganisation, Sort,
 };
 use dela_search::{Filters, Term};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::dataset::{contact, other_publisher};
 use super::statistics::{View, tabs};
@@ -89,7 +89,7 @@ fn publishers(frame: &Frame, index: &Index) -> Result<Vec<Publisher>, IndexError
     Ok(all)
 }
 
-fn list(frame: &Frame, all: &[Publisher], words: &str, after: usize) -> Markup {
+fn list(frame: &Frame, all: &[Publisher], words: &str, after: usize) -> Html {
     let shown = after.min(all.len())..after.saturating_add(ROWS).min(all.len());
     let link = |after: usize| frame.url(PATH, [("q", words), ("after", &*after.to_string())]);
     let main = html! {
@@ -116,7 +116,7 @@ fn list(frame: &Frame, all: &[Publisher], words: &str, after: usize) -> Markup {
     frame.around(frame.text(msg::ALL_PUBLISHERS), &html! {}, &main)
 }
 
-fn row(frame: &Frame, one: &Publisher) -> Markup {
+fn row(frame: &Frame, one: &Publisher) -> Html {
     html! {
         tr {
             th scope="row" {
@@ -155,7 +155,7 @@ async fn publisher_page(app: App, request: PageRequest, name: String) -> PageRes
     Ok(request.show(app, make).await)
 }
 
-fn publisher(frame: &Frame, one: &ListedOrganisation, newest: &[DatasetSummary]) -> Markup {
+fn publisher(frame: &Frame, one: &ListedOrganisation, newest: &[DatasetSummary]) -> Html {
     let details = dela_protocol::dcat::Contact {
         email: Vec::from_iter(one.email.clone()),
         url: Vec::from_iter(one.homepage.clone()),
@@ -181,7 +181,7 @@ pub(super) fn attachments(
     frame: &Frame,
     index: &Index,
     view: &DatasetView,
-) -> Result<Markup, IndexError> {
+) -> Result<Html, IndexError> {
     let iris = index.entry_listing(&view.summary.agency, view.summary.id)?.attached_to;
     if iris.is_empty() {
         return Ok(html! {});
@@ -199,7 +199,7 @@ pub(super) fn attachments(
 }
 
 /// Leads a visitor with a question about another organisation's dataset to that organisation.
-pub(crate) fn publisher_notice(frame: &Frame, view: &DatasetView) -> Markup {
+pub(crate) fn publisher_notice(frame: &Frame, view: &DatasetView) -> Html {
     let resource = &view.resource;
     let name =
         other_publisher(frame.language, view).map_or(&*view.summary.agency_name, |(name, _)| name);

@@ -6,7 +6,7 @@ use dela_catalogue::quality::{Dimension, Rating};
 use dela_core::reports::trend::Trend;
 use dela_http::url;
 use dela_protocol::api::{HighValueReport, HistoryPoint, IndicatorShare, QualityReport};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::statistics::{View, heading, tabs};
 use crate::components::chart;
@@ -23,7 +23,7 @@ use crate::i18n::language::{Language, Localised as _};
 const BEST_SHOWN: usize = 5;
 
 /// Returns the page of an agency's quality, or of the federation's.
-pub(crate) fn page(frame: &Frame, report: &QualityReport, today: Day) -> Markup {
+pub(crate) fn page(frame: &Frame, report: &QualityReport, today: Day) -> Html {
     let pick = |swedish, english| words(swedish, english).text(frame.language);
     let id = report.agency.map(|id| id.to_string());
     let agency = id.as_deref().map(|id| ("agency", id));
@@ -57,7 +57,7 @@ pub(crate) fn page(frame: &Frame, report: &QualityReport, today: Day) -> Markup 
     frame.around(frame.text(QUALITY), &html! {}, &main)
 }
 
-fn summary(frame: &Frame, report: &QualityReport) -> Markup {
+fn summary(frame: &Frame, report: &QualityReport) -> Html {
     let language = frame.language;
     let pick = |swedish, english| words(swedish, english).text(language);
     let ratings = [
@@ -92,7 +92,7 @@ fn summary(frame: &Frame, report: &QualityReport) -> Markup {
 }
 
 /// Lists the improvements that would gain the most points.
-fn gains(frame: &Frame, indicators: &[IndicatorShare]) -> Markup {
+fn gains(frame: &Frame, indicators: &[IndicatorShare]) -> Html {
     let language = frame.language;
     let pick = |swedish, english| words(swedish, english).text(language);
     let mut best: Vec<&IndicatorShare> =
@@ -119,7 +119,7 @@ fn gains(frame: &Frame, indicators: &[IndicatorShare]) -> Markup {
 }
 
 /// Lists indicators with their remedies. It is folded, since these name RDF properties.
-fn remedies<'a>(frame: &Frame, all: impl Iterator<Item = (&'a String, &'a String)>) -> Markup {
+fn remedies<'a>(frame: &Frame, all: impl Iterator<Item = (&'a String, &'a String)>) -> Html {
     html! {
         details.technical {
             summary { (frame.text(general::TECHNICAL)) }
@@ -128,7 +128,7 @@ fn remedies<'a>(frame: &Frame, all: impl Iterator<Item = (&'a String, &'a String
     }
 }
 
-fn dimensions(frame: &Frame, report: &QualityReport) -> Markup {
+fn dimensions(frame: &Frame, report: &QualityReport) -> Html {
     let language = frame.language;
     let label = |name: &str| {
         let found = Dimension::ALL.iter().find(|dimension| dimension.name() == name);
@@ -168,7 +168,7 @@ fn dimensions(frame: &Frame, report: &QualityReport) -> Markup {
     }
 }
 
-fn high_value(frame: &Frame, report: &HighValueReport) -> Markup {
+fn high_value(frame: &Frame, report: &HighValueReport) -> Html {
     let language = frame.language;
     let pick = |swedish, english| words(swedish, english).text(language);
     let parts = [
@@ -206,7 +206,7 @@ fn high_value(frame: &Frame, report: &HighValueReport) -> Markup {
 
 /// Draws the score over time, if there are at least two values. The statistics page has them as a
 /// table.
-fn trend(frame: &Frame, days: &[HistoryPoint], today: Day) -> Markup {
+fn trend(frame: &Frame, days: &[HistoryPoint], today: Day) -> Html {
     let language = frame.language;
     let trend = Trend::from_history(days, today);
     let [first, .., last] = trend.rows.as_slice() else { return html! {} };
@@ -230,7 +230,7 @@ fn trend(frame: &Frame, days: &[HistoryPoint], today: Day) -> Markup {
     }
 }
 
-fn indicators(frame: &Frame, indicators: &[IndicatorShare]) -> Markup {
+fn indicators(frame: &Frame, indicators: &[IndicatorShare]) -> Html {
     let language = frame.language;
     let pick = |swedish, english| words(swedish, english).text(language);
     html! {

@@ -11,7 +11,7 @@ use dela_http::request::lists::SORTS;
 use dela_http::url;
 use dela_protocol::api::{DatasetKind, DatasetSummary, Facet, FacetValue, SearchPage, Sort};
 use dela_search::{Filter, Highlighter, Term, Unmatched, WordNotices, kind_name};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 pub(crate) use self::leads::Leads;
 use super::dataset::date;
@@ -58,7 +58,7 @@ pub(crate) fn page(
     words: &WordNotices,
     unmatched: &[Unmatched],
     leads: &Leads,
-) -> Markup {
+) -> Html {
     let is_narrowed = !query.filters.is_empty();
     let is_blank = query.words.is_empty() && !is_narrowed && query.after.is_none();
     let title = if query.words.is_empty() {
@@ -107,7 +107,7 @@ pub(crate) fn page(
 }
 
 /// Shows the hits and the specifications, which must not push a value's hit off a phone's screen.
-fn hits(frame: &Frame, query: &SearchRequest, found: &SearchPage, leads: &Leads) -> Markup {
+fn hits(frame: &Frame, query: &SearchRequest, found: &SearchPage, leads: &Leads) -> Html {
     let mut highlighter = Highlighter::new(found.corrected.as_deref().unwrap_or(&query.words));
     let (first, rest) = found.datasets.split_at(leads.hits_before_specifications(&found.datasets));
     html! {
@@ -125,7 +125,7 @@ fn hits(frame: &Frame, query: &SearchRequest, found: &SearchPage, leads: &Leads)
 }
 
 /// Links to the same search with similar values in place of one that matches nothing.
-fn suggestions(frame: &Frame, query: &SearchRequest, unmatched: &Unmatched) -> Markup {
+fn suggestions(frame: &Frame, query: &SearchRequest, unmatched: &Unmatched) -> Html {
     let Unmatched { term, value, suggestions, .. } = unmatched;
     let with = |meant: &str| {
         let mut pairs = filters(query);
@@ -153,7 +153,7 @@ fn word_notices(
     query: &SearchRequest,
     found: &SearchPage,
     words: &WordNotices,
-) -> Markup {
+) -> Html {
     // The heading already says so of a single word.
     let is_said = found.total == 0 && query.words.split_whitespace().nth(1).is_none();
     let names_words = !words.unmatched.is_empty() && !is_said;
@@ -179,7 +179,7 @@ fn word_notices(
 }
 
 /// Suggests next steps for a search without hits.
-fn nothing(frame: &Frame, query: &SearchRequest, is_blank: bool) -> Markup {
+fn nothing(frame: &Frame, query: &SearchRequest, is_blank: bool) -> Html {
     let everything = &SearchRequest::default();
     html! {
         @if is_blank { (start::for_staff(frame)) } @else { p { (frame.text(general::NO_HITS_HINT)) } }
@@ -218,7 +218,7 @@ fn feed(frame: &Frame, query: &SearchRequest) -> String {
     url::with_query("/feeds/search.atom", pairs.chain([("lang", frame.language.tag())]))
 }
 
-fn form(frame: &Frame, query: &SearchRequest) -> Markup {
+fn form(frame: &Frame, query: &SearchRequest) -> Html {
     html! {
         form.search role="search" action="/search" method="get" {
             input type="hidden" name="lang" value=(frame.language.tag());
@@ -239,7 +239,7 @@ fn form(frame: &Frame, query: &SearchRequest) -> Markup {
     }
 }
 
-fn count(frame: &Frame, query: &SearchRequest, found: &SearchPage, is_blank: bool) -> Markup {
+fn count(frame: &Frame, query: &SearchRequest, found: &SearchPage, is_blank: bool) -> Html {
     html! {
         @if let Some(meant) = &found.corrected {
             p.meant {
@@ -269,7 +269,7 @@ fn count(frame: &Frame, query: &SearchRequest, found: &SearchPage, is_blank: boo
 
 /// Shows one link to the matching notes, with their number as its text. Shows nothing if no note
 /// matches, or if the search has neither words nor a theme.
-fn notes_link(frame: &Frame, query: &SearchRequest, found: &SearchPage) -> Markup {
+fn notes_link(frame: &Frame, query: &SearchRequest, found: &SearchPage) -> Html {
     let kinds = found.facets.iter().find(|facet| facet.name == Term::Kind.name());
     let note = kind_name(DatasetKind::Note);
     let notes = kinds.and_then(|kinds| kinds.values.iter().find(|kind| kind.value == note));
@@ -316,7 +316,7 @@ fn address(
     url::with_query("/search", pairs)
 }
 
-fn facets(frame: &Frame, query: &SearchRequest, facets: &[Facet]) -> Markup {
+fn facets(frame: &Frame, query: &SearchRequest, facets: &[Facet]) -> Html {
     let active = filters(query);
     let count = |term: Term| {
         let facet = facets.iter().find(|facet| facet.name == term.name());
@@ -364,7 +364,7 @@ fn heading(frame: &Frame, filter: Filter) -> &'static str {
     }
 }
 
-fn choices(frame: &Frame, query: &SearchRequest, filter: Filter, values: &[&FacetValue]) -> Markup {
+fn choices(frame: &Frame, query: &SearchRequest, filter: Filter, values: &[&FacetValue]) -> Html {
     let (shown, more) = values.split_at(values.len().min(FACET_VALUES_SHOWN));
     html! {
         h3 { (heading(frame, filter)) }
@@ -380,7 +380,7 @@ fn choices(frame: &Frame, query: &SearchRequest, filter: Filter, values: &[&Face
     }
 }
 
-fn choice(frame: &Frame, query: &SearchRequest, filter: Filter, value: &FacetValue) -> Markup {
+fn choice(frame: &Frame, query: &SearchRequest, filter: Filter, value: &FacetValue) -> Html {
     let mut with = filters(query);
     with.push((filter.name(), &value.value));
     html! {
@@ -401,7 +401,7 @@ fn label(frame: &Frame, filter: Filter, value: &FacetValue) -> String {
 }
 
 /// Shows the active filters, each with a link that removes it.
-fn chosen(frame: &Frame, query: &SearchRequest, found: &SearchPage) -> Markup {
+fn chosen(frame: &Frame, query: &SearchRequest, found: &SearchPage) -> Html {
     let active: Vec<(Filter, &str)> = query.filters.selected().collect();
     let name_of = |filter: Filter, value: &str| match filter {
         Filter::Term(Term::Agency) => match value.strip_prefix(LISTED_BY) {
@@ -445,12 +445,7 @@ fn agency_name<'a>(id: &str, found: &'a SearchPage) -> Option<&'a str> {
     counted.map(|known| known.label.as_str()).or_else(|| Some(hit()?.agency_name.as_str()))
 }
 
-fn show(
-    frame: &Frame,
-    hit: &DatasetSummary,
-    leads: &Leads,
-    highlighter: &mut Highlighter,
-) -> Markup {
+fn show(frame: &Frame, hit: &DatasetSummary, leads: &Leads, highlighter: &mut Highlighter) -> Html {
     let title = frame.title(&hit.title);
     // Many titles are the description with a year after it.
     let description =
@@ -506,7 +501,7 @@ fn matching<'a>(
 }
 
 /// Shows a text with the words of the search marked.
-fn marked(text: &str, highlighter: &mut Highlighter) -> Markup {
+fn marked(text: &str, highlighter: &mut Highlighter) -> Html {
     let mut parts = Vec::new();
     let mut done = 0;
     for Range { start, end } in highlighter.marks(text) {
@@ -522,7 +517,7 @@ fn marked(text: &str, highlighter: &mut Highlighter) -> Markup {
 }
 
 /// Shows the part of a description around its first match, or else its beginning.
-fn excerpt(text: &str, highlighter: &mut Highlighter) -> Markup {
+fn excerpt(text: &str, highlighter: &mut Highlighter) -> Html {
     let flat = one_line(text);
     let first = highlighter.marks(&flat).first().map_or(0, |mark| mark.start);
     let before = flat.get(..first).unwrap_or_default();

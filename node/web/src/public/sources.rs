@@ -6,7 +6,7 @@
 
 use dela_catalogue::language::words;
 use dela_protocol::api::{Outcome, Source, SourceState, SourcesStatus, Suspicion, Waiting};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::components::headings::Heading::{Number, Optional, Plain};
 use crate::components::headings::scrolling_table;
@@ -26,7 +26,7 @@ pub(crate) fn name(language: Language) -> &'static str {
 }
 
 /// Shows the warnings about sources that appear in the footer of every page.
-pub(crate) fn footer(frame: &Frame, status: SourcesStatus) -> Markup {
+pub(crate) fn footer(frame: &Frame, status: SourcesStatus) -> Html {
     let failing = [
         words("källa kan inte läsas", "source cannot be read"),
         words("källor kan inte läsas", "sources cannot be read"),
@@ -47,7 +47,7 @@ pub(crate) fn footer(frame: &Frame, status: SourcesStatus) -> Markup {
 }
 
 /// Returns the page.
-pub(crate) fn page(frame: &Frame, sources: &[Source]) -> Markup {
+pub(crate) fn page(frame: &Frame, sources: &[Source]) -> Html {
     let language = frame.language;
     let pick = |swedish, english| pick(language, swedish, english);
     let main = html! {
@@ -80,7 +80,7 @@ pub(crate) fn page(frame: &Frame, sources: &[Source]) -> Markup {
     frame.around(name(language), &html! {}, &main)
 }
 
-fn row(language: Language, source: &Source) -> Markup {
+fn row(language: Language, source: &Source) -> Html {
     let never = pick(language, "aldrig", "never");
     let changed = source.runs.iter().find(|run| run.created + run.changed + run.withdrawn > 0);
     html! {
@@ -110,7 +110,7 @@ fn row(language: Language, source: &Source) -> Markup {
     }
 }
 
-pub(crate) fn state(language: Language, source: &Source) -> Markup {
+pub(crate) fn state(language: Language, source: &Source) -> Html {
     let (mark, class, text) = match source.state {
         SourceState::InStep => ("✓", "good", pick(language, "Aktuell", "Up to date")),
         SourceState::New => ("…", "quiet", pick(language, "Ny", "New")),
@@ -129,7 +129,7 @@ pub(crate) fn state(language: Language, source: &Source) -> Markup {
 }
 
 /// Warns about a source's failed harvest or vanished records, and suggests an action.
-fn advice(language: Language, source: &Source) -> Markup {
+fn advice(language: Language, source: &Source) -> Html {
     let failed = source.runs.first().is_some_and(|run| run.outcome == Outcome::Failed);
     html! {
         @if failed && source.error.is_some() {
@@ -155,7 +155,7 @@ fn advice(language: Language, source: &Source) -> Markup {
     }
 }
 
-pub(crate) fn waiting(language: Language, waiting: &Waiting) -> Markup {
+pub(crate) fn waiting(language: Language, waiting: &Waiting) -> Html {
     let cause = match waiting.suspicion {
         None => pick(language, "försvann", "disappeared"),
         Some(Suspicion::Emptied) => {

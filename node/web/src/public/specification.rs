@@ -17,7 +17,7 @@ use dela_core::combined::{Absence, CombinedTable};
 use dela_core::query::specifications::Specification;
 use dela_tables::specification::columns;
 pub(crate) use list::hits;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::dataset::files::rows;
 use super::dataset::{beginning, reading};
@@ -71,7 +71,7 @@ struct Layout<'a> {
     specification: &'a Specification,
     tab: Tab,
     /// The text between the title and the tabs.
-    lead: Markup,
+    lead: Html,
     /// The query whose filters the rows and the comparison share.
     sheet: Option<&'a TableView>,
 }
@@ -85,7 +85,7 @@ impl Layout<'_> {
         }
     }
 
-    fn around(&self, frame: &Frame, content: &Markup) -> Markup {
+    fn around(&self, frame: &Frame, content: &Html) -> Html {
         let specification = self.specification;
         let (title, description) = (&specification.title, specification.description.as_deref());
         let main = html! {
@@ -121,7 +121,7 @@ pub(crate) fn page(
     source: &CombinedTable,
     sheet: &TableView,
     contents: &Contents,
-) -> Markup {
+) -> Html {
     let specification = &*source.specification;
     let lead = lead(frame, source);
     let content = html! {
@@ -136,7 +136,7 @@ pub(crate) fn page(
 }
 
 /// Leads from a table without rows to the instructions for joining.
-fn invitation(frame: &Frame, specification: &Specification) -> Markup {
+fn invitation(frame: &Frame, specification: &Specification) -> Html {
     let link = frame.path(&format!("{}#join", Tab::Columns.path(specification)));
     html! { p { a.button href=(link) { (frame.text(msg::JOIN)) } } }
 }
@@ -179,7 +179,7 @@ pub(crate) fn gaps(frame: &Frame, source: &CombinedTable) -> Vec<String> {
 }
 
 /// Names the participants, and states whose rows are missing.
-fn lead(frame: &Frame, source: &CombinedTable) -> Markup {
+fn lead(frame: &Frame, source: &CombinedTable) -> Html {
     let included = publishers(source);
     let [lost, lacking, absent] = incomplete(source);
     let why = frame.path(&format!("{}#missing", Tab::Coverage.path(&source.specification)));

@@ -12,7 +12,7 @@ use dela_http::url;
 use dela_protocol::api::{SqlQuery, SqlSource};
 use dela_tables::sql::{SqlError, identifier, typed_columns};
 use dela_tables::{Request, ValueType};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::dataset::files::rows;
 use super::specification::names;
@@ -77,7 +77,7 @@ fn table_name(query: &SqlQuery, title: &str) -> String {
 }
 
 /// Links to a request on a table as SQL.
-pub(crate) fn edit_link(frame: &Frame, sheet: &TableView, request: &Request) -> Markup {
+pub(crate) fn edit_link(frame: &Frame, sheet: &TableView, request: &Request) -> Html {
     match frame.sql.map(|settings| settings.check_available()) {
         Some(Ok(())) => {}
         Some(Err(SqlFailure::NotBuilt)) => {
@@ -97,7 +97,7 @@ pub(crate) fn edit_link(frame: &Frame, sheet: &TableView, request: &Request) -> 
     html! { p.rests { a href=(link) rel="nofollow" { (frame.text(msg::EDIT)) } } }
 }
 
-pub(crate) fn page(frame: &Frame, editor: &Editor) -> Markup {
+pub(crate) fn page(frame: &Frame, editor: &Editor) -> Html {
     let Editor { query, tables, error, result, .. } = editor;
     let main = html! {
         div.wide.sheet.sql {
@@ -137,7 +137,7 @@ pub(crate) fn page(frame: &Frame, editor: &Editor) -> Markup {
 }
 
 /// Shows the line of an error, with its word marked.
-fn place(frame: &Frame, sql: &str, error: &SqlError) -> Markup {
+fn place(frame: &Frame, sql: &str, error: &SqlError) -> Html {
     let Some((line, column)) = error.place else { return html! {} };
     let text = sql.lines().nth(line.saturating_sub(1) as usize).unwrap_or_default();
     let start =
@@ -152,7 +152,7 @@ fn place(frame: &Frame, sql: &str, error: &SqlError) -> Markup {
 }
 
 /// Shows the source and the columns of a table.
-fn described(frame: &Frame, source: &SqlSource, table: &OpenTable, is_open: bool) -> Markup {
+fn described(frame: &Frame, source: &SqlSource, table: &OpenTable, is_open: bool) -> Html {
     let (all, columns) = (&source.rows, typed_columns(table.fields()));
     let file = all.editions.first().filter(|_| source.specification.is_none());
     let path = source
@@ -197,7 +197,7 @@ const fn type_name(value_type: ValueType) -> &'static str {
 }
 
 /// Shows the search for more tables. Its controls belong to the query's form, so that no edit is lost.
-fn search(frame: &Frame, found: Option<&[Candidate]>) -> Markup {
+fn search(frame: &Frame, found: Option<&[Candidate]>) -> Html {
     html! {
         div.field {
             label for="find" { (frame.text(msg::FIND)) }

@@ -11,7 +11,7 @@ use dela_core::tables::Tables;
 use dela_http::url;
 use dela_protocol::api::{FacetValue, Sort};
 use dela_search::{Filters, Term};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use self::previews::Previews;
 use super::agency::in_words;
@@ -33,14 +33,14 @@ pub(crate) fn page(
     index: &Index,
     tables: &Tables,
     today: Day,
-) -> Result<Markup, IndexError> {
+) -> Result<Html, IndexError> {
     let front = &index.front(today)?;
     let shown = front.news.agencies.iter().take(NEWS_SHOWN);
     let rows = shown.map(|one| {
         let is_edition = index.is_new_edition(one)?;
         Ok(row(frame, one, (is_edition, front.news.is_cut), today))
     });
-    let rows: Vec<Markup> = rows.collect::<Result<_, IndexError>>()?;
+    let rows: Vec<Html> = rows.collect::<Result<_, IndexError>>()?;
     let specifications = specification::list::featured(frame, index)?;
     let previews = Previews::find(frame, index, tables, today, front.own > 0)?;
     let combined = index.specifications()?.len() as u64;
@@ -67,7 +67,7 @@ pub(crate) fn page(
             (news(frame, &front.news, &rows))
         }
     };
-    let teaser = Some(description(frame, front)).filter(|_| front.datasets > 0);
+    let teaser = (front.datasets > 0).then(|| description(frame, front));
     Ok(frame.with_preview(&teaser.unwrap_or_default(), "/").around(
         &frame.site_name(),
         &html! {},
@@ -100,7 +100,7 @@ fn heading(frame: &Frame, front: &StartPage) -> String {
 }
 
 /// Invites the agency's staff to publish, on a site without data.
-pub(super) fn for_staff(frame: &Frame) -> Markup {
+pub(super) fn for_staff(frame: &Frame) -> Html {
     html! {
         div.for-staff {
             p { (frame.text(msg::FOR_STAFF)) }
@@ -110,7 +110,7 @@ pub(super) fn for_staff(frame: &Frame) -> Markup {
 }
 
 /// Shows the totals that are not zero, each as a link to the list that it counts.
-fn key_figures(frame: &Frame, front: &StartPage, tables: u64, combined: u64) -> Markup {
+fn key_figures(frame: &Frame, front: &StartPage, tables: u64, combined: u64) -> Html {
     let agencies = if front.agencies > 1 { front.agencies } else { 0 };
     let tables = if tables == front.datasets { 0 } else { tables };
     let figures = [
@@ -139,7 +139,7 @@ fn own_data(
     index: &Index,
     front: &StartPage,
     previews: &Previews,
-) -> Result<Markup, IndexError> {
+) -> Result<Html, IndexError> {
     if front.own == 0 {
         return Ok(html! {});
     }
@@ -167,7 +167,7 @@ fn own_data(
     })
 }
 
-fn recent_tables(frame: &Frame, previews: &Previews) -> Markup {
+fn recent_tables(frame: &Frame, previews: &Previews) -> Html {
     let all = url::in_language("/search?has_table=true&sort=modified", frame.language.tag());
     html! {
         @if !previews.cards.is_empty() {
@@ -196,7 +196,7 @@ fn description(frame: &Frame, front: &StartPage) -> String {
     format!("{lead} {datasets} {name}{from}, {}.", text(msg::AT_SOURCE))
 }
 
-fn form(frame: &Frame) -> Markup {
+fn form(frame: &Frame) -> Html {
     html! {
         form.search role="search" action="/search" method="get" {
             input type="hidden" name="lang" value=(frame.language.tag());
@@ -208,7 +208,7 @@ fn form(frame: &Frame) -> Markup {
 }
 
 /// Links to all datasets, and to those of the site's own agency.
-fn shortcuts(frame: &Frame, front: &StartPage) -> Markup {
+fn shortcuts(frame: &Frame, front: &StartPage) -> Html {
     let own = frame.agency().filter(|_| front.own > 0 && front.agencies > 1);
     html! {
         p.shortcuts {
@@ -226,7 +226,7 @@ fn of_agency(frame: &Frame, id: &str) -> String {
     frame.url("/search", [("sort", "modified"), ("agency", id)])
 }
 
-fn themes(frame: &Frame, themes: &[FacetValue]) -> Markup {
+fn themes(frame: &Frame, themes: &[FacetValue]) -> Html {
     let label = |theme: &FacetValue| {
         let known = vocabulary::theme(&theme.value);
         known.map_or("", |known| known.label(frame.language.tag()))
@@ -255,7 +255,7 @@ fn themes(frame: &Frame, themes: &[FacetValue]) -> Markup {
     }
 }
 
-fn news(frame: &Frame, news: &News, rows: &[Markup]) -> Markup {
+fn news(frame: &Frame, news: &News, rows: &[Html]) -> Html {
     html! {
         @if !news.agencies.is_empty() {
             section.news {
@@ -272,7 +272,7 @@ fn news(frame: &Frame, news: &News, rows: &[Markup]) -> Markup {
     }
 }
 
-fn row(frame: &Frame, news: &AgencyNews, (is_edition, is_cut): (bool, bool), today: Day) -> Markup {
+fn row(frame: &Frame, news: &AgencyNews, (is_edition, is_cut): (bool, bool), today: Day) -> Html {
     let others = news.datasets - 1;
     html! {
         time datetime=(news.on) { (in_words(frame.language, news.on, today)) }

@@ -4,7 +4,7 @@ use dela_catalogue::calendar::Day;
 use dela_catalogue::language::Words;
 use dela_http::url;
 use dela_protocol::api::InsightReport;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::quality::decimal;
 use crate::components::layout::Frame;
@@ -37,7 +37,7 @@ pub(crate) enum View {
 }
 
 /// Returns the tabs of the network's pages. The parts of the report keep the chosen agency.
-pub(crate) fn tabs(frame: &Frame, view: View, agency: Option<&str>) -> Markup {
+pub(crate) fn tabs(frame: &Frame, view: View, agency: Option<&str>) -> Html {
     let pages = [
         (View::Report, "/report", network::REPORT_SHORT),
         (View::Members, "/agencies", network::MEMBERS),
@@ -72,7 +72,7 @@ pub(crate) fn tabs(frame: &Frame, view: View, agency: Option<&str>) -> Markup {
 }
 
 /// Returns the heading of a statistics page, with the agency's name if it is about one.
-pub(crate) fn heading(frame: &Frame, name: Words, agency: Option<(&str, &str)>) -> Markup {
+pub(crate) fn heading(frame: &Frame, name: Words, agency: Option<(&str, &str)>) -> Html {
     html! {
         h1 {
             (frame.text(name))
@@ -84,7 +84,7 @@ pub(crate) fn heading(frame: &Frame, name: Words, agency: Option<(&str, &str)>) 
 }
 
 /// Returns the overview of an agency, or of all.
-pub(crate) fn page(frame: &Frame, report: &InsightReport, today: Day) -> Markup {
+pub(crate) fn page(frame: &Frame, report: &InsightReport, today: Day) -> Html {
     let id = report.agency.map(|id| id.to_string());
     let agency = id.as_deref().zip(report.agency_name.as_deref());
     let files = Files { frame, agency: id.as_deref() };
@@ -120,7 +120,7 @@ struct Files<'a> {
 }
 
 impl Files<'_> {
-    fn csv(&self, name: &str) -> Markup {
+    fn csv(&self, name: &str) -> Html {
         let address =
             self.frame.url(&format!("/insight/{name}"), self.agency.map(|id| ("agency", id)));
         html! {
@@ -151,7 +151,7 @@ pub(crate) fn percent(language: Language, part: u64, whole: u64) -> String {
 }
 
 /// Shows a key figure with its label and a note.
-pub(crate) fn figure(name: &str, number: &str, more: &Markup) -> Markup {
+pub(crate) fn figure(name: &str, number: &str, more: &Html) -> Html {
     html! {
         div {
             dt { (name) }
@@ -160,7 +160,7 @@ pub(crate) fn figure(name: &str, number: &str, more: &Markup) -> Markup {
     }
 }
 
-fn key_figures(frame: &Frame, report: &InsightReport) -> Markup {
+fn key_figures(frame: &Frame, report: &InsightReport) -> Html {
     let language = frame.language;
     let number = |count| language.number(count);
     let all = report.datasets;

@@ -29,7 +29,7 @@ use dela_core::tables::{OpenTable, Origin, TableError};
 use dela_http::request::table::EDITION;
 use dela_protocol::api::DatasetView;
 use dela_tables::{Field, Kind, QueryError, Refusal, Role, Wish};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use self::downloads::Downloads;
 use self::listing::Listing;
@@ -100,9 +100,9 @@ pub(crate) fn page(
     frame: &Frame,
     view: &DatasetView,
     (sheet, contents): (&TableView, &Contents),
-    files: &Markup,
-    related: &Markup,
-) -> Markup {
+    files: &Html,
+    related: &Html,
+) -> Html {
     let (outline, file) = (sheet.table.outline(), sheet.name());
     let (title, lang) = frame.title(&view.summary.title);
     let subtitle = subtitle(view, sheet, title);
@@ -143,7 +143,7 @@ fn subtitle(view: &DatasetView, sheet: &TableView, title: &str) -> String {
 }
 
 /// Says that a page shows a cited or an earlier state, and links to today's figure.
-fn cited_notice(frame: &Frame, sheet: &TableView) -> Markup {
+fn cited_notice(frame: &Frame, sheet: &TableView) -> Html {
     let issued_at = match sheet.table.origin() {
         Origin::MultiFile(merged) if merged.description().is_earlier() => {
             Some(merged.description().issued_at)
@@ -159,7 +159,7 @@ fn cited_notice(frame: &Frame, sheet: &TableView) -> Markup {
 }
 
 /// Shows the result of a table, with its actions between the figures and the rows.
-pub(crate) fn body(frame: &Frame, sheet: &TableView, contents: &Contents) -> Markup {
+pub(crate) fn body(frame: &Frame, sheet: &TableView, contents: &Contents) -> Html {
     let picture = &contents.picture;
     let more = html! {
         (picture.form(frame, sheet))
@@ -188,12 +188,12 @@ pub(crate) fn body(frame: &Frame, sheet: &TableView, contents: &Contents) -> Mar
 }
 
 /// Explains why a query has no result.
-pub(crate) fn refused(frame: &Frame, sheet: &TableView, refusal: &Refusal) -> Markup {
+pub(crate) fn refused(frame: &Frame, sheet: &TableView, refusal: &Refusal) -> Html {
     html! { (explain(frame, refusal, &html! {})) (grouping::back_to_rows(frame, sheet)) }
 }
 
 /// Shows a refusal, with the `place` of the fault.
-pub(crate) fn explain(frame: &Frame, refusal: &Refusal, place: &Markup) -> Markup {
+pub(crate) fn explain(frame: &Frame, refusal: &Refusal, place: &Html) -> Html {
     let text = |message: &dela_tables::Sentence| match frame.language {
         Language::Swedish => message.swedish.clone(),
         Language::English => sentence(&message.english),
@@ -233,8 +233,8 @@ pub(crate) fn result(
     sheet: &TableView,
     listing: &Listing,
     Contents { picture, totals, .. }: &Contents,
-    controls: &Markup,
-) -> Markup {
+    controls: &Html,
+) -> Html {
     let is_only_figure = sheet.chart.view().is_some() || picture.is_cross_table();
     let has_rows = listing.total > 0
         && listing.matching_rows > 0
@@ -271,7 +271,7 @@ pub(crate) fn result(
 }
 
 /// Links to the newest rows, and to the columns that the reader's choice leaves out.
-fn row_options(frame: &Frame, sheet: &TableView, listing: &Listing) -> Markup {
+fn row_options(frame: &Frame, sheet: &TableView, listing: &Listing) -> Html {
     html! {
         @if listing.total > 1 && !listing.request.is_grouped() { (newest_first(frame, sheet, listing)) }
         (column_chooser::shown(frame, sheet, listing))
@@ -289,7 +289,7 @@ pub(crate) fn left_out_text(frame: &Frame, count: usize) -> Option<String> {
     })
 }
 
-pub(crate) fn left_out(frame: &Frame, count: usize) -> Markup {
+pub(crate) fn left_out(frame: &Frame, count: usize) -> Html {
     html! { @if let Some(text) = left_out_text(frame, count) { p.warning role="note" { (text) } } }
 }
 
@@ -311,7 +311,7 @@ pub(crate) fn paging(
     shown: Range<usize>,
     total: usize,
     step: usize,
-) -> Markup {
+) -> Html {
     let pin = paging_pin(&sheet.table);
     pages(frame, shown, total, step, |after| {
         let value = after.to_string();
@@ -328,7 +328,7 @@ pub(crate) fn pages(
     total: usize,
     step: usize,
     link: impl Fn(usize) -> String,
-) -> Markup {
+) -> Html {
     html! {
         @if total > 1 || after > 0 {
             nav.pages aria-label=(frame.text(general::ROWS)) {
@@ -347,7 +347,7 @@ pub(crate) fn pages(
 }
 
 /// Links to the rows in descending order of time, if the table has such a column.
-fn newest_first(frame: &Frame, sheet: &TableView, listing: &Listing) -> Markup {
+fn newest_first(frame: &Frame, sheet: &TableView, listing: &Listing) -> Html {
     // Periods that are text, such as names of months, do not sort by time.
     let is_time = |field: &&Field| {
         matches!(field.column().kind(), Kind::Date | Kind::Number) && field.role() == Role::Time

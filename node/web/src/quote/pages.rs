@@ -5,7 +5,7 @@ use dela_http::error::{ApiError, Cause, Kind};
 use dela_http::request::table::EDITION;
 use dela_http::request::table::latest_version;
 use dela_http::url;
-use maud::{DOCTYPE, Markup, html};
+use maud::{DOCTYPE, Html, html};
 
 use super::{Quoted, TITLE};
 use crate::components::map::{self, Links};
@@ -19,7 +19,7 @@ use crate::page::PageRequest;
 use crate::public::table::files::other_table;
 use crate::public::table::snapshots::Snapshots;
 
-fn document(language: Language, title: &str, main: &Markup) -> Markup {
+fn document(language: Language, title: &str, main: &Html) -> Html {
     html! {
         (DOCTYPE)
         html lang=(language.tag()) {
@@ -47,7 +47,7 @@ fn with_title(link: &str, title: &str) -> String {
 }
 
 /// Returns the page that other sites show in a frame. A `title` replaces the dataset's.
-pub(super) fn embed(quoted: &Quoted, title: &str) -> Result<Markup, ApiError> {
+pub(super) fn embed(quoted: &Quoted, title: &str) -> Result<Html, ApiError> {
     let Quoted { frame, sheet, source, picture } = quoted;
     let own = with_title(&quoted.link("embed", map::PARAMETER), title);
     let mut links = picture.links(frame, sheet).at(own);
@@ -72,7 +72,7 @@ pub(super) fn embed(quoted: &Quoted, title: &str) -> Result<Markup, ApiError> {
 }
 
 /// Returns the page that takes the place of an embed without a figure.
-pub(super) fn missing(request: &PageRequest, error: &ApiError, has_table: bool) -> Markup {
+pub(super) fn missing(request: &PageRequest, error: &ApiError, has_table: bool) -> Html {
     let language = request.language;
     let is_fixed = request.table_request().is_ok_and(|it| it.is_fixed());
     let message = match error.kind {
@@ -95,7 +95,7 @@ pub(super) fn missing(request: &PageRequest, error: &ApiError, has_table: bool) 
     document(language, message.text(language), &main)
 }
 
-pub(super) fn quote(quoted: &Quoted, own_title: &str) -> Result<Markup, ApiError> {
+pub(super) fn quote(quoted: &Quoted, own_title: &str) -> Result<Html, ApiError> {
     let Quoted { frame, sheet, source, picture } = quoted;
     let title = format!("{} {}", frame.text(msg::QUOTE), frame.text(msg::OR_EMBED));
     let cited = |form| picture.cited_link(frame, sheet, form);
@@ -155,19 +155,19 @@ impl Quoted {
         self.sheet.link(&self.frame, |_, _| true, None)
     }
 
-    fn shown(&self, links: Option<&Links>) -> Result<Markup, ApiError> {
+    fn shown(&self, links: Option<&Links>) -> Result<Html, ApiError> {
         Ok(html! {
             @for warning in &self.source.warnings { p.warning.rests role="note" { (warning) } }
             (self.figure()?.show(&self.frame, links))
         })
     }
 
-    fn copy_button(&self, text: &str, name: Words) -> Markup {
+    fn copy_button(&self, text: &str, name: Words) -> Html {
         html! { button.small type="button" hidden data-copy=(text) data-copied=(self.frame.text(general::COPIED)) { (self.frame.text(name)) } }
     }
 
     /// Shows the form that gives the embed codes a title.
-    fn title_form(&self, title: &str) -> Markup {
+    fn title_form(&self, title: &str) -> Html {
         let link = self.link("quote", "");
         let (path, query) = link.split_once('?').unwrap_or((&link, ""));
         html! {
@@ -200,13 +200,7 @@ impl Quoted {
             + self.period_choice().map_or(0, |_| 120))
     }
 
-    fn code(
-        &self,
-        id: &str,
-        label: Words,
-        link: &str,
-        own_title: &str,
-    ) -> Result<Markup, ApiError> {
+    fn code(&self, id: &str, label: Words, link: &str, own_title: &str) -> Result<Html, ApiError> {
         let frame = &self.frame;
         let title = match own_title {
             "" => format!("{}: {}", self.source.heading, self.figure()?.texts(frame).0),
@@ -228,7 +222,7 @@ impl Quoted {
     }
 
     /// Shows the form that opens a submission about the data.
-    fn report(&self) -> Markup {
+    fn report(&self) -> Html {
         let Self { frame, source, .. } = self;
         let title = format!("{} {}", frame.text(msg::ERROR_IN), source.heading);
         html! {

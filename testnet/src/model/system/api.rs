@@ -176,7 +176,7 @@ impl fmt::Display for Response {
 
 /// Returns the items of a list. The API omits empty lists.
 pub fn items(list: &Value) -> &[Value] {
-    list.as_array().map(Vec::as_slice).unwrap_or_default()
+    list.as_array().map_or_default(Vec::as_slice)
 }
 
 /// Returns a string, or an empty one for any other value.

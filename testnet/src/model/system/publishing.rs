@@ -189,7 +189,7 @@ impl System {
 
     /// Restores the file with an edition's hash, or all files of the dataset with an id.
     fn restore_from_trash(&self, node: usize, id: &str, name: Option<&str>) -> anyhow::Result<()> {
-        let query = name.map(|name| format!("?name={name}")).unwrap_or_default();
+        let query = name.map_or_default(|name| format!("?name={name}"));
         let path = format!("/api/v1/trash/{id}/restore{query}");
         let response = self.apis[node].send_patiently("POST", &path, "application/json", b"")?;
         Invariant::NothingLost.require(response.is_success(), || response.to_string())

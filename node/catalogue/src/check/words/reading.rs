@@ -73,7 +73,7 @@ fn sentences(remark: &Remark, language: Language) -> FindingText {
         Noticed::LanguageTag { tag } => format!("`{tag}` {message}"),
         Noticed::Unnamed { from, title } => {
             let key = key(from).map(|key| format!(" {}", key.text(language)));
-            let title = title.as_ref().map(|title| format!(": {title}")).unwrap_or_default();
+            let title = title.as_ref().map_or_default(|title| format!(": {title}"));
             format!("{message}{}{title}", key.unwrap_or_default())
         }
         _ => format!("{subject} {message}"),

@@ -134,7 +134,7 @@ impl<'a> Reader<'a> {
                 self.read.overflow.push(Overflow {
                     subject: subject.clone(),
                     predicate,
-                    language: first.map(language_or_swedish).unwrap_or_default().to_owned(),
+                    language: first.map_or_default(language_or_swedish).to_owned(),
                     field,
                 });
                 String::new()
@@ -193,7 +193,7 @@ impl<'a> Reader<'a> {
         let entity = self.entity.clone();
         let objects = self.objects(&entity, term::DCAT_KEYWORD);
         let has_none = !objects.iter().any(|object| language_of(object) == Some(language));
-        let in_language = Some(language).filter(|_| !has_none || language != "sv");
+        let in_language = (!has_none || language != "sv").then_some(language);
         let mut words = Vec::new();
         for object in objects.iter().filter(|object| language_of(object) == in_language) {
             let Some(word) = object.text().filter(|word| values::is_single_keyword(word)) else {

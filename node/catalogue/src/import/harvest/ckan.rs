@@ -237,7 +237,7 @@ fn search(
         if *total.get_or_insert(count) != count {
             return Ok(false);
         }
-        let packages = result.get("results").map(Value::items).unwrap_or_default();
+        let packages = result.get("results").map_or_default(Value::items);
         check_filter(site, filter, count, packages)?;
         last =
             packages.iter().skip(1).next_back().and_then(|it| it.text_of("id")).map(str::to_owned);

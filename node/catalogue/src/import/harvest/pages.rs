@@ -252,7 +252,7 @@ pub(super) fn rebased(link: &str, page: &str, requested: &str) -> Result<String,
     let resolve = || {
         let link = Iri::parse(iri::escape(page)).ok()?.resolve(&iri::escape(link)).ok()?;
         let (origin, _) = Url::new(requested).origin_and_segments()?;
-        let query = link.query().map(|query| format!("?{query}")).unwrap_or_default();
+        let query = link.query().map_or_default(|query| format!("?{query}"));
         let target = ascii(&format!("{}{query}", link.path()));
         link.authority().map(|_| format!("{origin}{target}"))
     };

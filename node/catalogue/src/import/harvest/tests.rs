@@ -370,7 +370,7 @@ fn half_a_ckan_site_is_an_error() {
         assert!(matches!(moving, HarvestError::Changing { .. }), "{moving}");
     }
     let missing = harvest(ckan(4, &[&[1, 2]]));
-    assert!(!missing.to_string().is_empty());
+    assert_ne!(missing.to_string(), "");
 }
 
 #[test]

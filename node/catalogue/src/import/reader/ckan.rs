@@ -204,7 +204,7 @@ impl Reader {
             self.without_resources.push(Notice::new(&WITHOUT_RESOURCES, name));
         }
         let list = path.member("resources");
-        let resources = package.get("resources").map(Value::items).unwrap_or_default();
+        let resources = package.get("resources").map_or_default(Value::items);
         let mut has_resources = false;
         for (at, resource) in resources.iter().enumerate() {
             if hidden(resource).is_some() {
@@ -419,7 +419,7 @@ impl<'a> Fields<'a> {
             own: own.map(|(name, value)| (name.as_str(), value)).collect(),
             extras: Vec::new(),
         };
-        let extras = object.get("extras").map(Value::items).unwrap_or_default();
+        let extras = object.get("extras").map_or_default(Value::items);
         for extra in extras.iter().filter(|extra| is_current(extra)) {
             let key = extra.text_of("key").or_else(|| extra.text_of("name"));
             match (key, extra.get("value")) {
@@ -468,7 +468,7 @@ impl<'a> Fields<'a> {
     }
 
     fn items(&self, name: &str) -> impl Iterator<Item = &'a Value> + use<'a> {
-        self.get(name).map(Value::items).unwrap_or_default().iter().filter(|item| is_current(item))
+        self.get(name).map_or_default(Value::items).iter().filter(|item| is_current(item))
     }
 
     /// Returns whether `name` is the first field present among those that map to `property`.

@@ -255,7 +255,7 @@ impl Reader {
     fn access_level(&mut self, node: TermId, value: &Value, path: &Path<'_>) -> Done {
         let letters =
             |text: &str| text.to_lowercase().replace(|one: char| !one.is_alphabetic(), "");
-        let level = value.text().map(letters).unwrap_or_default();
+        let level = value.text().map_or_default(letters);
         let level = if level == "private" { "nonpublic" } else { &level };
         let mut levels = ACCESS_LEVELS.iter();
         if let Some((_, right)) =

@@ -34,7 +34,7 @@ impl Paging {
                 paging.add_link(name, target);
             }
         }
-        for link in links.map(Value::items).unwrap_or_default() {
+        for link in links.map_or_default(Value::items) {
             if let Some((relation, target)) = link.text_of("rel").zip(link.text_of("href")) {
                 paging.add_link(relation, target);
             }

@@ -194,7 +194,7 @@ pub(super) fn voted(federation: &Federation, motion: Option<MotionId>) -> Voted 
 /// all decisions.
 pub(super) fn motions(federation: &Federation, states: &[MotionState<'_>]) -> Vec<MotionView> {
     let present = federation.charter();
-    let effective = present.map(|charter| federation.effective(charter)).unwrap_or_default();
+    let effective = present.map_or_default(|charter| federation.effective(charter));
     let view = |state: &MotionState<'_>| {
         let ends = match &state.motion.statement().decision {
             Decision::Amend(next)
@@ -226,7 +226,7 @@ pub(super) fn ends(
 fn about(federation: &Federation, decision: &Decision) -> (MotionKind, String) {
     let name_of = |agency: &AgencyId| {
         let member = federation.member(agency);
-        member.map(|member| member.card.statement().name.clone()).unwrap_or_default()
+        member.map_or_default(|member| member.card.statement().name.clone())
     };
     if let Some(agency) = federation.refused_by(decision) {
         return (MotionKind::Refuse, agency.short());

@@ -126,7 +126,8 @@ fn name_server(texts: &'static [&'static str]) -> TokioResolver {
                 answer.add_query(query.clone());
                 for text in texts {
                     let (begin, end) = text.split_at(text.len() / 2);
-                    let parts = TXT::new(vec![begin.to_owned(), end.to_owned()]);
+                    let parts =
+                        TXT::try_new([begin.as_bytes(), end.as_bytes()].into_iter()).unwrap();
                     let record = Record::from_rdata(query.name().clone(), 60, RData::TXT(parts));
                     answer.add_answer(record);
                 }

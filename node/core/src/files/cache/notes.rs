@@ -23,7 +23,7 @@ pub(super) fn parse(note: &str) -> Vec<DatasetRef> {
 impl FileCache {
     /// Returns the datasets in a file's note.
     pub(super) fn datasets_of(&self, file: &FileId) -> Vec<DatasetRef> {
-        self.files.note_of(file).map(|note| parse(&note)).unwrap_or_default()
+        self.files.note_of(file).map_or_default(|note| parse(&note))
     }
 
     /// Adds a dataset to a file's note, unless it is there.

@@ -137,7 +137,7 @@ impl SourceEntry {
     pub(super) fn known(&self, now: Timestamp) -> Option<&Validators> {
         let (validators, at) = self.validators.as_ref()?;
         let counts = now >= *at && now.since(*at) < FULL_HARVEST_EVERY;
-        Some(validators).filter(|_| counts && self.memory.missing.is_empty())
+        (counts && self.memory.missing.is_empty()).then_some(validators)
     }
 
     /// Adds a run to the history.
@@ -197,7 +197,7 @@ impl SourceEntry {
             running_since,
             attempted_at: self.attempted_at,
             succeeded_at: self.succeeded_at,
-            next_run_at: Some(self.next_run_at).filter(|_| self.is_scheduled()),
+            next_run_at: self.is_scheduled().then_some(self.next_run_at),
             error,
             failures: self.failures.saturating_add(self.unended),
             waiting: self.waiting.clone(),

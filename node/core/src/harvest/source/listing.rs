@@ -163,7 +163,7 @@ impl Harvest<'_> {
 
     pub(super) fn keys(&self, position: usize) -> DatasetKeys {
         let description = Description::decode(&self.entries[position].body);
-        description.map(|description| DatasetKeys::of(&description)).unwrap_or_default()
+        description.map_or_default(|description| DatasetKeys::of(&description))
     }
 }
 

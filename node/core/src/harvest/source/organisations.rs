@@ -48,7 +48,7 @@ impl Sources {
     }
 
     pub(super) fn meanings(&self, id: &str) -> Meanings {
-        self.state().find(id).map(|entry| entry.meanings.clone()).unwrap_or_default()
+        self.state().find(id).map_or_default(|entry| entry.meanings.clone())
     }
 
     /// Excludes an organisation or a dataset from every listed source. Writes to the disk.

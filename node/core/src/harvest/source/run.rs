@@ -214,7 +214,7 @@ impl Attempt<'_> {
         let known = entry.known(self.begun.started_at).filter(|_| !self.whole).cloned();
         let place = Place::Address { address: entry.address.clone(), kind: entry.kind, known };
         let CheckOptions { profile, language } = CheckOptions::default();
-        let check = Some(profile).filter(|_| entry.strict);
+        let check = entry.strict.then_some(profile);
         let task = self.publisher.task(place, language, check);
         let read = self.access.read(
             self.outbound,

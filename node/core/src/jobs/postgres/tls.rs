@@ -41,7 +41,7 @@ pub(super) fn connector(trust: &Trust, access: &JobAccess) -> Result<MakeRustlsC
     };
     let mut roots = RootCertStore::empty();
     roots.add_parsable_certificates(trusted.iter().cloned());
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
     let verifier = Verifier {
         trusted,
         roots,
@@ -75,9 +75,10 @@ impl ServerCertVerifier for Verifier {
     ) -> Result<ServerCertVerified, Error> {
         let parsed = ParsedCertificate::try_from(certificate)
             .map_err(|error| with_hint(&error, "issue it again with a subjectAltName"))?;
-        let content = Certificate::from_der(certificate).ok().map(|whole| whole.tbs_certificate);
+        let decoded = Certificate::from_der(certificate).ok();
+        let content = decoded.as_ref().map(Certificate::tbs_certificate);
         let is_pinned = self.trusted.contains(certificate)
-            && content.as_ref().is_some_and(|content| is_current(content, now));
+            && content.is_some_and(|content| is_current(content, now));
         if !is_pinned {
             verify_server_cert_signed_by_trust_anchor(
                 &parsed,
@@ -98,7 +99,7 @@ impl ServerCertVerifier for Verifier {
         }
         // Public authorities must use alternative names, so a common name counts only for the operator's.
         let is_named = (is_pinned || self.has_own_roots)
-            && content.is_some_and(|content| has_only_name(&content, &server_name.to_str()));
+            && content.is_some_and(|content| has_only_name(content, &server_name.to_str()));
         if self.checks_name && !is_named {
             verify_server_name(&parsed, server_name).map_err(|error| {
                 with_hint(&error, "`sslmode=verify-ca` with `sslrootcert` accepts another name")
@@ -135,7 +136,7 @@ fn with_hint(error: &Error, hint: &str) -> Error {
 }
 
 fn is_current(certificate: &TbsCertificate, now: UnixTime) -> bool {
-    let validity = certificate.validity;
+    let validity = certificate.validity();
     let [from, until] =
         [validity.not_before, validity.not_after].map(|time| time.to_unix_duration().as_secs());
     (from..=until).contains(&now.as_secs())
@@ -143,8 +144,8 @@ fn is_current(certificate: &TbsCertificate, now: UnixTime) -> bool {
 
 /// Returns whether a certificate has no alternative names, and has the host as its common name.
 fn has_only_name(certificate: &TbsCertificate, host: &str) -> bool {
-    let mut extensions = certificate.extensions.iter().flatten();
-    let mut attributes = certificate.subject.0.iter().flat_map(|name| name.0.iter());
+    let mut extensions = certificate.extensions().into_iter().flatten();
+    let mut attributes = certificate.subject().iter();
     let common_name = attributes.find(|attribute| attribute.oid == rfc4519::COMMON_NAME);
     extensions.all(|extension| extension.extn_id != rfc5280::ID_CE_SUBJECT_ALT_NAME)
         && common_name.is_some_and(|name| name.value.value().eq_ignore_ascii_case(host.as_bytes()))

@@ -15,7 +15,7 @@ pub(crate) fn find(
     say: Localiser,
 ) -> Result<Vec<Problem>, IndexError> {
     let mut found = Vec::new();
-    for lost in sources.map(Sources::lost_attachments).unwrap_or_default() {
+    for lost in sources.map_or_default(Sources::lost_attachments) {
         let attachment = index.own_attachment(lost.dataset)?;
         for specification in index.specifications_claiming(&attachment.specifications)? {
             if !is_replaced(index, &lost, &specification)? {

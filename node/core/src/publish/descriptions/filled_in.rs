@@ -116,7 +116,7 @@ pub fn follow_other_file(draft: &mut Draft, before: &About, after: &About) {
 impl Publisher {
     /// Returns the hashes of the values that a dataset's files give. Reads the disk.
     pub(super) fn values_of_files(&self, id: &EntityId) -> Result<FilledIn, PublishError> {
-        Ok(self.about_files(&self.own_files.signed(id)?).as_ref().map(marks).unwrap_or_default())
+        Ok(self.about_files(&self.own_files.signed(id)?).as_ref().map_or_default(marks))
     }
 
     /// Returns the values that some files give, unless one of them has not been read here.

@@ -81,7 +81,7 @@ impl Publisher {
         let named = DatasetKey { agency: self.index.own(), dataset };
         let groups = self.index.groups_among(named, &files)?;
         let table = candidate.stated_table(&groups).first().and_then(|part| groups.table_of(part));
-        Ok(table.map(|table| table.renamed).unwrap_or_default())
+        Ok(table.map_or_default(|table| table.renamed))
     }
 
     /// Returns the last part of a candidate's table that has a confirmed schema, and that schema. Reads

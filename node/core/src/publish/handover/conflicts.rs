@@ -37,7 +37,7 @@ impl Publisher {
             let signed = self.index.reader().removals().of(&stated.other);
             let id = stated.other_entry();
             let original = Entry::read(&self.index, stated.other, &stated.iri)?;
-            let current = original.as_ref().map(Entry::hashes).unwrap_or_default();
+            let current = original.as_ref().map_or_default(Entry::hashes);
             // After its consent, the former publisher empties its trash, which is a removal too.
             let is_removed = signed.iter().flat_map(|set| set.removals()).any(|it| {
                 it.dataset == id
@@ -92,8 +92,7 @@ impl Publisher {
                 continue;
             }
             let iri = self.iri_of(DatasetName::Id(dataset))?;
-            let current =
-                Entry::read(&self.index, own, &iri)?.map(|it| it.hashes()).unwrap_or_default();
+            let current = Entry::read(&self.index, own, &iri)?.map_or_default(|it| it.hashes());
             hashes.retain(|hash| !current.contains(hash));
             for record in self.index.records_about(&iri)? {
                 let agency = record.agency();

@@ -85,7 +85,7 @@ impl Publisher {
         let own = self
             .blocking(move |this| Ok(Entry::read(&this.index, this.index.own(), &iri)?))
             .await?;
-        let held = own.map(|it| it.hashes()).unwrap_or_default();
+        let held = own.map_or_default(|it| it.hashes());
         let in_both = &held & &read.hashes();
         if taking.anyway && in_both != held {
             report.warnings.push("editions that only your copy has move to the trash".to_owned());
@@ -384,7 +384,7 @@ fn signed_file(entry: &Entry, file: &DataFile) -> SignedFile {
     let schemas = entry.schemas.iter().find(|schemas| schemas.name == file.name);
     SignedFile {
         name: file.name.clone(),
-        former_names: schemas.map(|schemas| schemas.former_names.clone()).unwrap_or_default(),
+        former_names: schemas.map_or_default(|schemas| schemas.former_names.clone()),
         editions: file.editions.iter().map(|it| OwnEdition::new(it, Supplier::Upload)).collect(),
     }
 }

@@ -235,7 +235,7 @@ impl Submission<'_> {
         let new = self.shape();
         let contract = &history.contract;
         let failure = concerns::failure(self.content);
-        let mut expected = old.map(|old| old.columns(0)).unwrap_or_default();
+        let mut expected = old.map_or_default(|old| old.columns(0));
         expected.extend(contract.contract.column_names().map(concerns::folded));
         if expected.is_empty() {
             return self.failure_without_table(contract.is_table);

@@ -123,7 +123,7 @@ impl Review {
                 history.is_next_file = true;
                 let key = DatasetKey { agency: self.index.own(), dataset };
                 let table = self.index.groups_among(key, &files)?.table_of(&predecessor.name);
-                let renamed = table.map(|table| table.renamed).unwrap_or_default();
+                let renamed = table.map_or_default(|table| table.renamed);
                 let others: Vec<_> = history.series.iter().map(|other| &other.contract).collect();
                 history.contract.contract.follow_headings(&plan.profile, &renamed);
                 history.contract.contract.follow_series(&plan.profile, &others);

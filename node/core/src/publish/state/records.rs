@@ -182,7 +182,7 @@ impl OwnFiles {
             file.editions.iter().map(|edition| OwnEdition::new(edition, Supplier::Unknown));
         Ok(SignedFile {
             name: file.name.clone(),
-            former_names: schemas.map(|schemas| schemas.former_names).unwrap_or_default(),
+            former_names: schemas.map_or_default(|schemas| schemas.former_names),
             editions: editions.collect(),
         })
     }

@@ -176,7 +176,7 @@ impl PublishGuard {
         let (name, hash) = (plan.file.name.clone(), plan.file.edition.file);
         self.blocking(move |this| {
             let file = this.own_files.signed(&dataset)?.into_iter().find(|file| file.name == name);
-            let editions = file.map(|file| file.editions).unwrap_or_default();
+            let editions = file.map_or_default(|file| file.editions);
             let place = editions.iter().position(|edition| edition.file == hash);
             let is_missing =
                 |place: &usize| *place > 0 && this.files.condition(&hash) != Condition::Intact;

@@ -90,7 +90,7 @@ impl OwnFiles {
     /// Returns the signed files of a dataset.
     pub(crate) fn signed(&self, dataset: &EntityId) -> Result<Vec<DataFile>, IndexError> {
         let editions = self.index.signed_editions(&self.index.own(), dataset)?;
-        Ok(editions.map(|editions| editions.files).unwrap_or_default())
+        Ok(editions.map_or_default(|editions| editions.files))
     }
 
     /// Returns the signed files of all the agency's datasets. Reads all its records.

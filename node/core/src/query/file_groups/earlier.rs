@@ -195,7 +195,7 @@ impl<'a> FileGroups<'a> {
         let files: Vec<_> = files.collect();
 
         let present = self.table(name);
-        let renamed = present.as_ref().map(|table| table.renamed.clone()).unwrap_or_default();
+        let renamed = present.as_ref().map_or_default(|table| table.renamed.clone());
         let mut state = self.table_with(name.to_owned(), &Vec::from_iter(&files), renamed)?;
         if let Some(present) = present {
             if present.edition == state.edition {

@@ -154,8 +154,7 @@ impl History {
         stored
             .days
             .get(&agency.copied())
-            .map(|own| through(own, &current_date()).to_vec())
-            .unwrap_or_default()
+            .map_or_default(|own| through(own, &current_date()).to_vec())
     }
 
     /// Returns an agency's last day up to and including `date`.

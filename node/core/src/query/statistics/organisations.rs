@@ -96,6 +96,6 @@ impl Index {
         let iri = MonthlyOrganisations::new(month.to_string(), Vec::new()).iri();
         let record = self.reader().newest_of(agency, &EntityId::of(agency, &iri))?;
         let signed = record.as_ref().and_then(MonthlyOrganisations::of);
-        Ok(signed.map(|body| body.organisations).unwrap_or_default())
+        Ok(signed.map_or_default(|body| body.organisations))
     }
 }

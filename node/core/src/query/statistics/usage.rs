@@ -223,7 +223,9 @@ impl Index {
             let (words, matching) = (one.words.clone(), Matching::Most);
             let request = SearchRequest { words, matching, limit: 1, ..SearchRequest::default() };
             let found = self.search(&request)?;
-            still.extend(Some(one).filter(|_| found.total == 0 || found.corrected.is_some()));
+            if found.total == 0 || found.corrected.is_some() {
+                still.push(one);
+            }
         }
         Ok(Arc::new(still))
     }

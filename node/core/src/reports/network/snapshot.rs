@@ -95,7 +95,7 @@ impl<'a> Sources<'a> {
         let mut all: Vec<_> = if month == self.this_month {
             self.index.specifications_to_report()?.into_iter().map(|(it, _)| it).collect()
         } else {
-            self.finished.get(&month).map(|month| month.specifications.clone()).unwrap_or_default()
+            self.finished.get(&month).map_or_default(|month| month.specifications.clone())
         };
         all.retain(|specification| !self.index.hidden().hides(&specification.id));
         all.sort_by_cached_key(|it| (it.title.to_lowercase(), it.id));

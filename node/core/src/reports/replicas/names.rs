@@ -66,7 +66,7 @@ impl<'a> Names<'a> {
         let names = get_or_try_insert(&mut self.files, dataset, || {
             let editions = self.index.signed_editions(&key.agency, &dataset)?;
             let mut names = BTreeMap::new();
-            for file in editions.map(|editions| editions.files).unwrap_or_default() {
+            for file in editions.map_or_default(|editions| editions.files) {
                 for (age, edition) in file.editions.iter().enumerate() {
                     // The same bytes may be the newest edition of one file and an older one of
                     // another.

@@ -65,7 +65,7 @@ impl Figures {
         }
         for own in &mut later.basis.publishers {
             let days = own.publisher.as_ref().and_then(|name| later_days.get(name));
-            own.days = days.map(intervals).unwrap_or_default();
+            own.days = days.map_or_default(intervals);
         }
         let selected = self.all.iter().map(|figure| &figure.publisher);
         let ended = other_periods(

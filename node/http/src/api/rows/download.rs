@@ -99,7 +99,7 @@ impl Download {
         let ((media_type, extension), stem) = (self.format.names(), self.table.download_stem());
         // JSON Lines are normally shown in place. A partial table gets a file name, because the
         // name marks it as partial.
-        let extension = extension.or(Some("jsonl").filter(|_| self.table.is_partial()));
+        let extension = extension.or(self.table.is_partial().then_some("jsonl"));
         set_header(response, CONTENT_TYPE, media_type);
         if let Some(extension) = extension {
             set_header(

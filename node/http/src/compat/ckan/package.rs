@@ -190,7 +190,7 @@ impl PackageResource {
     fn new(entry: &Entry, position: usize, form: &Distribution, url: &str, id: String) -> Self {
         let formats = form.format.iter().chain(&form.media_type);
         let format = formats.map(|raw| vocabulary::format(raw)).find(|found| !found.key.is_empty());
-        let format = format.map(|format| format.label).unwrap_or_default();
+        let format = format.map_or_default(|format| format.label);
         let is_service = !form.access_service.is_empty() || SERVICES.contains(&format.as_str());
         let day = |raw: &Option<String>| raw.as_deref().and_then(vocabulary::moment);
         Self {

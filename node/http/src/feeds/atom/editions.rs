@@ -85,7 +85,7 @@ pub(super) async fn feed(Segment(name): Segment, (app, address, request): FeedRe
             id: feed_id(&app, &format!("editions {page}")),
             title,
             author: index.profile(&index.own())?.name,
-            updated: entries.first().map(|it| it.updated).unwrap_or_default(),
+            updated: entries.first().map_or_default(|it| it.updated),
             links: vec![
                 Link::new("self", "application/atom+xml", itself),
                 Link::new("alternate", "text/html", address.of(&page)),

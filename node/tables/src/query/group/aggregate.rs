@@ -446,7 +446,7 @@ fn number_column<T: Copy>(
     sorted.sort_unstable_by(|one, other| compare(&one.0, &other.0));
     let (mut values, mut codes) = (Values::default(), vec![None; numbers.len()]);
     for equal in sorted.chunk_by(|one, next| compare(&one.0, &next.0).is_eq()) {
-        let text = equal.first().map(|(number, _)| write(*number)).unwrap_or_default();
+        let text = equal.first().map_or_default(|(number, _)| write(*number));
         let code = values.add(&if comma { text.replace('.', ",") } else { text });
         for (_, row) in equal {
             codes.get_mut(*row).into_iter().for_each(|slot| *slot = code);

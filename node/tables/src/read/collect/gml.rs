@@ -115,8 +115,7 @@ impl Reader {
     fn feature(&self, node: Node<'_, '_>) -> Option<String> {
         let mut feature = (name(node) != "FeatureCollection").then(Feature::default)?;
         self.properties(node, "", &mut feature)?;
-        let id =
-            attribute(node, "id").map(|id| format!(r#""id":{},"#, json!(id))).unwrap_or_default();
+        let id = attribute(node, "id").map_or_default(|id| format!(r#""id":{},"#, json!(id)));
         let geometry = feature.geometry.as_deref().unwrap_or("null");
         Some(format!(
             r#"{{{id}"properties":{{{}}},"geometry":{geometry}}}"#,

@@ -178,7 +178,7 @@ impl<'a> RowWriter<'a> {
                 Cell::Json(value) => raw::text(value),
                 Cell::Geometry("null", _) => continue,
                 Cell::Geometry(shape, crs) => {
-                    let start = format!("{{{}", crs.map(crs_member).unwrap_or_default());
+                    let start = format!("{{{}", crs.map_or_default(crs_member));
                     shape.replace([' ', '\n', '\r'], "").replacen('{', &start, 1).into()
                 }
             };
@@ -262,7 +262,7 @@ impl Collected {
 
     /// Writes the file from its spool.
     pub fn assemble(&self, spool: &mut dyn BufRead, out: &mut dyn Write) -> io::Result<()> {
-        let crs = self.crs.filter(|it| *it != Crs::WGS84).map(crs_member).unwrap_or_default();
+        let crs = self.crs.filter(|it| *it != Crs::WGS84).map_or_default(crs_member);
         let (start, end) = match self.format {
             None => (String::new(), ""),
             Some(FileFormat::Json) => ("[".to_owned(), "\n]\n"),

@@ -79,7 +79,7 @@ pub(super) fn read(dataset: &Members<'_>, left: &mut GridBudget) -> Result<Table
     let all = 0..if is_filled { size } else { 0 };
     let mut positions = vec![0; variables.len()];
     for index in all.chain(stated.into_iter().filter(|_| !is_filled)) {
-        let status = statuses.as_ref().map(|statuses| statuses.text(index)).unwrap_or_default();
+        let status = statuses.as_ref().map_or_default(|statuses| statuses.text(index));
         if cube::locate(index, &variables, &mut positions)
             && !cube.add(&positions, &[&values.text(index), &status])
         {
@@ -121,7 +121,7 @@ impl<'a> Cells<'a> {
             Self::Dense(all) => all.get(index),
             Self::Sparse(some) => some.get(&index),
         };
-        cell.map(|cell| raw::text(cell)).unwrap_or_default()
+        cell.map_or_default(|cell| raw::text(cell))
     }
 
     /// Returns the indices of sparse cells.

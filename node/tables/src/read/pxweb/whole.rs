@@ -29,8 +29,7 @@ pub(in crate::read) fn fetch(
 ) -> Result<(Vec<u8>, u64), Failure> {
     let mut request =
         PageRequest { url: config.clone(), accept: "*/*".to_owned(), ..PageRequest::default() };
-    let limits =
-        optional(server(&request))?.map(|it| ServerLimits::parse(&it.body)).unwrap_or_default();
+    let limits = optional(server(&request))?.map_or_default(|it| ServerLimits::parse(&it.body));
     (request.url, request.pause) = (metadata.clone(), limits.interval());
     let described = server(&request)?.body;
     let mut description = Description::parse(&described)
@@ -213,7 +212,7 @@ fn merge_keywords(parts: &[Response]) -> Option<String> {
             _ if keyword.contains("NOTE") => values.join("\r\n\"#\"\r\n"),
             _ => (*values.first()?).to_owned(),
         };
-        let language = language.map(|it| format!("[{it}]")).unwrap_or_default();
+        let language = language.map_or_default(|it| format!("[{it}]"));
         head.extend([keyword, &language, subject, &value, ";\r\n"]);
     }
     // A response may have fewer labels than codes.

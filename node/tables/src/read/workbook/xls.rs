@@ -101,7 +101,7 @@ impl<'a> CompoundFile<'a> {
             }
         }
         let folder = container.chain(place::<4>(bytes, 48)?);
-        for entry in folder.chunks_exact(128) {
+        for entry in folder.as_chunks::<128>().0 {
             let length = place::<2>(entry, 64)?.saturating_sub(2).min(64);
             let name = utf16(entry.get(..length)?);
             // Some programs leave a length in folders and unused entries.
@@ -166,7 +166,7 @@ impl<'a> CompoundFile<'a> {
 }
 
 fn sector_numbers(bytes: &[u8]) -> impl Iterator<Item = usize> {
-    bytes.chunks_exact(4).filter_map(|four| place::<4>(four, 0))
+    bytes.as_chunks::<4>().0.iter().filter_map(|four| place::<4>(four, 0))
 }
 
 fn utf16(bytes: &[u8]) -> String {

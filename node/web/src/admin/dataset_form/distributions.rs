@@ -4,7 +4,7 @@ use dela_catalogue::compose::draft::{DISTRIBUTIONS_MAX, Draft, DraftDistribution
 use dela_catalogue::language::Language;
 use dela_http::url;
 use dela_protocol::edition::DataFile;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::label_of;
 use crate::admin::field::{Fields, Line};
@@ -41,7 +41,7 @@ const FORMATS: [&str; 24] = [
 ];
 
 /// Shows the distributions, after the names of the `files` that the dataset shares itself.
-pub(super) fn show(fields: &Fields<'_>, draft: &Draft, files: &[DataFile], linked: &str) -> Markup {
+pub(super) fn show(fields: &Fields<'_>, draft: &Draft, files: &[DataFile], linked: &str) -> Html {
     html! {
         @if !files.is_empty() {
             p { (fields.text(msg::SHARED_HERE)) }
@@ -79,7 +79,7 @@ fn distribution(
     number: usize,
     one: &DraftDistribution,
     is_linked: bool,
-) -> Markup {
+) -> Html {
     let name = |part: &str| format!("d{number}.{part}");
     let none = [("", fields.text(msg::NOT_STATED))];
     let formats: Vec<_> = none.iter().copied().chain(FORMATS.map(|key| (key, key))).collect();
@@ -112,7 +112,7 @@ fn more_of_distribution(
     name: &impl Fn(&str) -> String,
     one: &DraftDistribution,
     is_linked: bool,
-) -> Markup {
+) -> Html {
     let licences = [
         ("", fields.text(msg::D_SAME)),
         ("CC0-1.0", "CC0"),

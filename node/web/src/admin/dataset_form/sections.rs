@@ -5,7 +5,7 @@ use dela_catalogue::language::{Language, Words};
 use dela_catalogue::rdf::shortened;
 use dela_catalogue::vocabulary;
 use dela_protocol::dcat::term;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::admin::field::{Fields, Line, values};
 use crate::admin::findings::technical;
@@ -21,7 +21,7 @@ pub(super) const ACCESS_RIGHTS: [(&str, Words, Option<Words>); 4] = [
     ("", msg::ACCESS_NOT_STATED, None),
 ];
 
-pub(super) fn about(fields: &Fields<'_>, draft: &Draft) -> Markup {
+pub(super) fn about(fields: &Fields<'_>, draft: &Draft) -> Html {
     // The theme "provisional data" is meant for the EU's own institutions.
     let is_offered =
         |code: &str| code != "OP_DATPRO" || draft.themes.iter().any(|chosen| chosen == code);
@@ -43,7 +43,7 @@ pub(super) fn about(fields: &Fields<'_>, draft: &Draft) -> Markup {
     }
 }
 
-pub(super) fn access(fields: &Fields<'_>, draft: &Draft, has_files: bool) -> Markup {
+pub(super) fn access(fields: &Fields<'_>, draft: &Draft, has_files: bool) -> Html {
     let chosen = &draft.access_rights;
     if ACCESS_RIGHTS.iter().any(|(code, ..)| code == chosen) {
         let hint = has_files.then_some(msg::ACCESS_HINT);
@@ -53,7 +53,7 @@ pub(super) fn access(fields: &Fields<'_>, draft: &Draft, has_files: bool) -> Mar
     fields.select(Line::new("access_rights", msg::ACCESS, chosen), &listed)
 }
 
-pub(super) fn time_and_place(fields: &Fields<'_>, draft: &Draft) -> Markup {
+pub(super) fn time_and_place(fields: &Fields<'_>, draft: &Draft) -> Html {
     let tag = fields.language.tag();
     let none = [("", fields.text(msg::NOT_STATED))];
     let all = vocabulary::FREQUENCIES.iter().map(|one| (one.code, one.label(tag)));
@@ -91,7 +91,7 @@ pub(super) fn time_and_place(fields: &Fields<'_>, draft: &Draft) -> Markup {
     }
 }
 
-pub(super) fn contact(fields: &Fields<'_>, draft: &Draft) -> Markup {
+pub(super) fn contact(fields: &Fields<'_>, draft: &Draft) -> Html {
     let contacts = fields.kept("contact_name");
     let contacts = contacts.filter(|one| one.property == term::DCAT_CONTACT_POINT);
     html! {
@@ -110,12 +110,7 @@ pub(super) fn contact(fields: &Fields<'_>, draft: &Draft) -> Markup {
 }
 
 /// Shows the publisher. Its name is required in a new dataset, and `is_fixed` if there are several.
-pub(super) fn publisher(
-    fields: &Fields<'_>,
-    draft: &Draft,
-    is_new: bool,
-    is_fixed: bool,
-) -> Markup {
+pub(super) fn publisher(fields: &Fields<'_>, draft: &Draft, is_new: bool, is_fixed: bool) -> Html {
     let kept = fields.kept.iter().find(|kept| kept.property == term::DCTERMS_PUBLISHER);
     if let Some(kept) = kept.filter(|_| is_fixed) {
         return fields.unchanged("publisher_name", general::PUBLISHER, kept);
@@ -134,7 +129,7 @@ pub(super) fn publisher(
     }
 }
 
-pub(super) fn more(fields: &Fields<'_>, draft: &Draft) -> Markup {
+pub(super) fn more(fields: &Fields<'_>, draft: &Draft) -> Html {
     let tag = fields.language.tag();
     let languages = [("SWE", msg::SWE), ("ENG", msg::ENG)];
     let mut categories =
@@ -185,7 +180,7 @@ pub(super) fn more(fields: &Fields<'_>, draft: &Draft) -> Markup {
 }
 
 /// Lists the properties that the form has no field for. Those without a plain name are folded.
-pub(super) fn unchanged(fields: &Fields<'_>) -> Markup {
+pub(super) fn unchanged(fields: &Fields<'_>) -> Html {
     let is_shown_elsewhere = |kept: &Kept| {
         kept.field.is_some()
             || (kept.property == term::DCTERMS_PUBLISHER && kept.distribution.is_none())

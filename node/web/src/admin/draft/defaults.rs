@@ -115,7 +115,7 @@ fn usual_licence(index: &Index) -> String {
         ..SearchRequest::default()
     };
     // The form also works while the index is being built.
-    let found = index.search(&request).map(|found| found.datasets).unwrap_or_default();
+    let found = index.search(&request).map_or_default(|found| found.datasets);
     // An imported description without a licence shows no choice.
     let is_first =
         found.iter().all(|last| last.licences.is_empty() && !last.iri.starts_with("urn:dela:"));

@@ -6,7 +6,7 @@
 
 use dela_catalogue::cause::{CellError, from_message};
 use dela_catalogue::language::{Language, Words};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::components::text;
 use crate::i18n::admin::failures as msg;
@@ -20,12 +20,12 @@ pub(in crate::admin) fn before_commands(text: &str) -> &str {
 }
 
 /// Folds markup under "Technical details".
-pub(in crate::admin) fn folded(language: Language, inside: &Markup) -> Markup {
+pub(in crate::admin) fn folded(language: Language, inside: &Html) -> Html {
     html! { details.technical { summary { (general::TECHNICAL.text(language)) } (inside) } }
 }
 
 /// Shows a message in which commands and settings are between backticks.
-pub(in crate::admin) fn with_code(message: &str) -> Markup {
+pub(in crate::admin) fn with_code(message: &str) -> Html {
     html! { p { (text::with_code(message)) } }
 }
 
@@ -33,7 +33,7 @@ pub(in crate::admin) fn with_code(message: &str) -> Markup {
 pub(in crate::admin) fn english<'a>(
     language: Language,
     messages: impl IntoIterator<Item = &'a str>,
-) -> Markup {
+) -> Html {
     let lines = messages.into_iter().flat_map(str::lines);
     folded(language, &html! { div lang="en" { @for line in lines { (with_code(line)) } } })
 }
@@ -44,7 +44,7 @@ pub(in crate::admin) fn explanation(reason: &str) -> Option<Words> {
 }
 
 /// Explains an error in a spreadsheet's cell.
-pub(in crate::admin) fn cell_error(language: Language, error: &CellError<'_>) -> Markup {
+pub(in crate::admin) fn cell_error(language: Language, error: &CellError<'_>) -> Html {
     html! {
         strong {
             (general::ROW_HEADING.text(language)) " " (error.row)

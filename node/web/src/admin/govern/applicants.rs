@@ -10,7 +10,7 @@ use dela_protocol::api::{
     ApplicationView, CouncilReport, MotionKind, MotionProgress, MotionView, NewAdmissions,
 };
 use dela_protocol::id::AgencyId;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{PATH, ask, button, choose_agency, reason};
 use crate::admin::auth::{Fields, Submitted};
@@ -31,7 +31,7 @@ pub(super) fn section(
     report: &CouncilReport,
     duplicates: &[AgencyId],
     may_move: bool,
-) -> Markup {
+) -> Html {
     let others = report.applications.iter().filter(|it| it.agency != report.own.agency);
     let (refused, mut all): (Vec<_>, Vec<_>) = others.partition(|one| one.refused.is_some());
     all.sort_by_key(|one| &one.name);
@@ -82,7 +82,7 @@ pub(super) fn section(
 }
 
 /// Lets a seat admit an applicant that the council has refused.
-fn reconsider(ui: &AdminUi<'_>, refused: Vec<(&str, AgencyId)>) -> Markup {
+fn reconsider(ui: &AdminUi<'_>, refused: Vec<(&str, AgencyId)>) -> Html {
     html! {
         details #refused {
             summary { (ui.text(msg::ADMIT_REFUSED)) }
@@ -105,7 +105,7 @@ fn row(
     one: &ApplicationView,
     is_duplicate: bool,
     is_ticked: Option<bool>,
-) -> Markup {
+) -> Html {
     let motions = report.motions.iter().filter(|it| {
         (it.agency, it.kind, it.progress)
             == (Some(one.agency), MotionKind::Admit, MotionProgress::Open)
@@ -134,7 +134,7 @@ fn row(
     }
 }
 
-fn domain(ui: &AdminUi<'_>, one: &ApplicationView) -> Markup {
+fn domain(ui: &AdminUi<'_>, one: &ApplicationView) -> Html {
     html! {
         (shown::domain(ui.frame, &one.domain, one.domain_check.as_ref()))
         @if !one.domain.is_empty() && one.domain_check.is_none() { span.quiet { " – " (ui.text(msg::NOT_CHECKED)) } }

@@ -5,7 +5,7 @@ use dela_core::membership::Reach;
 use dela_http::app::App;
 use dela_http::url;
 use dela_protocol::api::InvitationText;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::admin::auth::SignedIn;
 use crate::admin::{AdminUi, setup};
@@ -44,7 +44,7 @@ pub(in crate::admin) async fn page(app: App, signed: SignedIn) -> Response {
 }
 
 /// Points out that others would meet the agency without a name, if it has none.
-pub(in crate::admin) fn unnamed(ui: &AdminUi<'_>, app: &App) -> Markup {
+pub(in crate::admin) fn unnamed(ui: &AdminUi<'_>, app: &App) -> Html {
     html! {
         @if app.own_details.as_ref().is_some_and(|details| !details.is_named()) {
             p.notice #unnamed role="note" {
@@ -55,7 +55,7 @@ pub(in crate::admin) fn unnamed(ui: &AdminUi<'_>, app: &App) -> Markup {
     }
 }
 
-fn mail_link(ui: &AdminUi<'_>, invitation: &InvitationText) -> Markup {
+fn mail_link(ui: &AdminUi<'_>, invitation: &InvitationText) -> Html {
     let subject = format!("{} {}", ui.text(msg::MAIL_SUBJECT), invitation.name);
     let body = format!("{}\r\n\r\n{}\r\n\r\n", ui.text(msg::MAIL_BODY), invitation.invitation);
     let href = format!("mailto:?subject={}&body={}", url::segment(&subject), url::segment(&body));

@@ -13,7 +13,7 @@ use dela_core::federation::council::{Council, CouncilError};
 use dela_core::membership::{Invitation, InvitationError, MembershipError, Reach};
 use dela_http::app::App;
 use dela_protocol::api::CouncilReport;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::admin::AdminUi;
 use crate::admin::auth::{SignedIn, Submitted, run_blocking};
@@ -80,13 +80,13 @@ fn examine(council: &Council, text: &str) -> Result<Result<Invitation, Words>, C
     })
 }
 
-fn whole(ui: &AdminUi<'_>, text: &str, error: Option<Words>) -> Markup {
+fn whole(ui: &AdminUi<'_>, text: &str, error: Option<Words>) -> Html {
     let main = html! { h1 { (ui.text(msg::ELSEWHERE)) } (form(ui, text, error)) };
     ui.around(ui.text(msg::ELSEWHERE), super::PATH, &main)
 }
 
 /// Returns the form in which an invitation is pasted.
-pub(super) fn form(ui: &AdminUi<'_>, text: &str, error: Option<Words>) -> Markup {
+pub(super) fn form(ui: &AdminUi<'_>, text: &str, error: Option<Words>) -> Html {
     let described_by =
         if error.is_some() { "invitation-hint invitation-error" } else { "invitation-hint" };
     ui.form(PATH, &[], &html! {
@@ -104,7 +104,7 @@ pub(super) fn form(ui: &AdminUi<'_>, text: &str, error: Option<Words>) -> Markup
 }
 
 /// Warns if the addresses in a received invitation may be unreachable.
-pub(in crate::admin) fn reach_warning(ui: &AdminUi<'_>, invitation: &Invitation) -> Markup {
+pub(in crate::admin) fn reach_warning(ui: &AdminUi<'_>, invitation: &Invitation) -> Html {
     let warning = match Reach::of(&invitation.home.peers) {
         Reach::Nowhere => msg::THEIR_REACH_NOWHERE,
         Reach::Machine => msg::THEIR_REACH_MACHINE,
@@ -145,7 +145,7 @@ pub(in crate::admin) fn progress(
     ui: &AdminUi<'_>,
     council: &Council,
     report: &CouncilReport,
-) -> Markup {
+) -> Html {
     let way_back = council.way_back().map(|invitation| invitation.to_string());
     if !is_applying(report) && way_back.is_none() {
         return html! {};

@@ -3,7 +3,7 @@
 use dela_catalogue::language::{Words, words};
 use dela_core::ops::problems::remedy_page;
 use dela_protocol::api::{HealthState, NodeProblem};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{PATH, page_for};
 use crate::admin::findings::technical;
@@ -42,7 +42,7 @@ const PAGES: [(&str, Words); 9] = [
 ];
 
 /// Shows the first problems, with a link to the rest. `None` means that the check failed.
-pub(in crate::admin) fn first(ui: &AdminUi<'_>, problems: Option<&[NodeProblem]>) -> Markup {
+pub(in crate::admin) fn first(ui: &AdminUi<'_>, problems: Option<&[NodeProblem]>) -> Html {
     let Some(problems) = problems else {
         return html! { p.warning { a href=(ui.path(PATH)) { (ui.text(UNKNOWN)) } } };
     };
@@ -59,7 +59,7 @@ pub(in crate::admin) fn first(ui: &AdminUi<'_>, problems: Option<&[NodeProblem]>
 }
 
 /// Shows all problems, or nothing if there are none.
-pub(super) fn all(ui: &AdminUi<'_>, problems: &[NodeProblem]) -> Markup {
+pub(super) fn all(ui: &AdminUi<'_>, problems: &[NodeProblem]) -> Html {
     html! {
         @if !problems.is_empty() {
             section #problems {
@@ -87,7 +87,7 @@ fn control(ui: &AdminUi<'_>, problem: &NodeProblem) -> Option<(String, Words)> {
     }
 }
 
-fn item(ui: &AdminUi<'_>, problem: &NodeProblem) -> Markup {
+fn item(ui: &AdminUi<'_>, problem: &NodeProblem) -> Html {
     let is_urgent = problem.state == HealthState::Bad;
     // The hints of health checks are written for `dela doctor`, and some are in English only.
     let check = problem.id.strip_prefix("health-");
@@ -119,5 +119,5 @@ fn item(ui: &AdminUi<'_>, problem: &NodeProblem) -> Markup {
 /// Returns the sentences of a text that come before its first command.
 pub(in crate::admin) fn plain(text: &str) -> String {
     let Some((start, _)) = text.split_once('`') else { return text.to_owned() };
-    start.rsplit_once(". ").map(|(sentences, _)| format!("{sentences}.")).unwrap_or_default()
+    start.rsplit_once(". ").map_or_default(|(sentences, _)| format!("{sentences}."))
 }

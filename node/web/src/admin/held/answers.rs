@@ -5,7 +5,7 @@
 use dela_catalogue::language::{Words, words};
 use dela_core::publish::grouping::read_period;
 use dela_core::publish::{Answers, HeldEdition, PublishError, Question};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::admin::AdminUi;
 use crate::admin::auth::Fields;
@@ -46,7 +46,7 @@ pub(super) const ALWAYS_FIELD: &str = "always";
 const COLUMN_FIELD: &str = "column:";
 
 /// Shows the fields of the questions, and the button that publishes.
-pub(super) fn form(ui: &AdminUi<'_>, held: &HeldEdition) -> Markup {
+pub(super) fn form(ui: &AdminUi<'_>, held: &HeldEdition) -> Html {
     let questions = held.questions();
     let id = held.id();
     let text = |words: Words, name: &str| ui.text(words).replace("{}", name);
@@ -92,7 +92,7 @@ pub(super) fn form(ui: &AdminUi<'_>, held: &HeldEdition) -> Markup {
     }
 }
 
-fn choices(id: &str, field: &str, legend: &str, options: &[(String, String)]) -> Markup {
+fn choices(id: &str, field: &str, legend: &str, options: &[(String, String)]) -> Html {
     html! {
         fieldset.field {
             legend { (legend) }

@@ -9,7 +9,7 @@ use dela_http::App;
 use dela_http::error::ApiError;
 use dela_protocol::api::NewJob;
 use dela_protocol::id::EntityId;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tokio::sync::watch;
 
 use super::{WAIT, controls, progress, query_field, refusal, schedule_fields, typed};
@@ -48,13 +48,13 @@ async fn show_form(
     fields: Fields,
     error: Option<JobError>,
 ) -> PageResult {
-    let sources = app.jobs().map(|jobs| jobs.sources()).unwrap_or_default();
+    let sources = app.jobs().map_or_default(|jobs| jobs.sources());
     let status = if error.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
     let page = signed.show(app, move |_, ui| Ok(form(ui, &sources, &fields, error.as_ref())));
     Ok(with_status(page.await, status))
 }
 
-fn form(ui: &AdminUi<'_>, sources: &[String], fields: &Fields, error: Option<&JobError>) -> Markup {
+fn form(ui: &AdminUi<'_>, sources: &[String], fields: &Fields, error: Option<&JobError>) -> Html {
     let (job, (field, id)) = (typed(fields), target(fields).pair());
     let chosen = fields.sent("source").or(sources.first().map(String::as_str)).unwrap_or_default();
     let specification = fields.one("specification");
@@ -93,7 +93,7 @@ fn form(ui: &AdminUi<'_>, sources: &[String], fields: &Fields, error: Option<&Jo
     ui.around(ui.text(msg::CONNECT), super::PATH, &main)
 }
 
-fn which_files(ui: &AdminUi<'_>, fields: &Fields) -> Markup {
+fn which_files(ui: &AdminUi<'_>, fields: &Fields) -> Html {
     let options = [
         ("newest", msg::NEWEST_FILE, Some(msg::NEWEST_FILE_HINT)),
         ("table", msg::ONE_TABLE, Some(msg::ONE_TABLE_HINT)),

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use dela_tables::schema::TableSchema;
 use dela_tables::specification::{Definition, Mapping, Term};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::admin::AdminUi;
 use crate::admin::auth::Fields;
@@ -99,7 +99,7 @@ fn field(place: usize) -> String {
 }
 
 /// The lists: first those of the columns that the file lacks, then the others.
-pub(super) fn lists(ui: &AdminUi<'_>, definition: &Definition, table: &TableSchema) -> Markup {
+pub(super) fn lists(ui: &AdminUi<'_>, definition: &Definition, table: &TableSchema) -> Html {
     let mapping = definition.mapping(table);
     let terms = definition.columns.iter().enumerate();
     let (matched, mut absent): (Vec<_>, Vec<_>) =
@@ -128,7 +128,7 @@ fn list(
     table: &TableSchema,
     mapping: &Mapping,
     offered: usize,
-) -> Markup {
+) -> Html {
     let (name, chosen) = (field(place), mapping.column(&term.name));
     let unmatched: BTreeSet<&str> = mapping.unmatched.iter().map(String::as_str).collect();
     let columns = table.columns.iter().map(|column| column.name.as_str()).enumerate();
@@ -169,7 +169,7 @@ fn list(
 }
 
 /// Describes the content of a specification's column.
-pub(in crate::admin) fn describe(ui: &AdminUi<'_>, term: &Term) -> Markup {
+pub(in crate::admin) fn describe(ui: &AdminUi<'_>, term: &Term) -> Html {
     let allowed: Vec<String> = term.allowed.iter().take(ALLOWED_SHOWN).map(|it| cut(it)).collect();
     html! {
         @if let Some(description) = &term.description { (description) br; }

@@ -14,7 +14,7 @@ use dela_protocol::api::DatasetView;
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::EntityId;
 use dela_tables::schema::{ColumnSchema, TableSchema};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{Candidates, combined_link, matched_columns, page, template_link};
 use crate::admin::auth::Submitted;
@@ -99,7 +99,7 @@ impl Membership {
         let table = |file: &DataFile| Some((file.name.clone(), main_table(index, named, file)?));
         let tables: Vec<_> = view.files.iter().filter_map(table).collect();
         let followed = index.specifications_of(&named.agency, &named.dataset)?;
-        let first = tables.first().map(|(_, table)| table.clone()).unwrap_or_default();
+        let first = tables.first().map_or_default(|(_, table)| table.clone());
         let candidates = Candidates::find(index, &first, &followed)?;
         // The attachment of a harvested dataset outlasts every harvest.
         let may_be_imported = !view.summary.iri.starts_with("urn:dela:") && !is_kept_by_source;
@@ -107,7 +107,7 @@ impl Membership {
     }
 
     /// The section of a dataset's page of files.
-    pub(in crate::admin) fn section(&self, ui: &AdminUi<'_>) -> Markup {
+    pub(in crate::admin) fn section(&self, ui: &AdminUi<'_>) -> Html {
         let first = self.tables.first().map(|(name, _)| name.as_str());
         let (action, text) =
             if first.is_some() { (page::PATH, msg::SEE_FIT) } else { (JOIN_PATH, msg::FOLLOW) };
@@ -135,7 +135,7 @@ impl Membership {
         }
     }
 
-    fn followed_one(&self, ui: &AdminUi<'_>, one: &Specification) -> Markup {
+    fn followed_one(&self, ui: &AdminUi<'_>, one: &Specification) -> Html {
         html! {
             div.following {
                 h3 { (ui.text(msg::FOLLOWS)) " " (one.title) }
@@ -166,7 +166,7 @@ impl Membership {
     }
 
     /// The button that opens the mapping of a shared file.
-    fn open(&self, ui: &AdminUi<'_>, one: &Specification, file: &str, text: Words) -> Markup {
+    fn open(&self, ui: &AdminUi<'_>, one: &Specification, file: &str, text: Words) -> Html {
         html! {
             (ui.form(page::PATH, &[("dataset", &self.dataset), ("specification", &one.id)], &html! {
                 input type="hidden" name="name" value=(file);

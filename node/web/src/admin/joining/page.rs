@@ -12,7 +12,7 @@ use dela_http::App;
 use dela_http::error::ApiError;
 use dela_http::request::run_to_completion;
 use dela_protocol::id::EntityId;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::check::{self, Check};
 use super::mapping::{self, Choices};
@@ -73,7 +73,7 @@ fn is_mappable(file: &WaitingFile) -> bool {
     !file.schemas.is_empty() && !file.is_misfit() && file.placement != Placement::Undecided
 }
 
-fn page(ui: &AdminUi<'_>, target: Chosen<'_>, view: &MappingView, done: &str) -> Markup {
+fn page(ui: &AdminUi<'_>, target: Chosen<'_>, view: &MappingView, done: &str) -> Html {
     let MappingView { file, specification, .. } = view;
     let fault = match done {
         "look-again" => Some(correct::LOOK_AGAIN),
@@ -109,7 +109,7 @@ fn page(ui: &AdminUi<'_>, target: Chosen<'_>, view: &MappingView, done: &str) ->
     ui.around(&title, "/share/datasets", &main)
 }
 
-fn buttons(ui: &AdminUi<'_>, view: &MappingView) -> Markup {
+fn buttons(ui: &AdminUi<'_>, view: &MappingView) -> Html {
     let is_direct = view.file.is_shared_as_shown();
     let (hint, accept, decline) = match (is_direct, view.is_stated) {
         (true, true) => (msg::SAVED_AT_ONCE, msg::SAVE_MAPPING, Some(admin::CANCEL)),

@@ -3,7 +3,7 @@
 use dela_core::query::specifications::Specification;
 use dela_tables::locate::Summary;
 use dela_tables::specification::{Deviation, Report};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::check::Check;
 use super::matched_columns;
@@ -19,7 +19,7 @@ const DEVIATIONS_SHOWN: usize = 6;
 /// How many columns a sentence names.
 const NAMES_SHOWN: usize = 20;
 
-pub(super) fn show(ui: &AdminUi<'_>, specification: &Specification, check: &Check) -> Markup {
+pub(super) fn show(ui: &AdminUi<'_>, specification: &Specification, check: &Check) -> Html {
     match check {
         Check::Done(report) => details(ui, specification, report),
         Check::Running => html! { p.warning role="note" { (ui.text(msg::CHECK_RUNNING)) } },
@@ -27,7 +27,7 @@ pub(super) fn show(ui: &AdminUi<'_>, specification: &Specification, check: &Chec
     }
 }
 
-fn details(ui: &AdminUi<'_>, specification: &Specification, report: &Report) -> Markup {
+fn details(ui: &AdminUi<'_>, specification: &Specification, report: &Report) -> Html {
     let (mapping, number) = (&report.mapping, |count| ui.language().number(count));
     if !mapping.is_usable(&specification.definition) {
         return html! {
@@ -70,7 +70,7 @@ fn details(ui: &AdminUi<'_>, specification: &Specification, report: &Report) -> 
     }
 }
 
-fn list(ui: &AdminUi<'_>, deviations: &[&Deviation]) -> Markup {
+fn list(ui: &AdminUi<'_>, deviations: &[&Deviation]) -> Html {
     let number = |count| ui.language().number(count);
     html! {
         ul.deviations { @for deviation in deviations { li {
@@ -89,7 +89,7 @@ fn list(ui: &AdminUi<'_>, deviations: &[&Deviation]) -> Markup {
 }
 
 /// States how many rows are on the map, and why the others are not.
-fn coordinates(ui: &AdminUi<'_>, summary: &Summary, rows: u64) -> Markup {
+fn coordinates(ui: &AdminUi<'_>, summary: &Summary, rows: u64) -> Html {
     let number = |count| ui.language().number(count);
     let counts = [
         (msg::SWAPPED, summary.swapped),

@@ -11,7 +11,7 @@ use dela_protocol::api::{NewNote, NoteSummary};
 use dela_protocol::dcat::Text;
 use dela_protocol::id::EntityId;
 use dela_protocol::note::{Note, NoteKind};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::publishing::{consent, personal_data};
 use super::{refusal, state_field, state_of};
@@ -104,7 +104,7 @@ pub(in crate::admin) async fn withdraw(
     redirect(signed.language(), super::PATH, [("done", "withdrawn")], "")
 }
 
-fn page(ui: &AdminUi<'_>, id: EntityId, note: &NewNote, why: Option<&ApiError>) -> Markup {
+fn page(ui: &AdminUi<'_>, id: EntityId, note: &NewNote, why: Option<&ApiError>) -> Html {
     let form = Form { language: ui.language(), faults: &[], kept: &[] };
     let found = PersonalData::in_note(note);
     let main = html! {

@@ -12,7 +12,7 @@ use dela_http::error::ApiError;
 use dela_os::clock::now;
 use dela_protocol::note::NoteKind;
 use dela_search::note_words;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{PATH, publishing};
 use crate::admin::AdminUi;
@@ -61,7 +61,7 @@ pub(in crate::admin) async fn list(app: App, signed: SignedIn) -> Response {
     signed.show(app, make).await
 }
 
-fn waiting(index: &Index, ui: &AdminUi<'_>, all: &[Received]) -> Result<Markup, ApiError> {
+fn waiting(index: &Index, ui: &AdminUi<'_>, all: &[Received]) -> Result<Html, ApiError> {
     Ok(html! {
         section {
             h2 { (ui.text(msg::LETTERS)) }
@@ -76,7 +76,7 @@ fn waiting(index: &Index, ui: &AdminUi<'_>, all: &[Received]) -> Result<Markup, 
     })
 }
 
-fn answered(ui: &AdminUi<'_>, all: &[Received], from: usize) -> Markup {
+fn answered(ui: &AdminUi<'_>, all: &[Received], from: usize) -> Html {
     let next = from.saturating_add(ANSWERED_SHOWN);
     html! {
         @if !all.is_empty() { section #answered {
@@ -99,8 +99,8 @@ fn single(
     ui: &AdminUi<'_>,
     received: &Received,
     answer: Option<&str>,
-    fault: &Markup,
-) -> Result<Markup, ApiError> {
+    fault: &Html,
+) -> Result<Html, ApiError> {
     let main = html! {
         h1 { (received.letter.title) }
         (fault)
@@ -115,7 +115,7 @@ fn message(
     ui: &AdminUi<'_>,
     received: &Received,
     answer: Option<&str>,
-) -> Result<Markup, ApiError> {
+) -> Result<Html, ApiError> {
     let Received { id, at, letter, .. } = received;
     let about = letter.about.first().map(|iri| index.subject_of(iri)).transpose()?;
     let field = format!("answer-{id}");

@@ -7,7 +7,7 @@ use dela_http::App;
 use dela_http::error::ApiError;
 use dela_http::request::run_to_completion;
 use dela_protocol::note::NoteKind;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{PATH, refusal, state_field, state_of};
 use crate::admin::AdminUi;
@@ -68,7 +68,7 @@ pub(super) async fn submit(
     Ok(signed.show(app, move |_, ui| Ok(page(ui, &received.id, &message, why.as_ref()))).await)
 }
 
-fn page(ui: &AdminUi<'_>, id: &str, message: &PublicMessage, why: Option<&ApiError>) -> Markup {
+fn page(ui: &AdminUi<'_>, id: &str, message: &PublicMessage, why: Option<&ApiError>) -> Html {
     let form = Form { language: ui.language(), faults: &[], kept: &[] };
     let letter = &message.letter;
     let found = message.personal_data();
@@ -95,7 +95,7 @@ fn page(ui: &AdminUi<'_>, id: &str, message: &PublicMessage, why: Option<&ApiErr
 }
 
 /// Names the signs of personal data, above a form.
-pub(super) fn personal_data(ui: &AdminUi<'_>, found: &[PersonalData]) -> Markup {
+pub(super) fn personal_data(ui: &AdminUi<'_>, found: &[PersonalData]) -> Html {
     html! {
         @if !found.is_empty() { div.errors role="alert" {
             @if found.contains(&PersonalData::IdentityNumber) { p { (ui.text(msg::HAS_NUMBER)) } }
@@ -106,6 +106,6 @@ pub(super) fn personal_data(ui: &AdminUi<'_>, found: &[PersonalData]) -> Markup 
 }
 
 /// Asks whether they may be public. The box is never ticked in advance.
-pub(super) fn consent(ui: &AdminUi<'_>, found: &[PersonalData]) -> Markup {
+pub(super) fn consent(ui: &AdminUi<'_>, found: &[PersonalData]) -> Html {
     html! { @if !found.is_empty() { (ui.checkbox("anyway", "anyway", msg::MAY_BE_PUBLIC, false)) } }
 }

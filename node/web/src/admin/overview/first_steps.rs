@@ -4,7 +4,7 @@ use dela_catalogue::language::Words;
 use dela_core::federation::first_steps::FirstSteps;
 use dela_core::federation::own_details::OwnDetails;
 use dela_core::site::details::Field;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::admin::setup::form::DetailsForm;
 use crate::admin::{AdminUi, govern, setup};
@@ -15,8 +15,8 @@ pub(super) fn guide(
     ui: &AdminUi<'_>,
     details: &OwnDetails,
     steps: FirstSteps,
-    file: &Markup,
-) -> Markup {
+    file: &Html,
+) -> Html {
     let link = |path: &str, text: Words| html! { a href=(ui.path(path)) { (ui.text(text)) } };
     let current = details.current();
     let agency = html! {
@@ -65,7 +65,7 @@ pub(super) fn guide(
     }
 }
 
-fn step(ui: &AdminUi<'_>, id: &str, title: Words, is_done: bool, body: &Markup) -> Markup {
+fn step(ui: &AdminUi<'_>, id: &str, title: Words, is_done: bool, body: &Html) -> Html {
     html! {
         li id=(id) data-done=(if is_done { "true" } else { "false" }) {
             h3 {

@@ -8,7 +8,7 @@ use dela_http::App;
 use dela_http::paths::required_role;
 use dela_http::request::word;
 use dela_protocol::api::{ReplicaOverview, ReplicaRuleReport, ReplicaScope};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{PATH, the_rest};
 use crate::admin::auth::{SignedIn, Submitted};
@@ -46,7 +46,7 @@ impl Outcome {
     }
 
     /// Reports a successful change.
-    pub(super) fn notice(&self, ui: &AdminUi<'_>) -> Markup {
+    pub(super) fn notice(&self, ui: &AdminUi<'_>) -> Html {
         let Self::Done(report) = self else { return html! {} };
         html! {
             p.done role="status" {
@@ -70,7 +70,7 @@ fn may_change(ui: &AdminUi<'_>) -> bool {
 }
 
 /// Returns a form whose subject, a scope and an id, is already known.
-fn rule_form(ui: &AdminUi<'_>, (scope, id): (&str, &str), rule: &str, content: &Markup) -> Markup {
+fn rule_form(ui: &AdminUi<'_>, (scope, id): (&str, &str), rule: &str, content: &Html) -> Html {
     ui.form(RULE_PATH, &[("scope", &scope), ("subject", &id), ("rule", &rule)], content)
 }
 
@@ -80,7 +80,7 @@ pub(super) fn exclude_form(
     label: Words,
     subject: (&str, &str),
     name: &str,
-) -> Markup {
+) -> Html {
     html! {
         @if may_change(ui) {
             details {
@@ -95,7 +95,7 @@ pub(super) fn exclude_form(
 }
 
 /// Lists the rules, with the form for a new one.
-pub(super) fn section(ui: &AdminUi<'_>, overview: &ReplicaOverview, outcome: &Outcome) -> Markup {
+pub(super) fn section(ui: &AdminUi<'_>, overview: &ReplicaOverview, outcome: &Outcome) -> Html {
     let pins = overview.pins.iter().map(|subject| (subject, "pin", msg::PINNED));
     let exclusions = overview.exclusions.iter().map(|subject| (subject, "exclude", msg::EXCLUDED));
     let total = u64::try_from(overview.pins.len() + overview.exclusions.len()).unwrap_or(u64::MAX);
@@ -126,7 +126,7 @@ pub(super) fn section(ui: &AdminUi<'_>, overview: &ReplicaOverview, outcome: &Ou
     }
 }
 
-fn new_rule_form(ui: &AdminUi<'_>, outcome: &Outcome) -> Markup {
+fn new_rule_form(ui: &AdminUi<'_>, outcome: &Outcome) -> Html {
     let (error, scope, subject, rule) = match outcome {
         Outcome::Rejected { error, scope, subject, rule } => {
             (Some(*error), scope.as_str(), subject.as_str(), rule.as_str())

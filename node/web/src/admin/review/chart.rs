@@ -7,7 +7,7 @@ use dela_core::tables::is_small;
 use dela_tables::limits::CHART_TEXT_BYTES_MAX;
 use dela_tables::schema::{ChartChoice, ChartSpec, ColumnRole, Operation, Status, TableSchema};
 use dela_tables::{Chart, Kind, Role, TableFile};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::edits::Effect;
 use super::form::Form;
@@ -15,6 +15,7 @@ use super::view::Panel;
 use crate::admin::auth::Fields;
 use crate::admin::field::Line;
 use crate::admin::waiting::WaitingFile;
+use crate::components::html_source::HtmlSource as _;
 use crate::components::map;
 use crate::components::text::one_line;
 use crate::components::visualisation::{self, thumbnail};
@@ -49,7 +50,7 @@ fn current(file: &WaitingFile) -> Option<ChartSpec> {
 
 /// Shows the chart and the map of the main table, with the fields that change the chart. Reads the
 /// disk.
-pub(super) fn section(form: &Form<'_>) -> Markup {
+pub(super) fn section(form: &Form<'_>) -> Html {
     let (frame, file) = (form.ui.frame, form.file);
     let Some(read) = file.schemas.first() else { return html! {} };
     let loaded = form.main.filter(|table| is_small(table)).and_then(|table| table.load().ok());
@@ -59,7 +60,7 @@ pub(super) fn section(form: &Form<'_>) -> Markup {
     html! {
         div #chart tabindex="-1" {
             h2 { (form.text(general::CHART)) }
-            @if is_open || !candidates.0.is_empty() || !title.is_empty() {
+            @if is_open || !candidates.is_empty() || !title.is_empty() {
                 (form.fields().line(Line::new("chart_title", msg::CHART_TITLE, title).hint(msg::CHART_TITLE_HINT)))
             }
             @match &file.chart {
@@ -69,7 +70,7 @@ pub(super) fn section(form: &Form<'_>) -> Markup {
             }
             (candidates)
             @if is_open { (panel(form, read)) } @else { p.buttons {
-                @if !candidates.0.is_empty() { (form.button("show-chart", msg::SHOW_CHART)) }
+                @if !candidates.is_empty() { (form.button("show-chart", msg::SHOW_CHART)) }
                 (form.opener(Panel::Chart, msg::OWN_CHART))
             } }
             @if let Some(map) = loaded.and_then(|table| map::glance(frame, &table, None)) { (map) }
@@ -85,9 +86,9 @@ fn answers<'a>(answer: impl Fn(&str) -> &'a str, fixed: usize) -> String {
     blake3::hash(values.join("\n").as_bytes()).to_string()
 }
 
-fn panel(form: &Form<'_>, read: &TableSchema) -> Markup {
+fn panel(form: &Form<'_>, read: &TableSchema) -> Html {
     let spec = current(form.file).unwrap_or_default();
-    let drawn = form.main.map(TableFile::chart_columns).unwrap_or_default();
+    let drawn = form.main.map_or_default(TableFile::chart_columns);
     let derived = drawn.iter().filter(|(name, _)| read.columns.iter().all(|it| it.name != *name));
     let derived = derived
         .map(|(name, role)| (name, Some(*role), (*role == Role::Measure).then_some(Kind::Number)));
@@ -138,7 +139,7 @@ fn panel(form: &Form<'_>, read: &TableSchema) -> Markup {
 }
 
 /// The list that chooses the value at which a column is fixed.
-fn only(form: &Form<'_>, number: usize, name: &str, fixed: &str) -> Markup {
+fn only(form: &Form<'_>, number: usize, name: &str, fixed: &str) -> Html {
     let values = form.main.and_then(|table| table.values(name, OFFERED_MAX).ok());
     let others = values.iter().flatten().map(String::as_str);
     let others = others.filter(|value| *value != fixed && !value.trim().is_empty());
@@ -243,9 +244,9 @@ fn offered(file: &WaitingFile, main: Option<&TableFile>) -> Vec<Chart> {
 }
 
 /// Shows those charts as choices. The one in advance changes nothing.
-fn candidates(form: &Form<'_>) -> Markup {
+fn candidates(form: &Form<'_>) -> Html {
     let (charts, has_chart) = (offered(form.file, form.main), form.file.chart.is_some());
-    let choice = |value: &str, label: &Markup| {
+    let choice = |value: &str, label: &Html| {
         html! { label { input type="radio" name="candidate" value=(value) checked[value.is_empty()]; (label) } }
     };
     let text = |words| html! { (form.text(words)) };

@@ -11,7 +11,7 @@ use dela_tables::schema::{
     ChartChoice, ColumnRole, ColumnSchema, Convention, PeriodPart, Status, Summing, TableSchema,
 };
 use dela_tables::{Kind, TableFile};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::edits::Effect;
 use super::form::Form;
@@ -76,7 +76,7 @@ fn list<T: Copy + PartialEq>(
     (name, label): (&str, Words),
     choices: &Choices<T>,
     stated: Option<T>,
-) -> Markup {
+) -> Html {
     let value = choices.iter().find(|it| it.1 == stated).map_or("", |it| it.0);
     form.fields().select(
         Line::new(name, label, value),
@@ -242,9 +242,9 @@ fn is_ambiguous(read: &TableSchema, column: &ColumnSchema) -> bool {
 
 /// The controls above a column.
 pub(super) struct Controls {
-    pub(super) name: Markup,
+    pub(super) name: Html,
     /// Its type, its unit, and the button that opens its panel.
-    pub(super) reading: Markup,
+    pub(super) reading: Html,
 }
 
 /// Returns the controls of the column at a position in the table in view. Reads the disk.
@@ -275,7 +275,7 @@ pub(super) fn controls(form: &Form<'_>, place: usize) -> Option<Controls> {
 }
 
 /// Shows the further settings of a column. Reads the disk.
-pub(super) fn panel(form: &Form<'_>, place: usize) -> Markup {
+pub(super) fn panel(form: &Form<'_>, place: usize) -> Html {
     let Some(read) = form.schema() else { return html! {} };
     let Some(shown) = ColumnView::new(read, form.table, place) else { return html! {} };
     let shown = shown.with_totals();
@@ -293,7 +293,7 @@ pub(super) fn panel(form: &Form<'_>, place: usize) -> Markup {
     })
 }
 
-fn totals(form: &Form<'_>, shown: &ColumnView<'_>) -> Markup {
+fn totals(form: &Form<'_>, shown: &ColumnView<'_>) -> Html {
     let values = shown.possible_totals();
     let is_stated = |value: &str| shown.schema.meaning.totals.iter().any(|total| total == value);
     let is_likely = |value: &str| !is_stated(value) && shown.totals.iter().any(|it| it == value);

@@ -2,7 +2,7 @@
 
 use dela_tables::Crs;
 use dela_tables::schema::TableSchema;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::edits::Effect;
 use super::form::Form;
@@ -14,8 +14,8 @@ fn stated(schema: &TableSchema) -> &str {
     schema.columns.iter().find_map(|it| it.meaning.crs.as_deref()).unwrap_or_default()
 }
 
-pub(super) fn field(form: &Form<'_>, schema: &TableSchema) -> Markup {
-    let columns = form.table.map(|it| it.outline().columns_without_crs()).unwrap_or_default();
+pub(super) fn field(form: &Form<'_>, schema: &TableSchema) -> Html {
+    let columns = form.table.map_or_default(|it| it.outline().columns_without_crs());
     let automatic = (String::new(), form.text(msg::CRS_AUTOMATIC).to_owned());
     let systems = Crs::usual().map(|(crs, name)| (crs.to_string(), name));
     let options: Vec<_> = [automatic].into_iter().chain(systems).collect();

@@ -3,7 +3,7 @@
 use dela_catalogue::language::Words;
 use dela_tables::TableFile;
 use dela_tables::schema::TableSchema;
-use maud::{Markup, Render, html};
+use maud::{Html, ToHtml, html};
 
 use super::PATH;
 use super::sheets::Sheet;
@@ -18,8 +18,8 @@ pub(in crate::admin) fn button(
     ui: &AdminUi<'_>,
     class: &str,
     action: &str,
-    label: &impl Render,
-) -> Markup {
+    label: &impl ToHtml,
+) -> Html {
     html! { button class=(class) formaction=(ui.path(PATH)) name="do" value=(action) { (label) } }
 }
 
@@ -64,17 +64,17 @@ impl Form<'_> {
     }
 
     /// Returns a secondary button.
-    pub(super) fn button(&self, action: &str, label: Words) -> Markup {
+    pub(super) fn button(&self, action: &str, label: Words) -> Html {
         button(self.ui, "button second", action, &self.text(label))
     }
 
     /// Returns a button that looks like a link, and leads to another view.
-    pub(super) fn link(&self, view: View, label: &impl Render) -> Markup {
+    pub(super) fn link(&self, view: View, label: &impl ToHtml) -> Html {
         button(self.ui, "plain", &view.action(), label)
     }
 
     /// Returns the button that opens a panel, unless it is open.
-    pub(super) fn opener(&self, panel: Panel, label: Words) -> Markup {
+    pub(super) fn opener(&self, panel: Panel, label: Words) -> Html {
         html! {
             @if self.view.panel != Some(panel) {
                 (self.link(self.view.with_panel(Some(panel)), &self.text(label)))
@@ -83,7 +83,7 @@ impl Form<'_> {
     }
 
     /// Wraps the fields of the open panel. `show` is the action that shows their result.
-    pub(super) fn panel(&self, heading: &str, show: &str, fields: &Markup) -> Markup {
+    pub(super) fn panel(&self, heading: &str, show: &str, fields: &Html) -> Html {
         html! {
             section.panel #panel tabindex="-1" {
                 h2 { (heading) }
@@ -97,7 +97,7 @@ impl Form<'_> {
     }
 
     /// Returns a list of choices with owned texts.
-    pub(super) fn select(&self, line: Line<'_>, choices: &[(String, String)]) -> Markup {
+    pub(super) fn select(&self, line: Line<'_>, choices: &[(String, String)]) -> Html {
         let choices = choices.iter().map(|(value, label)| (value.as_str(), label.as_str()));
         self.fields().select(line, &choices.collect::<Vec<_>>())
     }

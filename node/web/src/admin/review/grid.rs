@@ -5,13 +5,14 @@
 use dela_tables::{
     Comparison, Filter, Kind, Query, QueryError, Request, Table, TableFile, mask_identity_numbers,
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::form::Form;
 use super::sheets::{self, COLUMNS_PER_PAGE, Sheet, SheetColumn};
 use super::view::View;
 use super::{columns, outside, values};
 use crate::admin::waiting::WaitingFile;
+use crate::components::html_source::HtmlSource as _;
 use crate::i18n::admin::form::PUBLISH;
 use crate::i18n::files::{NEXT, PREVIOUS};
 use crate::i18n::{general, review as msg};
@@ -54,7 +55,7 @@ pub(super) fn locate(file: &WaitingFile, finding: usize) -> Option<View> {
 }
 
 /// Shows the sheets, and the one in view. Reads the disk.
-pub(super) fn show(form: &Form<'_>) -> Markup {
+pub(super) fn show(form: &Form<'_>) -> Html {
     let Some(sheet) = form.sheet() else { return html! {} };
     html! {
         div #sheet tabindex="-1" {
@@ -79,7 +80,7 @@ pub(super) fn show(form: &Form<'_>) -> Markup {
 }
 
 /// Lists the sheets of a file that has several, each with its tick and the columns that it makes public.
-fn tabs(form: &Form<'_>) -> Markup {
+fn tabs(form: &Form<'_>) -> Html {
     html! {
         @if form.sheets.len() > 1 {
             fieldset.sheets {
@@ -120,7 +121,7 @@ fn public_columns(form: &Form<'_>, position: usize, sheet: &Sheet) -> String {
 }
 
 /// Leads to the other columns of a sheet that is too wide for one page.
-fn column_pages(form: &Form<'_>, sheet: &Sheet) -> Markup {
+fn column_pages(form: &Form<'_>, sheet: &Sheet) -> Html {
     let (count, shown) = (sheet.columns.len(), sheet.shown(form.view));
     html! {
         @if count > COLUMNS_PER_PAGE {
@@ -152,12 +153,12 @@ fn has_finding(form: &Form<'_>, sheet: &Sheet, column: &SheetColumn) -> bool {
     })
 }
 
-fn grid(form: &Form<'_>, sheet: &Sheet) -> Result<Markup, QueryError> {
+fn grid(form: &Form<'_>, sheet: &Sheet) -> Result<Html, QueryError> {
     let Some(stored) = form.table else { return Ok(table(form, sheet, &html! {})) };
     let room = CELLS_MAX / sheet.shown(form.view).len().max(1);
     let limit = room.saturating_sub(CONTROLS_AS_CELLS).clamp(ROWS_MIN, ROWS_MAX);
     let field = form.view.filled.and_then(|place| stored.fields().get(place));
-    let query = field.map(values::filled).unwrap_or_default();
+    let query = field.map_or_default(values::filled);
     let after = form.view.after.min(stored.rows());
     let mut cursor = stored.run(&Request::from(Query { after, limit, ..query }))?;
     let batch = cursor.next_batch()?;
@@ -180,11 +181,11 @@ fn grid(form: &Form<'_>, sheet: &Sheet) -> Result<Markup, QueryError> {
             @if end + limit < total { (from(total - limit, msg::LAST_PAGE)) }
             @if field.is_some() { (form.link(View { filled: None, after: 0, ..form.view }, &form.text(msg::ALL_ROWS))) }
         }
-        @if body.0.contains("class=\"odd\"") { (reading::odd_legend(frame)) }
+        @if body.source().contains("class=\"odd\"") { (reading::odd_legend(frame)) }
     })
 }
 
-fn table(form: &Form<'_>, sheet: &Sheet, body: &Markup) -> Markup {
+fn table(form: &Form<'_>, sheet: &Sheet, body: &Html) -> Html {
     let controls = |column: &SheetColumn| {
         let place = column.place.filter(|_| form.is_editable());
         place.and_then(|place| columns::controls(form, place))
@@ -228,13 +229,7 @@ fn table(form: &Form<'_>, sheet: &Sheet, body: &Markup) -> Markup {
 }
 
 /// Shows rows as the file has them, each with its number in the table.
-fn rows(
-    form: &Form<'_>,
-    sheet: &Sheet,
-    stored: &TableFile,
-    batch: &Table,
-    places: &[u32],
-) -> Markup {
+fn rows(form: &Form<'_>, sheet: &Sheet, stored: &TableFile, batch: &Table, places: &[u32]) -> Html {
     let frame = form.ui.frame;
     let columns: Vec<_> = shown_columns(form, sheet)
         .map(|(_, column)| {

@@ -5,7 +5,7 @@
 use dela_catalogue::language::Words;
 use dela_tables::schema::{Dialect, TableSchema};
 use dela_tables::{HeadRow, Kind, TableFile};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::edits::Effect;
 use super::form::Form;
@@ -47,7 +47,7 @@ const ROW_LABEL_CHARS_MAX: usize = 40;
 const LAST_ROW_CELLS: usize = 4;
 
 /// Shows the fields that decide where the table in view is.
-pub(super) fn panel(form: &Form<'_>) -> Markup {
+pub(super) fn panel(form: &Form<'_>) -> Html {
     let Some(schema) = form.schema() else { return html! {} };
     form.panel(form.text(msg::CORRECT), "show", &html! {
         (main_table(form))
@@ -76,7 +76,7 @@ pub(super) fn apply(
 }
 
 /// The list that chooses the main table of a file with several.
-fn main_table(form: &Form<'_>) -> Markup {
+fn main_table(form: &Form<'_>) -> Html {
     let sheets = form.sheets.iter().enumerate();
     let tables: Vec<_> = sheets
         .filter_map(|(at, sheet)| Some((sheet.table?.to_string(), sheet.label(at))))
@@ -91,13 +91,13 @@ pub(super) fn chosen_main(file: &WaitingFile, fields: &Fields) -> Option<TableSc
 }
 
 /// The fields for the encoding and the delimiter of a text file.
-fn letters(form: &Form<'_>, dialect: &Dialect) -> Markup {
+fn letters(form: &Form<'_>, dialect: &Dialect) -> Html {
     if dialect.encoding.is_none() && dialect.delimiter.is_none() {
         return html! {};
     }
     let list = |line: Line<'_>, choices: &[(&str, Words)]| {
         let is_listed = choices.iter().any(|(value, _)| *value == line.value);
-        let other = Some((line.value, msg::AS_NOW)).filter(|_| !is_listed);
+        let other = (!is_listed).then_some((line.value, msg::AS_NOW));
         let all = other.iter().chain(choices).map(|(value, label)| (*value, form.text(*label)));
         form.fields().select(line, &all.collect::<Vec<_>>())
     };
@@ -179,12 +179,12 @@ impl RowChoices {
 }
 
 /// The fields for the header, the units, the first row of data and the notes below.
-fn rows(form: &Form<'_>, dialect: &Dialect) -> Markup {
+fn rows(form: &Form<'_>, dialect: &Dialect) -> Html {
     let table = form.table.filter(|table| !table.outline().head().is_empty());
     let Some(table) = table else { return html! {} };
     let head = table.outline().head();
     let chosen = RowChoices::from_dialect(dialect, head);
-    let text = |number: Option<usize>| number.map(|it| it.to_string()).unwrap_or_default();
+    let text = |number: Option<usize>| number.map_or_default(|it| it.to_string());
     let list = |name, label, value, none: Words, prefix: Words| {
         let row = |row: &HeadRow| (row.number.to_string(), row_label(form.text(prefix), row));
         let none = (String::new(), form.text(none).to_owned());
@@ -212,7 +212,7 @@ fn row_label(prefix: &str, row: &HeadRow) -> String {
 
 /// States the rows of the header, the units, the data and the notes.
 fn set_rows(schema: &mut TableSchema, read: &Dialect, table: Option<&TableFile>, fields: &Fields) {
-    let head = table.map(|table| table.outline().head()).unwrap_or_default();
+    let head = table.map_or_default(|table| table.outline().head());
     let before = RowChoices::from_dialect(read, head);
     let chosen = RowChoices::from_fields(fields, before);
     if fields.sent("header").is_none() || chosen == before {

@@ -4,7 +4,7 @@
 use dela_core::publish::in_language;
 use dela_protocol::edition::DataFile;
 use dela_tables::redaction::{Action, Rule};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::form::{Form, button};
 use super::saving::FINDING;
@@ -23,7 +23,7 @@ const LISTED: usize = 20;
 const CHANGES_SHOWN: usize = 12;
 
 /// Shows the result of the last button.
-pub(super) fn outcome(form: &Form<'_>, done: &str) -> Markup {
+pub(super) fn outcome(form: &Form<'_>, done: &str) -> Html {
     let fault = match done {
         LOOK_AGAIN => msg::LOOK_AGAIN,
         "no-table" => msg::NO_TABLE_LEFT,
@@ -41,7 +41,7 @@ pub(super) fn outcome(form: &Form<'_>, done: &str) -> Markup {
 }
 
 /// Lists the identity numbers, the hidden content and the sharp changes of an upload.
-pub(super) fn findings(form: &Form<'_>) -> Markup {
+pub(super) fn findings(form: &Form<'_>) -> Html {
     let (file, language) = (form.file, form.ui.language());
     html! {
         @if file.has_findings() && !file.is_unredactable() {
@@ -69,7 +69,7 @@ pub(super) fn findings(form: &Form<'_>) -> Markup {
 }
 
 /// Explains why a file that does not fit its schema or its rules cannot be published.
-pub(super) fn misfit(form: &Form<'_>) -> Markup {
+pub(super) fn misfit(form: &Form<'_>) -> Html {
     html! {
         @if form.file.is_unredactable() { (redaction::misfit(form)) }
         @else if form.file.is_misfit() {
@@ -86,7 +86,7 @@ pub(super) fn misfit(form: &Form<'_>) -> Markup {
 
 /// Lists the doubts about the file and about the sheet in view, and leads to the other sheets that
 /// do not fit their schemas.
-pub(super) fn warnings(form: &Form<'_>) -> Markup {
+pub(super) fn warnings(form: &Form<'_>) -> Html {
     let (frame, contents) = (form.ui.frame, &form.file.read.contents);
     let signed = form.schema().map(|schema| schema.warnings.as_slice());
     let warnings = form.table.map(|table| table.outline().warnings()).or(signed);
@@ -114,7 +114,7 @@ pub(super) fn warnings(form: &Form<'_>) -> Markup {
 }
 
 /// States how many rows differ from the previous edition.
-pub(super) fn difference(form: &Form<'_>) -> Markup {
+pub(super) fn difference(form: &Form<'_>) -> Html {
     let (frame, read) = (form.ui.frame, &form.file.read);
     html! {
         @if read.is_too_large_to_compare { p.quiet { (frame.text(msg::NOT_COMPARED)) } }
@@ -129,7 +129,7 @@ pub(super) fn difference(form: &Form<'_>) -> Markup {
 }
 
 /// Shows the first of those rows.
-pub(super) fn changed_rows(form: &Form<'_>) -> Markup {
+pub(super) fn changed_rows(form: &Form<'_>) -> Html {
     let frame = form.ui.frame;
     html! {
         @if let Some(difference) = &form.file.read.difference {
@@ -144,7 +144,7 @@ pub(super) fn changed_rows(form: &Form<'_>) -> Markup {
 }
 
 /// Asks the publisher to confirm the privacy findings, and explains the effect of publishing.
-pub(super) fn consent(form: &Form<'_>, is_unsaid: bool) -> Markup {
+pub(super) fn consent(form: &Form<'_>, is_unsaid: bool) -> Html {
     let file = form.file;
     html! {
         @if file.has_findings() {

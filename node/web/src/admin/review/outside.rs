@@ -2,7 +2,7 @@
 
 use dela_tables::redaction::{Action, Rule, lines_outside};
 use dela_tables::{CellRange, Table, TableFile};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::form::Form;
 use crate::admin::auth::Fields;
@@ -40,7 +40,7 @@ fn cells_beside<'t>(table: &'t Table, range: &CellRange) -> Vec<&'t str> {
 }
 
 /// Shows what the file has beside the table in view, if it has anything.
-pub(super) fn show(form: &Form<'_>) -> Markup {
+pub(super) fn show(form: &Form<'_>) -> Html {
     let Some(table) = form.table.map(TableFile::outline) else { return html! {} };
     let is_ticked = !form.file.rules().iter().any(drops_outside);
     let range = form.schema().and_then(|schema| CellRange::parse(schema.dialect.range.as_ref()?));

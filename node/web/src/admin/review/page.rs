@@ -6,7 +6,7 @@ use dela_catalogue::shared_files;
 use dela_core::query::{DatasetName, Index};
 use dela_http::App;
 use dela_http::error::ApiError;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::form::Form;
 use super::saving::VIEW_FIELD;
@@ -41,11 +41,11 @@ struct Asked {
 #[derive(Default)]
 struct Parts {
     /// The messages and questions above the spreadsheet.
-    above: Markup,
+    above: Html,
     /// The fields beside the chart.
-    texts: Markup,
+    texts: Html,
     /// The folded fields, and the cautions about the description.
-    below: Markup,
+    below: Html,
     has_faults: bool,
     /// Whether the description restricts access, so that the file cannot be published.
     is_restricted: bool,
@@ -157,7 +157,7 @@ fn page(
     parts: &Parts,
     following: &Following,
     done: &str,
-) -> Markup {
+) -> Html {
     let Form { ui, file, .. } = *form;
     let title = format!("{} {}", ui.text(msg::REVIEW_OF), file.name());
     let action = match target {
@@ -208,7 +208,7 @@ fn lead(form: &Form<'_>) -> Words {
     }
 }
 
-fn facts(form: &Form<'_>) -> Markup {
+fn facts(form: &Form<'_>) -> Html {
     let (frame, edition) = (form.ui.frame, &form.file.read.edition);
     html! {
         @if !form.file.is_unredactable() { p.tags {
@@ -226,7 +226,7 @@ fn facts(form: &Form<'_>) -> Markup {
 }
 
 /// Shows the buttons below the spreadsheet, and the panel that one of them has opened.
-fn tools(form: &Form<'_>) -> Markup {
+fn tools(form: &Form<'_>) -> Html {
     let frame = form.ui.frame;
     html! {
         @if !form.sheets.is_empty() {
@@ -250,7 +250,7 @@ fn tools(form: &Form<'_>) -> Markup {
 }
 
 /// Shows the buttons that publish the file or cancel.
-fn last_step(form: &Form<'_>, target: Chosen<'_>, parts: &Parts, done: &str) -> Markup {
+fn last_step(form: &Form<'_>, target: Chosen<'_>, parts: &Parts, done: &str) -> Html {
     let Form { ui, file, .. } = *form;
     let can_publish = form.is_editable() && !file.is_misfit() && !parts.is_restricted;
     html! {

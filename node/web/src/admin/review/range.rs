@@ -2,7 +2,7 @@
 
 use dela_tables::schema::{Dialect, TableSchema};
 use dela_tables::{CellRange, HeadRow, column_letters};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::edits::Effect;
 use super::form::Form;
@@ -15,8 +15,8 @@ use crate::i18n::{general, review as msg};
 /// The outcome of a form whose range cannot be read.
 pub(super) const BAD_RANGE: &str = "bad-range";
 
-pub(super) fn field(form: &Form<'_>, dialect: &Dialect) -> Markup {
-    let head = form.table.map(|table| table.outline().head()).unwrap_or_default();
+pub(super) fn field(form: &Form<'_>, dialect: &Dialect) -> Html {
+    let head = form.table.map_or_default(|table| table.outline().head());
     if head.is_empty() {
         return html! {};
     }
@@ -29,7 +29,7 @@ pub(super) fn field(form: &Form<'_>, dialect: &Dialect) -> Markup {
 }
 
 /// Shows the first rows of the sheet as a spreadsheet does.
-fn grid(form: &Form<'_>, head: &[HeadRow], range: Option<&CellRange>) -> Markup {
+fn grid(form: &Form<'_>, head: &[HeadRow], range: Option<&CellRange>) -> Html {
     let width = head.iter().map(|row| row.cells.len()).max().unwrap_or(0);
     html! {
         div.sheet-grid role="region" tabindex="0" aria-label=(form.text(msg::FILE_BEGINS)) {

@@ -7,7 +7,7 @@ use dela_catalogue::language::Words;
 use dela_core::publish::in_language;
 use dela_tables::Comparison;
 use dela_tables::redaction::{Action, Redaction, Rule, has_sole_traders, suggested_mask};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::edits::Effect;
 use super::form::{Form, button};
@@ -66,7 +66,7 @@ fn column_names(file: &WaitingFile) -> Vec<String> {
 }
 
 /// Lists the rules under which the file was read, each with the number of rows that it selects.
-pub(super) fn rules(form: &Form<'_>) -> Markup {
+pub(super) fn rules(form: &Form<'_>) -> Html {
     let (frame, file) = (form.ui.frame, form.file);
     let redacted = file.read.redacted();
     html! {
@@ -104,7 +104,7 @@ pub(super) fn rules(form: &Form<'_>) -> Markup {
 }
 
 /// Explains why the file cannot be redacted.
-pub(super) fn misfit(form: &Form<'_>) -> Markup {
+pub(super) fn misfit(form: &Form<'_>) -> Html {
     let file = form.file;
     html! {
         div.errors #misfit tabindex="-1" {
@@ -159,7 +159,7 @@ fn lists_sole_traders(file: &WaitingFile) -> bool {
 
 /// Offers to leave out the columns that identify a person. In a table of organisations, it also
 /// offers to mask them in the rows about persons. Reads the disk.
-pub(super) fn offer(form: &Form<'_>) -> Markup {
+pub(super) fn offer(form: &Form<'_>) -> Html {
     let file = form.file;
     let typed = file.unapplied.sent(HAS_OFFER).map(|_| file.unapplied.all(PERSONAL));
     let chosen = typed.unwrap_or_else(|| suggested(file));
@@ -181,7 +181,7 @@ pub(super) fn offer(form: &Form<'_>) -> Markup {
 
 /// Returns a box for each column. Chosen names that the file lacks are listed too, so that no rule
 /// disappears unseen.
-fn checkboxes(form: &Form<'_>, field: &str, legend: Words, chosen: &[String]) -> Markup {
+fn checkboxes(form: &Form<'_>, field: &str, legend: Words, chosen: &[String]) -> Html {
     let names = column_names(form.file);
     let lacking = chosen.iter().filter(|name| !has_name(&names, name));
     html! {
@@ -195,7 +195,7 @@ fn checkboxes(form: &Form<'_>, field: &str, legend: Words, chosen: &[String]) ->
 }
 
 /// Shows the fields for a rule that masks or leaves out some rows.
-pub(super) fn panel(form: &Form<'_>) -> Markup {
+pub(super) fn panel(form: &Form<'_>) -> Html {
     let (file, fields) = (form.file, form.fields());
     let names = column_names(file);
     let columns: Vec<_> = names.iter().map(|name| (name.clone(), cut(name))).collect();

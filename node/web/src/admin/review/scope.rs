@@ -2,7 +2,7 @@
 
 use dela_catalogue::language::{Words, words};
 use dela_core::query::file_groups::FileGroups;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::admin::AdminUi;
 use crate::admin::auth::Fields;
@@ -20,7 +20,7 @@ const WHOLE_TABLE: Words = words("hela tabellen", "the whole table");
 const THIS_FILE: Words = words("bara den här filen", "only this file");
 
 /// Shows the question, if the file is a shared part of a table.
-pub(super) fn question(ui: &AdminUi<'_>, groups: &FileGroups<'_>, file: &WaitingFile) -> Markup {
+pub(super) fn question(ui: &AdminUi<'_>, groups: &FileGroups<'_>, file: &WaitingFile) -> Html {
     let parts = groups.table_of(file.name()).map_or(0, |table| table.files.len());
     html! {
         @if file.upload().is_none() && parts > 1 {

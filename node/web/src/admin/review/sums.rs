@@ -3,7 +3,7 @@
 use dela_tables::{
     Aggregate, Function, QueryError, Request, Role, TableFile, Warning, WarningCode,
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::form::Form;
 use super::view::Panel;
@@ -27,7 +27,7 @@ fn of_first_measure(table: &TableFile) -> Result<Vec<Warning>, QueryError> {
 }
 
 /// Lists the doubts about a sum of the table's first measure. It reads the disk.
-pub(super) fn doubts(form: &Form<'_>, table: &TableFile) -> Markup {
+pub(super) fn doubts(form: &Form<'_>, table: &TableFile) -> Html {
     // A sum that is refused has no doubts, and a table that cannot be read has its own message.
     let doubts = of_first_measure(table).unwrap_or_default();
     let column_of = |doubt: &Warning| {

@@ -3,7 +3,7 @@
 use dela_core::publish::{PublishError, Publisher};
 use dela_tables::WarningCode;
 use dela_tables::schema::TableSchema;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::form::Form;
 use super::layout::infer_texts_again;
@@ -13,8 +13,8 @@ use crate::i18n::review as msg;
 /// The action of the button.
 pub(super) const ACTION: &str = "total-row";
 
-pub(super) fn button(form: &Form<'_>) -> Markup {
-    let warnings = form.table.map(|table| table.outline().warnings()).unwrap_or_default();
+pub(super) fn button(form: &Form<'_>) -> Html {
+    let warnings = form.table.map_or_default(|table| table.outline().warnings());
     html! {
         @if form.is_editable() && warnings.iter().any(|it| it.is(WarningCode::TotalRow)) {
             p.remedy { (form.button(ACTION, msg::LEAVE_OUT_TOTAL)) }
@@ -29,7 +29,7 @@ pub(super) async fn leave_out(
     source: &str,
 ) -> Result<WaitingFile, PublishError> {
     // Only the original's layout can be corrected, so the rules are set aside meanwhile.
-    let rules = Some(file.rules().to_vec()).filter(|_| file.read.redacted().is_some());
+    let rules = file.read.redacted().is_some().then(|| file.rules().to_vec());
     let original = match rules {
         Some(_) => Box::pin(file.changed(publisher, None, Some(Vec::new()))).await?,
         None => file.clone(),

@@ -3,7 +3,7 @@
 //! Invariant: if a list omits values or columns, the page states that.
 
 use dela_tables::{Comparison, Field, Filter, Kind, Query, QueryError, Request, TableFile};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::form::Form;
 use super::view::View;
@@ -57,7 +57,7 @@ fn notable<'a>(
 }
 
 /// Lists the values of the notable columns in all tables of a file. Reads the disk.
-pub(super) fn list(form: &Form<'_>) -> Markup {
+pub(super) fn list(form: &Form<'_>) -> Html {
     let Ok((shown, more)) = columns(form) else {
         return html! { p.warning { (form.text(msg::ROWS_UNREADABLE)) } };
     };
@@ -72,7 +72,7 @@ pub(super) fn list(form: &Form<'_>) -> Markup {
 }
 
 /// Returns the lists of the first columns, and the number of further columns.
-fn columns(form: &Form<'_>) -> Result<(Vec<Markup>, usize), QueryError> {
+fn columns(form: &Form<'_>) -> Result<(Vec<Html>, usize), QueryError> {
     let (frame, file) = (form.ui.frame, form.file);
     let (mut shown, mut more) = (Vec::new(), 0);
     for (position, sheet) in form.sheets.iter().enumerate() {

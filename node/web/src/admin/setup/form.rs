@@ -8,7 +8,7 @@ use dela_catalogue::vocabulary::PUBLISHER_TYPES;
 use dela_core::federation::own_details::OwnDetails;
 use dela_core::site::details::{Details, Fault, Field};
 use dela_core::site::national;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::PATH;
 use crate::admin::AdminUi;
@@ -35,7 +35,7 @@ pub(in crate::admin) struct DetailsForm<'a> {
 }
 
 impl DetailsForm<'_> {
-    pub(in crate::admin) fn markup(&self) -> Markup {
+    pub(in crate::admin) fn markup(&self) -> Html {
         let ui = self.ui;
 
         html! {
@@ -54,7 +54,7 @@ impl DetailsForm<'_> {
         }
     }
 
-    fn field(&self, field: Field) -> Markup {
+    fn field(&self, field: Field) -> Html {
         if let Some(value) = self.details.fixed().get(field) {
             return self.fixed(field, value);
         }
@@ -107,7 +107,7 @@ impl DetailsForm<'_> {
         }
     }
 
-    fn present_logo(&self) -> Markup {
+    fn present_logo(&self) -> Html {
         let site = self.details.site();
         html! {
             @if site.logo.is_some() {
@@ -117,7 +117,7 @@ impl DetailsForm<'_> {
         }
     }
 
-    fn fixed(&self, field: Field, value: &str) -> Markup {
+    fn fixed(&self, field: Field, value: &str) -> Html {
         html! {
             div.field.fixed id=(id(field)) tabindex="-1" {
                 strong { (self.ui.text(label(field))) }

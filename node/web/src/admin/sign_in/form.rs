@@ -7,7 +7,7 @@ use axum::response::Response;
 use dela_catalogue::language::Words;
 use dela_http::app::App;
 use dela_http::url;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{ClientInfo, PATH, sign_on};
 use crate::admin::auth::param;
@@ -99,7 +99,7 @@ pub(super) async fn page_to(
     with_status(shown.await, status)
 }
 
-fn show(frame: &Frame, view: &SignInView) -> Markup {
+fn show(frame: &Frame, view: &SignInView) -> Html {
     let text = |words| frame.text(words);
     let is_about = |title: Words| view.notice.as_ref().is_some_and(|one| one.title == title);
     let is_wrong_token = is_about(msg::WRONG_TOKEN);
@@ -149,7 +149,7 @@ fn show(frame: &Frame, view: &SignInView) -> Markup {
     }
 }
 
-fn token_form(frame: &Frame, view: &SignInView, is_wrong: bool) -> Markup {
+fn token_form(frame: &Frame, view: &SignInView, is_wrong: bool) -> Html {
     let text = |words| frame.text(words);
     html! {
         form method="post" action=(frame.path(PATH)) {

@@ -1,7 +1,7 @@
 //! The fields and the figures that say whose catalogue a source is.
 
 use dela_protocol::api::{Extended, ListingSettings, PublisherCount, SourcePublishers};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::admin::AdminUi;
 use crate::admin::auth::Fields;
@@ -40,7 +40,7 @@ pub(super) fn as_entered(fields: &Fields) -> ListingSettings {
     settings
 }
 
-fn named(ui: &AdminUi<'_>, publishers: &[PublisherCount]) -> Markup {
+fn named(ui: &AdminUi<'_>, publishers: &[PublisherCount]) -> Html {
     html! {
         (ui.text(msg::HAS_OTHERS)) " "
         @for (place, one) in publishers.iter().enumerate() {
@@ -57,7 +57,7 @@ pub(super) fn fields(
     id: &str,
     settings: &ListingSettings,
     others: &[PublisherCount],
-) -> Markup {
+) -> Html {
     let choices = [
         ("listed", true, msg::OTHERS, msg::OTHERS_MEANS),
         ("own", false, msg::OURS, msg::OURS_MEANS),
@@ -98,7 +98,7 @@ pub(super) fn fields(
 }
 
 /// Shows what became of a source's datasets, and warns of others' datasets that count as own.
-pub(super) fn figures(ui: &AdminUi<'_>, listing: &Listing) -> Markup {
+pub(super) fn figures(ui: &AdminUi<'_>, listing: &Listing) -> Html {
     let SourcePublishers { listing: counts, other_publishers, .. } = &listing.more;
     html! {
         @if let Some(counts) = counts {

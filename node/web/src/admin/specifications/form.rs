@@ -6,7 +6,7 @@ use dela_http::App;
 use dela_http::error::ApiError;
 use dela_protocol::api::Sort;
 use dela_search::{Filters, Term};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::draft::{PATH, StagedSpecification, TECHNICAL};
 use super::{find_own, population};
@@ -77,7 +77,7 @@ struct Form<'a> {
 }
 
 impl Form<'_> {
-    fn page(&self, tables: &[(String, String)], population: &Markup) -> Markup {
+    fn page(&self, tables: &[(String, String)], population: &Html) -> Html {
         let Self { ui, staged } = *self;
         let heading = ui.text(if staged.of.is_some() { msg::NEW_VERSION } else { msg::NEW });
         let main = html! {
@@ -108,7 +108,7 @@ impl Form<'_> {
         ui.around(heading, super::PATH, &main)
     }
 
-    fn columns(&self, tables: &[(String, String)]) -> Markup {
+    fn columns(&self, tables: &[(String, String)]) -> Html {
         let Self { ui, staged } = *self;
         html! {
             h2 { (ui.text(general::COLUMNS)) }
@@ -136,7 +136,7 @@ impl Form<'_> {
         }
     }
 
-    fn population(&self, index: &Index, chosen: &str) -> Result<Markup, ApiError> {
+    fn population(&self, index: &Index, chosen: &str) -> Result<Html, ApiError> {
         let name = population::FIELD;
         Ok(html! {
             div.field {
@@ -156,11 +156,11 @@ impl Form<'_> {
     }
 
     fn described_by(&self, name: &str) -> String {
-        let error = self.fault(name).map(|_| format!(" {name}-error")).unwrap_or_default();
+        let error = self.fault(name).map_or_default(|_| format!(" {name}-error"));
         format!("{name}-hint{error}")
     }
 
-    fn label(&self, name: &str, (label, hint): (Words, Words)) -> Markup {
+    fn label(&self, name: &str, (label, hint): (Words, Words)) -> Html {
         html! {
             label for=(name) { (self.ui.text(label)) }
             p.hint id={ (name) "-hint" } { (self.ui.text(hint)) }
@@ -171,7 +171,7 @@ impl Form<'_> {
     }
 
     /// A field for one line of text, or for several `rows`.
-    fn text(&self, name: &str, texts: (Words, Words), value: &str, rows: Option<u8>) -> Markup {
+    fn text(&self, name: &str, texts: (Words, Words), value: &str, rows: Option<u8>) -> Html {
         let (invalid, described) = (self.fault(name).map(|_| "true"), self.described_by(name));
         html! {
             div.field {

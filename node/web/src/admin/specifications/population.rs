@@ -7,7 +7,7 @@ use dela_core::query::{Index, SearchRequest};
 use dela_http::error::ApiError;
 use dela_search::Filters;
 use dela_tables::specification::{Definition, PopulationTable};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::admin::AdminUi;
 use crate::i18n::language::Localised as _;
@@ -89,7 +89,7 @@ pub(super) fn summary(
     index: &Index,
     ui: &AdminUi<'_>,
     chosen: &PopulationTable,
-) -> Result<Markup, ApiError> {
+) -> Result<Html, ApiError> {
     let name = index.population_dataset(&chosen.dataset)?;
     let Some(name) = name.filter(|_| !chosen.dataset.is_empty()) else { return Ok(html! {}) };
     Ok(html! {

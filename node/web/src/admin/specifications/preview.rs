@@ -10,7 +10,7 @@ use dela_http::App;
 use dela_http::request::{blocking, run_to_completion};
 use dela_protocol::api::ChangeKind;
 use dela_tables::specification::{Definition, Term, iri_key};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::draft::{self, StagedSpecification};
 use super::{affected, population};
@@ -88,7 +88,7 @@ pub(super) async fn show(app: App, signed: SignedIn) -> PageResult {
     Ok(Box::pin(signed.show(app, make)).await)
 }
 
-fn content(ui: &AdminUi<'_>, staged: &StagedSpecification) -> Markup {
+fn content(ui: &AdminUi<'_>, staged: &StagedSpecification) -> Html {
     html! {
         div.preview {
             h2 { (staged.title) @if !staged.version.is_empty() { " " span.tag { (staged.version) } } }
@@ -107,7 +107,7 @@ fn content(ui: &AdminUi<'_>, staged: &StagedSpecification) -> Markup {
     }
 }
 
-fn column(ui: &AdminUi<'_>, term: &Term) -> Markup {
+fn column(ui: &AdminUi<'_>, term: &Term) -> Html {
     let aliases: Vec<&str> = term.aliases.iter().take(ALIASES_SHOWN).map(String::as_str).collect();
     html! {
         div {
@@ -132,7 +132,7 @@ fn alias_count(definition: &Definition) -> usize {
 }
 
 /// Lists the changes that affect the datasets which follow a specification.
-fn differences(ui: &AdminUi<'_>, old: &Specification, staged: &StagedSpecification) -> Markup {
+fn differences(ui: &AdminUi<'_>, old: &Specification, staged: &StagedSpecification) -> Html {
     let Some(new) = staged.definition.as_deref() else { return html! {} };
     let names = |definition: &Definition, is_listed: &dyn Fn(&Term) -> bool| {
         let terms = definition.columns.iter().filter(|term| is_listed(term));

@@ -3,7 +3,7 @@
 use dela_core::identity::actor::Actor;
 use dela_core::identity::audit_log::AuditEntry;
 use dela_http::access::audit_sentence::sentence;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{PATH, moment};
 use crate::admin::AdminUi;
@@ -15,7 +15,7 @@ pub(super) fn section(
     entries: &[AuditEntry],
     has_newer: bool,
     next: Option<u64>,
-) -> Markup {
+) -> Html {
     let older = next.map(|next| ui.path_with(PATH, [("after", next.to_string().as_str())]));
     html! {
         section #audit-log {
@@ -33,7 +33,7 @@ pub(super) fn section(
     }
 }
 
-fn item(ui: &AdminUi<'_>, entry: &AuditEntry) -> Markup {
+fn item(ui: &AdminUi<'_>, entry: &AuditEntry) -> Html {
     html! {
         p {
             (sentence(entry, ui.language()))

@@ -6,7 +6,7 @@ use dela_http::access::audit_sentence;
 use dela_http::app::App;
 use dela_http::middleware::signed_in::end_access;
 use dela_protocol::api::UserAccess;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{PATH, moment};
 use crate::admin::AdminUi;
@@ -36,7 +36,7 @@ pub(super) fn section(
     users: &[UserAccess],
     viewer: Actor<'_>,
     has_ended: bool,
-) -> Markup {
+) -> Html {
     html! {
         section #users {
             h2 { (ui.text(msg::USERS)) }
@@ -47,7 +47,7 @@ pub(super) fn section(
     }
 }
 
-fn item(ui: &AdminUi<'_>, user: &UserAccess, viewer: Actor<'_>) -> Markup {
+fn item(ui: &AdminUi<'_>, user: &UserAccess, viewer: Actor<'_>) -> Html {
     let text = |words| ui.text(words);
     let (actor, name) = (Actor::parse(&user.who), audit_sentence::actor(&user.who, ui.language()));
     let is_own =

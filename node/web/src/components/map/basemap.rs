@@ -7,7 +7,7 @@ use std::sync::LazyLock;
 
 use dela_catalogue::municipalities::{self, decode_line};
 use dela_core::site::Tiles;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::labels::{Labels, Style};
 use super::path::{Line, Path, UNITS};
@@ -84,7 +84,7 @@ pub(super) fn accuracy(view: &View) -> Accuracy {
 }
 
 /// Wraps paths in an element that scales them to the size of the map.
-pub(super) fn scaled(view: &View, paths: &Markup) -> Markup {
+pub(super) fn scaled(view: &View, paths: &Html) -> Html {
     let (width, height) = view.size;
     html! {
         svg viewBox=(format!("0 0 {} {}", width * UNITS, height * UNITS)) aria-hidden="true" { (paths) }
@@ -92,11 +92,11 @@ pub(super) fn scaled(view: &View, paths: &Markup) -> Markup {
 }
 
 /// Draws the tiles, or else the land and the borders.
-pub(super) fn background(view: &View, tiles: Option<&Tiles>) -> Markup {
+pub(super) fn background(view: &View, tiles: Option<&Tiles>) -> Html {
     scaled(view, &tiles.map_or_else(|| land(view), |tiles| tile_images(view, tiles)))
 }
 
-fn land(view: &View) -> Markup {
+fn land(view: &View) -> Html {
     let accuracy = accuracy(view);
     if accuracy == Accuracy::Hidden {
         return html! {};
@@ -120,7 +120,7 @@ fn land(view: &View) -> Markup {
         }
 }
 
-fn tile_images(view: &View, tiles: &Tiles) -> Markup {
+fn tile_images(view: &View, tiles: &Tiles) -> Html {
     // Closer tiles stay sharp when a wide screen enlarges the map.
     let level = whole(view.zoom + 0.3).min(tiles.zoom_max().into());
     let count = f64::from(level).exp2();

@@ -1,6 +1,6 @@
 //! The card that opens on the map when a place is tapped.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::content::{MapData, Marker, Target};
 use super::links::Links;
@@ -27,7 +27,7 @@ impl MapData {
 }
 
 /// Shows the card in the half of the map that its place is not in.
-pub(super) fn show(frame: &Frame, data: &MapData, view: &View, links: &Links) -> Markup {
+pub(super) fn show(frame: &Frame, data: &MapData, view: &View, links: &Links) -> Html {
     let Some(marker) = data.tapped() else { return html! {} };
     let Target::Rows { rows, .. } = marker.target else { return html! {} };
     let name = notes::name(frame, marker);

@@ -7,7 +7,7 @@ use core::fmt::Write as _;
 use dela_core::site::Tiles;
 
 use dela_catalogue::language::Words;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::content::{MapData, Marker, Target};
 use super::labels::{Labels, Style};
@@ -35,7 +35,7 @@ const OVERVIEW_SIZE: (f64, f64) = (70.0, 120.0);
 const BOX_PIXELS_MIN: f64 = 7.0;
 
 /// Draws a map with its notes. Without `links`, it is a picture.
-pub(crate) fn figure(frame: &Frame, data: &MapData, links: Option<&Links>) -> Markup {
+pub(crate) fn figure(frame: &Frame, data: &MapData, links: Option<&Links>) -> Html {
     let undrawn = html! { @for note in data.undrawn(frame) { p.rests { (note) } } };
     let Some(view) = &data.view else {
         return html! { div #map { (undrawn) } };
@@ -103,7 +103,7 @@ pub(crate) fn picture(
     data: &MapData,
     (x, y): (f64, f64),
     (width, height): (f64, f64),
-) -> Markup {
+) -> Html {
     html! {
         @if let Some(view) = &data.view {
             style { (include_str!("picture.css")) }
@@ -115,7 +115,7 @@ pub(crate) fn picture(
     }
 }
 
-fn controls(frame: &Frame, data: &MapData, view: &View, links: &Links) -> Markup {
+fn controls(frame: &Frame, data: &MapData, view: &View, links: &Links) -> Html {
     let controls: [(Words, &str, Option<View>); 6] = [
         (msg::ZOOM_IN, "M4 10h12M10 4v12", (view.zoom < ZOOM_MAX).then(|| view.zoomed(1.0))),
         (msg::ZOOM_OUT, "M4 10h12", (view.zoom > 0.0).then(|| view.zoomed(-1.0))),
@@ -151,7 +151,7 @@ fn drawing(
     view: &View,
     links: Option<&Links>,
     tiles: Option<&Tiles>,
-) -> Markup {
+) -> Html {
     if let Some(regions) = &data.regions {
         let mut labels = Labels::new(view.size);
         basemap::add_names(view, &mut labels, 0);
@@ -194,7 +194,7 @@ fn places(
     markers: &[Marker],
     links: Option<&Links>,
     tiles: Option<&Tiles>,
-) -> Markup {
+) -> Html {
     let is_side = view.size.0 < SIZE.0;
     let mut labels = Labels::new(view.size);
     for marker in markers {
@@ -233,7 +233,7 @@ fn marker(
     view: &View,
     marker: &Marker,
     links: Option<&Links>,
-) -> Markup {
+) -> Html {
     let ((x, y), name) = (percentages(marker.pixel, view.size), notes::name(frame, marker));
     let shape = html! {
         title { (name) }
@@ -264,7 +264,7 @@ fn short(count: usize) -> String {
 }
 
 /// Draws a bar of a round length in a free corner. A map of a continent has no one scale.
-fn scale(view: &View, labels: &mut Labels) -> Markup {
+fn scale(view: &View, labels: &mut Labels) -> Html {
     if view.zoom < 2.5 {
         return html! {};
     }
@@ -296,7 +296,7 @@ fn scale(view: &View, labels: &mut Labels) -> Markup {
 }
 
 /// Draws a small map that shows where the view is.
-fn overview(frame: &Frame, view: &View) -> Markup {
+fn overview(frame: &Frame, view: &View) -> Html {
     let around = if basemap::SWEDEN.contains(view.centre) {
         View::fitting(*basemap::SWEDEN, OVERVIEW_SIZE, 4.0, ZOOM_MAX)
     } else {
@@ -311,7 +311,7 @@ fn overview(frame: &Frame, view: &View) -> Markup {
 }
 
 /// Draws the box around an area, at least so large that it can be seen.
-pub(super) fn outline_box(view: &View, area: Area) -> Markup {
+pub(super) fn outline_box(view: &View, area: Area) -> Html {
     let ((x, y), (width, height)) = (view.pixel(area.centre()), area.size());
     let [width, height] = [width, height].map(|side| (side * view.scale).max(BOX_PIXELS_MIN));
     html! {

@@ -2,7 +2,7 @@
 //!
 //! A text that finds no room is left out. Widths are estimated for the widest common system fonts.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::view::{Area, Point, percentages};
 use crate::components::text::shorten_trimmed;
@@ -114,7 +114,7 @@ impl Labels {
         }
     }
 
-    pub(super) fn markup(&self) -> Markup {
+    pub(super) fn markup(&self) -> Html {
         html! {
             g.labels aria-hidden="true" {
                 @for Label { text, style, at, side, gap, has_dot } in &self.placed {

@@ -4,7 +4,7 @@
 use crate::components::text::shorten;
 use dela_catalogue::language::Words;
 use dela_core::site::Tiles;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::basemap::{self, Accuracy};
 use super::content::{MapData, Marker, Target};
@@ -109,7 +109,7 @@ pub(super) fn street_map(view: &View, place: &Marker) -> String {
 }
 
 /// Lists the places of a town, each with a link to its rows and to a street map.
-pub(super) fn list(frame: &Frame, data: &MapData, view: &View, links: Option<&Links>) -> Markup {
+pub(super) fn list(frame: &Frame, data: &MapData, view: &View, links: Option<&Links>) -> Html {
     let window = links.and_then(|links| links.window);
     html! {
         ul.place-list { @for place in &data.listed { li {
@@ -127,7 +127,7 @@ pub(super) fn list(frame: &Frame, data: &MapData, view: &View, links: Option<&Li
 }
 
 /// States how many places are outside the view, and lists the strays.
-pub(super) fn outside(frame: &Frame, data: &MapData, links: Option<&Links>) -> Markup {
+pub(super) fn outside(frame: &Frame, data: &MapData, links: Option<&Links>) -> Html {
     let text = if data.is_chosen { msg::OUTSIDE } else { msg::STRAYS };
     let counts = if links.is_some() && data.outside_sides < data.outside {
         vec![(data.outside, "rests without-sides"), (data.outside_sides, "rests with-sides")]
@@ -163,7 +163,7 @@ pub(super) fn outside(frame: &Frame, data: &MapData, links: Option<&Links>) -> M
 }
 
 /// States where a close view is, and warns if the coast is imprecise or shapes are omitted.
-pub(super) fn view(frame: &Frame, data: &MapData, view: &View, tiles: Option<&Tiles>) -> Markup {
+pub(super) fn view(frame: &Frame, data: &MapData, view: &View, tiles: Option<&Tiles>) -> Html {
     let accuracy = tiles.is_none().then(|| basemap::accuracy(view));
     let near = basemap::nearest_town(view)
         .filter(|(_, distance)| view.zoom >= NEAR_ZOOM_MIN && *distance <= NEAR_KILOMETRES_MAX);
@@ -186,11 +186,11 @@ pub(super) fn view(frame: &Frame, data: &MapData, view: &View, tiles: Option<&Ti
 }
 
 /// Credits the sources of the background.
-pub(super) fn credit(frame: &Frame) -> Markup {
+pub(super) fn credit(frame: &Frame) -> Html {
     html! { p.quiet.credit { (frame.text(msg::CREDIT)) } }
 }
 
-fn tile_credit(tiles: &Tiles) -> Markup {
+fn tile_credit(tiles: &Tiles) -> Html {
     html! { @match tiles.licence_url() {
         Some(url) => a href=(url) target="_blank" { (tiles.attribution()) },
         None => (tiles.attribution()),
@@ -198,12 +198,7 @@ fn tile_credit(tiles: &Tiles) -> Markup {
 }
 
 /// Shows the button that loads or hides the streets, and says where they come from.
-pub(super) fn streets_button(
-    frame: &Frame,
-    data: &MapData,
-    tiles: &Tiles,
-    links: &Links,
-) -> Markup {
+pub(super) fn streets_button(frame: &Frame, data: &MapData, tiles: &Tiles, links: &Links) -> Html {
     let (_, host) = tiles.origin().split_once("//").unwrap_or_default();
     html! {
         p.streets {

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use dela_catalogue::municipalities::{self, Municipality};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::MapState;
 use super::content::MapData;
@@ -212,7 +212,7 @@ impl Regions {
         Some((name, shared))
     }
 
-    pub(super) fn shapes(&self, view: &View) -> Markup {
+    pub(super) fn shapes(&self, view: &View) -> Html {
         let area = view.area();
         let seen: Vec<_> = BORDERS
             .iter()
@@ -238,7 +238,7 @@ impl Regions {
     }
 
     /// Lists all values.
-    pub(super) fn list(&self, frame: &Frame) -> Markup {
+    pub(super) fn list(&self, frame: &Frame) -> Html {
         html! {
             details.numbers {
                 summary { (frame.text(msg::VALUES)) }

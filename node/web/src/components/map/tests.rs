@@ -116,7 +116,7 @@ fn the_background_is_small_and_its_coast_fades_as_the_view_closes_in() {
     assert_eq!(accuracies, [Accuracy::Exact, Accuracy::Approximate, Accuracy::Hidden]);
     for zoom in 0..=21 {
         for position in [(18.07, 59.33), (12.5, 57.0), (-1.0, 53.0), (180.0, 90.0)] {
-            let bytes = basemap::background(&at(zoom.into(), position), None).0.len();
+            let bytes = basemap::background(&at(zoom.into(), position), None).into_string().len();
             assert!(bytes < 22_000, "{bytes} bytes at {zoom}, {position:?}");
         }
     }

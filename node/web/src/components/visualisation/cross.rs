@@ -10,7 +10,7 @@ use dela_core::tables::{Answer, TableError};
 use dela_tables::{
     Aggregate, Field, Function, GroupBy, Kind, Query, Request, Warning, WarningCode,
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::caption::selection;
 use crate::components::aggregate::{self, plain_number};
@@ -307,7 +307,7 @@ impl CrossTable {
     }
 
     /// Draws it for a page. With `links`, the headings lead to their rows.
-    pub(crate) fn show(&self, frame: &Frame, links: Option<&Links>) -> Markup {
+    pub(crate) fn show(&self, frame: &Frame, links: Option<&Links>) -> Html {
         let label = |heading: &Heading| {
             let link = links.and_then(|links| Some((links.rows(&heading.drill)?, links.window)));
             html! { @match link {
@@ -315,7 +315,7 @@ impl CrossTable {
                 None => (cut(&heading.label)),
             } }
         };
-        let line = |label: Markup, amounts: Vec<Option<&Amount>>| -> Vec<Cell> {
+        let line = |label: Html, amounts: Vec<Option<&Amount>>| -> Vec<Cell> {
             let cell = |amount: Option<&Amount>| {
                 Cell::new(
                     html! { @if let Some(it) = amount { (it.shown) @if it.is_incomplete { "*" } } },

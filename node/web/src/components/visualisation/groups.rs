@@ -213,7 +213,7 @@ fn bars(
                 Some(column.value(row)).filter(|it| it.chars().count() <= KEPT_CHARS_MAX)?;
             Some(aggregate::drill(field, group, value))
         });
-        parts.collect::<Option<_>>().map(Drill::of_all).unwrap_or_default()
+        parts.collect::<Option<_>>().map_or_default(Drill::of_all)
     };
     Some((chart, bars.iter().map(|(row, _)| drill(*row)).collect()))
 }

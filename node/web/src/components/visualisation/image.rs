@@ -6,7 +6,7 @@
 use crate::components::layout::Frame;
 use crate::components::map::{self, MapData};
 use crate::components::ranking::Ranking;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::caption::Caption;
 use super::{Figure, line_chart, spacing};
@@ -41,7 +41,7 @@ const STROKES: [(&str, &str); 6] = [
 
 /// An image that is drawn from top to bottom.
 struct Canvas {
-    parts: Vec<Markup>,
+    parts: Vec<Html>,
     bottom: f64,
 }
 
@@ -52,7 +52,7 @@ pub(crate) fn draw(
     heading: &str,
     notes: &[String],
     source: &[String],
-) -> Markup {
+) -> Html {
     let (title, details) = figure.texts(frame);
     let mut canvas = Canvas { parts: Vec::new(), bottom: MARGIN / 2.0 };
     canvas.paragraph(heading, 24.0, INK);

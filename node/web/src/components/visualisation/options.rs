@@ -5,7 +5,7 @@ use dela_core::tables::OpenTable;
 use dela_http::request::table::TableRequest;
 use dela_tables::schema::Operation;
 use dela_tables::{Chart, How, Role, Wish};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::components::layout::Frame;
 use crate::i18n::{general, groups, picture as msg};
@@ -201,8 +201,8 @@ pub(crate) fn form(
     chart: Option<&Chart>,
     options: &ChartOptions,
     action: &str,
-    kept: &Markup,
-) -> Markup {
+    kept: &Html,
+) -> Html {
     if offered(columns, is_axis).next().is_none() {
         return html! {};
     }

@@ -1,7 +1,7 @@
 //! A small picture of a chart with its title, from which a person picks one.
 
 use dela_tables::Chart;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::caption::Caption;
 use super::spacing;
@@ -17,8 +17,8 @@ const POINTS_MAX: usize = 50;
 const BARS_MAX: usize = 10;
 
 /// Shows the picture, the title and the selection of a chart. The caller makes it a link or a button.
-pub(crate) fn show(language: Language, chart: &Chart) -> Markup {
-    let Some(caption) = Caption::new(language, chart, None) else { return Markup::default() };
+pub(crate) fn show(language: Language, chart: &Chart) -> Html {
+    let Some(caption) = Caption::new(language, chart, None) else { return Html::default() };
     let values = || chart.series.iter().flat_map(|series| series.values.iter().flatten().copied());
     let least = values().fold(0.0, f64::min);
     let span = (values().fold(0.0, f64::max) - least).max(f64::MIN_POSITIVE);

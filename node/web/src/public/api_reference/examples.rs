@@ -5,7 +5,7 @@ use dela_http::tables::urls::{Extent, download};
 use dela_http::url;
 use dela_protocol::api::DatasetSummary;
 use dela_search::{Filters, Term};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::components::layout::Frame;
 
@@ -42,7 +42,7 @@ const WRITES: [(&str, &str, &str, &str); 5] = [
 ];
 
 /// Shows each common operation as a command, below a link to its description.
-pub(super) fn section(index: &Index, frame: &Frame, has_sql: bool) -> Markup {
+pub(super) fn section(index: &Index, frame: &Frame, has_sql: bool) -> Html {
     let absolute = |path: &str| frame.absolute(path).unwrap_or_else(|| path.to_owned());
     html! {
         section #examples {

@@ -8,7 +8,7 @@ use dela_protocol::api::DatasetView;
 use dela_protocol::edition::Edition;
 use dela_protocol::id::FileId;
 use dela_tables::diff::{Counts, Difference, RowChange};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::components::data_table::{Cell, Column, DataTable, Flow};
 use crate::components::layout::Frame;
@@ -33,7 +33,7 @@ pub(super) fn address(frame: &Frame, view: &DatasetView, name: &str, edition: Fi
 }
 
 /// Returns the page.
-pub(crate) fn page(frame: &Frame, view: &DatasetView, compared: &Compared) -> Markup {
+pub(crate) fn page(frame: &Frame, view: &DatasetView, compared: &Compared) -> Html {
     let Compared { name, old, new, difference, notices } = compared;
     let (title, lang) = frame.title(&view.summary.title);
     let heading = format!("{} {name}", frame.text(msg::CHANGES));
@@ -75,7 +75,7 @@ pub(crate) fn counts(frame: &Frame, counts: Counts) -> String {
 }
 
 /// States the limits of the counts: added and removed columns, and rows that were not read.
-pub(crate) fn caveats(frame: &Frame, difference: &Difference) -> Markup {
+pub(crate) fn caveats(frame: &Frame, difference: &Difference) -> Html {
     let columns = [
         (general::NEW_COLUMNS, &difference.columns_added),
         (msg::COLUMNS_REMOVED, &difference.columns_removed),
@@ -97,7 +97,7 @@ fn names(columns: &[String]) -> String {
 }
 
 /// Lists at most `limit` of the rows that differ.
-pub(crate) fn rows(frame: &Frame, difference: &Difference, limit: usize) -> Markup {
+pub(crate) fn rows(frame: &Frame, difference: &Difference, limit: usize) -> Html {
     let listed = examples(&difference.rows, limit);
     let columns = columns_shown(difference, &listed);
     let names_shown = columns.iter().map(|(_, name)| cut(name));
@@ -163,7 +163,7 @@ fn row(frame: &Frame, change: &RowChange, columns: &[(usize, &str)]) -> Vec<Cell
         |value: &str| if value.is_empty() { frame.text(msg::EMPTY).to_owned() } else { cut(value) };
     let cell = |place: usize| {
         let Some((old, new)) = changed_cell(change, place) else {
-            return Cell::new(values.get(place).map(|value| cut(value)).unwrap_or_default());
+            return Cell::new(values.get(place).map_or_default(|value| cut(value)));
         };
         let (old, new) = (shown(old), shown(new));
         let content = html! {

@@ -9,7 +9,7 @@ use dela_protocol::edition::DataFile;
 use dela_tables::Kind;
 use dela_tables::pxweb::Extent;
 use dela_tables::schema::ColumnRole;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::components::layout::Frame;
 use crate::components::text::with_code;
@@ -245,7 +245,7 @@ pub(crate) const fn is_text(kind: Kind, role: Option<ColumnRole>) -> bool {
 }
 
 /// Shows code that reads rows from this node as CSV, with the columns in `texts` as text.
-pub(crate) fn row_examples(frame: &Frame, address: &str, texts: &[&str]) -> Markup {
+pub(crate) fn row_examples(frame: &Frame, address: &str, texts: &[&str]) -> Html {
     let Some(address) = vocabulary::web_address(address) else { return html! {} };
     let (python, r, note) = text_arguments(texts);
     let quoted = filled("\"URL\"", &address);
@@ -277,7 +277,7 @@ fn text_arguments(texts: &[&str]) -> (String, String, Option<Words>) {
 }
 
 /// Shows folded code samples that load the data at a URL, or nothing if there are none for it.
-pub(crate) fn examples(frame: &Frame, address: &str, format: &str) -> Markup {
+pub(crate) fn examples(frame: &Frame, address: &str, format: &str) -> Html {
     examples_of(frame, address, format, None)
 }
 
@@ -288,7 +288,7 @@ pub(super) fn examples_of(
     address: &str,
     format: &str,
     read: Option<&DataFile>,
-) -> Markup {
+) -> Html {
     let address = vocabulary::web_address(address).unwrap_or_default();
     let recipe = recipe_for(&address, format).filter(|_| !address.is_empty());
     let Some(recipe) = recipe else { return html! {} };
@@ -300,7 +300,7 @@ pub(super) fn examples_of(
 }
 
 /// Shows the code for each tool, folded.
-fn samples(frame: &Frame, tools: &[(&str, String)], note: Option<Words>) -> Markup {
+fn samples(frame: &Frame, tools: &[(&str, String)], note: Option<Words>) -> Html {
     let names: Vec<&str> = tools.iter().map(|(name, _)| *name).collect();
     html! {
         details.code {

@@ -5,12 +5,13 @@ use core::cmp::Reverse;
 use dela_catalogue::vocabulary::{self, Format, Service};
 use dela_protocol::api::{DatasetKind, DatasetView};
 use dela_protocol::dcat::{Distribution, Text};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::code_samples::{ends_in_file, examples, examples_of, leads_to_page};
 use super::origin::{Origins, read_here};
 use super::{chip, msg, prose, stated, url};
 use crate::components::external_link;
+use crate::components::html_source::HtmlSource as _;
 use crate::components::layout::Frame;
 use crate::i18n::general;
 use crate::i18n::language::{Language, Localised as _};
@@ -36,7 +37,7 @@ pub(super) fn has_data(view: &DatasetView) -> bool {
     }
 }
 
-pub(super) fn distributions(frame: &Frame, view: &DatasetView) -> Markup {
+pub(super) fn distributions(frame: &Frame, view: &DatasetView) -> Html {
     let resource = &view.resource;
     let all = in_order(frame, view);
     let landing_page = landing_page(frame, view);
@@ -82,7 +83,7 @@ fn in_order<'v>(frame: &Frame, view: &'v DatasetView) -> Vec<&'v Distribution> {
 }
 
 /// Shows code that reads the data of the endpoints and of the first distributions.
-pub(super) fn code(frame: &Frame, view: &DatasetView) -> Markup {
+pub(super) fn code(frame: &Frame, view: &DatasetView) -> Html {
     let (resource, origins) = (&view.resource, Origins::of(view));
     let format = resource.conforms_to.iter().map(|one| vocabulary::format(one).key);
     let format = format.into_iter().find(|key| !key.is_empty() && key != vocabulary::OTHER);
@@ -97,7 +98,7 @@ pub(super) fn code(frame: &Frame, view: &DatasetView) -> Markup {
     };
     let distributions = in_order(frame, view).into_iter().take(SHOWN).filter_map(of_distribution);
     let all = resource.endpoint_url.iter().map(of_endpoint).chain(distributions);
-    html! { @for (name, samples) in all.filter(|(_, samples)| !samples.0.is_empty()) { h3 { (name) } (samples) } }
+    html! { @for (name, samples) in all.filter(|(_, samples)| !samples.is_empty()) { h3 { (name) } (samples) } }
 }
 
 /// Splits a slice after at most `first` items.
@@ -120,7 +121,7 @@ fn has_title_in(one: &Distribution, language: Language) -> bool {
 }
 
 /// Shows a data service's endpoints and its documentation.
-fn endpoints(frame: &Frame, view: &DatasetView) -> Markup {
+fn endpoints(frame: &Frame, view: &DatasetView) -> Html {
     let resource = &view.resource;
     let described: Vec<_> =
         resource.endpoint_description.iter().filter_map(|one| url::followable(one)).collect();
@@ -144,7 +145,7 @@ fn endpoints(frame: &Frame, view: &DatasetView) -> Markup {
 }
 
 /// Returns a button for the dataset's landing page, if no distribution or endpoint offers the data.
-fn landing_page(frame: &Frame, view: &DatasetView) -> Option<Markup> {
+fn landing_page(frame: &Frame, view: &DatasetView) -> Option<Html> {
     let resource = &view.resource;
     let is_taken = |one: &Distribution| {
         let mut addresses = one.download_url.iter().chain(&one.access_url);
@@ -224,7 +225,7 @@ fn name(frame: &Frame, one: &Distribution) -> String {
         .unwrap_or_else(|| frame.text(general::UNTITLED).to_owned())
 }
 
-fn distribution(frame: &Frame, one: &Distribution) -> Markup {
+fn distribution(frame: &Frame, one: &Distribution) -> Html {
     let preferred = frame.language.preferred();
     let (name, formats) = (name(frame, one), formats(one));
     let title = Text::in_languages(&one.title, &preferred);
@@ -252,7 +253,7 @@ fn distribution(frame: &Frame, one: &Distribution) -> Markup {
         }
 }
 
-fn actions(frame: &Frame, one: &Distribution, name: &str) -> Markup {
+fn actions(frame: &Frame, one: &Distribution, name: &str) -> Html {
     let downloads: Vec<_> =
         one.download_url.iter().filter_map(|url| url::followable(url)).collect();
     let others = one.access_url.iter().filter(|url| !one.download_url.contains(url));

@@ -21,7 +21,7 @@ use dela_protocol::edition::{ColumnOutline, DataFile, Edition, TableOutline};
 use dela_tables::Warning;
 use dela_tables::schema::{ChartChoice, Status, TableSchema};
 use dela_tables::{Chart, Field, Kind, Table};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::code_samples::{examples, row_examples};
 use super::decimals::Decimals;
@@ -31,6 +31,7 @@ use super::{changes, multi_file, reading, url};
 use crate::components::data_table::{Cell, Column, DataTable, Flow};
 use crate::components::drill::Drill;
 use crate::components::file_pages::{self, FilePage};
+use crate::components::html_source::HtmlSource as _;
 use crate::components::layout::Frame;
 use crate::components::text::shorten;
 use crate::components::time;
@@ -211,7 +212,7 @@ impl Tables {
 struct LeadingFile {
     name: String,
     /// The note on the files like it.
-    note: Markup,
+    note: Html,
 }
 
 /// The main table of a file in brief.
@@ -227,7 +228,7 @@ pub(crate) struct Glance<'a> {
 
 impl Glance<'_> {
     /// Shows the warnings, the figures and the first rows.
-    pub(crate) fn show(&self, frame: &Frame) -> Markup {
+    pub(crate) fn show(&self, frame: &Frame) -> Html {
         let warnings = reading::warnings(frame, self.warnings());
         html! { (warnings) (self.figures(frame, None)) (self.rows(frame)) }
     }
@@ -239,9 +240,9 @@ impl Glance<'_> {
 
     /// Shows the map and the chart, or the chart first if the publisher chose it. `page` is the URL of
     /// the table's page.
-    pub(super) fn figures(&self, frame: &Frame, page: Option<&str>) -> Markup {
+    pub(super) fn figures(&self, frame: &Frame, page: Option<&str>) -> Html {
         let map = self.table.and_then(|table| map::glance(frame, table, page)).unwrap_or_default();
-        let chart = self.chart.map(|it| self.drawn(frame, it, page)).unwrap_or_default();
+        let chart = self.chart.map_or_default(|it| self.drawn(frame, it, page));
         if self.schema.is_some_and(|it| matches!(it.chart, ChartChoice::Chosen(_))) {
             html! { (chart) (map) }
         } else {
@@ -249,7 +250,7 @@ impl Glance<'_> {
         }
     }
 
-    fn drawn(&self, frame: &Frame, chart: &Chart, page: Option<&str>) -> Markup {
+    fn drawn(&self, frame: &Frame, chart: &Chart, page: Option<&str>) -> Html {
         let (Some(page), Some(schema)) = (page, self.schema) else {
             return visualisation::figure(frame, chart);
         };
@@ -274,7 +275,7 @@ impl Glance<'_> {
         } }
     }
 
-    fn rows(&self, frame: &Frame) -> Markup {
+    fn rows(&self, frame: &Frame) -> Html {
         html! {
             @if let Some(outline) = self.outline { (self.first_rows(frame, outline)) }
             @if let Some(table) = self.table { (reading::remarks(frame, table)) }
@@ -282,7 +283,7 @@ impl Glance<'_> {
     }
 
     /// Shows the first rows, without geometries: those are for the map.
-    fn first_rows(&self, frame: &Frame, outline: &TableOutline) -> Markup {
+    fn first_rows(&self, frame: &Frame, outline: &TableOutline) -> Html {
         let is_alone = outline.columns.len() == 1;
         let columns = outline.columns.iter().enumerate();
         let columns = columns.filter(|(_, column)| column.kind != "geometry" || is_alone);
@@ -333,14 +334,14 @@ pub(crate) fn column_title(schema: Option<&TableSchema>, column: &ColumnOutline)
 #[derive(Debug, Clone, Default)]
 pub(super) struct Shown {
     /// The links to the rows and the download of the main table.
-    pub(super) actions: Markup,
+    pub(super) actions: Html,
     /// The figures of the main table, or else its first rows.
-    pub(super) lead: Markup,
+    pub(super) lead: Html,
     /// The URL of a picture of its first figure.
     pub(super) image: Option<String>,
-    pub(super) list: Markup,
+    pub(super) list: Html,
     /// The checksums, and the code that reads the files.
-    pub(super) technical: Markup,
+    pub(super) technical: Html,
 }
 
 pub(super) fn files(frame: &Frame, view: &DatasetView, tables: &Tables) -> Shown {
@@ -372,7 +373,7 @@ pub(super) fn files(frame: &Frame, view: &DatasetView, tables: &Tables) -> Shown
                     .url(&format!("/dataset/{}/{form}", view.summary.id), [("_file", &**link_name)])
             };
             let figures = glance.figures(frame, Some(&link("table")));
-            shown.image = (!figures.0.is_empty()).then(|| link("chart.png"));
+            shown.image = (!figures.is_empty()).then(|| link("chart.png"));
             let (first, rest) = if shown.image.is_some() {
                 (figures, glance.rows(frame))
             } else {
@@ -407,9 +408,9 @@ fn list(
     frame: &Frame,
     view: &DatasetView,
     tables: &Tables,
-    merged: &Markup,
-    (parts, articles): (&[Markup], &[Markup]),
-) -> Markup {
+    merged: &Html,
+    (parts, articles): (&[Html], &[Html]),
+) -> Html {
     let page = &tables.page.0;
     let url = |from: &str| {
         frame.url(&format!("/dataset/{}", view.summary.id), [(file_pages::FROM, from)])
@@ -436,7 +437,7 @@ fn actions(
     file: &DataFile,
     (link_name, label): (&str, Words),
     quote: Option<&str>,
-) -> Markup {
+) -> Html {
     html! {
         div.toolbar {
             @if file.has_table() {
@@ -454,7 +455,7 @@ fn news(
     view: &DatasetView,
     file: &DataFile,
     schema: Option<&EditionSchema>,
-) -> Markup {
+) -> Html {
     let [newest, previous, ..] = file.editions.as_slice() else { return html! {} };
     // The edition that the counts refer to may have been deleted.
     let signed = schema.and_then(|schema| schema.changes).filter(|it| it.since == previous.file);
@@ -478,8 +479,8 @@ fn shared(
     (file, edition): (&DataFile, &Edition),
     (origin, schema): (Option<&Link<'_>>, Option<&EditionSchema>),
     glance: &Glance<'_>,
-    content: &Markup,
-) -> Markup {
+    content: &Html,
+) -> Html {
     html! {
             article.file {
                 h3 { (origin.map_or(&*file.name, |_| own_name(file))) }
@@ -513,7 +514,7 @@ fn sheets(
     name: &str,
     edition: &Edition,
     schema: Option<&EditionSchema>,
-) -> Markup {
+) -> Html {
     let tables = table_list(edition, schema);
     html! {
         @if tables.len() > 1 {
@@ -552,12 +553,12 @@ pub(crate) fn kind(name: &str) -> Words {
 }
 
 /// Lists the columns of an outline that have a description.
-fn meanings(frame: &Frame, columns: &[ColumnOutline]) -> Markup {
+fn meanings(frame: &Frame, columns: &[ColumnOutline]) -> Html {
     descriptions(frame, columns.iter().map(|it| (&*it.name, &*it.kind, &*it.description)))
 }
 
 /// Lists the columns of a stored table that have a description.
-pub(crate) fn described_columns(frame: &Frame, fields: &[Field]) -> Markup {
+pub(crate) fn described_columns(frame: &Frame, fields: &[Field]) -> Html {
     let columns = fields.iter().filter_map(|field| {
         Some((field.key(), table::kind_name(field.column().kind()), field.column().description()?))
     });
@@ -568,7 +569,7 @@ pub(crate) fn described_columns(frame: &Frame, fields: &[Field]) -> Markup {
 fn descriptions<'a>(
     frame: &Frame,
     columns: impl Iterator<Item = (&'a str, &'a str, &'a str)>,
-) -> Markup {
+) -> Html {
     let explained: Vec<_> = columns.filter(|(.., text)| !text.is_empty()).take(LISTED).collect();
     html! {
         @if !explained.is_empty() {
@@ -591,21 +592,21 @@ fn for_programs(
     view: &DatasetView,
     (file, edition): (&DataFile, &Edition),
     link_name: &str,
-) -> Markup {
+) -> Html {
     let rows = format!("/api/v1/datasets/{}/rows", view.summary.id);
     let rows = download(&rows, "csv", &[("_file", link_name), ("_typed", "true")], Extent::Whole);
     let Some(table) = edition.tables.first() else {
         let format = dela_catalogue::shared_files::format(&file.name, &edition.media_type).key;
         let address = frame.absolute(&address(view, file));
-        return address.map(|address| examples(frame, &address, &format)).unwrap_or_default();
+        return address.map_or_default(|address| examples(frame, &address, &format));
     };
     let texts = table.columns.iter().filter(|it| matches!(it.kind.as_str(), "text" | "code"));
     let texts: Vec<&str> = texts.map(|column| column.name.as_str()).collect();
-    frame.absolute(&rows).map(|address| row_examples(frame, &address, &texts)).unwrap_or_default()
+    frame.absolute(&rows).map_or_default(|address| row_examples(frame, &address, &texts))
 }
 
 /// Lists the editions of a file, each with its citation and links.
-fn citations(frame: &Frame, view: &DatasetView, file: &DataFile) -> Markup {
+fn citations(frame: &Frame, view: &DatasetView, file: &DataFile) -> Html {
     let (here, address) = (frame.absolute("/").unwrap_or_default(), address(view, file));
     let has_table = file.newest().is_some_and(|edition| !edition.tables.is_empty());
     let heading = if file.editions.len() > 1 { msg::EDITIONS } else { msg::CITE };
@@ -637,7 +638,7 @@ fn citations(frame: &Frame, view: &DatasetView, file: &DataFile) -> Markup {
     }
 }
 
-fn checksums(edition: &Edition) -> Markup {
+fn checksums(edition: &Edition) -> Html {
     html! {
         dl {
             dt { "BLAKE3" }

@@ -10,7 +10,7 @@ use dela_protocol::api::FileReplicas;
 use dela_protocol::file_replicas::Shortfall;
 use dela_protocol::limits::REPLICAS_TARGET;
 use dela_protocol::time::Timestamp;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::components::time;
 use crate::i18n::language::Language;
@@ -21,11 +21,11 @@ use crate::i18n::{general, replicas as msg};
 const NAMED_MAX: usize = 10;
 
 /// Returns the number of holders with the time of the check, and the reason for any shortfall.
-pub(crate) fn summary(language: Language, file: &FileReplicas) -> Markup {
+pub(crate) fn summary(language: Language, file: &FileReplicas) -> Html {
     summary_on(Day::of(now()), language, file)
 }
 
-fn summary_on(today: Day, language: Language, file: &FileReplicas) -> Markup {
+fn summary_on(today: Day, language: Language, file: &FileReplicas) -> Html {
     let Some(checked_at) = file.checked_at else {
         return html! { (msg::NOT_CHECKED.text(language)) };
     };
@@ -49,7 +49,7 @@ fn summary_on(today: Day, language: Language, file: &FileReplicas) -> Markup {
     }
 }
 
-fn checked(today: Day, language: Language, at: Timestamp) -> Markup {
+fn checked(today: Day, language: Language, at: Timestamp) -> Html {
     let day = Day::of(at);
     let recent = [(today, general::TODAY), (today.before(1), general::YESTERDAY)];
     html! {
@@ -62,7 +62,7 @@ fn checked(today: Day, language: Language, at: Timestamp) -> Markup {
 }
 
 /// Names the holders in a closed disclosure, if there are any.
-pub(crate) fn names(language: Language, file: &FileReplicas) -> Markup {
+pub(crate) fn names(language: Language, file: &FileReplicas) -> Html {
     let today = Day::of(now());
     html! {
         @if !file.holders.is_empty() {

@@ -11,11 +11,12 @@ use dela_http::error::ApiError;
 use dela_http::tables::urls::{Extent, download};
 use dela_protocol::api::DatasetView;
 use dela_tables::Warning;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::code_samples::row_examples;
 use super::files::{Glance, Shown, described_columns, rows};
 use super::reading;
+use crate::components::html_source::HtmlSource as _;
 use crate::components::layout::Frame;
 use crate::i18n::files::{PARTIAL_DOWNLOAD, SHOW_ALL};
 use crate::i18n::multi_file as msg;
@@ -56,7 +57,7 @@ pub(super) fn show(
     let merged = if is_leading { at_hand(app, table) } else { None };
     let drawn = merged.as_ref().map(|merged| figures(frame, merged, &link("table")));
     let (figures, warnings) = drawn.transpose()?.unwrap_or_default();
-    let (has_figures, warnings) = (!figures.0.is_empty(), [notices, warnings].concat());
+    let (has_figures, warnings) = (!figures.is_empty(), [notices, warnings].concat());
 
     let first = view.files.iter().find(|file| table.has(&file.name) && file.has_table());
     let outline = first.and_then(|file| file.newest()?.tables.first());
@@ -102,10 +103,10 @@ fn figures(
     frame: &Frame,
     merged: &MergedFiles,
     page: &str,
-) -> Result<(Markup, Vec<Warning>), ApiError> {
+) -> Result<(Html, Vec<Warning>), ApiError> {
     // A table without any of its files has nothing to draw.
     let Ok(table) = OpenTable::of_files(merged.clone()) else {
-        return Ok((Markup::default(), merged.warnings.clone()));
+        return Ok((Html::default(), merged.warnings.clone()));
     };
     let chart = if table.rows() <= CHARTED_ROWS_MAX { merged.default_chart()? } else { None };
     let loaded = table.is_small().then(|| table.preview()).transpose()?;

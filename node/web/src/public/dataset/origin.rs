@@ -9,7 +9,7 @@ use dela_protocol::api::DatasetView;
 use dela_protocol::dcat::Distribution;
 use dela_protocol::edition::{DataFile, TableOutline};
 use dela_tables::pxweb::Extent;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::files::table_page;
 use crate::components::external_link;
@@ -52,7 +52,7 @@ pub(super) fn own_name(file: &DataFile) -> &str {
 }
 
 /// States when the agency fetched a distribution, and links to its table.
-pub(super) fn read_here(frame: &Frame, view: &DatasetView, file: &DataFile) -> Markup {
+pub(super) fn read_here(frame: &Frame, view: &DatasetView, file: &DataFile) -> Html {
     let Some(edition) = file.newest() else { return html! {} };
     html! {
         p.quiet {
@@ -67,7 +67,7 @@ pub(super) fn read_here(frame: &Frame, view: &DatasetView, file: &DataFile) -> M
 }
 
 /// States where a table was fetched from, and warns if it is an extract.
-pub(crate) fn above_table(frame: &Frame, view: &DatasetView, name: &str, table: usize) -> Markup {
+pub(crate) fn above_table(frame: &Frame, view: &DatasetView, name: &str, table: usize) -> Html {
     let origins = Origins::of(view);
     let Some(origin) = origins.of_file(name) else { return html! {} };
     let file = view.files.iter().find(|file| file.name == name);
@@ -95,7 +95,7 @@ pub(crate) fn extract(frame: &Frame, table: &TableOutline) -> Option<String> {
 }
 
 /// Warns that a table is only an extract of its source.
-pub(super) fn lacking(frame: &Frame, origin: &Link<'_>, table: &TableOutline) -> Markup {
+pub(super) fn lacking(frame: &Frame, origin: &Link<'_>, table: &TableOutline) -> Html {
     html! {
         @if let Some(parts) = extract(frame, table) {
             p.warning role="note" {

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use dela_core::publish::in_language;
 use dela_tables::schema::Status;
 use dela_tables::{Refusal, Sentence, Table, Warning, WarningCode};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::components::layout::Frame;
 use crate::components::text::shorten;
@@ -28,13 +28,13 @@ pub(crate) fn is_about_masking(warning: &Warning) -> bool {
 }
 
 /// Lists the reasons to doubt a table, and states plainly what its publisher has hidden.
-pub(crate) fn warnings(frame: &Frame, warnings: &[Warning]) -> Markup {
+pub(crate) fn warnings(frame: &Frame, warnings: &[Warning]) -> Html {
     html! { (doubts(frame, warnings)) (masking(frame, warnings)) }
 }
 
 /// States in a short line that the publisher has hidden something, and folds the details. That rows are
 /// missing changes every sum, so it is never folded.
-pub(crate) fn masking(frame: &Frame, warnings: &[Warning]) -> Markup {
+pub(crate) fn masking(frame: &Frame, warnings: &[Warning]) -> Html {
     let messages = |code| -> BTreeSet<String> {
         warnings.iter().filter(|it| it.is(code)).map(|it| message(frame, &it.message)).collect()
     };
@@ -58,7 +58,7 @@ pub(crate) fn brief(frame: &Frame, warning: &Warning) -> String {
 }
 
 /// Lists only the reasons to doubt a table.
-pub(crate) fn doubts(frame: &Frame, warnings: &[Warning]) -> Markup {
+pub(crate) fn doubts(frame: &Frame, warnings: &[Warning]) -> Html {
     let doubts: Vec<&Warning> = warnings.iter().filter(|it| !is_about_masking(it)).collect();
     html! {
         @if !doubts.is_empty() {
@@ -71,7 +71,7 @@ pub(crate) fn doubts(frame: &Frame, warnings: &[Warning]) -> Markup {
 }
 
 /// Lists a table's footnotes and other remarks, folded.
-pub(crate) fn remarks(frame: &Frame, table: &Table) -> Markup {
+pub(crate) fn remarks(frame: &Frame, table: &Table) -> Html {
     let remarks: Vec<&Sentence> = table.remarks().collect();
     html! {
         @if !remarks.is_empty() {
@@ -85,7 +85,7 @@ pub(crate) fn remarks(frame: &Frame, table: &Table) -> Markup {
 
 /// States whether a table's schema was confirmed by the publisher, declared by the file, or
 /// inferred.
-pub(crate) fn status(frame: &Frame, status: Status) -> Markup {
+pub(crate) fn status(frame: &Frame, status: Status) -> Html {
     html! {
         @match status {
             Status::Confirmed => p.quiet.rests.confirmed { (frame.text(msg::CONFIRMED)) },
@@ -96,12 +96,12 @@ pub(crate) fn status(frame: &Frame, status: Status) -> Markup {
 }
 
 /// Explains why a file has no table. The hint is left out, because it is for the publisher.
-pub(crate) fn no_table(frame: &Frame, refusal: &Refusal) -> Markup {
+pub(crate) fn no_table(frame: &Frame, refusal: &Refusal) -> Html {
     html! { p.quiet { (frame.text(msg::NO_TABLE)) " " (message(frame, &refusal.message)) } }
 }
 
 /// Shows a cell's value, with a mark if it is not of its column's type.
-pub(crate) fn cell(frame: &Frame, value: &str, is_odd: bool) -> Markup {
+pub(crate) fn cell(frame: &Frame, value: &str, is_odd: bool) -> Html {
     html! {
         @if is_odd {
             mark.odd { (value) span aria-hidden="true" { " †" } }
@@ -113,6 +113,6 @@ pub(crate) fn cell(frame: &Frame, value: &str, is_odd: bool) -> Markup {
 }
 
 /// Explains the mark of odd cells.
-pub(crate) fn odd_legend(frame: &Frame) -> Markup {
+pub(crate) fn odd_legend(frame: &Frame) -> Html {
     html! { p.quiet.rests { "† " (frame.text(msg::ODD_TEXT)) } }
 }

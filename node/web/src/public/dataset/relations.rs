@@ -2,7 +2,7 @@
 
 use dela_catalogue::language::words;
 use dela_protocol::api::{DatasetView, Related, Relation};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::components::layout::Frame;
 use crate::components::time;
@@ -14,7 +14,7 @@ const RELATIONS: [Relation; 4] =
     [Relation::Series, Relation::Member, Relation::Service, Relation::Served];
 
 /// Lists the related entries in the index.
-pub(super) fn related(frame: &Frame, view: &DatasetView) -> Markup {
+pub(super) fn related(frame: &Frame, view: &DatasetView) -> Html {
     let of = |relation: Relation| -> Vec<&Related> {
         view.related.iter().filter(|one| one.relation == relation).collect()
     };
@@ -49,7 +49,7 @@ const fn heading(frame: &Frame, relation: Relation) -> &'static str {
 }
 
 /// Lists the earlier records that this node has seen, as an item of a description list.
-pub(super) fn earlier(frame: &Frame, view: &DatasetView) -> Markup {
+pub(super) fn earlier(frame: &Frame, view: &DatasetView) -> Html {
     html! {
         @if !view.earlier.is_empty() {
             dt { (frame.text(EARLIER_VERSIONS)) }

@@ -7,7 +7,7 @@ use dela_core::query::{Index, IndexError};
 use dela_protocol::api::DatasetView;
 use dela_protocol::federation::Standing;
 use dela_protocol::id::AgencyId;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::components::layout::Frame;
 use crate::i18n::dataset as msg;
@@ -16,7 +16,7 @@ pub(crate) fn notices(
     frame: &Frame,
     index: &Index,
     view: &DatasetView,
-) -> Result<Markup, IndexError> {
+) -> Result<Html, IndexError> {
     let agency = view.summary.agency;
     let naming = |words: Words, other: AgencyId| {
         let name = index.profile(&other)?.name;

@@ -4,15 +4,15 @@
 //! links point only to the web or to an email address.
 
 use dela_catalogue::prose::{Block, Part, Prose};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// Shows a text with its paragraphs, lists and links.
-pub(crate) fn prose(text: &str) -> Markup {
+pub(crate) fn prose(text: &str) -> Html {
     shown(&Prose::read(text))
 }
 
 /// Shows the leading paragraphs and lists of a text, up to the one that reaches `bytes_max`.
-pub(crate) fn beginning(text: &str, bytes_max: usize) -> Markup {
+pub(crate) fn beginning(text: &str, bytes_max: usize) -> Html {
     let mut read = Prose::read(text);
     let mut bytes = 0;
     let size = |parts: &[Part]| -> usize {
@@ -39,7 +39,7 @@ pub(crate) fn beginning(text: &str, bytes_max: usize) -> Markup {
     }
 }
 
-fn shown(prose: &Prose) -> Markup {
+fn shown(prose: &Prose) -> Html {
     html! {
         @for block in &prose.blocks {
             @match block {
@@ -50,7 +50,7 @@ fn shown(prose: &Prose) -> Markup {
     }
 }
 
-fn line(parts: &[Part]) -> Markup {
+fn line(parts: &[Part]) -> Html {
     html! {
         @for part in parts {
             @match part {

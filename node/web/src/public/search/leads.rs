@@ -7,7 +7,7 @@ use dela_core::query::{Index, IndexError, SearchRequest};
 use dela_core::values::ValueHit;
 use dela_http::search::values::{combined_query, rows_query};
 use dela_protocol::api::{DatasetSummary, SearchPage};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::components::layout::Frame;
 use crate::i18n::language::Localised as _;
@@ -60,7 +60,7 @@ impl Leads {
         !self.specifications.is_empty()
     }
 
-    pub(super) fn specifications(&self, frame: &Frame) -> Markup {
+    pub(super) fn specifications(&self, frame: &Frame) -> Html {
         specification::hits(frame, &self.specifications)
     }
 
@@ -69,7 +69,7 @@ impl Leads {
     }
 
     /// Shows the matching values of a hit, each as a link to its rows.
-    pub(super) fn values(&self, frame: &Frame, hit: &DatasetSummary) -> Markup {
+    pub(super) fn values(&self, frame: &Frame, hit: &DatasetSummary) -> Html {
         let (values, lang) = (self.of(hit).collect::<Vec<_>>(), frame.language.tag());
         let first_file = values.first().map(|value| &value.found.file);
         let has_many_files = values.iter().any(|value| Some(&value.found.file) != first_file);

@@ -5,7 +5,7 @@
 use dela_core::query::specifications::Specification;
 use dela_http::tables::urls::{Extent, download};
 use dela_tables::specification::{Term, columns};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{Layout, Tab, and_more, listed};
 use crate::components::layout::Frame;
@@ -23,7 +23,7 @@ const VALUES_MAX: usize = 20;
 const ALIASES_MAX: usize = 6;
 
 /// Returns the page of a specification's columns.
-pub(crate) fn page(frame: &Frame, specification: &Specification) -> Markup {
+pub(crate) fn page(frame: &Frame, specification: &Specification) -> Html {
     let definition = &specification.definition;
     let api = format!("/api/v1/specifications/{}", specification.id);
     let lead = html! {
@@ -48,7 +48,7 @@ pub(crate) fn page(frame: &Frame, specification: &Specification) -> Markup {
     Layout { specification, tab: Tab::Columns, lead, sheet: None }.around(frame, &content)
 }
 
-fn column(frame: &Frame, term: &Term, is_key: bool) -> Markup {
+fn column(frame: &Frame, term: &Term, is_key: bool) -> Html {
     let list = |label, texts: &[String], max| {
         html! {
             @if !texts.is_empty() {
@@ -75,7 +75,7 @@ fn column(frame: &Frame, term: &Term, is_key: bool) -> Markup {
     }
 }
 
-fn joining(frame: &Frame, specification: &Specification, api: &str) -> Markup {
+fn joining(frame: &Frame, specification: &Specification, api: &str) -> Html {
     html! {
         section #join {
             h2 { (frame.text(msg::JOIN)) }
@@ -99,7 +99,7 @@ fn joining(frame: &Frame, specification: &Specification, api: &str) -> Markup {
     }
 }
 
-fn for_programs(frame: &Frame, specification: &Specification, api: &str) -> Markup {
+fn for_programs(frame: &Frame, specification: &Specification, api: &str) -> Html {
     let api = frame.absolute(api).unwrap_or_else(|| api.to_owned());
     let whole = |format, options| download(&format!("{api}/rows"), format, options, Extent::Whole);
     // The IRI is untrusted, and must be quoted for the shell.

@@ -25,7 +25,7 @@ use dela_tables::basis::DayRange;
 use dela_tables::schema::ColumnRole;
 use dela_tables::specification::columns::{DUPLICATE, PUBLISHER};
 use dela_tables::{Aggregate, Field, Function, GroupBy, Kind, Refusal, Role, WarningCode};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use self::relation::Relation;
 use super::{Layout, Tab, invitation, lead, listed, publishers};
@@ -186,7 +186,7 @@ pub(crate) fn page(
     source: &CombinedTable,
     sheet: &TableView,
     comparison: &Comparison,
-) -> Markup {
+) -> Html {
     let (specification, relation) = (&*source.specification, &comparison.relation);
     let (view, picture) = (comparison.view(frame, source, sheet), &comparison.picture);
     let measures = form(frame, sheet, comparison.measure.as_ref(), &relation.fields(frame, source));
@@ -217,7 +217,7 @@ pub(crate) fn page(
 }
 
 /// Shows the form that chooses the measure and its relation.
-fn form(frame: &Frame, sheet: &TableView, chosen: Option<&Aggregate>, relation: &Markup) -> Markup {
+fn form(frame: &Frame, sheet: &TableView, chosen: Option<&Aggregate>, relation: &Html) -> Html {
     let option = |it: &Aggregate| (it.key(), aggregate::name(frame.language, &sheet.table, it));
     let options: Vec<_> = measures(sheet, MEASURES_MAX).iter().map(option).collect();
     html! {
@@ -257,7 +257,7 @@ impl View<'_> {
         !self.measure.column.is_empty()
     }
 
-    fn show(&self, picture: &Picture) -> Markup {
+    fn show(&self, picture: &Picture) -> Html {
         let Self { frame, sheet, figures, .. } = *self;
         if figures.all.is_empty() {
             let is_search = !sheet.given("_search").is_empty();
@@ -297,7 +297,7 @@ impl View<'_> {
     }
 
     /// Warns that the publishers cover different periods, and links to the one that they share.
-    fn period_warning(&self) -> Markup {
+    fn period_warning(&self) -> Html {
         let Self { frame, sheet, figures, .. } = *self;
         let link = |(column, days): (&str, DayRange)| {
             let (from, to) = (format!("{column}__greater"), format!("{column}__less"));
@@ -319,14 +319,14 @@ impl View<'_> {
             @if figures.basis.periods.differ() {
                 p.warning.doubts #periods role="note" {
                     span aria-hidden="true" { "⚠ " } (frame.text(msg::PERIODS_DIFFER)) " "
-                    (self.source.specification.definition.time_column().zip(figures.basis.periods.common()).map(link).unwrap_or_default())
+                    (self.source.specification.definition.time_column().zip(figures.basis.periods.common()).map_or_default(link))
                 }
             }
         }
     }
 
     /// Links to the same comparison without the duplicates, if it may count any.
-    fn without_duplicates(&self) -> Markup {
+    fn without_duplicates(&self) -> Html {
         let Self { frame, sheet, figures, .. } = *self;
         let is_useful =
             figures.basis.warnings.iter().any(|warning| warning.is(WarningCode::Duplicates))
@@ -340,7 +340,7 @@ impl View<'_> {
     }
 
     /// Draws the bars as a table.
-    fn bars(&self, title: &str, shown: core::ops::Range<usize>) -> Markup {
+    fn bars(&self, title: &str, shown: core::ops::Range<usize>) -> Html {
         let Self { frame, sheet, figures, .. } = *self;
         let values = || figures.all.iter().filter_map(|bar| bar.value);
         let (least, greatest) = (values().fold(0.0, f64::min), values().fold(0.0, f64::max));
@@ -426,7 +426,7 @@ impl View<'_> {
         text.unwrap_or_else(|| "–".to_owned())
     }
 
-    fn sql_link(&self) -> Markup {
+    fn sql_link(&self) -> Html {
         let mut request = self.sheet.request().unwrap_or_default();
         (request.groups, request.aggregates) =
             (vec![GroupBy::new(PUBLISHER, None)], vec![self.measure.clone()]);
@@ -434,7 +434,7 @@ impl View<'_> {
         crate::public::sql::edit_link(self.frame, self.sheet, &request)
     }
 
-    fn order_link(&self) -> Markup {
+    fn order_link(&self) -> Html {
         let Self { frame, sheet, .. } = *self;
         let is_by_name = is_by_name(sheet);
         let added = (!is_by_name).then_some(("_sort", PUBLISHER));
@@ -449,7 +449,7 @@ impl View<'_> {
     }
 
     /// Names the publishers that take part, but have no matching rows.
-    fn unmatched(&self) -> Markup {
+    fn unmatched(&self) -> Html {
         let (frame, mut others) = (self.frame, publishers(self.source));
         for bar in &self.figures.all {
             others.remove(bar.publisher.as_str());
@@ -464,7 +464,7 @@ impl View<'_> {
         }
     }
 
-    fn downloads(&self, picture: &Picture) -> Markup {
+    fn downloads(&self, picture: &Picture) -> Html {
         let (group, key, count) =
             (format!("{PUBLISHER}__groupby"), self.measure.key(), row_count().key());
         let mut options = vec![(group.as_str(), ""), (key.as_str(), "")];

@@ -11,7 +11,7 @@ use dela_core::combined::{CombinedTable, IncludedFile, MissingData, SkippedFile}
 use dela_core::query::specifications::Participant;
 use dela_http::url;
 use dela_tables::specification::columns;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{Layout, Tab, and_more, deviating_filter, lead, publishers, rows_link};
 use crate::components::layout::Frame;
@@ -32,7 +32,7 @@ const NAMED_MAX: usize = 60;
 const VERSION_DIGITS: usize = 16;
 
 /// Returns the page of a table's coverage, without its first `after` datasets.
-pub(crate) fn page(frame: &Frame, source: &CombinedTable, after: usize, today: Day) -> Markup {
+pub(crate) fn page(frame: &Frame, source: &CombinedTable, after: usize, today: Day) -> Html {
     let specification = &*source.specification;
     let content = html! {
         (figures(frame, source))
@@ -54,7 +54,7 @@ pub(crate) fn page(frame: &Frame, source: &CombinedTable, after: usize, today: D
     Layout { specification, tab: Tab::Coverage, lead, sheet: None }.around(frame, &content)
 }
 
-fn figures(frame: &Frame, source: &CombinedTable) -> Markup {
+fn figures(frame: &Frame, source: &CombinedTable) -> Html {
     let deviating: u64 = source.sources.iter().map(|file| file.report.deviating_rows).sum();
     let duplicates: u64 = source.sources.iter().map(|file| file.duplicates).sum();
     let linked = |count: u64, filter: (&str, &str)| {
@@ -77,14 +77,14 @@ fn figures(frame: &Frame, source: &CombinedTable) -> Markup {
 }
 
 /// Links to the page about one dataset's part in the table.
-fn participant_link(frame: &Frame, source: &CombinedTable, participant: &Participant) -> Markup {
+fn participant_link(frame: &Frame, source: &CombinedTable, participant: &Participant) -> Html {
     let path =
         format!("{}/{}", Tab::Coverage.path(&source.specification), participant.named.dataset);
     html! { a href=(frame.path(&path)) { (cut(&participant.publisher)) } }
 }
 
 /// Lists the datasets whose rows are missing, under each reason.
-fn missing(frame: &Frame, source: &CombinedTable) -> Markup {
+fn missing(frame: &Frame, source: &CombinedTable) -> Html {
     let mut by_reason: BTreeMap<_, Vec<&MissingData>> = BTreeMap::new();
     for one in &source.missing {
         by_reason.entry((!one.reason.makes_partial(), one.reason.code())).or_default().push(one);
@@ -125,7 +125,7 @@ fn missing(frame: &Frame, source: &CombinedTable) -> Markup {
 }
 
 /// Lists a page of the datasets that have rows in the table.
-fn included(frame: &Frame, source: &CombinedTable, after: usize) -> Markup {
+fn included(frame: &Frame, source: &CombinedTable, after: usize) -> Html {
     let datasets = source.sources.chunk_by(|a, b| a.participant.named == b.participant.named);
     let datasets: Vec<&[IncludedFile]> = datasets.collect();
     let after = after.min(datasets.len());
@@ -148,7 +148,7 @@ fn included(frame: &Frame, source: &CombinedTable, after: usize) -> Markup {
 }
 
 /// Names the agency that signed a dataset if that is not its publisher, and says who attached it.
-pub(super) fn signer(frame: &Frame, participant: &Participant) -> Markup {
+pub(super) fn signer(frame: &Frame, participant: &Participant) -> Html {
     let named = participant.named;
     html! {
         @if !participant.is_agency {
@@ -159,7 +159,7 @@ pub(super) fn signer(frame: &Frame, participant: &Participant) -> Markup {
 }
 
 /// Shows the files of one dataset in a line.
-fn dataset(frame: &Frame, source: &CombinedTable, files: &[IncludedFile]) -> Markup {
+fn dataset(frame: &Frame, source: &CombinedTable, files: &[IncludedFile]) -> Html {
     let Some(IncludedFile { participant, .. }) = files.first() else { return html! {} };
     let title = frame.language.choose_text(&participant.title);
     let findings = findings(frame, files);
@@ -181,7 +181,7 @@ fn dataset(frame: &Frame, source: &CombinedTable, files: &[IncludedFile]) -> Mar
 }
 
 /// States the rows, the newest edition and the period of some files.
-pub(super) fn extent(frame: &Frame, files: &[IncludedFile]) -> Markup {
+pub(super) fn extent(frame: &Frame, files: &[IncludedFile]) -> Html {
     let periods = || files.iter().filter_map(|file| file.report.period.as_ref());
     let period = periods().map(|(first, _)| first).min().zip(periods().map(|(_, last)| last).max());
     html! {
@@ -218,7 +218,7 @@ fn findings(frame: &Frame, files: &[IncludedFile]) -> Vec<String> {
 }
 
 /// Lists files that are left out without loss.
-pub(super) fn skipped(frame: &Frame, files: &[&SkippedFile]) -> Markup {
+pub(super) fn skipped(frame: &Frame, files: &[&SkippedFile]) -> Html {
     html! {
         ul {
             @for file in files.iter().take(NAMED_MAX) {
@@ -238,7 +238,7 @@ pub(super) fn skipped(frame: &Frame, files: &[&SkippedFile]) -> Markup {
 }
 
 /// Lists the municipalities that have no rows in the table, folded.
-fn by_county(frame: &Frame, absent: &[&Municipality]) -> Markup {
+fn by_county(frame: &Frame, absent: &[&Municipality]) -> Html {
     html! {
         @if absent.is_empty() {
             p.good { "✓ " (frame.text(msg::ALL_MUNICIPALITIES)) }
@@ -255,7 +255,7 @@ fn by_county(frame: &Frame, absent: &[&Municipality]) -> Markup {
 }
 
 /// Lists municipalities under their counties.
-pub(crate) fn counties(absent: &[&Municipality]) -> Markup {
+pub(crate) fn counties(absent: &[&Municipality]) -> Html {
     let names = |county: &str| -> Vec<&str> {
         absent.iter().filter(|one| one.county == county).map(|one| one.name).collect()
     };
@@ -270,7 +270,7 @@ pub(crate) fn counties(absent: &[&Municipality]) -> Markup {
 }
 
 /// Shows the licence with this key, and its permissions.
-pub(super) fn licence(frame: &Frame, key: &str) -> Markup {
+pub(super) fn licence(frame: &Frame, key: &str) -> Html {
     let label = cut(&vocabulary::licence_label(key, frame.language));
     html! {
         @match vocabulary::licence_iri(key) {
@@ -281,7 +281,7 @@ pub(super) fn licence(frame: &Frame, key: &str) -> Markup {
     }
 }
 
-fn licences(frame: &Frame, source: &CombinedTable) -> Markup {
+fn licences(frame: &Frame, source: &CombinedTable) -> Html {
     let mut holders: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
     for IncludedFile { participant, .. } in &source.sources {
         let unstated = participant.licences.is_empty().then_some("none");
@@ -303,7 +303,7 @@ fn licences(frame: &Frame, source: &CombinedTable) -> Markup {
     }
 }
 
-fn citation(frame: &Frame, source: &CombinedTable, today: Day) -> Markup {
+fn citation(frame: &Frame, source: &CombinedTable, today: Day) -> Html {
     let specification = &*source.specification;
     let path = Tab::Rows.path(specification);
     let text = format!(

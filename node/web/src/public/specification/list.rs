@@ -10,7 +10,7 @@ use dela_catalogue::prose;
 use dela_core::query::specifications::Specification;
 use dela_core::query::{Index, IndexError};
 use dela_tables::specification::iri_key;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::Tab;
 use crate::components::layout::Frame;
@@ -28,7 +28,7 @@ const HITS: usize = 3;
 const RANKED_MAX: usize = 200;
 
 /// Names the author and the version of a specification.
-pub(super) fn author(frame: &Frame, specification: &Specification) -> Markup {
+pub(super) fn author(frame: &Frame, specification: &Specification) -> Html {
     html! {
         (frame.text(msg::SPECIFIED_BY)) " "
         a href=(frame.path(&format!("/agency/{}", specification.agency))) { (cut(&specification.agency_name)) }
@@ -37,7 +37,7 @@ pub(super) fn author(frame: &Frame, specification: &Specification) -> Markup {
 }
 
 /// Shows a specification below its heading. `datasets` is the number that have joined it.
-fn summary(frame: &Frame, specification: &Specification, datasets: Option<u64>) -> Markup {
+fn summary(frame: &Frame, specification: &Specification, datasets: Option<u64>) -> Html {
     let link = |tab: Tab| {
         html! {
             a href=(frame.path(&tab.path(specification))) {
@@ -59,7 +59,7 @@ fn summary(frame: &Frame, specification: &Specification, datasets: Option<u64>) 
     }
 }
 
-fn title(frame: &Frame, specification: &Specification) -> Markup {
+fn title(frame: &Frame, specification: &Specification) -> Html {
     html! { a href=(frame.path(&Tab::Rows.path(specification))) { (cut(&specification.title)) } }
 }
 
@@ -69,7 +69,7 @@ pub(crate) fn page(
     index: &Index,
     after: usize,
     campaigns_after: usize,
-) -> Result<Markup, IndexError> {
+) -> Result<Html, IndexError> {
     let all = index.specifications()?;
     let mut claims: BTreeMap<String, usize> = BTreeMap::new();
     for iri in all.iter().flat_map(|one| &one.iris) {
@@ -109,7 +109,7 @@ pub(crate) fn page(
 }
 
 /// Shows the specifications that most datasets have joined, for the start page.
-pub(crate) fn featured(frame: &Frame, index: &Index) -> Result<Markup, IndexError> {
+pub(crate) fn featured(frame: &Frame, index: &Index) -> Result<Html, IndexError> {
     let mut joined = Vec::new();
     for one in index.specifications()?.into_iter().take(RANKED_MAX) {
         joined.push((index.specification_summary(&one)?.datasets, one));
@@ -131,7 +131,7 @@ pub(crate) fn featured(frame: &Frame, index: &Index) -> Result<Markup, IndexErro
 }
 
 /// Shows the first specifications that match a search, or nothing if there are none.
-pub(crate) fn hits(frame: &Frame, specifications: &[Arc<Specification>]) -> Markup {
+pub(crate) fn hits(frame: &Frame, specifications: &[Arc<Specification>]) -> Html {
     html! {
         @if !specifications.is_empty() {
             section #specifications {

@@ -6,7 +6,7 @@ use dela_core::query::specifications::Participant;
 use dela_protocol::id::EntityId;
 use dela_tables::locate::Summary;
 use dela_tables::specification::{Definition, Deviation, MatchedBy, columns};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::coverage::signer;
 use super::coverage::{extent, licence, skipped};
@@ -36,7 +36,7 @@ pub(crate) fn page(
     source: &CombinedTable,
     dataset: EntityId,
     after: usize,
-) -> Option<Markup> {
+) -> Option<Html> {
     let is_own = |participant: &Participant| participant.named.dataset == dataset;
     let files: Vec<_> = source.sources.iter().filter(|it| is_own(&it.participant)).collect();
     let missing: Vec<_> = source.missing.iter().filter(|it| is_own(&it.participant)).collect();
@@ -74,7 +74,7 @@ pub(crate) fn page(
     Some(Layout { specification, tab: Tab::Coverage, lead, sheet: None }.around(frame, &content))
 }
 
-fn heading(frame: &Frame, participant: &Participant) -> Markup {
+fn heading(frame: &Frame, participant: &Participant) -> Html {
     let (title, lang) = frame.title(&participant.title);
     html! {
         h2 { (cut(&participant.publisher)) }
@@ -92,7 +92,7 @@ fn column_title<'a>(definition: &'a Definition, name: &'a str) -> &'a str {
 }
 
 /// Shows how one file follows the specification.
-fn report(frame: &Frame, source: &CombinedTable, file: &IncludedFile) -> Markup {
+fn report(frame: &Frame, source: &CombinedTable, file: &IncludedFile) -> Html {
     let (specification, report) = (&*source.specification, &*file.report);
     let dataset = file.participant.named.dataset.to_string();
     let link = |text: Words, filter: Option<(&str, &str)>| {
@@ -149,7 +149,7 @@ fn deviation(
     definition: &Definition,
     file: &IncludedFile,
     deviation: &Deviation,
-) -> Markup {
+) -> Html {
     html! {
         strong { (cut(column_title(definition, &deviation.column))) } ", " (rows(frame, deviation.cells)) ": "
         (reading::message(frame, &deviation.message))
@@ -167,7 +167,7 @@ fn deviation(
 }
 
 /// Lists the columns that are missing, renamed or left out.
-fn mapping(frame: &Frame, definition: &Definition, file: &IncludedFile) -> Markup {
+fn mapping(frame: &Frame, definition: &Definition, file: &IncludedFile) -> Html {
     let (mapping, required) = (&file.report.mapping, &file.report.missing_required);
     let title = |name: &String| column_title(definition, name).to_owned();
     let renamed = mapping.matched.iter().filter(|it| it.by != MatchedBy::Name);

@@ -8,7 +8,7 @@ use dela_core::query::specifications::Specification;
 use dela_core::query::{Index, IndexError};
 use dela_protocol::api::DatasetView;
 use dela_tables::schema::TableSchema;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::Tab;
 use crate::components::layout::Frame;
@@ -28,7 +28,7 @@ pub(crate) fn same_data(
     index: &Index,
     view: &DatasetView,
     table: Option<&TableSchema>,
-) -> Markup {
+) -> Html {
     // A dataset's page works while the search index, which knows the participants, is rebuilt.
     links(frame, index, view, table).unwrap_or_default()
 }
@@ -38,7 +38,7 @@ fn links(
     index: &Index,
     view: &DatasetView,
     table: Option<&TableSchema>,
-) -> Result<Markup, IndexError> {
+) -> Result<Html, IndexError> {
     let (agency, dataset) = (view.summary.agency, view.summary.id);
     let joined = index.specifications_of(&agency, &dataset)?;
     if let Some(table) = table.filter(|_| joined.is_empty()) {
@@ -65,7 +65,7 @@ fn joined_link(
     specification: &Specification,
     others: u64,
     names_author: bool,
-) -> Markup {
+) -> Html {
     html! {
         p.same-data {
             a href=(frame.path(&Tab::Rows.path(specification))) {
@@ -84,7 +84,7 @@ fn joined_link(
     }
 }
 
-fn similar(frame: &Frame, index: &Index, table: &TableSchema) -> Result<Markup, IndexError> {
+fn similar(frame: &Frame, index: &Index, table: &TableSchema) -> Result<Html, IndexError> {
     let all = index.specifications()?.into_iter().take(COMPARED_MAX);
     let likely = all.filter(|one| one.definition.mapping(table).is_likely(&one.definition));
     let likely: Vec<_> = likely.take(LINKED_MAX).collect();

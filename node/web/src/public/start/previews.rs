@@ -5,6 +5,7 @@
 //! - A chart is shown only if its schema is confirmed or declared. A table with warnings, and an
 //!   extract of a larger table, is only named, because a preview has no room for the caveats.
 
+use crate::components::html_source::HtmlSource as _;
 use crate::components::map::{self, MapData, MapState};
 use crate::components::text::shorten;
 use crate::i18n::language::Localised as _;
@@ -35,7 +36,7 @@ use dela_protocol::id::EntityId;
 use dela_search::{Filters, Term};
 use dela_tables::pxweb::Extent;
 use dela_tables::schema::{Status, TableSchema};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::components::layout::Frame;
 use crate::components::visualisation;
@@ -74,9 +75,9 @@ pub(super) struct Previews {
     /// The number of datasets that have a table.
     pub(super) total: u64,
     /// The cards of the site's own agency, each with its dataset.
-    pub(super) own: Vec<(EntityId, Markup)>,
+    pub(super) own: Vec<(EntityId, Html)>,
     /// The cards of other agencies, and of combined tables.
-    pub(super) cards: Vec<Markup>,
+    pub(super) cards: Vec<Html>,
 }
 
 impl Previews {
@@ -123,7 +124,7 @@ impl CardMaker<'_> {
         datasets: &[DatasetSummary],
         count: usize,
         combines: bool,
-    ) -> Result<Vec<(EntityId, Markup)>, IndexError> {
+    ) -> Result<Vec<(EntityId, Html)>, IndexError> {
         let Self { frame, index, tables, today } = *self;
         let mut candidates = Vec::new();
         for dataset in datasets.iter().filter(|dataset| is_served(index, &dataset.agency)) {
@@ -172,7 +173,7 @@ impl CardMaker<'_> {
 
 /// Folds a card's warnings, and says how many there are. The style sheet shows the figure's own
 /// notes while this is open.
-fn folded_notes(frame: &Frame, warnings: &BTreeSet<String>) -> Markup {
+fn folded_notes(frame: &Frame, warnings: &BTreeSet<String>) -> Html {
     html! {
         details.card-notes {
             summary {
@@ -186,12 +187,12 @@ fn folded_notes(frame: &Frame, warnings: &BTreeSet<String>) -> Markup {
     }
 }
 
-fn fits(figure: &Markup) -> bool {
-    (1..=CHART_BYTES_MAX).contains(&figure.0.len())
+fn fits(figure: &Html) -> bool {
+    (1..=CHART_BYTES_MAX).contains(&figure.source().len())
 }
 
 /// Returns the card of a combined table, if it is ready, whole and small, and has a figure.
-fn combined_card(frame: &Frame, tables: &Tables, specification: &Specification) -> Option<Markup> {
+fn combined_card(frame: &Frame, tables: &Tables, specification: &Specification) -> Option<Html> {
     let source = tables
         .combined_local(&specification.id.to_string())
         .ok()?
@@ -243,7 +244,7 @@ impl Candidate<'_> {
         frame: &Frame,
         index: &Index,
         tables: &Tables,
-    ) -> Result<(Option<Markup>, Option<Markup>), IndexError> {
+    ) -> Result<(Option<Html>, Option<Html>), IndexError> {
         let Self { dataset, name, edition, is_part } = self;
         let Some(outline) = edition.tables.first() else { return Ok((None, None)) };
         let named = DatasetRef { agency: dataset.agency, dataset: dataset.id };
@@ -278,7 +279,7 @@ impl Candidate<'_> {
         Ok((chart.or_else(map), first_rows(frame, outline, schema)))
     }
 
-    fn card(&self, frame: &Frame, preview: Option<&Markup>, today: Day) -> Markup {
+    fn card(&self, frame: &Frame, preview: Option<&Html>, today: Day) -> Html {
         let Self { dataset, name, edition, is_part } = self;
         let (title, lang) = frame.title(&dataset.title);
         let description =
@@ -308,7 +309,7 @@ impl Candidate<'_> {
 }
 
 /// Draws the signed chart, if the publisher or the file vouches for the schema and it is small.
-fn chart(frame: &Frame, signed: &EditionSchema) -> Option<Markup> {
+fn chart(frame: &Frame, signed: &EditionSchema) -> Option<Html> {
     let is_vouched = matches!(signed.tables.first()?.status, Status::Confirmed | Status::Declared);
     let chart = signed.chart.as_ref().filter(|chart| {
         is_vouched && chart.labels.len().saturating_mul(chart.series.len()) <= CHART_POINTS_MAX
@@ -342,11 +343,7 @@ fn columns(outline: &TableOutline) -> Vec<(usize, &ColumnOutline)> {
 }
 
 /// Shows a few of the first rows and columns, with a caption that marks them as an excerpt.
-fn first_rows(
-    frame: &Frame,
-    outline: &TableOutline,
-    schema: Option<&TableSchema>,
-) -> Option<Markup> {
+fn first_rows(frame: &Frame, outline: &TableOutline, schema: Option<&TableSchema>) -> Option<Html> {
     let columns = Some(columns(outline)).filter(|columns| !columns.is_empty())?;
     let decimals = Decimals::of_outline(frame.language, outline, schema, None);
     Some(html! {

@@ -4,7 +4,7 @@
 use dela_catalogue::language::Words;
 use dela_http::url;
 use dela_protocol::api::{Breakdown, HighValueReport, InsightReport, ValueCount};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{Files, percent};
 use crate::components::chart;
@@ -25,7 +25,7 @@ pub(crate) fn values<'a>(
     values: impl IntoIterator<Item = &'a ValueCount>,
     datasets: u64,
     address: impl Fn(&str) -> Option<String>,
-) -> Markup {
+) -> Html {
     let language = frame.language;
     html! {
         table.values {
@@ -58,7 +58,7 @@ fn breakdown(
     breakdown: &Breakdown,
     datasets: u64,
     address: impl Fn(&str) -> Option<String>,
-) -> Markup {
+) -> Html {
     let (shown, rest) = breakdown.values.split_at(breakdown.values.len().min(VALUES_SHOWN));
     let folded = rest.get(..rest.len().min(VALUES_FOLDED)).unwrap_or_default();
     let listed = u64::try_from(shown.len() + folded.len()).unwrap_or(u64::MAX);
@@ -85,7 +85,7 @@ pub(crate) fn found(frame: &Frame, agency: Option<&str>, facet: &str, value: &st
 }
 
 /// Shows the sections for licences, formats and themes.
-pub(super) fn facets(frame: &Frame, report: &InsightReport, files: &Files<'_>) -> Markup {
+pub(super) fn facets(frame: &Frame, report: &InsightReport, files: &Files<'_>) -> Html {
     let no_licence = Some((msg::NO_LICENCE, report.without_licence));
     let no_format = Some((msg::NO_FORMAT, report.without_format));
     let facets = [
@@ -108,7 +108,7 @@ pub(super) fn facets(frame: &Frame, report: &InsightReport, files: &Files<'_>) -
     }
 }
 
-pub(super) fn high_value(frame: &Frame, report: &HighValueReport, files: &Files<'_>) -> Markup {
+pub(super) fn high_value(frame: &Frame, report: &HighValueReport, files: &Files<'_>) -> Html {
     let parts = [
         (msg::WITH_CATEGORY, report.with_category),
         (msg::WITH_DISTRIBUTION, report.with_distribution),

@@ -6,7 +6,7 @@ use dela_catalogue::calendar::Day;
 use dela_catalogue::language::Words;
 use dela_core::reports::trend::{Period, Row, Trend};
 use dela_protocol::api::InsightReport;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::components::chart;
 use crate::components::chart::{Chart, Mark, Series, drawn};
@@ -19,7 +19,7 @@ use crate::public::quality::decimal;
 
 /// Shows the history as charts and a table. With fewer than two periods, it shows only a sentence:
 /// that there is no history yet, or the day on which it begins.
-pub(super) fn over_time(frame: &Frame, report: &InsightReport, today: Day) -> Markup {
+pub(super) fn over_time(frame: &Frame, report: &InsightReport, today: Day) -> Html {
     let trend = Trend::from_history(&report.history, today);
     let marks = chart::marks(&trend.labels(frame.language));
     let Some(first) = trend.rows.first() else {
@@ -47,7 +47,7 @@ pub(super) fn over_time(frame: &Frame, report: &InsightReport, today: Day) -> Ma
 }
 
 /// Draws the number of records and of changes over time, for the federation page.
-pub(crate) fn records_over_time(frame: &Frame, report: &InsightReport, today: Day) -> Markup {
+pub(crate) fn records_over_time(frame: &Frame, report: &InsightReport, today: Day) -> Html {
     let trend = Trend::from_history(&report.history, today);
     let marks = chart::marks(&trend.labels(frame.language));
     if trend.rows.len() < 2 {
@@ -96,7 +96,7 @@ fn over<'a>(
 /// Reads one count from a row, or `None` if it was not counted.
 type Count = fn(&Row) -> Option<u64>;
 
-fn churn(frame: &Frame, trend: &Trend, marks: &[Mark]) -> Markup {
+fn churn(frame: &Frame, trend: &Trend, marks: &[Mark]) -> Html {
     let kinds: [(Words, Count); 3] = [
         (msg::CREATED, |row| row.created),
         (msg::CHANGED, |row| row.changed),
@@ -121,7 +121,7 @@ fn churn(frame: &Frame, trend: &Trend, marks: &[Mark]) -> Markup {
     chart.columns()
 }
 
-fn open(frame: &Frame, trend: &Trend, marks: &[Mark]) -> Markup {
+fn open(frame: &Frame, trend: &Trend, marks: &[Mark]) -> Html {
     let without = Series {
         label: frame.text(msg::WITHOUT_LICENCE),
         values: trend.values(|row| row.state.without_licence.map(drawn)),
@@ -131,7 +131,7 @@ fn open(frame: &Frame, trend: &Trend, marks: &[Mark]) -> Markup {
 }
 
 /// Shows the numbers of the charts.
-fn trend_table(frame: &Frame, trend: &Trend) -> Markup {
+fn trend_table(frame: &Frame, trend: &Trend) -> Html {
     let language = frame.language;
     let caption = match trend.period {
         Period::Day => msg::PER_DAY,

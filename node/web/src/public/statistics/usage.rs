@@ -5,7 +5,7 @@ use dela_catalogue::language::Words;
 use dela_core::query::UsageTotals;
 use dela_protocol::api::{CountReport, DatasetUses, MonthUses, Sought};
 use dela_protocol::counts::Uses;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{Files, View, heading, tabs};
 use crate::components::chart;
@@ -33,7 +33,7 @@ fn counted_by(frame: &Frame, count: u64) -> String {
 }
 
 /// Shows a usage count with a link to the details, or nothing if it is zero.
-pub(crate) fn usage_link(frame: &Frame, used: UsageTotals, of: (&str, &str)) -> Markup {
+pub(crate) fn usage_link(frame: &Frame, used: UsageTotals, of: (&str, &str)) -> Html {
     let address = frame.url("/insight/uses", [of]);
     html! {
         @if used.uses.total() > 0 {
@@ -50,7 +50,7 @@ pub(crate) fn month(language: Language, month: &str) -> String {
 }
 
 /// Returns the usage page for all agencies, one agency or one dataset.
-pub(crate) fn uses(frame: &Frame, report: &CountReport, agency_name: Option<&str>) -> Markup {
+pub(crate) fn uses(frame: &Frame, report: &CountReport, agency_name: Option<&str>) -> Html {
     let id = report.agency.map(|id| id.to_string());
     let files = Files { frame, agency: id.as_deref() };
     let is_of_one = report.dataset.is_some();
@@ -104,18 +104,18 @@ fn by_month<'a>(frame: &Frame, months: &[MonthUses]) -> Chart<'a> {
 }
 
 /// Returns the headings of some text columns, followed by those of the three kinds of use.
-fn usage_headings(frame: &Frame, first: &[Words]) -> Markup {
+fn usage_headings(frame: &Frame, first: &[Words]) -> Html {
     let counts = [msg::OPENED, msg::FILES, msg::TABLES].map(Number);
     headings(frame, first.iter().copied().map(Plain).chain(counts))
 }
 
-fn cells(frame: &Frame, uses: Uses) -> Markup {
+fn cells(frame: &Frame, uses: Uses) -> Html {
     html! {
         @for count in [uses.opened, uses.files, uses.tables] { td.number { (frame.language.number(count)) } }
     }
 }
 
-fn months(frame: &Frame, months: &[MonthUses]) -> Markup {
+fn months(frame: &Frame, months: &[MonthUses]) -> Html {
     html! {
         div.scroll tabindex="0" role="region" aria-label=(frame.text(msg::CHART)) {
             table.dense {
@@ -133,7 +133,7 @@ fn months(frame: &Frame, months: &[MonthUses]) -> Markup {
     }
 }
 
-fn most_used(frame: &Frame, datasets: &[DatasetUses]) -> Markup {
+fn most_used(frame: &Frame, datasets: &[DatasetUses]) -> Html {
     html! {
         div.scroll tabindex="0" role="region" aria-label=(frame.text(msg::MOST_USED)) {
             table {
@@ -154,7 +154,7 @@ fn most_used(frame: &Frame, datasets: &[DatasetUses]) -> Markup {
     }
 }
 
-fn by_agency(frame: &Frame, report: &CountReport) -> Markup {
+fn by_agency(frame: &Frame, report: &CountReport) -> Html {
     html! {
         section {
             h2 { (frame.text(msg::BY_WHOM)) }
@@ -187,7 +187,7 @@ fn request_url(frame: &Frame, words: &str) -> String {
 }
 
 /// Returns the page of searches that found nothing.
-pub(crate) fn failed_searches(frame: &Frame, searches: &[Sought]) -> Markup {
+pub(crate) fn failed_searches(frame: &Frame, searches: &[Sought]) -> Html {
     let files = Files { frame, agency: None };
     let main = html! {
         div.wide {

@@ -1,7 +1,7 @@
 //! Statistics on the age of datasets, by year of last update.
 
 use dela_protocol::api::{InsightReport, YearCount};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::Files;
 use crate::components::chart;
@@ -16,7 +16,7 @@ use crate::i18n::{general, insight as msg};
 const YEARS_SHOWN: usize = 20;
 
 /// Shows in which years datasets were last changed.
-pub(super) fn years(frame: &Frame, report: &InsightReport, files: &Files<'_>) -> Markup {
+pub(super) fn years(frame: &Frame, report: &InsightReport, files: &Files<'_>) -> Html {
     let language = frame.language;
     let shown = report.changed_in.get(report.changed_in.len().saturating_sub(YEARS_SHOWN)..);
     let shown = shown.unwrap_or_default();
@@ -62,7 +62,7 @@ fn undated(report: &InsightReport) -> u64 {
     report.datasets.saturating_sub(dated)
 }
 
-fn year_table(frame: &Frame, years: &[YearCount], unknown: u64) -> Markup {
+fn year_table(frame: &Frame, years: &[YearCount], unknown: u64) -> Html {
     html! {
         details {
             summary { (frame.text(msg::AS_TABLE)) }

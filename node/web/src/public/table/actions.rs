@@ -1,7 +1,7 @@
 //! The figures of a result on its page: the switch between views, and the row of actions.
 
 use dela_tables::{Chart, Wish};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::picture::Picture;
 use super::sheet::{TableView, is_sort};
@@ -13,12 +13,12 @@ use crate::i18n::{groups, picture as msg, quote};
 use crate::public::dataset::reading;
 
 /// Links to the page on which a figure is embedded and cited.
-pub(crate) fn quote_link(frame: &Frame, link: &str) -> Markup {
+pub(crate) fn quote_link(frame: &Frame, link: &str) -> Html {
     html! { a #quote href=(link) rel="nofollow" { (frame.text(quote::QUOTE)) " " (frame.text(quote::OR_EMBED)) } }
 }
 
 /// Returns an action that unfolds.
-pub(crate) fn folded(class: &str, name: &str, is_open: bool, content: &Markup) -> Markup {
+pub(crate) fn folded(class: &str, name: &str, is_open: bool, content: &Html) -> Html {
     html! { details class=(class) name="actions" open[is_open] { summary { (name) } (content) } }
 }
 
@@ -104,7 +104,7 @@ impl Picture {
     }
 
     /// Links to its first figure as a file: a picture, or the numbers of a cross-table.
-    pub(crate) fn download_link(&self, frame: &Frame, sheet: &TableView) -> Markup {
+    pub(crate) fn download_link(&self, frame: &Frame, sheet: &TableView) -> Html {
         let (form, name) = if self.is_cross_table() {
             ("chart.csv", groups::CROSS_TABLE_CSV)
         } else {
@@ -128,7 +128,7 @@ impl Picture {
     }
 
     /// Shows the links to its views, if it has several.
-    pub(crate) fn switch(&self, frame: &Frame, sheet: &TableView) -> Markup {
+    pub(crate) fn switch(&self, frame: &Frame, sheet: &TableView) -> Html {
         let current = self.figures.first().map_or(View::Table, Figure::view);
         html! {
             @if self.views.len() > 1 { nav.views aria-label=(frame.text(msg::VIEWS)) {
@@ -141,7 +141,7 @@ impl Picture {
     }
 
     /// Shows its figures and their warnings.
-    pub(crate) fn show(&self, frame: &Frame, sheet: &TableView) -> Markup {
+    pub(crate) fn show(&self, frame: &Frame, sheet: &TableView) -> Html {
         let links = self.links(frame, sheet);
         html! {
             (reading::warnings(frame, &self.warnings))
@@ -164,7 +164,7 @@ impl Picture {
     }
 
     /// Shows the form that makes or changes the chart.
-    pub(crate) fn form(&self, frame: &Frame, sheet: &TableView) -> Markup {
+    pub(crate) fn form(&self, frame: &Frame, sheet: &TableView) -> Html {
         let view =
             sheet.chart.pairs().filter(|it| *it == (VIEW, View::Map.word()) && !self.has_places);
         let kept = sheet.hidden_fields(frame, sheet.non_empty_pairs().chain(view));
@@ -179,7 +179,7 @@ impl Picture {
     }
 
     /// Shows the row of actions: its own, and `others`.
-    pub(crate) fn actions(&self, frame: &Frame, sheet: &TableView, others: &Markup) -> Markup {
+    pub(crate) fn actions(&self, frame: &Frame, sheet: &TableView, others: &Html) -> Html {
         html! {
             div.toolbar {
                 @if let Some(picker) = &self.picker { (picker.form(frame, sheet)) }

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use dela_protocol::api::PublisherBasis;
 use dela_tables::basis::{DayRange, DaySet};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::cut;
 use crate::components::data_table::{Cell, Column, DataTable, Flow};
@@ -65,7 +65,7 @@ fn cells(frame: &Frame, own: &PublisherBasis) -> Vec<Cell> {
     cells
 }
 
-pub(crate) fn show(frame: &Frame, basis: &[PublisherBasis], notes: &[Warning]) -> Markup {
+pub(crate) fn show(frame: &Frame, basis: &[PublisherBasis], notes: &[Warning]) -> Html {
     let notes =
         html! { @for note in notes { p.quiet.rests { (reading::message(frame, &note.message)) } } };
     if basis.is_empty() {

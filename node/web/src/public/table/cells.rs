@@ -5,7 +5,7 @@
 
 use dela_catalogue::language::Words;
 use dela_tables::{Field, Function, Role, ValueType, export_type};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::listing::{self, Listing};
 use super::sheet::{THEN_ORDER, THEN_SORT, TableView, is_sort};
@@ -24,12 +24,7 @@ use crate::public::dataset::reading;
 const DECIMALS_MAX: usize = 12;
 
 /// Shows a page of rows or groups, with odd cells marked. `options` are links above them.
-pub(super) fn table(
-    frame: &Frame,
-    sheet: &TableView,
-    listing: &Listing,
-    options: &Markup,
-) -> Markup {
+pub(super) fn table(frame: &Frame, sheet: &TableView, listing: &Listing, options: &Html) -> Html {
     let is_grouped = listing.request.is_grouped();
     let links: Vec<_> =
         listing.rows.iter().map(|row| grouping::link_to_rows(frame, sheet, listing, row)).collect();
@@ -121,8 +116,8 @@ fn row(
 }
 
 /// Shows the form that adds a second column to sort by, if the result is sorted by one.
-pub(super) fn second_sort(frame: &Frame, sheet: &TableView, listing: &Listing) -> Markup {
-    let Some((first, _)) = &listing.request.query.sort else { return Markup::default() };
+pub(super) fn second_sort(frame: &Frame, sheet: &TableView, listing: &Listing) -> Html {
+    let Some((first, _)) = &listing.request.query.sort else { return Html::default() };
     let option = |value: &str, text: Words| (value.to_owned(), frame.text(text).to_owned());
     let others = listing.fields.iter().filter(|field| field.key() != first);
     let others = others.map(|field| (field.key().to_owned(), column_name(sheet, field)));

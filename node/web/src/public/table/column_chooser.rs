@@ -3,7 +3,7 @@
 //! Invariant: if the page leaves out columns, it states how many it shows.
 
 use dela_tables::{BETWEEN, Field};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::listing::Listing;
 use super::sheet::{TableView, is_column_choice};
@@ -24,7 +24,7 @@ pub(super) fn has_choice(sheet: &TableView) -> bool {
 }
 
 /// Shows the form, unless the rows are grouped. No ticked box means all columns.
-pub(super) fn form(frame: &Frame, sheet: &TableView, listing: &Listing) -> Markup {
+pub(super) fn form(frame: &Frame, sheet: &TableView, listing: &Listing) -> Html {
     if listing.request.is_grouped() || sheet.fields().nth(FEW).is_none() {
         return html! {};
     }
@@ -59,7 +59,7 @@ fn value(field: &Field) -> String {
 }
 
 /// States how many of the columns are shown, if some are not, and links to all of them.
-pub(super) fn shown(frame: &Frame, sheet: &TableView, listing: &Listing) -> Markup {
+pub(super) fn shown(frame: &Frame, sheet: &TableView, listing: &Listing) -> Html {
     let (shown, all) = (listing.fields.len(), sheet.fields().count());
     html! {
         @if !listing.request.is_grouped() && shown < all {
@@ -75,7 +75,7 @@ pub(super) fn shown(frame: &Frame, sheet: &TableView, listing: &Listing) -> Mark
 }
 
 /// States how many columns fit each screen that has no room for all, and links to all of them.
-pub(super) fn fitted(frame: &Frame, sheet: &TableView, screens: &[Option<Screen>]) -> Markup {
+pub(super) fn fitted(frame: &Frame, sheet: &TableView, screens: &[Option<Screen>]) -> Html {
     let link = sheet.link(frame, |_, _| true, [(WIDE, "on")]);
     let widths =
         [(Screen::Phone, "on-phone"), (Screen::Tablet, "on-tablet"), (Screen::Laptop, "on-laptop")];

@@ -12,7 +12,7 @@ use dela_core::tables::OpenTable;
 use dela_http::url;
 use dela_tables::specification::{Deviation, columns};
 use dela_tables::{Batch, Comparison, Field, Filter, QueryError, Warning, WarningCode};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::sheet::TableView;
 use super::{COLUMNS_SHOWN, cut};
@@ -157,7 +157,7 @@ impl Origin {
 
     /// Shows a cell of the row, with the reasons why it deviates from the specification. If it
     /// has none, it is shown like a cell of any table, and only then does `is_odd` mark it.
-    pub(super) fn cell(&self, frame: &Frame, field: &Field, text: &str, is_odd: bool) -> Markup {
+    pub(super) fn cell(&self, frame: &Frame, field: &Field, text: &str, is_odd: bool) -> Html {
         let own = self.deviations.iter().filter(|it| is_about(it, field));
         let reasons: Vec<&str> = own.map(|it| frame.text(msg::deviation(&it.code))).collect();
         html! {
@@ -171,7 +171,7 @@ impl Origin {
     }
 
     /// Links to the row in its file, and shows the marks that no cell among `shown` has.
-    pub(super) fn source(&self, frame: &Frame, shown: &[Field]) -> Markup {
+    pub(super) fn source(&self, frame: &Frame, shown: &[Field]) -> Html {
         let unseen =
             self.deviations.iter().filter(|it| !shown.iter().any(|field| is_about(it, field)));
         html! {
@@ -201,7 +201,7 @@ fn is_about(deviation: &Deviation, field: &Field) -> bool {
 }
 
 /// Explains the marks on a page of rows, and names the columns that are left out.
-pub(super) fn legend(frame: &Frame, sheet: &TableView, origins: &[Origin]) -> Markup {
+pub(super) fn legend(frame: &Frame, sheet: &TableView, origins: &[Origin]) -> Html {
     let explain = |it: &Deviation| (sheet.label(&it.column), reading::message(frame, &it.message));
     let kinds: BTreeSet<(String, String)> =
         origins.iter().flat_map(|origin| &origin.deviations).map(explain).collect();

@@ -3,7 +3,7 @@
 use dela_http::request::table::ESCAPE_FORMULAS;
 use dela_http::tables::urls::Extent;
 use dela_tables::Field;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::sheet::TableView;
 use crate::components::layout::Frame;
@@ -27,7 +27,7 @@ pub(crate) struct Downloads<'a> {
 }
 
 impl Downloads<'_> {
-    fn link(&self, format: &str, name: &str) -> Markup {
+    fn link(&self, format: &str, name: &str) -> Html {
         let mut options = self.options.to_vec();
         options.extend((format == "csv").then_some((ESCAPE_FORMULAS, "true")));
         let extent = Extent::offered(self.sheet.table.is_partial());
@@ -35,7 +35,7 @@ impl Downloads<'_> {
     }
 
     /// Links to the formats that people open.
-    fn files(&self, frame: &Frame) -> Markup {
+    fn files(&self, frame: &Frame) -> Html {
         html! {
             @if self.rows <= SHEET_ROWS_MAX { (self.link("xlsx", "Excel (xlsx)")) }
             (self.link("csv-semicolon", frame.text(msg::FOR_EXCEL)))
@@ -47,7 +47,7 @@ impl Downloads<'_> {
 
     /// Shows all formats as one action, with a link to the licences of a combined table. `figure`
     /// links to the download of the figure.
-    pub(crate) fn action(&self, frame: &Frame, figure: &Markup) -> Markup {
+    pub(crate) fn action(&self, frame: &Frame, figure: &Html) -> Html {
         let licences = self.sheet.combined().map(|it| {
             frame.path(&format!("/specification/{}/coverage#licences", it.specification.id))
         });
@@ -75,7 +75,7 @@ impl Downloads<'_> {
     }
 
     /// Shows the URLs from which other programs fetch the current rows.
-    fn live_connections(&self, frame: &Frame) -> Markup {
+    fn live_connections(&self, frame: &Frame) -> Html {
         let url = |format| {
             let path = self.sheet.download(format, self.options, Extent::Whole);
             frame.absolute(&path).unwrap_or(path)
@@ -95,7 +95,7 @@ impl Downloads<'_> {
     }
 
     /// Shows all formats, and code that reads the result.
-    pub(crate) fn section(&self, frame: &Frame) -> Markup {
+    pub(crate) fn section(&self, frame: &Frame) -> Html {
         let csv = self.sheet.download("csv", self.options, Extent::Whole);
         let is_partial = self.sheet.table.is_partial();
         html! {

@@ -7,7 +7,7 @@ use dela_core::query::file_groups::{FileGroups, MultiFileTable};
 use dela_core::tables::Origin;
 use dela_http::request::table::EDITION;
 use dela_tables::Warning;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::sheet::TableView;
 use crate::components::layout::Frame;
@@ -20,7 +20,7 @@ const NAMED_MAX: usize = 3;
 const LINKED_MAX: usize = 64;
 
 /// Shows which files the rows of a table page are from, and leads to the others.
-pub(crate) fn switch(frame: &Frame, groups: &FileGroups<'_>, sheet: &TableView) -> Markup {
+pub(crate) fn switch(frame: &Frame, groups: &FileGroups<'_>, sheet: &TableView) -> Html {
     match sheet.table.origin() {
         Origin::Edition(shared, _) => {
             about_others(frame, groups, &shared.name, |name| other_table(frame, sheet, name))
@@ -85,7 +85,7 @@ pub(crate) fn about_others(
     groups: &FileGroups<'_>,
     name: &str,
     link: impl Fn(&str) -> String,
-) -> Markup {
+) -> Html {
     if let Some(table) = groups.larger_table(name) {
         return html! { p.warning role="note" {
             (frame.text(msg::ONLY)) " " (name) ". "

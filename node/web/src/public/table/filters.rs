@@ -5,7 +5,7 @@
 
 use dela_catalogue::language::Words;
 use dela_tables::{Field, Kind, Query, QueryError, Remedy, Warning};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::sheet::{TableView, is_sort};
 use super::{CELL_CHARS_MAX, amounts, combined, cut};
@@ -40,7 +40,7 @@ pub(crate) fn choices(sheet: &TableView) -> Result<Vec<Option<Vec<String>>>, Que
 
 /// Shows the field that searches all columns. A search keeps the rest of the query, and opens at
 /// the rows unless the result has a total or a map before them.
-pub(crate) fn search(frame: &Frame, sheet: &TableView, has_map: bool) -> Markup {
+pub(crate) fn search(frame: &Frame, sheet: &TableView, has_map: bool) -> Html {
     let kept = sheet.non_empty_pairs().filter(|(name, _)| *name != "_search");
     let is_grouped = sheet.non_empty_pairs().any(|(name, _)| sheet.is_grouping(name));
     let has_total = !amounts::summed(sheet, sheet.table.fields()).is_empty();
@@ -58,7 +58,7 @@ pub(crate) fn search(frame: &Frame, sheet: &TableView, has_map: bool) -> Markup 
 }
 
 /// Lists the filters and the search, each with a link that removes it.
-pub(crate) fn active(frame: &Frame, sheet: &TableView) -> Markup {
+pub(crate) fn active(frame: &Frame, sheet: &TableView) -> Html {
     let request = sheet.request().unwrap_or_default();
     let conditions = sheet.non_empty_pairs().filter_map(|(name, value)| {
         if name == "_search" {
@@ -92,7 +92,7 @@ pub(crate) fn active(frame: &Frame, sheet: &TableView) -> Markup {
 }
 
 /// Links to the results that the warnings advise.
-pub(crate) fn remedies(frame: &Frame, sheet: &TableView, warnings: &[Warning]) -> Markup {
+pub(crate) fn remedies(frame: &Frame, sheet: &TableView, warnings: &[Warning]) -> Html {
     let mut links = Vec::new();
     for Remedy { parameter: name, value, .. } in
         warnings.iter().flat_map(|warning| &warning.remedies)
@@ -119,7 +119,7 @@ pub(crate) fn remedies(frame: &Frame, sheet: &TableView, warnings: &[Warning]) -
 }
 
 /// Shows the form that filters the columns. `choices` has the values that each one offers.
-pub(crate) fn form(frame: &Frame, sheet: &TableView, choices: &[Option<Vec<String>>]) -> Markup {
+pub(crate) fn form(frame: &Frame, sheet: &TableView, choices: &[Option<Vec<String>>]) -> Html {
     // The parameters whose values the form's own fields show.
     let mut shown = Vec::new();
     let mut fieldsets = Vec::new();
@@ -149,7 +149,7 @@ fn fieldset(
     (number, field): (usize, &Field),
     choices: Option<&[String]>,
     shown: &mut Vec<String>,
-) -> Markup {
+) -> Html {
     let mut input = |comparison: &str, label: Words| {
         let name = format!("{}__{comparison}", field.key());
         let id = format!("f{number}-{comparison}");

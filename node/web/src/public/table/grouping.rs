@@ -7,7 +7,7 @@ use dela_catalogue::language::Words;
 use dela_http::request::table::TableRequest;
 use dela_tables::schema::Summing;
 use dela_tables::{Aggregate, Field, Function, GroupBy, Kind, Period, Request, Role, ValueType};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::COLUMNS_SHOWN;
 use super::listing::{Cell, Listing};
@@ -141,7 +141,7 @@ pub(crate) fn select(
     (name, label): (&str, Words),
     options: &[(String, String)],
     chosen: Option<&(String, String)>,
-) -> Markup {
+) -> Html {
     let missing = chosen.filter(|(value, _)| options.iter().all(|(one, _)| one != value));
     let id = format!("group{name}");
     html! {
@@ -157,7 +157,7 @@ pub(crate) fn select(
 }
 
 /// Shows the form, filled in with the grouping of the page.
-pub(super) fn form(frame: &Frame, sheet: &TableView) -> Markup {
+pub(super) fn form(frame: &Frame, sheet: &TableView) -> Html {
     let (table, request) = (&sheet.table, sheet.request().unwrap_or_default());
     let option = |value: &str, text: Words| (value.to_owned(), frame.text(text).to_owned());
     let group = |index: usize, field: (&str, Words), nothing: Words| {
@@ -238,7 +238,7 @@ pub(super) fn total_of(request: &Request) -> Option<(&'static str, &str)> {
 }
 
 /// Links to the same rows without grouping, if they are grouped.
-pub(super) fn back_to_rows(frame: &Frame, sheet: &TableView) -> Markup {
+pub(super) fn back_to_rows(frame: &Frame, sheet: &TableView) -> Html {
     html! {
         @if sheet.non_empty_pairs().any(|(name, _)| sheet.is_grouping(name)) {
             @let link = sheet.link(frame, |name, _| leads_to_rows(sheet, name), None);

@@ -1,7 +1,7 @@
 //! A row that is opened to show all its values, each with the links that filter by it.
 
 use dela_tables::{Field, Kind};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::listing::{Cell, Listing};
 use super::sheet::TableView;
@@ -15,7 +15,7 @@ use crate::public::dataset::reading;
 pub(super) const OPEN: &str = "_open";
 
 /// Puts the rows in the form that their buttons submit. A link in each row would repeat the whole query.
-pub(super) fn form(frame: &Frame, sheet: &TableView, listing: &Listing, rows: &Markup) -> Markup {
+pub(super) fn form(frame: &Frame, sheet: &TableView, listing: &Listing, rows: &Html) -> Html {
     html! {
         form method="get" action=(format!("{}#open", sheet.path())) {
             (sheet.hidden_fields(frame, sheet.non_empty_pairs().chain(sheet.chart.pairs())))
@@ -29,7 +29,7 @@ pub(super) fn form(frame: &Frame, sheet: &TableView, listing: &Listing, rows: &M
 }
 
 /// Returns the button that opens or closes the row at a position in the result.
-pub(super) fn button(frame: &Frame, sheet: &TableView, position: usize) -> Markup {
+pub(super) fn button(frame: &Frame, sheet: &TableView, position: usize) -> Html {
     let name = |verb| {
         format!("{} {} {}", frame.text(verb), frame.text(general::ROW), number(frame, position + 1))
     };
@@ -43,7 +43,7 @@ pub(super) fn button(frame: &Frame, sheet: &TableView, position: usize) -> Marku
 }
 
 /// Lists the values of a row.
-pub(super) fn values(frame: &Frame, sheet: &TableView, listing: &Listing, row: &[Cell]) -> Markup {
+pub(super) fn values(frame: &Frame, sheet: &TableView, listing: &Listing, row: &[Cell]) -> Html {
     html! {
         dl.record { @for (field, cell) in listing.fields.iter().zip(row) {
             @let text = text(sheet, field, cell);
@@ -71,7 +71,7 @@ pub(super) fn text(sheet: &TableView, field: &Field, cell: &Cell) -> String {
     }
 }
 
-fn filter_links(frame: &Frame, sheet: &TableView, field: &Field, cell: &Cell) -> Markup {
+fn filter_links(frame: &Frame, sheet: &TableView, field: &Field, cell: &Cell) -> Html {
     let Drill { selecting, excluding } = Drill::of_value(field.key(), &cell.text);
     let is_given = |(name, value): &Parameter| {
         sheet.non_empty_pairs().any(|pair| pair == (name.as_str(), value.as_str()))

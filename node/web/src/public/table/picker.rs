@@ -5,7 +5,7 @@
 use dela_http::request::table::TableRequest;
 use dela_tables::schema::Operation;
 use dela_tables::{BETWEEN, Chart, Field, Kind, QueryError, Role};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::filters::equal_to;
 use super::sheet::TableView;
@@ -44,11 +44,11 @@ impl Picker {
         values.retain(|it| !it.trim().is_empty());
         let fits = values.iter().map(String::len).sum::<usize>() <= BYTES_MAX;
         let (has_lines, chart) =
-            chart.map(|it| (it.step.is_some(), parameters(sheet, it, field))).unwrap_or_default();
+            chart.map_or_default(|it| (it.step.is_some(), parameters(sheet, it, field)));
         Ok(fits.then(|| Self { field: field.clone(), values, chart, has_lines }))
     }
 
-    pub(super) fn form(&self, frame: &Frame, sheet: &TableView) -> Markup {
+    pub(super) fn form(&self, frame: &Frame, sheet: &TableView) -> Html {
         let (one, several) = (equal_to(&self.field), format!("{}__in", self.field.key()));
         let list = sheet.given(&several);
         let chosen: Vec<&str> = list

@@ -145,7 +145,7 @@ impl Picture {
         listing: &Listing,
     ) -> Result<(), TableError> {
         let Query { filters, search, .. } = listing.request.query.clone();
-        let columns = sheet.table.locator()?.map(|it| it.column_keys()).unwrap_or_default();
+        let columns = sheet.table.locator()?.map_or_default(|it| it.column_keys());
         let request = Request::from(Query { filters, search, columns, ..Query::default() });
         self.warnings = Listing::of(sheet, request)?.all_warnings();
         Ok(())
@@ -515,7 +515,7 @@ fn with_home_line(
 
 /// Reads the titles and the values of a row for its card on the map, without its coordinates.
 fn card(sheet: &TableView, row: u32) -> Result<Vec<(String, String)>, TableError> {
-    let position = sheet.table.locator()?.map(|it| it.column_keys()).unwrap_or_default();
+    let position = sheet.table.locator()?.map_or_default(|it| it.column_keys());
     let listing =
         Listing::of(sheet, Request::from(Query { after: row as usize, ..Query::default() }))?;
     let cells = listing.fields.iter().zip(listing.rows.first().into_iter().flatten());

@@ -14,7 +14,7 @@ use dela_http::tables::urls::{Extent, download};
 use dela_http::url;
 use dela_tables::specification::columns;
 use dela_tables::{Field, Filter, Kind, Query, Request, Unanswerable, is_grouping_parameter};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::snapshots::{PERIOD, Snapshots};
 use super::{combined, cut};
@@ -320,7 +320,7 @@ impl TableView {
     /// Returns the parameters that every link keeps: those that choose the table among its dataset's, or
     /// its SQL query, and the conditions.
     fn identity(&self) -> Vec<(String, String)> {
-        let mut pairs = self.table.sql().map(|sql| sql.query.parameters()).unwrap_or_default();
+        let mut pairs = self.table.sql().map_or_default(|sql| sql.query.parameters());
         if let Some(name) = self.table.link_name() {
             pairs.push(("_file".to_owned(), name.to_owned()));
             pairs.extend(self.question.table.map(|index| ("_table".to_owned(), index.to_string())));
@@ -390,7 +390,7 @@ impl TableView {
         &'a self,
         frame: &Frame,
         more: impl IntoIterator<Item = (&'a str, &'a str)>,
-    ) -> Markup {
+    ) -> Html {
         let more = more.into_iter().filter(|(name, _)| *name != "_after");
         html! {
             input type="hidden" name="lang" value=(frame.language.tag());

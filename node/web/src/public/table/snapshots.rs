@@ -6,7 +6,7 @@ use dela_core::tables::OpenTable;
 use dela_http::request::table::TableRequest;
 use dela_tables::specification::columns::FILE;
 use dela_tables::{Comparison, Filter, Query, QueryError, Request};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::sheet::TableView;
 use crate::components::layout::Frame;
@@ -97,7 +97,7 @@ impl Snapshots {
     }
 
     /// States which period is shown, in a form that chooses another at `action`.
-    pub(crate) fn form(&self, frame: &Frame, sheet: &TableView, action: &str) -> Markup {
+    pub(crate) fn form(&self, frame: &Frame, sheet: &TableView, action: &str) -> Html {
         let is_replaced = |name: &str| {
             let filter = name.strip_prefix(&self.column).filter(|_| !sheet.is_grouping(name));
             name == PERIOD || filter.is_some_and(|rest| rest.is_empty() || rest.starts_with("__"))

@@ -8,7 +8,7 @@ use dela_tables::basis::DaySet;
 use dela_tables::{
     Aggregate, Comparison, Field, Filter, Function, Kind, Query, Request, Warning, WarningCode,
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::listing::Listing;
 use super::sheet::TableView;
@@ -44,7 +44,7 @@ struct Spelling {
 }
 
 impl Spelling {
-    fn show(&self, frame: &Frame, sheet: &TableView) -> Markup {
+    fn show(&self, frame: &Frame, sheet: &TableView) -> Html {
         let exact = [self.column.clone(), format!("{}__exact", self.column)];
         let (name, pattern) = &self.any_case;
         let link =
@@ -128,7 +128,7 @@ impl Totals {
     }
 
     /// States the sums, the number of rows and the period in one sentence.
-    pub(super) fn answer(&self, frame: &Frame, sheet: &TableView, matching_rows: usize) -> Markup {
+    pub(super) fn answer(&self, frame: &Frame, sheet: &TableView, matching_rows: usize) -> Html {
         let sums = self.cells.iter().filter_map(|(field, cell)| {
             let summed = sheet.table.field(&field.aggregate()?.column)?;
             Some((
@@ -153,7 +153,7 @@ impl Totals {
     }
 
     /// Shows them below the groups of this many matching rows.
-    pub(super) fn show(&self, frame: &Frame, sheet: &TableView, matching_rows: usize) -> Markup {
+    pub(super) fn show(&self, frame: &Frame, sheet: &TableView, matching_rows: usize) -> Html {
         let figures = self.cells.iter().filter_map(|(field, cell)| {
             // The line itself states the number of rows.
             let computed = field.aggregate().filter(|one| !one.column.is_empty())?;

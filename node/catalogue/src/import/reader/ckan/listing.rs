@@ -56,7 +56,7 @@ impl<'a> Listing<'a> {
         if let Some(results) = nested("results") {
             self.add_list(results.items(), None, value.get("count"));
         } else if is_group || nested("packages").is_some() {
-            let packages = nested("packages").map(Value::items).unwrap_or_default();
+            let packages = nested("packages").map_or_default(Value::items);
             self.add_list(packages, value.text_of("name"), value.get("package_count"));
         } else {
             self.packages.push(value);

@@ -26,13 +26,13 @@ pub(super) enum Hidden {
 pub(super) fn hidden(entry: &Value) -> Option<Hidden> {
     let own = entry.members().iter().filter_map(|(name, value)| by_field(name, value));
     let extras = entry.get("extras");
-    let listed = extras.map(Value::items).unwrap_or_default().iter();
+    let listed = extras.map_or_default(Value::items).iter();
     let listed = listed.filter(|extra| extra.text_of("state") != Some("deleted"));
     let listed = listed.filter_map(|extra| {
         extra.text_of("key").or_else(|| extra.text_of("name")).zip(extra.get("value"))
     });
     // Older dumps have the extras as an object.
-    let keyed = extras.map(Value::members).unwrap_or_default().iter();
+    let keyed = extras.map_or_default(Value::members).iter();
     let extras = listed.chain(keyed.map(|(name, value)| (name.as_str(), value)));
     own.chain(extras.filter_map(|(name, value)| by_extra(name, value))).next()
 }
@@ -65,7 +65,7 @@ fn word(value: &Value) -> String {
         Kind::Null | Kind::Object(_) => String::new(),
         Kind::Bool(value) => value.to_string(),
         Kind::Number(text) | Kind::Text(text) => text.trim().to_lowercase(),
-        Kind::List(items) => items.first().map(word).unwrap_or_default(),
+        Kind::List(items) => items.first().map_or_default(word),
     }
 }
 

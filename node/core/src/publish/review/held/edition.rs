@@ -103,9 +103,9 @@ impl HeldEdition {
             bytes: hold.bytes,
             media_type: details.media_type.clone(),
             replaces: (file.name != hold.name).then(|| file.name.clone()),
-            closed_file: hold.closed_from.map(|_| {
-                state.closed_file(hold).map(|source| source.name.clone()).unwrap_or_default()
-            }),
+            closed_file: hold
+                .closed_from
+                .map(|_| state.closed_file(hold).map_or_default(|source| source.name.clone())),
             is_linked: hold.supplier == Supplier::Link,
             is_stored: hold.is_stored,
             concerns: details.concerns.clone(),

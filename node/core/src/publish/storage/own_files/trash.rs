@@ -60,7 +60,7 @@ impl TrashOrigin {
 
 impl Trashed {
     pub(crate) fn reason(&self) -> TrashReason {
-        self.origin.as_ref().map(|origin| origin.entry.reason).unwrap_or_default()
+        self.origin.as_ref().map_or_default(|origin| origin.entry.reason)
     }
 
     /// Returns the path of one edition.

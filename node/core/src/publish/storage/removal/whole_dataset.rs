@@ -40,7 +40,7 @@ impl OwnFiles {
         datasets: impl Iterator<Item = EntityId>,
     ) -> Result<ReplacedLists, PublishError> {
         let time_of = |dataset: EntityId| {
-            Ok((dataset, self.list_record(&dataset)?.map(|(_, at)| at).unwrap_or_default()))
+            Ok((dataset, self.list_record(&dataset)?.map_or_default(|(_, at)| at)))
         };
         datasets.map(time_of).collect()
     }

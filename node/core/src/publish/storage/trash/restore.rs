@@ -114,7 +114,7 @@ impl Publisher {
         let Ok(dataset) = name.parse() else { return Err(not_found) };
         let entries = self.blocking(move |Self { own_files, .. }| {
             let dataset = own_files.trashed_dataset(&dataset)?;
-            Ok(dataset.map(|dataset| own_files.last_withdrawal(dataset)).unwrap_or_default())
+            Ok(dataset.map_or_default(|dataset| own_files.last_withdrawal(dataset)))
         });
         let entries = entries.await?;
 

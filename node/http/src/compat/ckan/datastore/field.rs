@@ -64,7 +64,7 @@ pub(super) fn unknown(parameter: &'static str, table: &Table, name: &str) -> Fai
 pub(super) fn rejected(parameter: &'static str, error: impl Into<QueryError>) -> Failure {
     match error.into() {
         QueryError::Refused(refusal) => {
-            let hint = refusal.hint.map(|hint| format!("; {hint}")).unwrap_or_default();
+            let hint = refusal.hint.map_or_default(|hint| format!("; {hint}"));
             Failure::Validation(parameter, format!("{}{hint}", refusal.message))
         }
         other => ApiError::from(other).into(),

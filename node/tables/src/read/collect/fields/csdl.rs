@@ -32,7 +32,7 @@ pub(super) fn fetch(
         return Ok(Fields::new());
     };
     let document = response.xml("Edmx", "the service's $metadata")?;
-    Ok(document.map(|document| Model::new(document.root()).fields(path)).unwrap_or_default())
+    Ok(document.map_or_default(|document| Model::new(document.root()).fields(path)))
 }
 
 fn metadata_url(page_url: &str, link: &str) -> Result<Url, url::ParseError> {

@@ -21,7 +21,7 @@ pub(super) fn fetch(server: Server<'_>, query: &Url) -> Result<Fields, Failure> 
     };
     let Some(response) = response else { return Ok(Fields::new()) };
     let document = response.xml("schema", "the layer's description")?;
-    Ok(document.map(|schema| parse(schema.root_element(), &wfs::layer(query))).unwrap_or_default())
+    Ok(document.map_or_default(|schema| parse(schema.root_element(), &wfs::layer(query))))
 }
 
 fn parse(schema: Node<'_, '_>, layer: &str) -> Fields {

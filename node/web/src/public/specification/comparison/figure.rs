@@ -6,7 +6,7 @@ use dela_catalogue::municipalities;
 use dela_core::tables::comparison::ComparedAs;
 use dela_tables::specification::columns::PUBLISHER;
 use dela_tables::{Function, QueryError, bars_shown};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::components::map::{MapData, MapState};
 use crate::components::ranking::{Bar, Ranking};
@@ -67,7 +67,7 @@ impl super::View<'_> {
     }
 
     /// States the value of that publisher, if its bar may be out of sight.
-    pub(super) fn home_line(&self) -> Markup {
+    pub(super) fn home_line(&self) -> Html {
         let all = &self.figures.all;
         let home = self.home().filter(|_| bars_shown(all.len()) < all.len());
         html! { @if let Some(own) = all.iter().find(|figure| Some(&*figure.publisher) == home) {

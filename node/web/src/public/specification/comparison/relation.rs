@@ -9,7 +9,7 @@ use dela_http::error::ApiError;
 use dela_http::tables::comparison::{COMPARED_AS, SIMILAR_TO};
 use dela_protocol::api::SqlSource;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::publishers;
 use crate::components::layout::Frame;
@@ -52,7 +52,7 @@ impl Relation {
     }
 
     /// Shows its fields of the form.
-    pub(super) fn fields(&self, frame: &Frame, source: &CombinedTable) -> Markup {
+    pub(super) fn fields(&self, frame: &Frame, source: &CombinedTable) -> Html {
         let has_population = !self.method.chosen.dataset.is_empty();
         let is_offered = |basis| match basis {
             ComparedAs::PerInhabitant => has_population,
@@ -108,7 +108,7 @@ impl Relation {
     }
 
     /// Names the population table and its year, and the rule for similar sizes.
-    pub(super) fn source(&self, frame: &Frame, population: &Population) -> Markup {
+    pub(super) fn source(&self, frame: &Frame, population: &Population) -> Html {
         html! {
             @if let Some((source, table)) = self.origin.as_ref().zip(self.method.population.as_ref()) { @for file in &source.rows.editions {
                 p.quiet.rests #population {
