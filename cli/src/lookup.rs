@@ -281,7 +281,22 @@ fn with_candidates(error: Error, datasets: &[DatasetSummary]) -> Error {
 
 /// Resolves an agency's id, id prefix, name or organisation number.
 pub(crate) fn agency(client: &Client, name: &str) -> Result<AgencyId, Error> {
-    find_agency(client, name, |name, typed| names::fold(name).contains(&names::fold(typed)))
+    find_agency(client, name, has_letters)
+}
+
+fn has_letters(name: &str, typed: &str) -> bool {
+    names::fold(name).contains(&names::fold(typed))
+}
+
+/// Like [`agency`], for a report. A name that no present member has is returned as it is, because the
+/// node also knows the former ones.
+pub(crate) fn member(client: &Client, name: &str) -> Result<String, Error> {
+    let name = name.trim();
+    match matching(name, all_agencies(client)?, has_letters).as_slice() {
+        [] => Ok(name.to_owned()),
+        [(id, _)] => Ok(id.to_string()),
+        several => Err(ambiguous_agency(name, several)),
+    }
 }
 
 /// Like [`agency`], for a command that changes something: a part of a word matches nothing.
@@ -297,15 +312,7 @@ fn has_words(name: &str, typed: &str) -> bool {
     name.starts_with(&typed) || matches!(typed.as_slice(), [word] if name.contains(word))
 }
 
-fn find_agency(
-    client: &Client,
-    name: &str,
-    is_part: fn(&str, &str) -> bool,
-) -> Result<AgencyId, Error> {
-    let name = name.trim();
-    if let Ok(id) = name.parse() {
-        return Ok(id);
-    }
+fn all_agencies(client: &Client) -> Result<Vec<(AgencyId, String)>, Error> {
     let mut all = Vec::new();
     let mut after = None;
     loop {
@@ -316,6 +323,19 @@ fn find_agency(
         }
         after = page.next;
     }
+    Ok(all)
+}
+
+fn find_agency(
+    client: &Client,
+    name: &str,
+    is_part: fn(&str, &str) -> bool,
+) -> Result<AgencyId, Error> {
+    let name = name.trim();
+    if let Ok(id) = name.parse() {
+        return Ok(id);
+    }
+    let all = all_agencies(client)?;
     match matching(name, all.clone(), is_part).as_slice() {
         // The list has no organisation numbers, so the node looks them up.
         [] if names::organisation_number(name).is_some() => Ok(client.agency(name)?.value.id),

@@ -41,7 +41,6 @@ set_up_host() {
     on sh -c "cat >>/etc/hosts; echo $proxy_address data.moved.example >>/etc/hosts"
 
   on systemctl start dela
-  on dela agency --name Samordningsverket >/dev/null
   on dela spec add /try/ledger.json --title Reskontra --iri "$ledger_iri" >/dev/null
   invitation=$(on dela federation invite --quiet)
   on sh -c 'umask 077; openssl rand -base64 32 >/etc/dela/backup-secret; install -d -m 1777 /srv/restic'
@@ -65,6 +64,8 @@ add_municipalities() {
   say "adding took $((SECONDS - started)) s"
   [ "$(on dela-add-agency --from /try/municipalities.csv 2>&1 | grep -c 'already here')" = "$2" ] ||
     fail "a second run does not skip the agencies"
+  on sh -c "sed 's/;data@/;kansli@/' /try/municipalities.csv | head -n 2 >/tmp/corrected.csv"
+  expect "dela agency --email 'kansli@" dela-add-agency --from /tmp/corrected.csv
   eventually has_applicants "$2"
   on dela federation admit --all --yes >/dev/null
   eventually prints "data@$(municipality "$2").example" on dela agencies --contacts
@@ -94,10 +95,11 @@ has_sum() {
 
 try_running_as_one() {
   say "one table, metrics, backups and staff networks"
-  local name=$1 site=https://$1.$region
+  local name=$1 site=https://$1.$region table
   on systemctl start "dela-backup@$name" || fail "$(on journalctl --unit="dela-backup@$name")"
-  on dela-agency --status | grep -E "^$name +good +[0-9.]+[^ ]* +20[0-9-]+ " ||
-    fail "$(on dela-agency --status)"
+  # The command exits with 1, because earlier steps have left two other agencies stopped.
+  table=$(on dela-agency --status) || true
+  grep -E "^$name +good +[0-9.]+[^ ]* +20[0-9-]+ " <<<"$table" || fail "$table"
   on chmod 0 "/srv/restic/$name"
   if on systemctl start "dela-backup@$name" 2>/dev/null; then fail "the backup did not fail"; fi
   expect FAULTY dela-agency --status
@@ -127,7 +129,7 @@ try_moving_out() {
   fi
 
   on dela-add-agency moved --host data.moved.example \
-    --restore "/var/backups/dela-$name/moved-out.tar" >/dev/null
+    --restore "/var/backups/dela-$name/moved-out.tar" --resume >/dev/null
   on sh -c 'cp /etc/ssl/region.pem /etc/ssl/data.moved.example.pem
     cp /etc/ssl/private/region.key /etc/ssl/private/data.moved.example.key
     cp /etc/dela/agencies/moved/nginx.conf /etc/nginx/conf.d/dela-moved.conf
@@ -140,28 +142,38 @@ try_moving_out() {
   eventually on dela-agency moved dela edit "$dataset" --title 'Flyttad reskontra@sv'
   eventually prints 'Flyttad reskontra' on dela search flyttad
   eventually has_sum "$2"
+  if prints 'gone back' on dela-agency moved dela doctor 2>/dev/null; then fail "it is paused"; fi
 }
 
-# try_lost_agency NAME
-try_lost_agency() {
-  say "an agency that is lost returns from restic"
-  local name=$1 identity
-  identity=$(identity_of "$name")
-  on systemctl --quiet disable --now "dela@$name" "dela-backup@$name.timer"
-  on rm -r {/var/lib/dela-agencies/,/var/lib/dela-sockets/,/var/backups/dela-}"$name"
-  on userdel "dela-$name"
-  on sh -c "echo 'disk_budget = \"3 GB\"' >>/etc/dela/agencies/$name/agency.toml"
-  on dela-add-agency --restore latest --from /try/municipalities.csv >/dev/null
-  [ "$(identity_of "$name")" = "$identity" ] || fail "it has another identity"
-  expect 'disk_budget = "3 GB"' cat "/etc/dela/agencies/$name/delad.toml"
-  eventually prints Reskontra on dela-agency "$name" dela spec list
+# try_lost_host LISTED UNLISTED: two agencies and the proxy file are lost, but /etc/dela is not.
+try_lost_host() {
+  say "agencies that are lost return from restic, even one that is not in the list"
+  local name identities
+  on systemctl start "dela-backup@$2"
+  identities=$(identity_of "$1" && identity_of "$2")
+  for name; do
+    on systemctl --quiet disable --now "dela@$name" "dela-backup@$name.timer"
+    on rm -r {/var/lib/dela-agencies/,/var/lib/dela-sockets/,/var/backups/dela-}"$name"
+    on userdel "dela-$name"
+  done
+  on rm /etc/nginx/conf.d/dela-host.conf
+  on sh -c "echo 'disk_budget = \"3 GB\"' >>/etc/dela/agencies/$1/agency.toml
+    grep -v $2 /try/municipalities.csv >/tmp/shorter.csv"
+
+  on dela-add-agency --restore latest --from /tmp/shorter.csv >/dev/null
+  [ "$(identity_of "$1" && identity_of "$2")" = "$identities" ] || fail "an identity has changed"
+  expect 'disk_budget = "3 GB"' cat "/etc/dela/agencies/$1/delad.toml"
+  for name; do eventually prints Reskontra on dela-agency "$name" dela spec list; done
 }
 
-# datasets_at COMMAND...: prints the number of datasets that a node has indexed.
-datasets_at() { "$@" --json search --limit 1 | grep -o '"total":[0-9]*' | sed -n '1s/.*://p'; }
+# status_field FIELD COMMAND...: prints one field of a node's status.
+status_field() { "${@:2}" --json status | grep -o "\"$1\":[^,]*" | cut -d : -f 2; }
 
-# has_datasets NAME COUNT
-has_datasets() { [ "$(datasets_at on dela-agency "$1" dela)" = "$2" ]; }
+# has_caught_up NAME: a hosted node has the records of the node that is not hosted, and can search them.
+has_caught_up() {
+  [ "$(status_field root on dela-agency "$1" dela)" = "$(status_field root on dela)" ] &&
+    [ "$(status_field search_behind on dela-agency "$1" dela)" = 0 ]
+}
 
 # Prints a hosted node's private memory and the size of its data folder.
 print_usage() {
@@ -174,16 +186,19 @@ print_usage() {
 
 # measure_agencies FOLDER COUNT: the node that is not hosted imports the catalogues in FOLDER, if any.
 measure_agencies() {
-  local file datasets number
+  local file number
   for file in "$1"/catalogues/*; do
-    if [ -e "$file" ]; then on dela import --quiet "/try/catalogues/${file##*/}" >/dev/null; fi
+    if [ -e "$file" ]; then on dela import --quiet --add-only "/try/catalogues/${file##*/}" >/dev/null; fi
   done
-  eventually on dela status --check
-  datasets=$(datasets_at on dela)
 
-  for number in $(seq "$2"); do eventually has_datasets "$(municipality "$number")" "$datasets"; done
-  say "each hosted node has $datasets datasets"
+  for number in $(seq "$2"); do eventually has_caught_up "$(municipality "$number")"; done
+  say "each hosted node has $(status_field datasets on dela-agency "$(municipality 1)" dela) datasets"
   for number in $(seq "$2"); do print_usage "$(municipality "$number")"; done
+
+  say "after a restart"
+  on systemctl restart "dela@$(municipality 1)"
+  eventually has_caught_up "$(municipality 1)"
+  print_usage "$(municipality 1)"
 }
 
 # try_region FOLDER COUNT: the machine has FOLDER as /try. COUNT is at least 3.
@@ -198,5 +213,5 @@ try_region() {
 
   try_running_as_one "$(municipality 1)" "$(municipality 2)"
   try_moving_out "$(municipality 2)" "$2"
-  try_lost_agency "$(municipality 1)"
+  try_lost_host "$(municipality 1)" "$(municipality 3)"
 }

@@ -35,7 +35,7 @@ enum NoticeSubcommand {
     },
     /// Withdraw one of your notices
     Withdraw {
-        /// The notice's id, or its first 8 or more digits
+        /// The notice's title, its id, or the first 8 or more digits of that
         id: String,
         #[command(flatten)]
         token: TokenArgs,

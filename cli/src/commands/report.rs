@@ -27,12 +27,7 @@ pub(crate) struct ReportArgs {
 impl ReportArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let client = global.client();
-        let agency = self
-            .agency
-            .as_ref()
-            .map(|name| lookup::agency(&client, name))
-            .transpose()?
-            .map(|id| id.to_string());
+        let agency = self.agency.as_ref().map(|name| lookup::member(&client, name)).transpose()?;
         let mut query = vec![("language", output.language())];
         query.extend(self.period.as_deref().map(|period| ("period", period)));
         query.extend(agency.as_deref().map(|agency| ("agency", agency)));

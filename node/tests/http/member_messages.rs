@@ -123,6 +123,14 @@ async fn a_notice_is_replaced_by_its_title_and_can_be_withdrawn() {
 }
 
 #[tokio::test]
+async fn a_notice_can_be_withdrawn_by_its_title() {
+    let node = node();
+    ok(&post_notice(&node, "2099-03-12", "Spring meeting").await);
+    ok(&write(&node, "DELETE", &format!("{NOTICES}/Spring%20meeting"), "", "").await);
+    assert_eq!(titles(&node).await, [] as [&str; 0]);
+}
+
+#[tokio::test]
 async fn a_notice_needs_a_coming_day_and_a_title_without_personal_data() {
     let node = node();
     for (day, title) in

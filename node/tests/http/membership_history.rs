@@ -95,6 +95,48 @@ async fn a_finished_report_stays_when_a_member_leaves_and_the_next_one_names_it(
 }
 
 #[tokio::test]
+async fn a_summary_is_kept_when_it_arrives_even_if_nobody_asks_for_the_report() {
+    let network = Network::new();
+    let index = &network.node.index;
+    let period = last_month();
+    let examined = index.save_arrived_figures(None).unwrap();
+    let saved = index.reader().removals().data_folder().join("finished-months").join(&period);
+    assert!(!saved.exists());
+
+    other_signs(&network.node, &[summary(&period, 5, 0)]);
+    assert!(index.save_arrived_figures(Some(examined)).unwrap() > examined);
+    assert_has(&std::fs::read_to_string(saved).unwrap(), &[OTHER]);
+}
+
+fn last_month() -> String {
+    let today = dela_catalogue::calendar::Day::of(dela_os::clock::now()).to_string();
+    let first_noon = noon(&format!("{}-01", &today[..7]));
+    let day_before = Timestamp::from_millis(first_noon.as_millis() - 24 * 60 * 60 * 1000);
+    dela_catalogue::calendar::Day::of(day_before).to_string()[..7].to_owned()
+}
+
+#[tokio::test]
+async fn a_leavers_part_of_a_finished_report_is_found_by_its_name_or_short_id() {
+    let network = Network::new();
+    network.sign_october();
+    report(&network.node, "2026-10").await;
+    network.other_resigns();
+
+    for name in ["myndigheten+f%C3%B6r+%C3%A4lvar", &network.node.other.short()] {
+        let part = report(&network.node, &format!("2026-10&agency={name}")).await;
+        assert_eq!(figure(&part, "datasets").value, Some(5), "{name}");
+    }
+}
+
+#[tokio::test]
+async fn a_member_without_an_address_is_asked_for_one() {
+    let network = Network::new();
+    let path = "/api/v1/suggestions?language=en";
+    let suggestions = write(&network.node, "GET", path, "", "").await.text();
+    assert_has(&suggestions, &["Enter an e-mail address"]);
+}
+
+#[tokio::test]
 async fn a_finished_report_keeps_the_names_that_the_members_had() {
     let network = Network::new();
     network.sign_october();

@@ -66,6 +66,8 @@ pub enum Action {
     ReadLinks,
     /// Decide whether to deliver to the national portal.
     Deliver,
+    /// Enter the agency's e-mail address.
+    GiveAddress,
     /// Import a catalogue or an inventory.
     Import,
     /// Describe a new dataset.
@@ -115,6 +117,7 @@ impl HealthReporter<'_> {
             |candidate: &Unfollowed| !covered.contains(&Action::Follow(candidate.specification.id));
 
         let kinds = [
+            missing_address(self.index, say)?.into_iter().collect(),
             repairs(problems, links::KIND, &say.of("Laga en länk", "Repair a link")),
             requests(
                 &found.addressed,
@@ -399,6 +402,21 @@ fn unread_links(index: &Index, say: Localiser) -> Result<Option<Suggestion>, Ind
         }
     }
     Ok(None)
+}
+
+/// Asks a member of a federation with other members for an address at which they can reach it.
+fn missing_address(index: &Index, say: Localiser) -> Result<Option<Suggestion>, IndexError> {
+    let has_others = index.live_federation().members().count() > 1;
+    if !has_others || index.contact_of(&index.own())?.is_some() {
+        return Ok(None);
+    }
+
+    Ok(Some(Suggestion::new(
+        "contact-address".to_owned(),
+        Action::GiveAddress,
+        say.of("Ange en e-postadress", "Enter an e-mail address"),
+        say.of("Andra medlemmar kan inte nå er.", "Other members cannot reach you."),
+    )))
 }
 
 fn first_datasets(say: Localiser) -> Vec<Suggestion> {

@@ -77,7 +77,7 @@ async fn post(
     operation_id = "withdraw_notice",
     tag = "insight",
     security(("token" = ["publish"])),
-    params(("id" = String, Path, description = "Its id, or the first 8 or more digits")),
+    params(("id" = String, Path, description = "Its title, its id, or the first 8 or more digits of that")),
     responses((status = 200, body = NoticeSummary, description = "The withdrawn notice"))
 )]
 async fn withdraw(

@@ -57,7 +57,8 @@ impl App {
         let period = period_named(period)?;
         let index = self.index.clone();
         blocking(move || {
-            let agency = agency.map(|name| index.agency_named(&name)).transpose()?;
+            let agency =
+                agency.map(|name| index.present_or_former_member(&name, now())).transpose()?;
             network::report(&index, period, agency.as_ref(), language)
         })
         .await

@@ -50,7 +50,9 @@ impl From<Suggestion> for ListedSuggestion {
             Action::Read(id) => ("read", Some(id)),
             Action::Attend => ("read", None),
             Action::Update(id) => ("update", Some(id)),
-            Action::Improve(_) | Action::ReadLinks | Action::Deliver => ("improve", None),
+            Action::Improve(_) | Action::ReadLinks | Action::Deliver | Action::GiveAddress => {
+                ("improve", None)
+            }
             Action::Import => ("import", None),
             _ => ("share", None),
         };

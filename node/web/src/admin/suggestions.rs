@@ -148,7 +148,7 @@ fn first_step(ui: &AdminUi<'_>, action: Action) -> Option<(String, Words)> {
             (ui.path_with("/share/datasets", [("lacks", indicator)]), words("Fyll i", "Fill in"))
         }
         Action::ReadLinks => (ui.path(super::links::PATH), general::CONTINUE),
-        Action::Deliver => (ui.path(super::setup::PATH), general::CONTINUE),
+        Action::Deliver | Action::GiveAddress => (ui.path(super::setup::PATH), general::CONTINUE),
         Action::Import => (ui.path("/share/import"), admin::IMPORT),
         _ => (ui.path(entrance::PATH), general::NEW_DATASET),
     })

@@ -36,7 +36,7 @@ impl Publisher {
         Ok(summary)
     }
 
-    /// Withdraws the agency's notice with this id or prefix. Returns `None` if it has no such notice.
+    /// Withdraws the agency's notice with this title, id or id prefix. Returns `None` if it has none.
     #[doc(hidden)]
     pub async fn withdraw_notice(&self, name: &str) -> Result<Option<NoticeSummary>, PublishError> {
         let name = name.to_owned();
@@ -45,7 +45,7 @@ impl Publisher {
             let own = index.own();
             let is_named = |notice: &NoticeBody| {
                 let id = EntityId::of(&own, &notice.iri()).to_string();
-                name.len() >= PREFIX_MIN && id.starts_with(&name)
+                notice.title == name || name.len() >= PREFIX_MIN && id.starts_with(&name)
             };
             let Some(notice) = own_notices(index)?.into_iter().find(is_named) else {
                 return Ok(None);

@@ -251,11 +251,13 @@ impl MonthCount {
 }
 
 fn count_month(index: &Index, month: Month) -> Result<MonthCount, IndexError> {
-    // A count in an index that lags would be signed for good.
-    index.demand_ready()?;
+    // A count in an index that lags would be signed for good. It lags briefly after a start, and
+    // the publication that asks for this count would make a later one impossible, so wait first.
     if !index.await_search()? {
         return Err(IndexError::Rebuilding { behind: index.search_behind()? });
     }
+    index.demand_ready()?;
+
     let own = index.own();
     let totals = index.census(month.end())?.totals.get(&own).cloned().unwrap_or(Totals::ZERO);
     let mut summary =

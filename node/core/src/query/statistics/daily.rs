@@ -10,6 +10,7 @@ use dela_catalogue::language::words;
 use dela_os::clock::now;
 use tokio_util::sync::CancellationToken;
 
+use super::finished_months::arrivals;
 use super::history::History;
 use crate::query::{Index, IndexError};
 use crate::tasks::{Backoff, Work, blocking};
@@ -29,9 +30,11 @@ static RECORDING: Work = Work {
 
 /// Records the daily statistics of an index until `stop` is cancelled.
 pub async fn follow(index: Index, history: History, stop: CancellationToken) {
+    let arrivals = arrivals::follow(index.clone(), &stop);
     let mut recorder = Recorder { index, history, seen: None };
     let mut last = recorder.clone();
-    RECORDING.repeat(&stop, move || recorder.step()).await;
+    tokio::join!(arrivals, RECORDING.repeat(&stop, move || recorder.step()));
+
     // The node may stay off past the end of the month, whose figures would lack the last changes.
     RECORDING.reporter().record(blocking(move || last.step()).await);
 }

@@ -26,6 +26,7 @@ use super::months::Month;
 use crate::query::specifications::Specification;
 use crate::query::{Index, IndexError, State};
 
+pub(super) mod arrivals;
 mod update;
 
 const FOLDER: &str = "finished-months";

@@ -6,6 +6,7 @@
 use core::ops::RangeInclusive;
 use std::collections::BTreeMap;
 
+use dela_catalogue::vocabulary::names;
 use dela_protocol::federation::decision::Decision;
 use dela_protocol::federation::{Federation, MotionState, Progress, Standing};
 use dela_protocol::id::AgencyId;
@@ -13,6 +14,9 @@ use dela_protocol::time::Timestamp;
 
 use super::months::Month;
 use crate::query::{Index, IndexError};
+
+/// The shortest id prefix, which is what tables show.
+const ID_DIGITS_MIN: usize = 8;
 
 /// A present or former member.
 #[derive(Debug)]
@@ -77,6 +81,32 @@ impl Index {
         };
         members.sort_by_cached_key(|member| (member.name.to_lowercase(), member.id));
         Ok(members)
+    }
+
+    /// Like [`Self::agency_named`], and also finds a former member by its name or an id prefix.
+    #[doc(hidden)]
+    pub fn present_or_former_member(
+        &self,
+        name: &str,
+        now: Timestamp,
+    ) -> Result<AgencyId, IndexError> {
+        let unknown = match self.agency_named(name) {
+            Err(error @ IndexError::NoAgency(_)) => error,
+            found => return found,
+        };
+
+        let wanted = names::fold(name);
+        let digits = name.to_ascii_lowercase();
+        let mut members = self.members(now)?;
+        members.retain(|member| {
+            let has_id =
+                digits.len() >= ID_DIGITS_MIN && member.id.to_string().starts_with(&digits);
+            has_id || names::fold(&member.name) == wanted
+        });
+        match members.as_slice() {
+            [only] if self.has_left(&only.id) => Ok(only.id),
+            _ => Err(unknown),
+        }
     }
 
     /// Returns the present members that this node does not block, by name.
