@@ -281,21 +281,16 @@ fn with_candidates(error: Error, datasets: &[DatasetSummary]) -> Error {
 
 /// Resolves an agency's id, id prefix, name or organisation number.
 pub(crate) fn agency(client: &Client, name: &str) -> Result<AgencyId, Error> {
-    find_agency(client, name, has_letters)
+    find_agency(client, name, |name, typed| names::fold(name).contains(&names::fold(typed)))
 }
 
-fn has_letters(name: &str, typed: &str) -> bool {
-    names::fold(name).contains(&names::fold(typed))
-}
-
-/// Like [`agency`], for a report. A name that no present member has is returned as it is, because the
-/// node also knows the former ones.
+/// Like [`agency`], for a report. The name of a former member, which only the node's reports know, is
+/// returned as it is.
 pub(crate) fn member(client: &Client, name: &str) -> Result<String, Error> {
-    let name = name.trim();
-    match matching(name, all_agencies(client)?, has_letters).as_slice() {
-        [] => Ok(name.to_owned()),
-        [(id, _)] => Ok(id.to_string()),
-        several => Err(ambiguous_agency(name, several)),
+    match agency(client, name) {
+        Ok(id) => Ok(id.to_string()),
+        Err(_) if client.network_report(&[("agency", name)]).is_ok() => Ok(name.to_owned()),
+        Err(unknown) => Err(unknown),
     }
 }
 
@@ -312,7 +307,15 @@ fn has_words(name: &str, typed: &str) -> bool {
     name.starts_with(&typed) || matches!(typed.as_slice(), [word] if name.contains(word))
 }
 
-fn all_agencies(client: &Client) -> Result<Vec<(AgencyId, String)>, Error> {
+fn find_agency(
+    client: &Client,
+    name: &str,
+    is_part: fn(&str, &str) -> bool,
+) -> Result<AgencyId, Error> {
+    let name = name.trim();
+    if let Ok(id) = name.parse() {
+        return Ok(id);
+    }
     let mut all = Vec::new();
     let mut after = None;
     loop {
@@ -323,19 +326,6 @@ fn all_agencies(client: &Client) -> Result<Vec<(AgencyId, String)>, Error> {
         }
         after = page.next;
     }
-    Ok(all)
-}
-
-fn find_agency(
-    client: &Client,
-    name: &str,
-    is_part: fn(&str, &str) -> bool,
-) -> Result<AgencyId, Error> {
-    let name = name.trim();
-    if let Ok(id) = name.parse() {
-        return Ok(id);
-    }
-    let all = all_agencies(client)?;
     match matching(name, all.clone(), is_part).as_slice() {
         // The list has no organisation numbers, so the node looks them up.
         [] if names::organisation_number(name).is_some() => Ok(client.agency(name)?.value.id),

@@ -65,6 +65,11 @@ impl NodeAddress {
         })
     }
 
+    /// Returns the link to a page. Behind a socket, the site's address is unknown, so it is a path.
+    pub(crate) fn link_to(&self, path: &str) -> String {
+        if self.socket.is_some() { path.to_owned() } else { format!("{}{path}", self.base) }
+    }
+
     /// Returns the URL of a path on the node, with a query string.
     pub(crate) fn url(&self, path: &[&str], query: &[(&str, &str)]) -> String {
         let mut url = self.base.clone();

@@ -69,8 +69,7 @@ pub(in crate::commands) fn show_conformance(
             let cells = count(one.cells, "cell", "cells");
             output.field("deviation", &format!("{}: {} ({cells})", one.column, one.message))?;
         }
-        let node = client.node().to_string();
-        let page = format!("{}/specification/{}", node.trim_end_matches('/'), report.specification);
+        let page = client.node().link_to(&format!("/specification/{}", report.specification));
         output.field("combined", &page)?;
         if !report.usable {
             output.warning(&format!(

@@ -47,8 +47,7 @@ impl ShowArgs {
             return Ok(output.json(&format!("{members},\"coverage\":{}}}", coverage.json))?);
         }
         show_coverage(&coverage.value, output)?;
-        let node = client.node().to_string();
-        let page = format!("{}/specification/{}", node.trim_end_matches('/'), answer.value.id);
+        let page = client.node().link_to(&format!("/specification/{}", answer.value.id));
         output.suggest(&format!("the combined table is at {page}"));
         Ok(())
     }

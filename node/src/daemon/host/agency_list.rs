@@ -1,5 +1,6 @@
 //! Reads a spreadsheet of agencies. One faulty row refuses the whole list, before anything is added.
 
+use dela_catalogue::municipalities;
 use dela_protocol::federation::card;
 use dela_tables::Table;
 
@@ -119,9 +120,14 @@ fn read_row(table: &Table, header: usize, row: usize) -> Result<ListedAgency, St
 /// Derives a short name as Swedish host names are made: "Östra Åby kommun" gives `ostra-aby`.
 fn derive_short_name(name: &str) -> String {
     let name = name.to_lowercase();
-    // The genitive stays, because many places end in an s of their own.
-    let place = name.strip_suffix(" kommun").or(name.strip_suffix(" stad")).unwrap_or(&name);
+    let stem = name.strip_suffix(" kommun").or(name.strip_suffix(" stad")).unwrap_or(&name);
+
+    // A final s may be a genitive, as in Sundsvalls, or belong to the name, as in Borås.
+    let known = municipalities::of_publisher(&name).map(|found| found.name.to_lowercase());
+    let place = known.filter(|known| stem.strip_suffix('s') == Some(known));
     let folded: String = place
+        .as_deref()
+        .unwrap_or(stem)
         .chars()
         .filter_map(|letter| match letter {
             'å' | 'ä' | 'á' | 'à' | 'æ' => Some('a'),

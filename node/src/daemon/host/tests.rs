@@ -175,3 +175,11 @@ fn a_faulty_row_refuses_the_whole_list() {
         assert!(refusal.contains(expected), "{list}: {refusal}");
     }
 }
+
+#[test]
+fn a_short_name_has_no_genitive() {
+    let list = "name\nSundsvalls kommun\nBorås stad\nStockholms stad\n";
+    let agencies = agency_list::parse(list.as_bytes()).unwrap();
+    let short_names: Vec<_> = agencies.iter().map(|agency| agency.short_name.as_str()).collect();
+    assert_eq!(short_names, ["sundsvall", "boras", "stockholm"]);
+}

@@ -52,7 +52,9 @@ impl Index {
             Err(error) => return Err(io::Error::other(error)),
         }
 
-        let now = self.clock().bounds(now()).earliest;
+        // After downtime the date is in doubt for hours, while members already sign for the month
+        // that has ended. Saving a month too early is harmless, because later records update it.
+        let now = now();
         let month = Month::of(now).before(1).to_string();
         let iris = [MonthlySummary::iri(&month), Counts::iri(&month)];
         let changes =
