@@ -542,7 +542,8 @@ mod tests {
             agency.follow(agency.sign_rotation(keys, &secret(1), &secret(2))).unwrap();
             agency
         };
-        let (own, thief) = (rotated(&keys(2)), rotated(&Keys { recovery_threshold: 1, ..keys(2) }));
+        let own = rotated(&keys(2));
+        let thief = rotated(&Keys { recovery_threshold: 1, ..keys(2) });
         assert_ne!(own.preferred(&thief), Ordering::Equal, "all choose the same, whichever it is");
         let mut recovered = agency();
         let by = [101, 103].map(secret);
@@ -580,7 +581,8 @@ mod tests {
             agency.follow(agency.sign_recovery(&keys(50), &by.map(secret))).unwrap();
             agency
         };
-        let (mut one, other) = (line([101, 102]), line([102, 103]));
+        let mut one = line([101, 102]);
+        let other = line([102, 103]);
         assert_ne!(one.statements(), other.statements());
         assert_eq!(one.preferred(&other), Ordering::Equal);
         assert!(one.has_stated(other.statements()) && other.continues(&one));

@@ -220,7 +220,8 @@ impl Catalogue {
         };
         let position = |(epoch, seq)| Position { epoch, seq };
         let fork = read(a)?.zip(read(b)?).and_then(|(one, other)| Fork::between(&one, &other));
-        let (head, claimed) = (read(head)?, read(claimed)?);
+        let head = read(head)?;
+        let claimed = read(claimed)?;
         Ok(Self {
             agency,
             head,

@@ -387,7 +387,8 @@ impl Federation {
         // Retry before evaluating: without its votes, a motion may exceed its mover's limit on
         // pending motions.
         while refused.is_none() && !deferred.is_empty() {
-            let (before, retried) = (new.len(), core::mem::take(&mut deferred));
+            let before = new.len();
+            let retried = core::mem::take(&mut deferred);
             let mut retried = retried.into_iter();
             refused =
                 retried.try_for_each(|act| self.take_or_defer(act, &mut new, &mut deferred)).err();
@@ -482,7 +483,8 @@ impl Federation {
         }
         let successor = self.chain.get(at + 1).filter(|next| !self.has_lasting_rules(next));
         if let Some(charter) = proposed(&motion) {
-            let (now, next) = (council.statement(), charter.statement());
+            let now = council.statement();
+            let next = charter.statement();
             let follows = next.previous == Some(council.id()) && now.number + 1 == next.number;
             if !follows {
                 return Err(FederationError::OutOfPlace);

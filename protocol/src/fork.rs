@@ -25,7 +25,8 @@ impl Fork {
     /// Nor do heads in different epochs. A recovering agency continues from the head that it got
     /// back, which may not be its last.
     pub fn between(one: &Head, other: &Head) -> Option<Self> {
-        let (a, b) = (one.commitment(), other.commitment());
+        let a = one.commitment();
+        let b = other.commitment();
         let same_place = a.position == b.position;
         let same_previous = a.previous == b.previous && a.previous != HeadId::NONE;
         let contradicts = one.agency() == other.agency()

@@ -133,7 +133,8 @@ fn open(key: &SecretKey) -> (Agency, Signer) {
 /// Returns the canonical `COSE_Sign1` with this payload and signature, valid or not.
 fn envelope(payload: &[u8], signature: &[u8; 64]) -> Vec<u8> {
     let header: BTreeMap<u8, u8> = BTreeMap::new();
-    let (protected, payload) = (ByteBuf::from([0xa1, 0x01, 0x27]), ByteBuf::from(payload));
+    let protected = ByteBuf::from([0xa1, 0x01, 0x27]);
+    let payload = ByteBuf::from(payload);
     let sign1 = codec::encode(&(protected, header, payload, ByteArray::new(*signature)));
     [&[0xd2], &*sign1].concat()
 }
@@ -164,7 +165,8 @@ pub fn specification(data: &[u8]) {
     }
     let iri = decoded.as_ref().map(|body| body.iri(&FIXTURE.agency.id()));
     for signed_as in [iri.as_deref().unwrap_or(IRI), IRI] {
-        let (kind, body) = (SpecificationBody::KIND, data.to_vec());
+        let kind = SpecificationBody::KIND;
+        let body = data.to_vec();
         let statement = Statement { iri: signed_as.to_owned(), kind, body };
         let at = Position::START.next();
         let record = Record::sign(&FIXTURE.signer, &FIXTURE.federation, at, &statement, NOW);
@@ -385,7 +387,8 @@ fn record_as_sent(bytes: &[u8]) -> bool {
 /// Checks that a record of each kind is valid exactly if the body has that kind's format and
 /// describes the record's entity.
 fn record_with_body(body: &[u8]) {
-    let (description, withdrawal) = (Description::decode(body), Withdrawal::decode(body));
+    let description = Description::decode(body);
+    let withdrawal = Withdrawal::decode(body);
     // Signing takes a hundred times as long as rejecting a malformed body.
     if description.is_err() && withdrawal.is_err() && !body.len().is_multiple_of(16) {
         return;

@@ -120,7 +120,8 @@ mod tests {
 
     #[test]
     fn a_leaf_keeps_its_first_hub_and_visits_all_others() {
-        let (mut leaf, mut met) = (HubChoice::new(b"leaf"), BTreeSet::new());
+        let mut leaf = HubChoice::new(b"leaf");
+        let mut met = BTreeSet::new();
         let first = leaf.choose(&hubs()).first().copied();
         for _ in 0..5 {
             assert_eq!(leaf.choose(&hubs()).first().copied(), first);

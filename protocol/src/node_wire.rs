@@ -214,7 +214,8 @@ mod tests {
         assert!(NodesRequest::decode(&request(NODES_MAX).encode()).is_ok());
         assert!(NodesRequest::decode(&request(NODES_MAX + 1).encode()).is_err());
         let response = |count| NodesResponse::Records { records: vec![vec![0]; count], more: true };
-        let (fits, more) = (NODE_RECORDS_PER_MESSAGE_MAX, NODE_RECORDS_PER_MESSAGE_MAX + 1);
+        let fits = NODE_RECORDS_PER_MESSAGE_MAX;
+        let more = NODE_RECORDS_PER_MESSAGE_MAX + 1;
         assert!(NodesResponse::decode(&response(fits).encode()).is_ok());
         assert!(NodesResponse::decode(&response(more).encode()).is_err());
     }

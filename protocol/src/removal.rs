@@ -138,7 +138,8 @@ impl Removal {
         } else if key_index != agency.key_index() {
             return Err(RemovalError::ReplacedKey);
         }
-        let (is_personal_data, is_linked) = (a == 1, b == 1);
+        let is_personal_data = a == 1;
+        let is_linked = b == 1;
         Ok(Self { dataset, name, file, through, is_personal_data, removed_at, is_linked })
     }
 }
@@ -213,7 +214,8 @@ impl RemovalSet {
                 .is_ok_and(|mut editions| !self.strip(&mut editions).is_empty());
         }
         record.file_schemas().is_some_and(|schemas| {
-            let (dataset, name) = (schemas.dataset, name_hash(&schemas.name));
+            let dataset = schemas.dataset;
+            let name = name_hash(&schemas.name);
             schemas.editions.iter().any(|it| self.entries.contains_key(&(dataset, name, it.0)))
         })
     }

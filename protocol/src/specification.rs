@@ -84,7 +84,8 @@ impl SpecificationBody {
     /// Returns the canonical encoding.
     pub fn encode(&self) -> Vec<u8> {
         let Self { key, title, description, version, iris, definition } = self;
-        let (key, definition) = (ByteArray::new(*key), Bytes::new(definition));
+        let key = ByteArray::new(*key);
+        let definition = Bytes::new(definition);
         codec::encode(&(key, title, description, version, iris, definition))
     }
 
@@ -102,7 +103,8 @@ impl SpecificationBody {
             _,
             ByteBuf,
         ) = codec::decode(bytes, RECORD_BYTES_MAX)?;
-        let (key, definition) = (key.into_array(), definition.into_vec());
+        let key = key.into_array();
+        let definition = definition.into_vec();
         let body = Self { key, title, description, version, iris, definition };
         if body.invalid_field().is_some() {
             return Err(CodecError::Invalid("a specification with an invalid field"));

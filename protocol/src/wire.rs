@@ -190,7 +190,8 @@ impl Gossip {
     /// Decodes a gossip message.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         if bytes.len() > ANNOUNCEMENT_BYTES_MAX {
-            let (bytes, bytes_max) = (bytes.len(), ANNOUNCEMENT_BYTES_MAX);
+            let bytes = bytes.len();
+            let bytes_max = ANNOUNCEMENT_BYTES_MAX;
             return Err(CodecError::TooLarge { bytes, bytes_max });
         }
         let (kind, fields) = split(bytes)?;

@@ -68,7 +68,9 @@ fn the_same_seed_gives_the_same_run_to_the_byte() {
         let outcome = simulation.run().unwrap();
         (outcome, simulation.trace().to_vec())
     };
-    let (first, second, untraced) = (run(true), run(true), run(false));
+    let first = run(true);
+    let second = run(true);
+    let untraced = run(false);
     assert!(first.1 == second.1, "two runs of seed 7 differ");
     assert_eq!(first.0, second.0);
     assert_eq!(first.0, untraced.0, "being watched changes the run");

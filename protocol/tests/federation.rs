@@ -169,7 +169,8 @@ fn suspend(party: &Party, generation: u32) -> Decision {
 }
 
 fn revoke(party: &Party, generation: u32, disposition: Disposition) -> Decision {
-    let (last_head, successor) = (None, None);
+    let last_head = None;
+    let successor = None;
     Decision::Revoke { agency: party.id(), generation, disposition, last_head, successor }
 }
 
@@ -277,7 +278,8 @@ fn revocation_beats_suspension_and_a_higher_generation_beats_both() {
 #[test]
 fn the_quota_with_the_highest_serial_in_the_generation_prevails() {
     let hall = Hall::new();
-    let (mut federation, party) = (hall.founded(), &hall.seats[4]);
+    let mut federation = hall.founded();
+    let party = &hall.seats[4];
     let steps = [
         (quota(party, 0, 2, 50), 50),
         (quota(party, 0, 1, 70), 50),
@@ -368,7 +370,8 @@ fn superseded_decisions_need_not_be_carried_over() {
     for decision in decisions.clone() {
         federation.take(&hall.decided(&hall.first, decision, 4)).unwrap();
     }
-    let (all, carried) = (federation.in_force(&hall.first), federation.effective(&hall.first));
+    let all = federation.in_force(&hall.first);
+    let carried = federation.effective(&hall.first);
     assert_eq!((all.len(), carried.len()), (decisions.len(), 7));
     let next = successor(&hall.first, &hall.seats, carried.clone());
     assert!(federation.ended_by(&carried, &next).is_empty());
@@ -469,7 +472,8 @@ fn motions_that_lapse_in_a_batch_do_not_count_against_later_ones() {
     let mut batch = vec![Act::Motion(amendment).encode()];
     batch.extend(votes);
     batch.push(motion(&next, 0));
-    let (mut at_once, mut one_by_one) = (hall.founded(), hall.founded());
+    let mut at_once = hall.founded();
+    let mut one_by_one = hall.founded();
     at_once.take(&waiting).unwrap();
     at_once.take(&batch).unwrap();
     for act in waiting.iter().chain(&batch) {
@@ -667,7 +671,8 @@ fn shuffled() -> impl Strategy<Value = Vec<Vec<u8>>> {
 fn a_refusal_is_recorded_and_does_not_prevent_admission() {
     let hall = Hall::new();
     let mut federation = hall.founded();
-    let (first, applicant) = (hall.first.clone(), Party::new(40));
+    let first = hall.first.clone();
+    let applicant = Party::new(40);
     let refusal = hall.decided(&first, revoke(&applicant, 0, Disposition::Purge), 4);
     federation.take(&refusal).unwrap();
     let by = federation.refusal(&applicant.id()).map(Motion::id);
@@ -689,7 +694,8 @@ fn resign(hall: &Hall, party: &Party, card: &Card) -> Vec<u8> {
 #[test]
 fn a_member_resigns_by_itself_and_comes_back_by_a_new_card_alone() {
     let hall = Hall::new();
-    let (mut federation, party) = (hall.founded(), Party::new(40));
+    let mut federation = hall.founded();
+    let party = Party::new(40);
     let card = party.card(hall.id);
     let left = resign(&hall, &party, &card);
     assert_eq!(federation.take(core::slice::from_ref(&left)).unwrap(), [], "it is no member yet");
@@ -723,7 +729,8 @@ fn a_member_resigns_by_itself_and_comes_back_by_a_new_card_alone() {
 #[test]
 fn a_seat_that_resigns_keeps_its_votes_and_is_no_longer_awaited() {
     let hall = Hall::new();
-    let (mut federation, party) = (hall.founded(), Party::new(40));
+    let mut federation = hall.founded();
+    let party = Party::new(40);
     let admission = hall.decided(&hall.first, hall.admit(&party, 1), 2);
     federation.take(&admission).unwrap();
     let founder = |seat: usize| hall.seats[seat].card(FederationId::ANY);

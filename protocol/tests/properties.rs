@@ -492,7 +492,8 @@ fn the_longest_map_fits_into_a_message() {
         (0..POSITIONS_PER_MAP_MAX).map(|n| at(1 + 128 * u64::try_from(n).unwrap())).collect();
     let response = Response::Map { head: vec![0; 1024], positions, more: true };
     let bytes = response.encode();
-    let (length, length_max) = (bytes.len(), MESSAGE_BYTES_MAX);
+    let length = bytes.len();
+    let length_max = MESSAGE_BYTES_MAX;
     assert!(length <= length_max, "{length} bytes, where {length_max} are read");
     assert_eq!(Response::decode(&bytes), Ok(response));
 }

@@ -141,7 +141,8 @@ impl CombinedSources {
 impl DataOrigin {
     /// Names a dataset.
     pub fn new(publisher: &str, agency_name: &str, agency: AgencyId, dataset: EntityId) -> Self {
-        let (publisher, agency_name) = (publisher.to_owned(), agency_name.to_owned());
+        let publisher = publisher.to_owned();
+        let agency_name = agency_name.to_owned();
         Self { publisher, agency_name, agency, dataset, listed: false, attached: false }
     }
 }

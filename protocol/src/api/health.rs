@@ -89,7 +89,8 @@ impl NodeProblem {
     /// Returns a problem that is not urgent.
     #[doc(hidden)]
     pub fn new(id: String, kind: &str, cause: String, remedy: String, since: Timestamp) -> Self {
-        let (kind, state) = (kind.to_owned(), HealthState::Warning);
+        let kind = kind.to_owned();
+        let state = HealthState::Warning;
         Self { id, kind, state, cause, remedy, since, dataset: None, detail: None }
     }
 }

@@ -70,8 +70,8 @@ impl SqlQuery {
             return true;
         }
         let Some((name, field)) = parameter.split_once('.') else { return false };
-        let (mut table, text) =
-            (self.tables.get(name).cloned().unwrap_or_default(), Some(value.to_owned()));
+        let mut table = self.tables.get(name).cloned().unwrap_or_default();
+        let text = Some(value.to_owned());
         match (field, value.parse()) {
             ("dataset", _) => table.dataset = text,
             ("file", _) => table.file = text,

@@ -91,7 +91,9 @@ pub(super) fn walk<'a>(
     mut visit: impl FnMut(Step<'a>),
 ) -> Result<&'a str, CodecError> {
     let mut items = Items::of(bytes, DESCRIPTION_BYTES_MAX)?;
-    let (mut entity, mut last_subject, mut triples) = (None, None, 0_usize);
+    let mut entity = None;
+    let mut last_subject = None;
+    let mut triples = 0_usize;
     for _ in 0..items.non_empty_array()? {
         items.expect_item(Item::Array(2))?;
         let ObjectRef::Node(subject) = object(&mut items)? else { return Err(items.malformed()) };
@@ -100,13 +102,15 @@ pub(super) fn walk<'a>(
             Some(entity) if entity == subject => return Err(CodecError::NotDeterministic),
             Some(_) => check_ascending(&mut last_subject, subject)?,
         }
-        let (properties, mut last_predicate) = (items.non_empty_array()?, None);
+        let properties = items.non_empty_array()?;
+        let mut last_predicate = None;
         visit(Step::Subject(subject, properties));
         for _ in 0..properties {
             items.expect_item(Item::Array(2))?;
             let predicate = bounded(items.text()?)?;
             check_ascending(&mut last_predicate, predicate)?;
-            let (objects, mut last_object) = (items.non_empty_array()?, None);
+            let objects = items.non_empty_array()?;
+            let mut last_object = None;
             triples = triples.saturating_add(objects);
             if triples > TRIPLES_MAX {
                 return Err(BEYOND_LIMITS);

@@ -130,7 +130,8 @@ impl Card {
             return Err(CodecError::Invalid(reason).into());
         }
         let agency = Agency::open(statements.into_iter().map(ByteBuf::into_vec).collect())?;
-        let (key, anywhere) = (&agency.current().key, &FederationId::ANY);
+        let key = &agency.current().key;
+        let anywhere = &FederationId::ANY;
         cose::verify(key, Domain::Card, anywhere, &opened.payload, &opened.signature)?;
         let statement =
             CardStatement { federation, name, organisation_number, domain, council_key, issued_at };

@@ -95,8 +95,10 @@ mod tests {
         };
         let mut agency = Agency::open(vec![keys(1).sign_inception(&secret(1))]).unwrap();
         let signer = Signer::new(&agency, secret(1)).unwrap();
-        let (here, now) = (FederationId::open("here"), Timestamp::from_millis(1_000_000_000));
-        let (node, other) = (NodeId::from_bytes([7; 32]), NodeId::from_bytes([8; 32]));
+        let here = FederationId::open("here");
+        let now = Timestamp::from_millis(1_000_000_000);
+        let node = NodeId::from_bytes([7; 32]);
+        let other = NodeId::from_bytes([8; 32]);
         let bytes = sign(&signer, &here, node, now);
         let shown = |agency: &Agency, federation: &FederationId, node, now| {
             verify(&bytes, agency, federation, node, now)

@@ -84,7 +84,9 @@ pub(super) fn prevailing<'a>(
 impl<'a> Prevailing<'a> {
     fn admit(&mut self, card: &'a Card, generation: u32, by: MotionId) {
         if (self.generation, self.admission) < (generation, Some(by)) {
-            (self.card, self.generation, self.admission) = (Some(card), generation, Some(by));
+            self.card = Some(card);
+            self.generation = generation;
+            self.admission = Some(by);
         }
     }
 
@@ -98,7 +100,8 @@ impl<'a> Prevailing<'a> {
                 self.end(*generation, severity(*disposition), motion);
             }
             Decision::Quota { generation, serial, records_max, .. } => {
-                let (serial, records_max) = (*serial, *records_max);
+                let serial = *serial;
+                let records_max = *records_max;
                 if *generation == self.generation {
                     let quota = Quota { serial, records_max, motion: motion.id() };
                     self.quota = self.quota.max(Some(quota));

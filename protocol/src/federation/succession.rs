@@ -142,7 +142,8 @@ impl Federation {
     /// Signs the closing that a seat owes for the charter in force, as an encoded act.
     #[doc(hidden)]
     pub fn sign_due_closing(&self, key: &SecretKey) -> Option<Vec<u8>> {
-        let ([old, new], public) = (self.successions().next_back()?, key.public());
+        let [old, new] = self.successions().next_back()?;
+        let public = key.public();
         let seat = self.seat_of(old, &public).or_else(|| self.seat_of(new, &public))?;
         self.closings_by(new, &public).is_empty().then(|| {
             let kept = self.unlisted(|motion| {
@@ -170,7 +171,8 @@ impl Federation {
             if awaited.is_empty() {
                 awaited = missing;
             }
-            let (before, after) = (old.statement(), new.statement());
+            let before = old.statement();
+            let after = new.statement();
             if before.seats != after.seats || before.thresholds != after.thresholds {
                 awaited.sort_by_key(|seat| seat.agency);
                 awaited.dedup_by_key(|seat| seat.agency);

@@ -60,7 +60,8 @@ impl Federation {
     /// Returns the number of seats of `council` that a motion needs. Under the lasting rules, a
     /// decision that could silence a member or undo a revocation needs as many as a revocation.
     fn needed(&self, motion: &Motion, council: &Charter) -> usize {
-        let (decision, terms) = (&motion.statement().decision, council.statement());
+        let decision = &motion.statement().decision;
+        let terms = council.statement();
         let is_grave = match decision {
             Decision::Admit { card, generation } => {
                 *generation > 1 || self.founders().iter().any(|it| it.id() == card.id())

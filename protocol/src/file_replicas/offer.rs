@@ -183,7 +183,8 @@ mod tests {
 
     #[test]
     fn the_rule_of_a_dataset_beats_that_of_its_agency() {
-        let (agency, dataset) = (Scope::Agency(AGENCY), Scope::Dataset(DATASET));
+        let agency = Scope::Agency(AGENCY);
+        let dataset = Scope::Dataset(DATASET);
         let rules =
             Rules { pins: [dataset].into(), exclusions: [agency].into(), ..Rules::default() };
         assert_eq!(rules.verdict(&AGENCY, &[DATASET]), Verdict::Pinned);

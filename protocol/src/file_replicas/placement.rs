@@ -214,7 +214,8 @@ mod tests {
 
     #[test]
     fn files_are_spread_evenly_over_all_but_the_publisher() {
-        let (offers, mut held) = (offers(0..101), BTreeMap::<AgencyId, u32>::new());
+        let offers = offers(0..101);
+        let mut held = BTreeMap::<AgencyId, u32>::new();
         for number in 0..10_000 {
             for holder in offers.order(&key(number)).into_iter().take(3) {
                 *held.entry(holder).or_default() += 1;
@@ -227,7 +228,8 @@ mod tests {
 
     #[test]
     fn a_newcomer_does_not_reorder_the_others() {
-        let (before, after) = (offers(0..20), offers(0..21));
+        let before = offers(0..20);
+        let after = offers(0..21);
         for key in (0..100).map(key) {
             let mut order = after.order(&key);
             let place = order.iter().position(|it| *it == agency(20)).unwrap();
@@ -242,7 +244,8 @@ mod tests {
         let mut offers = offers(0..5);
         offers.by_agency.get_mut(&agency(3)).unwrap().room_bytes = 0;
         assert!(!offers.order(&key(1)).contains(&agency(3)));
-        let (sources, node) = (offers.sources(&key(1)), |it| NodeId::from_bytes(hash("node", it)));
+        let sources = offers.sources(&key(1));
+        let node = |it| NodeId::from_bytes(hash("node", it));
         assert_eq!((sources.len(), sources[0], sources[4]), (5, node(0), node(3)));
     }
 

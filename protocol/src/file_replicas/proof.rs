@@ -51,8 +51,8 @@ impl Proof {
             if (first..first + CHUNKS_PER_PIECE).contains(&chunks.start) {
                 return Some(subtree(chunks.start, content(&chunks)?));
             }
-            let (start, end) =
-                (chunks.start / CHUNKS_PER_PIECE, chunks.end.div_ceil(CHUNKS_PER_PIECE));
+            let start = chunks.start / CHUNKS_PER_PIECE;
+            let end = chunks.end.div_ceil(CHUNKS_PER_PIECE);
             Some(pieces::fold(leaves.get(index(start)?..index(end)?)?))
         });
         let path = path.collect::<Option<_>>()?;
@@ -89,14 +89,16 @@ impl Proof {
 
 /// Returns the chunks of each sibling subtree on the way from the root to a chunk.
 fn siblings(bytes: u64, chunk: u32) -> Option<Vec<Range<u64>>> {
-    let (mut tree, chunk) = (0..bytes.div_ceil(CHUNK_BYTES).max(1), u64::from(chunk));
+    let mut tree = 0..bytes.div_ceil(CHUNK_BYTES).max(1);
+    let chunk = u64::from(chunk);
     if !tree.contains(&chunk) {
         return None;
     }
     let mut siblings = Vec::new();
     while tree.end - tree.start > 1 {
         let middle = tree.start + (tree.end - tree.start).next_power_of_two() / 2;
-        let (left, right) = (tree.start..middle, middle..tree.end);
+        let left = tree.start..middle;
+        let right = middle..tree.end;
         let (own, sibling) = if chunk < middle { (left, right) } else { (right, left) };
         siblings.push(sibling);
         tree = own;

@@ -65,8 +65,8 @@ pub(super) struct Room {
 impl Room {
     /// Creates an empty room for the files of this many agencies.
     pub(super) fn new(bytes: u64, agencies: usize) -> Self {
-        let (replicas, small_copies) =
-            (Shares::new(bytes - bytes / 10, agencies), Shares::new(bytes / 10, agencies));
+        let replicas = Shares::new(bytes - bytes / 10, agencies);
+        let small_copies = Shares::new(bytes / 10, agencies);
         Self { bytes, used: 0, replicas, small_copies }
     }
 

@@ -189,7 +189,8 @@ impl Transfer {
             for source in self.sources.iter_mut().filter(|it| it.state == State::Spent) {
                 *source = Source::new(source.node);
             }
-            (self.has_advanced, self.paused_until) = (false, now.after(ROUND_PAUSE));
+            self.has_advanced = false;
+            self.paused_until = now.after(ROUND_PAUSE);
         }
         if now < self.paused_until {
             return Vec::new();
@@ -312,7 +313,8 @@ impl Transfer {
 
     /// Assigns missing and overdue pieces, the earliest first, each to the least busy holder.
     fn request_pieces(&mut self, pieces_max: usize) -> Vec<(NodeId, PieceQuestion)> {
-        let (now, mut requests) = (self.now, Vec::new());
+        let now = self.now;
+        let mut requests = Vec::new();
         let mut holders: Vec<_> =
             self.sources.iter_mut().filter(|source| source.state == State::Holder).collect();
         let needs_reserves = holders.iter().all(|it| it.is_reserve || it.rests_until > now);
@@ -339,7 +341,8 @@ impl Transfer {
     }
 
     fn probe(&mut self) -> Vec<(NodeId, PieceQuestion)> {
-        let (wanted, mut requests) = (self.probes_wanted(), Vec::new());
+        let wanted = self.probes_wanted();
+        let mut requests = Vec::new();
         for source in self.sources.iter_mut().filter(|it| it.state == State::Untried).take(wanted) {
             source.state = State::Probed;
             source.pending.insert(None, self.now);

@@ -195,7 +195,8 @@ mod tests {
     #[test]
     fn messages_keep_their_encoding() {
         let hex = |bytes: Vec<u8>| HEXLOWER.encode(&bytes);
-        let (file, agency) = (hex(codec::encode(&KEY.file)), hex(codec::encode(&KEY.agency)));
+        let file = hex(codec::encode(&KEY.file));
+        let agency = hex(codec::encode(&KEY.agency));
         let audit = Question::Audit(vec![Challenge { key: KEY, chunk: 7, is_wanted: true }]);
         assert_eq!(hex(audit.encode()), format!("828184{file}{agency}0701f6"));
         let position = Position { epoch: 1, seq: 9 };

@@ -193,7 +193,8 @@ fn is_elsewhere(bytes: &[u8]) -> bool {
 /// Returns the act for the script's next step.
 fn step(script: &mut Script<'_>, federation: &Federation) -> Vec<u8> {
     let Council { first, keys, .. } = &*COUNCIL;
-    let (id, kind) = (federation.id(), script.byte());
+    let id = federation.id();
+    let kind = script.byte();
     let Some(key) = script.pick(keys) else { return Vec::new() };
     let charters: Vec<&Charter> = federation.charters().map(|(charter, _)| charter).collect();
     let motions: Vec<MotionId> =
@@ -259,7 +260,8 @@ fn decision(script: &mut Script<'_>, council: &Charter, motions: &[MotionId]) ->
             Decision::Revoke { agency, generation, disposition, last_head: None, successor: None }
         }
         3 => {
-            let (serial, records_max) = (script.byte().into(), script.byte().into());
+            let serial = script.byte().into();
+            let records_max = script.byte().into();
             Decision::Quota { agency, generation, serial, records_max }
         }
         _ => {
@@ -284,7 +286,8 @@ mod tests {
     use super::*;
 
     fn run_script(scenario: &[u8]) -> Federation {
-        let (mut script, mut federation) = (Script(scenario), COUNCIL.founded.clone());
+        let mut script = Script(scenario);
+        let mut federation = COUNCIL.founded.clone();
         while !script.0.is_empty() {
             let bytes = step(&mut script, &federation);
             drop(federation.take(&[bytes]));
@@ -297,7 +300,8 @@ mod tests {
     fn the_corpus_reaches_members_charters_and_rivals() {
         let summarise = |scenario| {
             let federation = run_script(scenario);
-            let (members, charters) = (federation.members().count(), federation.charters().count());
+            let members = federation.members().count();
+            let charters = federation.charters().count();
             (members, charters, federation.rivals().len())
         };
         let admitted = include_bytes!("../../../testnet/fuzz/corpus/act/admitted-and-suspended");

@@ -50,7 +50,8 @@ fn check_merging(kind: Kind, domain: Domain, payloads: &[Vec<u8>]) {
     let mut accepted = Vec::new();
     for payload in payloads {
         let sign = |key, domain| cose::sign(key, domain, &FederationId::ANY, payload);
-        let (signed, before) = (sign(&FIXTURE.key, domain), set.clone());
+        let signed = sign(&FIXTURE.key, domain);
+        let before = set.clone();
         if set.merge_kind(kind, &bundle(vec![signed.clone()]), false).is_err() {
             assert_eq!(set, before, "a rejected statement changed the set");
             continue;

@@ -262,17 +262,20 @@ impl Scenario {
                 self.handle(Input::Disconnected(peer));
             }
             2 => {
-                let (from, bytes) = (peer(script.byte()), script.chunk());
+                let from = peer(script.byte());
+                let bytes = script.chunk();
                 self.announced(from, bytes);
             }
             3 => {
-                let (from, bytes) = (peer(script.byte()), script.chunk());
+                let from = peer(script.byte());
+                let bytes = script.chunk();
                 if let Ok(request) = Request::decode(&bytes) {
                     self.requested(from, request);
                 }
             }
             4 => {
-                let (id, bytes) = (self.answering(script).map(|(id, _)| id), script.chunk());
+                let id = self.answering(script).map(|(id, _)| id);
+                let bytes = script.chunk();
                 if let (Some(id), Ok(response)) = (id, Response::decode(&bytes)) {
                     self.handle(Input::Answered { id, response });
                 }

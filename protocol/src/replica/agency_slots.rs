@@ -64,7 +64,8 @@ impl<S: Store> Replica<S> {
     /// Counts a refused agency.
     pub(super) fn count_turned_away(&mut self) {
         let TurnedAway { times, last_at } = &mut self.slots.turned_away;
-        (*times, *last_at) = (times.saturating_add(1), Some(self.now));
+        *times = times.saturating_add(1);
+        *last_at = Some(self.now);
     }
 
     /// Returns whether to request an agency that only `from` has advertised. Without a free slot,

@@ -614,7 +614,8 @@ mod tests {
     #[test]
     fn a_crowd_that_knows_only_the_head_displaces_neither_its_origin_nor_an_untried_source() {
         let peer = |number| NodeId::from_bytes([number; 32]);
-        let (sources, origin) = ((0..8).map(peer).collect(), Some(peer(0)));
+        let sources = (0..8).map(peer).collect();
+        let origin = Some(peer(0));
         let mut fetch = Fetch { sources, origin, waits: 1, ..Fetch::default() };
         fetch.wait(Timestamp::default());
         (8..200).for_each(|number| fetch.replace_source(peer(number)));

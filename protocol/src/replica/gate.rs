@@ -477,7 +477,8 @@ impl<S: Store> Replica<S> {
             return Ok(());
         }
         let Some(own) = self.own.as_ref() else { return Ok(()) };
-        let (gate, agency) = (&own.gate, own.signer.agency());
+        let gate = &own.gate;
+        let agency = own.signer.agency();
         if gate.is_open() {
             if gate.forked {
                 let newest = gate.newest;

@@ -252,7 +252,8 @@ impl<S: Store> Replica<S> {
     /// Adopts a head as the agency's newest: as the held head if all its records are here, and
     /// otherwise as the claimed head.
     fn follow_head(&mut self, from: NodeId, head: Head) {
-        let (agency, position) = (head.agency(), head.position());
+        let agency = head.agency();
+        let position = head.position();
         let is_blocked = self.is_blocked(&agency);
         self.accounts.note_news();
         let Some(catalogue) = self.catalogues.note(&agency) else { return };

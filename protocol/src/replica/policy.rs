@@ -132,7 +132,8 @@ impl<S: Store> Replica<S> {
         &'a self,
         catalogue: &'a Catalogue,
     ) -> (Option<&'a Head>, Option<&'a Head>) {
-        let (agency, held) = (catalogue.id(), catalogue.head.as_ref());
+        let agency = catalogue.id();
+        let held = catalogue.head.as_ref();
         let claimed = catalogue.claimed.as_ref();
         match self.council.admittance(&agency) {
             _ if self.is_blocked(&agency) => (claimed.or(held), None),

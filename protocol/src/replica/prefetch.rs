@@ -38,7 +38,8 @@ impl<S: Store> Replica<S> {
         until: Position,
     ) -> Option<Prefetch> {
         let head = held.head.as_ref().filter(|_| held.claimed.is_none())?;
-        let (agency, after) = (held.id(), head.position());
+        let agency = held.id();
+        let after = head.position();
         let goes_on = head.key_index() == key_index
             && after.epoch == until.epoch
             && (2..=PROMISED_POSITIONS_MAX).contains(&until.seq.saturating_sub(after.seq));

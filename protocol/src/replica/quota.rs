@@ -167,7 +167,8 @@ impl<S: Store> Replica<S> {
 
     /// Charges a commit to its agency's budgets.
     pub(super) fn note_commit(&mut self, catalogue: &Catalogue, changes: usize, completed: bool) {
-        let (agency, now) = (catalogue.id(), self.now);
+        let agency = catalogue.id();
+        let now = self.now;
         if self.own_agency() == Some(agency) || (changes == 0 && !completed) {
             return;
         }
@@ -188,7 +189,8 @@ impl<S: Store> Replica<S> {
 
     /// Returns the quota that delays fetching an agency's claimed head, and when the delay ends.
     fn over_quota(&self, catalogue: &Catalogue) -> Option<(Quota, Timestamp)> {
-        let (agency, now) = (catalogue.id(), self.now);
+        let agency = catalogue.id();
+        let now = self.now;
         let claimed = catalogue.claimed.as_ref()?;
         if self.own_agency() == Some(agency) || self.is_blocked(&agency) {
             return None;

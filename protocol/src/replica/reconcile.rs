@@ -247,7 +247,9 @@ impl<S: Store> Replica<S> {
 
     fn compare_buckets(&mut self, peer: NodeId, theirs: &[[u8; 8]]) {
         let own = self.own_agency().map(|own| *own.as_bytes());
-        let (mut buckets, mut knows_own, mut same) = (Vec::new(), own.is_some(), true);
+        let mut buckets = Vec::new();
+        let mut knows_own = own.is_some();
+        let mut same = true;
         let digests = self.buckets().into_iter().zip(theirs);
         for ((bucket, held), (ours, theirs)) in (0..=u8::MAX).zip(self.by_bucket()).zip(digests) {
             if ours == *theirs {
@@ -256,7 +258,8 @@ impl<S: Store> Replica<S> {
             let heads: Vec<_> = held.iter().map(|held| self.digest_input(held)).collect();
             // A peer's heads for our own agency matter even if they are old.
             let is_own = own.is_some_and(|[first, ..]| first == bucket);
-            (knows_own, same) = (knows_own && !is_own, false);
+            knows_own = knows_own && !is_own;
+            same = false;
             if is_own || !self.is_earlier_bucket(&held, heads, *theirs) {
                 buckets.push(bucket);
             }
@@ -336,7 +339,8 @@ impl<S: Store> Replica<S> {
     /// Requests the heads that are newer than ours, and unknown heads of the same epoch, which may
     /// prove a fork.
     fn compare_summaries(&mut self, peer: NodeId, theirs: &[Summary]) {
-        let (mut wanted, mut prefetches) = (Vec::new(), Vec::new());
+        let mut wanted = Vec::new();
+        let mut prefetches = Vec::new();
         for shown @ Summary(agency, key_index, epoch, seq, id) in theirs {
             self.rescue(peer, shown);
             let position = Position { epoch: *epoch, seq: *seq };
@@ -397,7 +401,8 @@ impl<S: Store> Replica<S> {
         {
             wanted.extend(prefetches.drain(..).map(|prefetch| prefetch.agency));
         }
-        (state.wanted, state.prefetches) = (wanted, prefetches);
+        state.wanted = wanted;
+        state.prefetches = prefetches;
         self.request_heads(peer);
         self.send_prefetches(peer);
     }

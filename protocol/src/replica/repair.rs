@@ -188,7 +188,8 @@ impl<S: Store> Replica<S> {
             return Ok(());
         }
         let map = repair.map.clone();
-        let (peer, head) = (repair.peer, repair.head.clone());
+        let peer = repair.peer;
+        let head = repair.head.clone();
         let found = repair.found.clone();
         if self.apply_repair(peer, agency, &head, &map, found)? {
             self.on_complete(agency);

@@ -152,7 +152,8 @@ impl<S: Store> Replica<S> {
     ) -> Result<SiftedRecords, S::Error> {
         let agency = catalogue.id();
         let is_short = records.len() <= CHECKED_AT_ONCE_MAX;
-        let (mut good, mut bad) = (Vec::with_capacity(records.len()), Vec::new());
+        let mut good = Vec::with_capacity(records.len());
+        let mut bad = Vec::new();
         for record in records {
             if !is_short && self.store.position(&agency, &record.entity())?.is_none() {
                 good.push((record, Standing::Unverified));

@@ -157,7 +157,8 @@ impl Simulation {
 
     fn found(&mut self) {
         let founders = (self.honest * 2 / 3).max(2).min(self.honest);
-        let (seed, now) = (self.seed, self.now);
+        let seed = self.seed;
+        let now = self.now;
         let cards: Vec<Card> = self
             .nodes
             .iter()
@@ -212,7 +213,9 @@ impl Simulation {
             simulation.schedule(Duration::from_millis(at), Happening::Move { number });
             steps.push(Step { node, change, generation, motion: None, is_carried: false });
         };
-        let (early, middle, late) = ((0, chaos / 3), (chaos / 3, chaos / 2), (chaos / 2, chaos));
+        let early = (0, chaos / 3);
+        let middle = (chaos / 3, chaos / 2);
+        let late = (chaos / 2, chaos);
         for node in founders..self.honest {
             plan(self, node, Change::Admit, 1, early);
         }
@@ -276,13 +279,16 @@ impl Simulation {
     /// Gives a newly opened replica its node id and its application. A founder gets the founding
     /// acts at its first start instead.
     pub(super) fn introduce(&mut self, index: usize) -> Run {
-        let (seed, federation, now) = (self.seed, self.federation, self.local(index));
+        let seed = self.seed;
+        let federation = self.federation;
+        let now = self.local(index);
         let Some(charter) = &self.charter else { return Ok(()) };
         let is_founder = index < charter.founders;
         let founding = charter.founding.clone();
         let Some(node) = self.nodes.get_mut(index) else { return Ok(()) };
         let card = card(seed, index, node, federation, self.now);
-        let (id, is_first) = (node.id, node.starts == 1);
+        let id = node.id;
+        let is_first = node.starts == 1;
         let State::Up(replica) = &mut node.state else { return Ok(()) };
         replica.introduce_as(id);
         if !is_founder {
@@ -304,7 +310,8 @@ impl Simulation {
             self.schedule(LATER, Happening::Move { number });
             return Ok(());
         };
-        let (id, bytes) = (act.id(), Act::Motion(act).encode());
+        let id = act.id();
+        let bytes = Act::Motion(act).encode();
         if self.submit_act(0, &bytes)? == Some(0) {
             self.schedule(LATER, Happening::Move { number });
             return Ok(());
@@ -369,7 +376,9 @@ impl Simulation {
 
     /// Returns the motion for a step, if the earlier steps are done and the mover's node is ready.
     fn motion(&mut self, number: usize) -> Option<Motion> {
-        let (seed, federation, now) = (self.seed, self.federation, self.now);
+        let seed = self.seed;
+        let federation = self.federation;
+        let now = self.now;
         let charter = self.charter.as_ref()?;
         let step = charter.steps.get(number)?;
         let mut before = charter.steps.iter().take(number).filter(|one| one.node == step.node);
@@ -400,7 +409,8 @@ impl Simulation {
             }
         };
         if let Decision::Revoke { disposition, .. } = &decision {
-            let (change, steps) = (Change::Revoke(*disposition), &mut self.charter.as_mut()?.steps);
+            let change = Change::Revoke(*disposition);
+            let steps = &mut self.charter.as_mut()?.steps;
             steps.get_mut(number)?.change = change;
         }
         let statement =
@@ -462,7 +472,8 @@ impl Simulation {
         let Some(index) = self.charter.as_ref().map(|charter| charter.rotating) else {
             return Ok(());
         };
-        let (seed, now) = (self.seed, self.local(index));
+        let seed = self.seed;
+        let now = self.local(index);
         let Some(node) = self.nodes.get_mut(index) else { return Ok(()) };
         let mut agency = node.agency.clone();
         let key = Node::secret(seed, "simulated next key", index);
@@ -493,7 +504,9 @@ impl Simulation {
         let old = core::mem::replace(&mut node.signer, signer);
         node.agency = agency;
         node.is_key_stolen = true;
-        let (agency, heads, records) = (node.agency.id(), BTreeSet::new(), BTreeSet::new());
+        let agency = node.agency.id();
+        let heads = BTreeSet::new();
+        let records = BTreeSet::new();
         if let Some(charter) = &mut self.charter {
             charter.theft = Some(Theft { agency, signer: old, statements, heads, records });
         }

@@ -242,7 +242,8 @@ impl Simulation {
                 self.plot();
             }
             if self.per_mille(500) {
-                let (one, other) = (self.index(NODES), self.index(NODES));
+                let one = self.index(NODES);
+                let other = self.index(NODES);
                 if one != other && !self.is_cut(one, other) {
                     self.exchange(one, other)?;
                 }

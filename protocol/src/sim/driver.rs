@@ -46,7 +46,8 @@ impl Simulation {
                     self.handle_input(to, Input::Requested { from, token, request })
                 }
                 Err(error) => {
-                    let (peer, reason) = (self.node_id(from), error.to_string());
+                    let peer = self.node_id(from);
+                    let reason = error.to_string();
                     self.handle_input(to, Input::Misbehaved { peer, reason })
                 }
             },
@@ -322,7 +323,8 @@ impl Simulation {
 
     pub(super) fn start(&mut self, index: usize) -> Run {
         let seed = self.chance.rand_u64();
-        let (federation, now) = (self.federation_of(index), self.local(index));
+        let federation = self.federation_of(index);
+        let now = self.local(index);
         let Some(node) = self.nodes.get_mut(index) else { return Ok(()) };
         let State::Down(disk) = &mut node.state else { return Ok(()) };
         let own = Some((node.agency.clone(), node.signer.clone()));

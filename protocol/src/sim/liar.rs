@@ -252,7 +252,8 @@ impl Simulation {
         if !uses_lie || below(&mut self.liars.chance, 3) > 0 {
             return Ok(());
         }
-        let (federation, now) = (self.federation, self.local(index));
+        let federation = self.federation;
+        let now = self.local(index);
         let Some(signer) = self.nodes.get(index).map(|node| node.signer.clone()) else {
             return Ok(());
         };

@@ -41,7 +41,8 @@ impl MemoryStore {
 
     /// Discards everything but the high-water mark and the acts, as a damaged disk does.
     pub fn lose(&mut self) {
-        let (high_water, acts) = (self.now.high_water, core::mem::take(&mut self.now.acts));
+        let high_water = self.now.high_water;
+        let acts = core::mem::take(&mut self.now.acts);
         self.now = State { high_water, acts, ..State::default() };
         self.flushed = self.now.clone();
     }

@@ -106,7 +106,8 @@ fn fetching_continues_if_a_set_is_superseded_during_its_repair() {
     let mut town = Town::of(1);
     town.stranger_connects(LUFT);
     let skog = scribe(SKOG);
-    let (a, b) = (skog.record(1, &dataset("a", "A")), skog.record(2, &dataset("b", "B")));
+    let a = skog.record(1, &dataset("a", "A"));
+    let b = skog.record(2, &dataset("b", "B"));
     let c = skog.record(4, &dataset("c", "C"));
     let first = skog.head(3, HeadId::NONE, &[a.clone(), b.clone()]);
     let second = skog.head(5, first.id(), &[a.clone(), b.clone(), c]);

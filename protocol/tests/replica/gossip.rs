@@ -79,7 +79,8 @@ fn a_record_whose_body_describes_another_entity_is_rejected() {
 #[test]
 fn a_forged_head_and_one_of_another_federation_are_rejected() {
     let mut town = Town::of(1);
-    let (skog, thief) = (scribe(SKOG), Scribe::new(77));
+    let skog = scribe(SKOG);
+    let thief = Scribe::new(77);
     let forged = Announcement {
         statements: skog.agency.statements().to_vec(),
         head: thief.head(2, HeadId::NONE, &[]).bytes().to_vec(),
@@ -189,7 +190,8 @@ fn two_records_at_one_position_are_rejected() {
 fn a_second_record_at_a_position_that_is_held_is_not_counted_beside_the_first() {
     let mut town = Town::of(1);
     let skog = scribe(SKOG);
-    let (first, second) = (skog.record(1, &dataset("a", "A")), skog.record(1, &dataset("b", "B")));
+    let first = skog.record(1, &dataset("a", "A"));
+    let second = skog.record(1, &dataset("b", "B"));
     let head = skog.head(2, HeadId::NONE, core::slice::from_ref(&first));
     let announcement = skog.announcement(&head, core::slice::from_ref(&first));
     assert_eq!(town.announced(LUFT, announcement), Verdict::Accept);

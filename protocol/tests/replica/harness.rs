@@ -99,7 +99,8 @@ impl Town {
     }
 
     fn open_as(&self, index: usize, own: Scribe, store: MemoryStore) -> Replica<MemoryStore> {
-        let (own, now) = (Some((own.agency, own.signer)), self.now);
+        let own = Some((own.agency, own.signer));
+        let now = self.now;
         let mut replica = Replica::open(store, self.federation.clone(), own, 7, now).unwrap();
         replica.introduce_as(node(index));
         replica

@@ -260,7 +260,8 @@ fn a_signed_set_with_two_records_of_one_entity_is_never_complete() {
     let mut town = Town::of(1);
     town.stranger_connects(LUFT);
     let skog = scribe(SKOG);
-    let (old, new) = (skog.record(1, &dataset("a", "A")), skog.record(2, &dataset("a", "A2")));
+    let old = skog.record(1, &dataset("a", "A"));
+    let new = skog.record(2, &dataset("a", "A2"));
     let signed = skog.head(3, HeadId::NONE, &[old.clone(), new.clone()]);
     let head = signed.bytes().to_vec();
     town.announced(LUFT, skog.announcement(&signed, &[]));

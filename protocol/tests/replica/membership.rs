@@ -104,7 +104,8 @@ pub(super) fn town_with_dataset(guests: Guests) -> Town {
 /// Passes a decision: LUFT moves it, and SKOG votes for it.
 fn decide(town: &mut Town, decision: Decision) {
     let known = town.replicas[LUFT].federation();
-    let (federation, charter) = (known.id(), known.charter().unwrap().id());
+    let federation = known.id();
+    let charter = known.charter().unwrap().id();
     let statement =
         MotionStatement { charter, decision, reason: String::new(), issued_at: town.now };
     let motion = Motion::sign(&council(LUFT), &federation, &statement).unwrap();
@@ -484,7 +485,8 @@ fn a_member_publishes_no_more_than_the_council_lets_it() {
 /// Passes a decision while LUFT is offline, by submitting both acts at SKOG.
 fn decide_without_luft(town: &mut Town, decision: Decision) {
     let known = town.replicas[SKOG].federation();
-    let (federation, charter) = (known.id(), known.charter().unwrap().id());
+    let federation = known.id();
+    let charter = known.charter().unwrap().id();
     let statement =
         MotionStatement { charter, decision, reason: String::new(), issued_at: town.now };
     let motion = Motion::sign(&council(SKOG), &federation, &statement).unwrap();
@@ -696,7 +698,8 @@ fn a_hello_with_an_invalid_certificate_grants_no_access() {
     let mut town = town(3, Guests::Apply);
     town.publish(SKOG, vec![dataset("skog", "Skog")]);
     town.pass(MINUTES);
-    let (here, now) = (town.replicas[LUFT].federation().id(), town.now);
+    let here = town.replicas[LUFT].federation().id();
+    let now = town.now;
     let skog = scribe(SKOG);
     let sign =
         |federation: &FederationId, node, at| certificate::sign(&skog.signer, federation, node, at);
@@ -730,7 +733,8 @@ fn guests_that_may_only_apply_get_only_membership_responses() {
     let mut town = town_with_dataset(Guests::Apply);
     town.handle(LUFT, Input::Connected(stranger()));
     let agency = scribe(LUFT).agency.id();
-    let (after, positions) = (Position::START, vec![town.held(LUFT, LUFT)[0].position()]);
+    let after = Position::START;
+    let positions = vec![town.held(LUFT, LUFT)[0].position()];
     for closed in [
         Request::Status { root: town.replicas[LUFT].known() },
         Request::Summaries { buckets: (0..=u8::MAX).collect() },

@@ -52,7 +52,8 @@ fn blocking_deletes_records_at_once_and_unblocking_restores_them() {
     town.block(SKOG, &[LUFT]);
     assert!(town.held(SKOG, LUFT).is_empty() && town.head(SKOG, LUFT).is_none());
     let agency = scribe(LUFT).agency.id();
-    let (after, positions) = (Position::START, vec![town.held(LUFT, LUFT)[0].position()]);
+    let after = Position::START;
+    let positions = vec![town.held(LUFT, LUFT)[0].position()];
     for request in [
         Request::Since { agency, after },
         Request::Map { agency, after },

@@ -168,7 +168,8 @@ fn a_day_without_changes_ends_with_a_new_head_over_the_same_set() {
 fn a_head_from_a_fast_clock_is_signed_again_when_the_clock_is_right() {
     let own = scribe(LUFT);
     let open = |store, now| {
-        let (federation, own) = (Federation::open(federation()), scribe(LUFT));
+        let federation = Federation::open(federation());
+        let own = scribe(LUFT);
         Replica::open(store, federation, Some((own.agency, own.signer)), 7, now).unwrap()
     };
     let ahead = START.after(3 * DAY);

@@ -116,14 +116,16 @@ fn a_new_machine_with_a_new_key_recovers_records_signed_with_the_old_one() {
 #[test]
 fn a_key_recovery_voids_stolen_heads_without_blaming_honest_peers() {
     let [began, stolen, recovered] = began_stolen_and_recovered();
-    let (id, rekeyed) = (began.agency.id(), recovered.agency.clone());
+    let id = began.agency.id();
+    let rekeyed = recovered.agency.clone();
     let mut town = Town::of(3);
     town.rekey(LUFT, began, MemoryStore::default());
     town.connect_all();
     town.publish(LUFT, vec![dataset("luft", "Luft")]);
     town.settle();
     // The thief rotates the key and publishes, on LUFT's own machine.
-    let (agency, now) = (stolen.agency.clone(), town.now);
+    let agency = stolen.agency.clone();
+    let now = town.now;
     let statement = agency.statements().last().unwrap().clone();
     let outputs = town.replicas[LUFT].change_key(statement, secret(202), now).unwrap();
     town.carry_out(LUFT, outputs);
@@ -198,7 +200,8 @@ fn present_by_reconciliation(town: &mut Town, of: AgencyId, heads: Vec<AgencyHea
     let eight: [u8; 8] = newest.id().as_bytes()[..8].try_into().unwrap();
     let summary = Summary(of, newest.key_index(), position.epoch, position.seq, eight.into());
     let root = Digest::from_bytes([7; 32]);
-    let (from, request) = (stranger(), Request::Status { root });
+    let from = stranger();
+    let request = Request::Status { root };
     town.handle(LUFT, Input::Requested { from, token: u64::MAX - 1, request });
     town.pass(RECONCILE_INTERVAL_MIN);
     town.asked.retain(|(_, _, request)| matches!(request, Request::Status { .. }));

@@ -69,7 +69,8 @@ fn a_head_without_records_that_a_round_finds_is_passed_on_at_once() {
 
         town.disconnect(LUFT, SKOG);
         let mut commitment = first.commitment();
-        (commitment.position, commitment.previous) = (Position { epoch, seq: 2 }, first.id());
+        commitment.position = Position { epoch, seq: 2 };
+        commitment.previous = first.id();
         let next = Head::sign(&other.signer, &federation(), &commitment);
         town.announced(LUFT, other.announcement(&next, &[]));
         town.connect(LUFT, SKOG);

@@ -110,8 +110,8 @@ fn a_saved_catalogue_opens_without_the_heads_of_an_overruled_chain() {
         agency
     };
     let rotation = began.sign_rotation(&keys(&secret(202)), &secret(201), &secret(202));
-    let (rotated, recovered) =
-        (follow(rotation), follow(began.sign_recovery(&keys(&secret(204)), &[secret(203)])));
+    let rotated = follow(rotation);
+    let recovered = follow(began.sign_recovery(&keys(&secret(204)), &[secret(203)]));
     let federation = FederationId::open("prov");
     let signer = Signer::new(&rotated, secret(202)).unwrap();
     let head = |seq| {

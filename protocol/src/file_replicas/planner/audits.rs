@@ -90,7 +90,8 @@ impl Planner {
                 Some(Challenge { key, chunk, is_wanted })
             });
             let challenges: Vec<_> = challenges.take(CHALLENGES_MAX).collect();
-            (peer.in_flight, peer.asked_at) = (Some(challenges.clone()), now);
+            peer.in_flight = Some(challenges.clone());
+            peer.asked_at = now;
             self.actions.push(Action::Ask { agency, node: offer.node, challenges });
         }
     }
@@ -103,7 +104,8 @@ impl Planner {
         now: Timestamp,
     ) -> Audited {
         self.now = now;
-        let (timing, mut audited) = (self.timing, Audited::default());
+        let timing = self.timing;
+        let mut audited = Audited::default();
         let Some(peer) = self.peers.get_mut(agency) else { return audited };
         let Some(challenges) = peer.in_flight.take() else { return audited };
         let Some(answer) = answer.filter(|answer| answer.replies.len() == challenges.len()) else {
@@ -154,7 +156,8 @@ impl Planner {
     }
 
     fn record(&mut self, agency: &AgencyId, challenge: &Challenge, outcome: Outcome) {
-        let (now, was_wanted) = (self.now, challenge.is_wanted);
+        let now = self.now;
+        let was_wanted = challenge.is_wanted;
         let watch = self.watches.review_if_watched(challenge.key, now);
         let Some(check) = watch.and_then(|watch| watch.check_mut(agency)) else { return };
         let Some(peer) = self.peers.get_mut(agency) else { return };

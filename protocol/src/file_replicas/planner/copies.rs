@@ -327,7 +327,8 @@ impl Planner {
 
     /// Acts on a file whose listing has changed.
     pub(super) fn evaluate(&mut self, key: &FileKey) {
-        let (listing, copy) = (self.listings.get(key), self.copies.get(key).copied());
+        let listing = self.listings.get(key);
+        let copy = self.copies.get(key).copied();
         self.copies.set_aside.remove(key);
         if key.agency == self.own || copy.is_some_and(|copy| copy.is_stored()) {
             self.watches.review(*key, self.now);
@@ -393,7 +394,8 @@ impl Planner {
     /// Checks the replicas of a small copy whose publisher is gone. They may be gone too, and then
     /// no other node watches the file.
     fn watch_if_orphaned(&mut self, key: &FileKey) {
-        let (now, timing) = (self.now, self.timing);
+        let now = self.now;
+        let timing = self.timing;
         let is_small_copy = |copy: &LocalCopy| copy.role == Role::SmallCopy && copy.is_stored();
         if self.copies.get(key).is_some_and(is_small_copy)
             && self.offers.get(&key.agency).is_some()
@@ -526,7 +528,9 @@ impl Planner {
                 self.delete(&key, Deletion::Removed);
                 continue;
             };
-            let (dataset, bytes, role) = (listing.dataset, copy.bytes, copy.role);
+            let dataset = listing.dataset;
+            let bytes = copy.bytes;
+            let role = copy.role;
             self.actions.push(Action::Fetch { key, dataset, bytes, role });
             self.copies.update(&key, |copy| copy.state = State::Fetching);
             self.copies.in_flight.insert(key, role);

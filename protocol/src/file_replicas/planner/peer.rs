@@ -97,7 +97,9 @@ impl Peer {
     }
 
     pub(super) fn offer_changed(&mut self, now: Timestamp) {
-        (self.doubted_at, self.recheck_at, self.probe_at) = (now, now, now);
+        self.doubted_at = now;
+        self.recheck_at = now;
+        self.probe_at = now;
     }
 
     /// Records a response. Returns whether the node had been offline.
@@ -132,7 +134,8 @@ impl Peer {
     pub(super) fn disconnected(&mut self, now: Timestamp, timing: &Timing) {
         let is_repeated = self.suspected_at.is_some_and(|at| now.since(at) < timing.audit_every);
         if !is_repeated && self.away_since.is_none() {
-            (self.suspected_at, self.probe_at) = (Some(now), now);
+            self.suspected_at = Some(now);
+            self.probe_at = now;
         }
     }
 }

@@ -86,7 +86,8 @@ impl Planner {
         let listing = self.listings.get(key)?;
         let watch = self.watches.get(key);
         let Some((watch, reviewed_at)) = watch.and_then(|it| Some((it, it.reviewed_at?))) else {
-            let (is_checking, shortfall) = (watch.is_some(), Some(Shortfall::InProgress));
+            let is_checking = watch.is_some();
+            let shortfall = Some(Shortfall::InProgress);
             return Some(FileStatus { is_checking, shortfall, ..FileStatus::default() });
         };
         let mut status = FileStatus { is_exhaustive: watch.is_exhaustive, ..FileStatus::default() };

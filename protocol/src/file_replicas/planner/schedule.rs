@@ -48,7 +48,8 @@ impl Schedule {
 
     /// Returns the next round of audits. Each interval has one, at a random time.
     pub(super) fn round_after(&self, after: Timestamp, every: Duration) -> Timestamp {
-        let (after, every) = (after.as_millis(), millis(every));
+        let after = after.as_millis();
+        let every = millis(every);
         let round = |it: u64| it.saturating_mul(every).saturating_add(self.random(it) % every);
         let current = Some(round(after / every)).filter(|at| *at > after);
         Timestamp::from_millis(current.unwrap_or_else(|| round((after / every).saturating_add(1))))

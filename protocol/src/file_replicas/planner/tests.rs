@@ -64,8 +64,8 @@ impl Federation {
             discards: false,
             prepared_for: BTreeSet::new(),
         };
-        let (members, key) =
-            ((0..count).map(member).collect(), FileKey { file, agency: agency(0) });
+        let members = (0..count).map(member).collect();
+        let key = FileKey { file, agency: agency(0) };
         let mut federation = Self { members, content, key, now: START, fetches: 0 };
         federation.publish_offers();
         // Only the newest edition has small copies.
@@ -282,7 +282,8 @@ fn a_holder_that_deletes_the_file_after_each_audit_is_replaced() {
 
 #[test]
 fn a_broken_promise_is_checked_daily_in_the_end() {
-    let (timing, at) = (Timing::default(), START.after(3 * DAY));
+    let timing = Timing::default();
+    let at = START.after(3 * DAY);
     let outcome = watch::Outcome::Fetching;
     let check = watch::Check { outcome, at, since: START, was_wanted: true, losses: [None; 2] };
     let schedule = Schedules::new(&[1; 32]).of(agency(1));
@@ -295,7 +296,8 @@ fn an_idle_connection_that_closes_causes_one_probe() {
     let offers = [(agency(1), rules(0).offer(node(1)))];
     planner.set_offers(Arc::new(offers.into_iter().collect()), START);
     planner.peer_left(&node(1), START);
-    let (mut now, mut probes) = (START, 0);
+    let mut now = START;
+    let mut probes = 0;
     while now.since(START) < 5 * DAY {
         for _ in planner.step(now, |_| true) {
             probes += 1;
@@ -494,9 +496,11 @@ fn a_pin_without_a_source_gives_its_room_to_one_that_can_be_fetched() {
         bytes: 600_000,
         is_newest: false,
     };
-    let (mut now, mut failures) = (START, 0);
+    let mut now = START;
+    let mut failures = 0;
     let mut run = |planner: &mut Planner, days: u32| {
-        let (end, before) = (now.after(days * DAY), failures);
+        let end = now.after(days * DAY);
+        let before = failures;
         while now < end {
             for action in planner.step(now, |_| true) {
                 let Action::Fetch { key, .. } = action else { continue };

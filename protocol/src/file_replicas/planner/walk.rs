@@ -80,7 +80,8 @@ impl Walk {
 
 impl Planner {
     pub(super) fn review(&mut self, key: &FileKey) {
-        let (now, watch) = (self.now, self.watches.take(key));
+        let now = self.now;
+        let watch = self.watches.take(key);
         let (Some(mut watch), Some(listing)) = (watch, self.listings.get(key)) else { return };
         if self.is_endangered(key, &watch) {
             watch.endangered_at = Some(now);
@@ -128,7 +129,8 @@ impl Planner {
             all.all(|agency| agency == self.own || self.offers.is_leaf(&agency) || asked(&agency));
         watch.is_covered = verified >= REPLICAS_TARGET && !is_needed_here;
         visited.shrink_to_fit();
-        (watch.checks, watch.reviewed_at) = (visited, Some(now));
+        watch.checks = visited;
+        watch.reviewed_at = Some(now);
         *self.watches.review(*key, wake) = watch;
     }
 
@@ -153,7 +155,8 @@ impl Planner {
         is_proposed: bool,
     ) {
         let is_wanted = is_responsible || is_proposed;
-        let (mut own_place, mut stalled) = (0, 0);
+        let mut own_place = 0;
+        let mut stalled = 0;
         for agency in order.iter().take(if is_wanted { usize::MAX } else { INSPECTED_MAX }) {
             if walk.verified + walk.expected + own_place >= REPLICAS_TARGET
                 || stalled >= STALLED_MAX
@@ -209,7 +212,9 @@ impl Planner {
 
     /// Returns an agency's state, and queues a challenge for it if one is due.
     fn visit(&mut self, walk: &mut Walk, agency: AgencyId, is_wanted: bool) -> Standing {
-        let (now, timing, schedule) = (self.now, self.timing, self.schedules.of(agency));
+        let now = self.now;
+        let timing = self.timing;
+        let schedule = self.schedules.of(agency);
         let peer = self.peer(agency);
         let check = walk.watch.check(&agency);
         let check = check.filter(|check| peer.failed_at.is_none_or(|failed| failed < check.at));
@@ -260,7 +265,9 @@ impl Planner {
 
     /// Releases this node's copy if it is surplus or leaving, and other copies were just verified.
     fn consider_release(&mut self, walk: &mut Walk) {
-        let (key, now, timing) = (walk.key, self.now, self.timing);
+        let key = walk.key;
+        let now = self.now;
+        let timing = self.timing;
         let Some(copy) = self.copies.get(&key).copied() else { return };
         let is_leaving = copy.state == State::Leaving;
         if is_leaving && self.has(Flaw::ReleasesUnchecked) {

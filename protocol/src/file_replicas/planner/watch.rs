@@ -141,7 +141,8 @@ impl Watch {
 
     /// Discards the passed audits, because another node doubts them.
     pub(super) fn reconsider(&mut self, now: Timestamp) {
-        (self.is_covered, self.proposed_at) = (false, Some(now));
+        self.is_covered = false;
+        self.proposed_at = Some(now);
         for check in self.checks.iter_mut().filter_map(|(_, check)| check.as_mut()) {
             if check.outcome == Outcome::Passed {
                 check.outcome = Outcome::Unconfirmed;

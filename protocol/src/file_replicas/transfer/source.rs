@@ -95,7 +95,8 @@ impl Source {
     pub(super) fn succeed(&mut self, latency: Duration) {
         let depth = if latency < SLOW_FROM { self.depth + 1 } else { self.depth - 1 };
         self.depth = depth.clamp(1, IN_FLIGHT_MAX);
-        (self.latency, self.failures) = (Some(latency), 0);
+        self.latency = Some(latency);
+        self.failures = 0;
         self.rests_until = Timestamp::default();
     }
 
@@ -104,7 +105,8 @@ impl Source {
         if self.state == State::Holder && now < self.rests_until {
             return;
         }
-        (self.depth, self.rests_until) = (1, now.after(REST));
+        self.depth = 1;
+        self.rests_until = now.after(REST);
         self.failures += 1;
         if self.state != State::Holder || self.failures >= FAILURES_MAX {
             self.retire(State::Spent);

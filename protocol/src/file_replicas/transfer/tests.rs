@@ -54,7 +54,8 @@ impl Run {
             leaves.push(&[]);
         }
         let file = FileId::from_bytes(*blake3::hash(&content).as_bytes());
-        let (bytes, sources) = (u64::try_from(signed).unwrap(), (0..peers.len()).map(node));
+        let bytes = u64::try_from(signed).unwrap();
+        let sources = (0..peers.len()).map(node);
         let transfer = Transfer::new(file, bytes, sources.collect(), Timestamp::default());
         let (requests, delivered, liars) = Default::default();
         let peers = peers.to_vec();
@@ -121,7 +122,8 @@ impl Run {
     }
 
     fn deliver(&mut self, index: usize, question: PieceQuestion) {
-        let (answer, now) = (self.answer(index, question), Timestamp::from_millis(self.now));
+        let answer = self.answer(index, question);
+        let now = Timestamp::from_millis(self.now);
         match self.transfer.on_answer(node(index), &question, answer.as_deref(), now) {
             Received::Piece(number) => {
                 assert!(answer == Some(self.truth(question)), "only true bytes are accepted");
@@ -207,7 +209,8 @@ fn a_forged_hash_of_a_single_piece_is_not_kept() {
 
 #[test]
 fn a_wrong_signed_size_fails_without_blaming_the_holder() {
-    let (two, three) = (2 * PIECE, 3 * PIECE);
+    let two = 2 * PIECE;
+    let three = 3 * PIECE;
     let sizes = [(100, 99), (100, 101), (100, two), (two, PIECE), (two, two - 1), (three, two)];
     for (length, signed) in sizes {
         let mut run = Run::signed_as(length, signed, &[Peer::Honest(10)]);
@@ -269,7 +272,8 @@ fn only_verified_pieces_of_an_earlier_attempt_are_resumed() {
 
 #[test]
 fn a_limit_holds_back_pieces_but_not_probes() {
-    let (mut run, now) = (Run::new(4 * PIECE, &[Peer::Honest(10)]), Timestamp::default());
+    let mut run = Run::new(4 * PIECE, &[Peer::Honest(10)]);
+    let now = Timestamp::default();
     let (_, probe) = run.transfer.limited_requests(0, now)[0];
     run.deliver(0, probe);
     assert_eq!(run.transfer.limited_requests(0, now), []);

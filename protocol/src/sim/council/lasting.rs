@@ -48,8 +48,9 @@ impl Simulation {
             terms.thresholds.amend = u16::try_from(terms.seats.len()).unwrap_or(u16::MAX);
         }
         run.first = Charter::write(&terms).expect("the charter is valid");
-        (run.id, run.rule_flaw, run.lasting) =
-            (run.first.federation(), flaw, Some(Lasting::default()));
+        run.id = run.first.federation();
+        run.rule_flaw = flaw;
+        run.lasting = Some(Lasting::default());
         run.nodes.fill(Federation::chartered(run.id));
         run.nodes.iter_mut().for_each(|node| node.plant_in_rules(flaw));
         run
@@ -172,7 +173,8 @@ impl Simulation {
     /// Takes a backup, or restores it. The seat signs nothing until it has synchronised with a peer,
     /// which has its later acts.
     fn restore(&mut self, index: usize) -> Run {
-        let (peer, present) = ((index + 1) % NODES, self.node(index).clone());
+        let peer = (index + 1) % NODES;
+        let present = self.node(index).clone();
         let backup = self.lasting.as_mut().and_then(|it| it.backups.insert(index, present));
         let Some(backup) = backup.filter(|_| !self.floods) else { return Ok(()) };
         self.exchange(index, peer)?;
@@ -242,7 +244,8 @@ impl Simulation {
                 .cloned()
                 .collect()
         };
-        let (agency, old_keys) = (heir.id(), seat_keys(&old));
+        let agency = heir.id();
+        let old_keys = seat_keys(&old);
         // The seats that the amendment does not need are away.
         let present = old_keys.iter().take(old.statement().thresholds.amend.into()).cloned();
         let all_keys: Vec<SecretKey> = present.chain(seat_keys(&new)).collect();
@@ -299,7 +302,8 @@ impl Simulation {
                 index,
             )?;
         }
-        let (terms, motions) = (council.statement(), node.motions());
+        let terms = council.statement();
+        let motions = node.motions();
         let can_amend = terms.seats.iter().skip(1).count() >= terms.thresholds.amend.into();
         self.require(
             node.survives_a_lost_seat() == can_amend,

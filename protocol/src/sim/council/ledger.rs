@@ -210,7 +210,8 @@ pub(super) fn recount(node: &Federation, ledger: &Ledger) -> Checked {
 impl<'a> NodeActs<'a> {
     pub(super) fn of(node: &'a Federation, ledger: &'a Ledger) -> Self {
         let chain: Vec<&Charter> = node.charters().map(|(charter, _)| charter).collect();
-        let (mut motions, mut supporters) = (Vec::new(), Supporters::new());
+        let mut motions = Vec::new();
+        let mut supporters = Supporters::new();
         for act in node.acts() {
             let (motion, by) = match &act {
                 Act::Motion(motion) => (motion.id(), *motion.mover().as_bytes()),
@@ -301,7 +302,8 @@ pub(super) fn expected(
 ) -> MemberState {
     // The most severe decision in the highest generation prevails, even if that generation has no
     // admission.
-    let (mut ending, mut quota) = ((0, 0), None);
+    let mut ending = (0, 0);
+    let mut quota = None;
     let admissions = about.iter().filter_map(|motion| {
         let Decision::Admit { card, generation } = &motion.statement().decision else {
             return None;

@@ -204,7 +204,8 @@ impl Simulation {
         let at = self.index(acts.len());
         let Some(mut bytes) = acts.get(at).map(Act::encode) else { return };
         self.tally.did(Deed::Mutation);
-        let (at, bit) = (self.index(bytes.len()), self.below(8));
+        let at = self.index(bytes.len());
+        let bit = self.below(8);
         if let Some(byte) = bytes.get_mut(at) {
             *byte ^= 1 << bit;
         }
@@ -243,7 +244,8 @@ impl Simulation {
         let Some(council) = self.some_charter() else { return };
         let about = self.index(self.people.len());
         let Some(person) = self.people.get(about) else { return };
-        let (agency, generation) = (person.id(), u32::MAX);
+        let agency = person.id();
+        let generation = u32::MAX;
         let Some(card) = person.application.clone() else { return };
         let decision = match self.below(3) {
             0 => Decision::Admit { card, generation },

@@ -28,7 +28,8 @@ impl Simulation {
 
     /// Makes a node's agency resign, and apply again.
     fn resign_at(&mut self, index: usize) -> Run {
-        let (id, now) = (self.id, self.now());
+        let id = self.id;
+        let now = self.now();
         let Some(person) = self.people.get(index) else { return Ok(()) };
         let Some(member) = self.node(index).member(&person.id()) else { return Ok(()) };
         let subject = member.card.resignation();
@@ -221,7 +222,8 @@ impl Simulation {
                 Some(_) => self.has_no_competitor(index, Some(motion)),
                 None => chosen.is_none_or(|chosen| *chosen == motion.id()),
             };
-            let (seats, thresholds) = (&next.statement().seats, next.statement().thresholds);
+            let seats = &next.statement().seats;
+            let thresholds = next.statement().thresholds;
             // Honest seats sometimes support a dishonest seat's motion too.
             return may
                 && self.is_sound(seats, thresholds)
@@ -288,7 +290,8 @@ impl Simulation {
         let back = back.filter(|_| self.per_mille(700));
         let about = back.unwrap_or_else(|| self.index(self.people.len()));
         let kind = self.below(6);
-        let (serial, records_max) = (u32::try_from(self.below(4)).unwrap_or(0), 1 + self.below(9));
+        let serial = u32::try_from(self.below(4)).unwrap_or(0);
+        let records_max = 1 + self.below(9);
         let disposition = [Disposition::Hide, Disposition::Purge];
         let disposition = disposition.get(self.index(2)).copied().unwrap_or(Disposition::Hide);
         let person = self.people.get(about)?;

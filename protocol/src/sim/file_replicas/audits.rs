@@ -85,7 +85,8 @@ impl Simulation {
         from: usize,
         challenge: &Challenge,
     ) -> Run<(Reply, bool)> {
-        let (from, Challenge { key, chunk, .. }) = (self.nodes[from].id, *challenge);
+        let from = self.nodes[from].id;
+        let Challenge { key, chunk, .. } = *challenge;
         let planner = self.nodes[node].planner.as_mut();
         if let Some(reply) = planner.and_then(|planner| planner.reply(&from, challenge, self.now)) {
             if matches!(reply, Reply::Full) {

@@ -106,7 +106,8 @@ impl Simulation {
 
     /// Publishes the current membership and offers.
     pub(super) fn publish_offers(&mut self) {
-        let (mut roster, mut offers) = (Roster::default(), Vec::new());
+        let mut roster = Roster::default();
+        let mut offers = Vec::new();
         for (index, node) in self.nodes.iter().enumerate() {
             if node.is_expelled {
                 roster.expelled.insert(index);

@@ -131,7 +131,8 @@ impl Simulation {
 
     pub(super) fn receive_request(&mut self, mut request: Request) -> Run {
         let Some(download) = self.downloads.get(&request.download) else { return Ok(()) };
-        let (from, to) = (download.node, request.to);
+        let from = download.node;
+        let to = request.to;
         if self.is_reachable(from, to) {
             if self.is_lost() {
                 self.downloads.entry(request.download).and_modify(|download| {
@@ -172,7 +173,9 @@ impl Simulation {
 
     pub(super) fn receive_response(&mut self, request: &Request) -> Run {
         let Some(download) = self.downloads.get_mut(&request.download) else { return Ok(()) };
-        let (node, key, source) = (download.node, download.key, self.nodes[request.to].id);
+        let node = download.node;
+        let key = download.key;
+        let source = self.nodes[request.to].id;
         let Request { to, question, served, .. } = *request;
         let content = &self.contents[&key.file];
         let mut answer =

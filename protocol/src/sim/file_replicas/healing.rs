@@ -123,7 +123,8 @@ impl Simulation {
 
     /// Returns whether a node has the room for a file, and has pinned it or is needed for it.
     fn should_take(&self, node: &Node, key: FileKey, is_short: bool) -> bool {
-        let (room, needed) = (node.rules.room_bytes, self.space_of([&key]));
+        let room = node.rules.room_bytes;
+        let needed = self.space_of([&key]);
         if !node.must_serve(key) || self.space_of(node.copies.keys()) + needed > room {
             return false;
         }

@@ -146,7 +146,8 @@ impl Simulation {
         let own_rounds = if self.is_chaos() && !own.is_empty() { REPLICAS_TARGET } else { 0 };
         for keys in core::iter::repeat_n(&own, own_rounds).chain([&foreign]) {
             let victim = &self.nodes[self.chance.index(AGENCIES)];
-            let (agency, to) = (victim.agency, victim.id);
+            let agency = victim.agency;
+            let to = victim.id;
             if victim.is_up && victim.is_honest() {
                 let wanted = keys.iter().take(CHALLENGES_MAX);
                 let wanted = wanted.map(|key| Challenge { key: *key, chunk: 0, is_wanted: true });

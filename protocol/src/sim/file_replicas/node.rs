@@ -126,7 +126,8 @@ impl Simulation {
         node.starts += 1;
         node.changed_at = self.now;
         if node.is_honest() {
-            let (rules, timing) = (node.rules.clone(), self.timing);
+            let rules = node.rules.clone();
+            let timing = self.timing;
             let mut planner = Planner::new(node.agency, rules, timing, seed, self.now);
             if let Some(Bug::Planner(flaw)) = self.bug {
                 planner.plant(flaw);
