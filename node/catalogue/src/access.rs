@@ -290,10 +290,12 @@ pub struct Marks {
 impl Marks {
     /// Reads the descriptions of catalogues, series and data services.
     pub fn new(descriptions: impl IntoIterator<Item = Description>) -> Self {
-        let (mut marks, mut marked) = (Self::default(), Vec::new());
+        let mut marks = Self::default();
+        let mut marked = Vec::new();
         let mut members: HashMap<String, BTreeSet<String>> = HashMap::new();
         for description in descriptions {
-            let (mut finder, iri) = (MarkFinder::new(&description), description.iri().to_owned());
+            let mut finder = MarkFinder::new(&description);
+            let iri = description.iri().to_owned();
             let hold = finder.hold(finder.entity(), "its catalogue or series");
             marked.extend(hold.map(|hold| (iri.clone(), hold)));
             for parent in finder.parents() {

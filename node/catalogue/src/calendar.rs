@@ -41,7 +41,9 @@ impl Day {
     /// Parses a date such as `2026-05-31`. Anything after it, such as a time, is ignored.
     pub fn parse(text: &str) -> Option<Self> {
         let mut parts = text.get(..10)?.splitn(3, '-');
-        let (year, month, day) = (parts.next()?, parts.next()?, parts.next()?);
+        let year = parts.next()?;
+        let month = parts.next()?;
+        let day = parts.next()?;
         let month: u8 = month.parse().ok()?;
         let month = Month::try_from(month).ok()?;
         Date::from_calendar_date(year.parse().ok()?, month, day.parse().ok()?).ok().map(Self)

@@ -168,7 +168,8 @@ pub fn csw(data: &[u8]) {
         }
     }
     iso(data);
-    let (options, agency) = (import::HarvestOptions::default(), AgencyId::from_bytes([1; 32]));
+    let options = import::HarvestOptions::default();
+    let agency = AgencyId::from_bytes([1; 32]);
     let read = import::harvest(&Server(data), "https://geo.example/csw", &options, None, &agency);
     if let Ok(import::Harvested::Read(harvest)) = read {
         entries(&harvest.imported, data);

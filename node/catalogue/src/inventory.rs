@@ -146,7 +146,8 @@ pub(crate) fn as_new(imported: Imported, agency: &AgencyId) -> Result<Imported, 
     let rows = Row::all(imported.entries.into_iter().map(|entry| Some(entry.description)))?;
     let merged = apply(&rows, &Published::new(*agency, None, Vec::new()), Problems::default())?;
     merged.refuse_empty(&Account::default())?;
-    let (triples, distributions) = (merged.triples(), merged.distributions());
+    let triples = merged.triples();
+    let distributions = merged.distributions();
     let entries = merged.datasets.into_iter().map(|(_, entry)| entry).collect();
     Ok(Imported { triples, entries, distributions, ..imported })
 }
@@ -258,7 +259,8 @@ impl Merged {
         let mut rows: Vec<_> = self.datasets.iter().collect();
         rows.sort_by_key(|(number, _)| *number);
         let mut seen = std::collections::BTreeSet::new();
-        let (mut errors, mut warnings) = (Vec::new(), account.report.warnings.clone());
+        let mut errors = Vec::new();
+        let mut warnings = account.report.warnings.clone();
         for (number, entry) in rows {
             for mut finding in check::description(entry.kind, &entry.description, options) {
                 let is_error = finding.severity == Severity::Error;

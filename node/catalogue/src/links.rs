@@ -286,7 +286,8 @@ mod tests {
 
     #[test]
     fn siblings_have_different_names_in_any_order() {
-        let (one, other) = ("https://a.example/2023/data.csv", "https://a.example/2024/data.csv");
+        let one = "https://a.example/2023/data.csv";
+        let other = "https://a.example/2024/data.csv";
         let both = names(&[(one, ""), (other, ""), (one, "")]);
         assert_eq!(both[0], both[2]);
         assert_ne!(both[0], both[1]);

@@ -157,7 +157,9 @@ pub fn decode_line(text: &str) -> Vec<(f64, f64)> {
         let value = digits.iter().rev().fold(0, add);
         f64::from(if value & 1 == 1 { !(value >> 1) } else { value >> 1 })
     });
-    let (mut steps, mut line, mut last) = (steps.fuse(), Vec::new(), (0.0, 0.0));
+    let mut steps = steps.fuse();
+    let mut line = Vec::new();
+    let mut last = (0.0, 0.0);
     while let (Some(east), Some(north)) = (steps.next(), steps.next()) {
         last = (last.0 + east, last.1 + north);
         line.push((last.0 / 1_000.0, last.1 / 1_000.0));
@@ -205,7 +207,8 @@ impl Municipality {
 
     fn parse(line: &'static str) -> Option<Self> {
         let mut fields = line.split('\t');
-        let (code, name) = (fields.next()?, fields.next()?);
+        let code = fields.next()?;
+        let name = fields.next()?;
         let centre = (fields.next()?.parse().ok()?, fields.next()?.parse().ok()?);
         let rings: Vec<_> = fields.map(decode_line).collect();
         let corner = |&(x, y): &(f64, f64)| Bounds { west: x, south: y, east: x, north: y };

@@ -385,7 +385,8 @@ mod tests {
             (("Aby kommun/Beby kommun", ""), ("Aby kommun", ""), false),
             (("", ""), ("", ""), false),
         ] {
-            let (one, other) = (named(one.0, one.1), named(other.0, other.1));
+            let one = named(one.0, one.1);
+            let other = named(other.0, other.1);
             assert_eq!([one.is(&other), other.is(&one)], [is_same; 2], "{one:?} {other:?}");
         }
     }

@@ -28,12 +28,16 @@ pub fn allows(file: &[u8], path: &str) -> bool {
     // The outer option is set once a group names Dela. The groups for `*` then do not apply.
     let mut own: Option<Verdict> = None;
     let mut common: Verdict = None;
-    let (mut is_own, mut is_common, mut has_rules) = (false, false, false);
+    let mut is_own = false;
+    let mut is_common = false;
+    let mut has_rules = false;
     for (key, value) in file.split(is_line_end).filter_map(record) {
         let is_allow = key.eq_ignore_ascii_case(b"allow");
         if key.eq_ignore_ascii_case(b"user-agent") {
             if has_rules {
-                (is_own, is_common, has_rules) = (false, false, false);
+                is_own = false;
+                is_common = false;
+                has_rules = false;
             }
             let is_token = |byte: &u8| byte.is_ascii_alphabetic() || b"-_".contains(byte);
             let token = value.split(|byte| !is_token(byte)).next().unwrap_or_default();

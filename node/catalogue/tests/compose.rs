@@ -50,7 +50,8 @@ fn try_form(before: &Description, file: &Path) {
     "En titel som ingen har".clone_into(title);
     let after = existing.edited(&draft, None).unwrap_or_else(|error| panic!("{context}: {error}"));
     let entity = Node::Iri(before.iri().to_owned());
-    let (before, after) = (triples(before), triples(&after));
+    let before = triples(before);
+    let after = triples(&after);
     let new = (
         entity.clone(),
         term::DCTERMS_TITLE.to_owned(),

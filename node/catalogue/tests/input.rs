@@ -86,7 +86,8 @@ impl<F: Fn(&str) -> (&'static str, Vec<u8>)> Fetch for Server<F> {
     fn get(&self, request: &Request<'_>) -> Result<Answer, FetchError> {
         self.1.set(self.1.get() + 1);
         let (media_type, body) = self.0(request.address);
-        let (address, media_type) = (request.address.to_owned(), Some(media_type.to_owned()));
+        let address = request.address.to_owned();
+        let media_type = Some(media_type.to_owned());
         Ok(Answer::Found(Document { address, media_type, validators: Validators::default(), body }))
     }
 }
@@ -276,8 +277,8 @@ fn the_columns_of_an_inventory_are_not_taken_for_properties() {
 
 #[test]
 fn errors_of_servers_are_named_and_quoted() {
-    let (html, xml) =
-        ("this is an HTML page, not RDF", "this is an XML exception, not a catalogue");
+    let html = "this is an HTML page, not RDF";
+    let xml = "this is an XML exception, not a catalogue";
     let json = "this is an error in JSON, not a catalogue";
     for (body, line, kind, quote) in [
         ("<!-- a -->\n<!DOCTYPE html><title>Down</title>", 2, html, "Down"),

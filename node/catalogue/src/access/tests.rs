@@ -19,8 +19,8 @@ fn verdict(file: &str) -> (&'static str, bool) {
     let (datasets, others): (Vec<_>, Vec<_>) =
         read.entries.into_iter().partition(|it| it.kind == RecordKind::Dataset);
     let marks = Marks::new(others.into_iter().map(|it| it.description));
-    let (held, resource) =
-        (marks.held_links(&datasets[0].description), Resource::of(&datasets[0].description));
+    let held = marks.held_links(&datasets[0].description);
+    let resource = Resource::of(&datasets[0].description);
     let links = links(&resource);
     assert!(!links.is_empty());
     let verdict = match strictest(links.iter().map(|link| held.get(&link.address).cloned())) {

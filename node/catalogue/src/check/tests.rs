@@ -105,7 +105,8 @@ fn every_rule_has_a_unique_id_and_text_in_both_languages() {
         assert!(ids.insert(rule.id), "{} twice", rule.id);
         assert!(rule.property.starts_with("http"), "{}", rule.property);
         let text = |language| words::sentences(rule.class, rule.property, rule.test, language);
-        let (swedish, english) = (text(Language::Swedish), text(Language::English));
+        let swedish = text(Language::Swedish);
+        let english = text(Language::English);
         for sentences in [&swedish, &english] {
             for sentence in [&sentences.message, &sentences.why, &sentences.remedy] {
                 assert!(!sentence.trim().is_empty(), "{}", rule.id);

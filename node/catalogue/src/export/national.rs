@@ -115,7 +115,8 @@ impl Export {
                 .any(|(_, by, part)| by == term::DCTERMS_HAS_PART && part.text() == Some(it))
         };
         let main = document.instances(term::DCAT_CLASS_CATALOG).into_iter().find(|it| !is_part(it));
-        let (mut services, mut high_value) = (Document::default(), Vec::new());
+        let mut services = Document::default();
+        let mut high_value = Vec::new();
         for (description, shared) in descriptions.iter().zip(shared) {
             let service = self.table_api(&document, description.iri(), shared, &mut services);
             if let Some((main, service)) = main.zip(service.as_ref()) {
@@ -198,8 +199,8 @@ impl Export {
         descriptions: &[Description],
         publisher: &str,
     ) -> Document<'static> {
-        let (mut added, catalogues) =
-            (Document::default(), document.instances(term::DCAT_CLASS_CATALOG));
+        let mut added = Document::default();
+        let catalogues = document.instances(term::DCAT_CLASS_CATALOG);
         let contact = format!("urn:dela:{}:contact", self.agency.id);
         let modified =
             descriptions.iter().flat_map(|it| document.values(it.iri(), term::DCTERMS_MODIFIED));
@@ -254,7 +255,8 @@ impl Export {
             .filter(|file| file.newest().is_some_and(|it| !it.tables.is_empty()))
             .peekable();
         tables.peek()?;
-        let (site, id) = (&self.site, EntityId::of(&self.agency.id, dataset));
+        let site = &self.site;
+        let id = EntityId::of(&self.agency.id, dataset);
         let endpoint = format!("{site}/api/v1/datasets/{id}/rows");
         let service = format!("{endpoint}#service");
         for (predicate, value) in [
@@ -297,7 +299,8 @@ impl Export {
 
 /// States the [`RANGES`] for these entries, their distributions and their contacts.
 fn classes(document: &Document<'_>, mut subjects: Vec<String>) -> Document<'static> {
-    let (mut added, mut seen) = (Document::default(), BTreeSet::new());
+    let mut added = Document::default();
+    let mut seen = BTreeSet::new();
     while let Some(subject) = subjects.pop() {
         for (predicate, object) in document.about(&subject) {
             let Object::Iri(value) = object else { continue };

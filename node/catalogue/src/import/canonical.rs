@@ -146,7 +146,8 @@ fn steps(graph: &Graph, triples: &[[TermId; 3]]) -> u64 {
     let mut neighbours: BTreeMap<TermId, Vec<(u64, TermId)>> = BTreeMap::new();
     for [subject, predicate, object] in triples {
         if subject != object && tied(subject) && tied(object) {
-            let (there, back) = (signatures.get(object), signatures.get(subject));
+            let there = signatures.get(object);
+            let back = signatures.get(subject);
             let edge =
                 |direction: u8, signature: Option<&u64>| hash(&(direction, predicate, signature));
             neighbours.entry(*subject).or_default().push((edge(0, there), *object));

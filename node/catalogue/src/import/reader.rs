@@ -67,7 +67,8 @@ fn inventory_page(bytes: &[u8], options: &ImportOptions) -> Result<Option<Page>,
     let form @ Form::Rdf(_) = options.format.unwrap_or(Form::Rdf(Format::Turtle)) else {
         return Ok(None);
     };
-    let (left_out, paging) = (NotCarried::default(), Paging::default());
+    let left_out = NotCarried::default();
+    let paging = Paging::default();
     let graph = crate::inventory::parse(bytes).transpose()?;
     Ok(graph.map(|graph| Page { form, graph, left_out, paging }))
 }
@@ -137,7 +138,8 @@ pub(super) fn whole(bytes: &[u8], options: &ImportOptions) -> Result<Page, Impor
     let (error, remark) = if let Some(next) = page.paging.next.take() {
         (ImportError::OnePage { next: next.clone() }, Remark::new(Noticed::OnePage { next }, ""))
     } else {
-        let (items, total) = (page.items(), page.paging.total);
+        let items = page.items();
+        let total = page.paging.total;
         if !total.map_or_else(|| page.paging.has_other_pages(), |total| items < total) {
             return Ok(page);
         }

@@ -75,7 +75,8 @@ fn iso_day(text: &str) -> Result<String, CellFault> {
             (number(year)?, month(name)?, number(day)?)
         }
         [first, second, year] if year.len() == 4 => {
-            let (one, other) = (month(first)?, month(second)?);
+            let one = month(first)?;
+            let other = month(second)?;
             let is_day_first = match (month_named(first), month_named(second)) {
                 (Some(_), _) => false,
                 (None, Some(_)) => true,

@@ -144,12 +144,14 @@ fn pair(editor: &Editor<'_>, nodes: &[Node], wanted: &[Wanted<'_>]) -> Vec<Optio
         }
     }
     candidates.sort_by_key(|(likeness, ..)| core::cmp::Reverse(*likeness));
-    let (mut pairs, mut is_taken) = (vec![None; wanted.len()], vec![false; nodes.len()]);
+    let mut pairs = vec![None; wanted.len()];
+    let mut is_taken = vec![false; nodes.len()];
     for (_, index, at) in candidates {
         if let (Some(pair @ None), Some(taken @ false)) =
             (pairs.get_mut(index), is_taken.get_mut(at))
         {
-            (*pair, *taken) = (Some(at), true);
+            *pair = Some(at);
+            *taken = true;
         }
     }
     pairs
@@ -161,7 +163,8 @@ fn has_address(graph: &Graph, node: &Node) -> bool {
 
 /// Adds, changes and removes distributions. Returns that of each line.
 fn set_addresses(editor: &mut Editor<'_>, nodes: &[Node], wanted: &[Wanted<'_>]) -> Vec<Node> {
-    let (dataset, pairs) = (editor.graph.dataset(), pair(editor, nodes, wanted));
+    let dataset = editor.graph.dataset();
+    let pairs = pair(editor, nodes, wanted);
     let emptied = ADDRESSES.map(|field| editor.row.text(field).map(|_| ""));
     let unpaired = (0..nodes.len()).filter(|at| !pairs.contains(&Some(*at)));
     let lines = pairs.iter().zip(wanted).map(|(at, line)| (*at, line.addresses));
@@ -208,7 +211,8 @@ fn set(editor: &mut Editor<'_>, node: &mut Node, field: Field, text: &str) {
 
 /// Sets the format or the licence of each distribution.
 fn set_values(editor: &mut Editor<'_>, nodes: &mut [Node], field: Field, values: &[&str]) {
-    let (row, dataset) = (editor.row, editor.graph.dataset());
+    let row = editor.row;
+    let dataset = editor.graph.dataset();
     let attached = editor.graph.parts(term::DCAT_DISTRIBUTION);
     if attached.is_empty() && field == Field::Format {
         if !values.is_empty() && editor.edited(field).is_some() {

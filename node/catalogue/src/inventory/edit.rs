@@ -165,7 +165,8 @@ pub(super) struct Context<'a> {
 
 impl<'a> Context<'a> {
     pub(super) fn new(published: &'a Published, budget: Budget) -> Self {
-        let (mut seen, mut shared) = (BTreeSet::new(), BTreeSet::new());
+        let mut seen = BTreeSet::new();
+        let mut shared = BTreeSet::new();
         let mut publishers = BTreeMap::new();
         for entry in &published.entries {
             let parts = entry.description.subjects().iter().filter_map(|it| it.name.iri());
@@ -230,7 +231,8 @@ impl Editor<'_> {
         problems: &mut Problems,
     ) -> Option<Description> {
         let before = target.published.map_or_else(|| Graph::new(&target.iri), Graph::of);
-        let (graph, language) = (before.clone(), main_language(&before));
+        let graph = before.clone();
+        let language = main_language(&before);
         let mut editor = Editor { row, before: &before, graph, problems, context, language };
         editor.apply_cells(target.published.is_none());
         let Editor { mut graph, .. } = editor;
@@ -360,7 +362,8 @@ impl<'a> Editor<'a> {
     }
 
     fn set_list(&mut self, field: Field, text: &'a str) {
-        let (dataset, language) = (self.graph.dataset(), self.language.clone());
+        let dataset = self.graph.dataset();
+        let language = self.language.clone();
         let old = LANGUAGES.map(|language| shown(self.before, &dataset, field, language)).concat();
         let known: Vec<&str> = old.iter().map(|(_, words)| words.as_str()).collect();
         let mut texts = self.split(field, text, &known);
@@ -427,7 +430,8 @@ impl<'a> Editor<'a> {
         if is_unnamed && !email.is_empty() && (had_stand_in || closest.is_none()) {
             self.graph.add(&node, term::VCARD_FN, Object::plain(email));
         }
-        let (start, end) = (words(&self.graph, Field::Start), words(&self.graph, Field::End));
+        let start = words(&self.graph, Field::Start);
+        let end = words(&self.graph, Field::End);
         if ends_before_it_begins(&start, &end) {
             self.problems.value(row, Field::End, &end, CellFault::EndBeforeStart);
         }
@@ -440,7 +444,8 @@ impl<'a> Editor<'a> {
         if !is_new && self.edited(Field::Publisher).is_none() {
             return;
         }
-        let (dataset, name) = (self.graph.dataset(), self.row.value(Field::Publisher));
+        let dataset = self.graph.dataset();
+        let name = self.row.value(Field::Publisher);
         let old = shown(&self.graph, &dataset, Field::Publisher, Language::English);
         if let Some((value, old)) = old.first() {
             let is_same = name.is_some_and(|name| name.to_lowercase() == old.to_lowercase());
@@ -475,7 +480,8 @@ impl<'a> Editor<'a> {
     }
 
     fn require_texts(&mut self, is_new: bool) {
-        let (row, dataset) = (self.row, self.graph.dataset());
+        let row = self.row;
+        let dataset = self.graph.dataset();
         let column = |main, english| if row.text(main).is_some() { main } else { english };
         let has = |graph: &Graph, predicate| !graph.objects(&dataset, predicate).is_empty();
         let title = column(Field::Title, Field::TitleEn);

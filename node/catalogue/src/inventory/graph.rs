@@ -105,7 +105,8 @@ impl Graph {
 
     /// Replaces a part of the dataset with a copy that has an IRI of its own.
     pub(super) fn detach(&mut self, predicate: &str, part: &Node, name: &str) -> Node {
-        let (dataset, copy) = (self.dataset(), self.unused_iri(name));
+        let dataset = self.dataset();
+        let copy = self.unused_iri(name);
         let properties = self.properties(part).cloned().collect();
         self.subjects.insert(copy.clone(), properties);
         self.remove(&dataset, predicate, &object_of(part));

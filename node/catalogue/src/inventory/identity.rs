@@ -102,7 +102,8 @@ impl<'a> Register<'a> {
             _ => Draft { title_sv: title, ..Draft::default() },
         };
         let first = iri_for(&draft, &self.published.agency);
-        let (mut iri, mut number) = (first.clone(), 1_u64);
+        let mut iri = first.clone();
+        let mut number = 1_u64;
         // A dataset that has been renamed keeps the IRI of its first title.
         while self.claimed.contains_key(&iri) || self.by_iri.contains_key(iri.as_str()) {
             number += 1;
@@ -184,7 +185,8 @@ pub(super) fn assign<'a>(
     ordered.sort_by_key(|(identity, row)| {
         (identity.map(|(field, _)| field.min(Field::Title)), row.is_private())
     });
-    let (mut targets, mut private) = (Vec::new(), Vec::new());
+    let mut targets = Vec::new();
+    let mut private = Vec::new();
     for (identity, row) in ordered {
         if row.is_private() {
             let target = identity.and_then(|(field, text)| register.claim(row, field, text).ok());

@@ -89,8 +89,12 @@ impl MarkColumn {
             is_status.then_some(is_negated)
         };
         let mut column = Self { holding_answer, has_statuses: true, needs_value: false };
-        let (mut rows, mut filled, mut closed) = (0_usize, 0_usize, 0_usize);
-        let (mut has_open, mut has_published, mut is_brief) = (false, false, true);
+        let mut rows = 0_usize;
+        let mut filled = 0_usize;
+        let mut closed = 0_usize;
+        let mut has_open = false;
+        let mut has_published = false;
+        let mut is_brief = true;
         let mut has_doubt = false;
         for cell in cells {
             rows += 1;

@@ -251,7 +251,9 @@ impl<'a> Sheet<'a> {
         let marking = self.mark_columns(&fields);
         let columns: Vec<_> =
             fields.iter().map(|(field, at)| (*field, *at, self.name(*at))).collect();
-        let (mut written, mut left_out, mut held) = (0, 0_usize, Vec::new());
+        let mut written = 0;
+        let mut left_out = 0_usize;
+        let mut held = Vec::new();
         for index in self.rows() {
             let mut row = Row::new(self.number(index));
             for (field, column, name) in &columns {

@@ -85,10 +85,12 @@ fn edit(cells: &[(&str, &str)]) -> String {
         let at = template(Language::English).iter().position(|it| it.name == *name).unwrap();
         rows[0][at] = (*text).to_owned();
     }
-    let (before, file) = (catalogue(), to_csv(&rows, Language::English));
+    let before = catalogue();
+    let file = to_csv(&rows, Language::English);
     let after = datasets(file, &before);
     assert_eq!(facts(&after, "skolor"), facts(&before, "skolor"));
-    let (before, after) = (facts(&before, "bad"), facts(&after, "bad"));
+    let before = facts(&before, "bad");
+    let after = facts(&after, "bad");
     let removed = before.difference(&after).map(|fact| format!("-{fact}"));
     let added = after.difference(&before).map(|fact| format!("+{fact}"));
     removed.chain(added).collect::<Vec<_>>().join(" | ").replace("https://aby.example/", "")
@@ -310,7 +312,8 @@ fn distributions_keep_their_other_properties() {
 fn absent_columns_leave_their_properties_alone() {
     let before = catalogue();
     let after = datasets("IRI;Nyckelord\nhttps://aby.example/bad;\n", &before);
-    let (before, after) = (facts(&before, "bad"), facts(&after, "bad"));
+    let before = facts(&before, "bad");
+    let after = facts(&after, "bad");
     assert!(after.is_subset(&before));
     assert_eq!(before.difference(&after).collect::<Vec<_>>(), ["keyword bad", "keyword sjö, hav"]);
 }
@@ -398,7 +401,8 @@ fn a_merge_stops_at_the_row_that_exceeds_its_budget() {
     };
     let rows: Vec<Row> = (1..=5).map(row).collect();
     let merge = |values, bytes| {
-        let (published, budget) = (published(Vec::new()), Budget::new(values, bytes));
+        let published = published(Vec::new());
+        let budget = Budget::new(values, bytes);
         let merged = apply_within(&rows, &published, Problems::default(), budget);
         merged.err().map_or_default(|error| error.to_string())
     };

@@ -269,7 +269,8 @@ pub(super) fn show(
     }?;
     let words = match (field, Vocabulary::of(field)) {
         (Field::Licence, _) => {
-            let (iri, label) = (vocabulary::licence_iri(raw), vocabulary::licence(raw).label);
+            let iri = vocabulary::licence_iri(raw);
+            let label = vocabulary::licence(raw).label;
             Some(label).filter(|label| iri.is_some() && compose::licence_iri(label).ok() == iri)
         }
         (Field::Format, _) => Some(vocabulary::format(raw).key)

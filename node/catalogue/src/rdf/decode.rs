@@ -226,7 +226,8 @@ fn guess(bytes: &[u8], first: usize, line: u64) -> Result<Decoded<'_>, ParseErro
         let message = format!("{problem}: {}", String::from_utf8_lossy(word));
         Err(ParseError::new(Some(line), message, hint))
     };
-    let (mut valid, mut invalid) = (0, 0);
+    let mut valid = 0;
+    let mut invalid = 0;
     for chunk in bytes.utf8_chunks() {
         valid += chunk.valid().chars().filter(|character| !character.is_ascii()).count();
         invalid += chunk.invalid().len();

@@ -91,7 +91,8 @@ fn rdf_xml<'a>(mut text: Cow<'a, str>, base: Option<&str>) -> Result<Checked<'a>
     if let Some(repaired) = repaired {
         // The limits must hold for the text that the parser gets.
         let scan = xml::check(&repaired)?;
-        (open_elements, stray_text) = (scan.open_elements, scan.stray_text);
+        open_elements = scan.open_elements;
+        stray_text = scan.stray_text;
         if scan.repairs.finish().0.is_some() {
             let hint = "check the file with an XML validator";
             return Err(ParseError::new(None, "the file is not valid RDF/XML", hint));
@@ -121,7 +122,8 @@ fn remarks(
     places: &[Range<usize>],
     remark_at: impl Fn(&Range<usize>) -> Remark,
 ) -> Vec<Remark> {
-    let (mut line, mut at) = (1, 0);
+    let mut line = 1;
+    let mut at = 0;
     let located = places.iter().take(FINDINGS_MAX).map(|place| {
         let stray = text.get(place.clone()).unwrap_or_default();
         // The text may begin with a line break.

@@ -59,7 +59,8 @@ pub(super) fn reference(iri: &str) -> Option<Cow<'_, str>> {
     while folders < depth
         && let Some(inside) = name.strip_prefix(FOLDER).filter(|rest| rest.starts_with('/'))
     {
-        (name, folders) = (inside, folders + 1);
+        name = inside;
+        folders = folders + 1;
     }
     let name = name.strip_prefix('/').unwrap_or(name);
     Some(match depth - folders {

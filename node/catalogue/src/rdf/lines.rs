@@ -41,7 +41,8 @@ pub(crate) fn find<'a>(
             if let Some(place) = places.get_mut(name) {
                 let rank = if describes(before) { 2 } else { 1 };
                 if rank > place.1 {
-                    (place.1, place.2) = (rank, line);
+                    place.1 = rank;
+                    place.2 = line;
                 }
             }
         }

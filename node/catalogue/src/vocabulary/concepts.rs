@@ -44,7 +44,9 @@ pub(super) fn read(vocabulary: &str) -> Vec<Concept> {
     let concept = |line: &'static str| {
         let mut parts = line.split('\t');
         let is_of_it = parts.next() == Some(vocabulary);
-        let (code, swedish, english) = (parts.next()?, parts.next()?, parts.next()?);
+        let code = parts.next()?;
+        let swedish = parts.next()?;
+        let english = parts.next()?;
         let other_code = parts.next().filter(|it| !it.is_empty());
         let annex_section = parts.next().and_then(|it| it.parse().ok());
         is_of_it.then_some(Concept { code, swedish, english, other_code, annex_section })

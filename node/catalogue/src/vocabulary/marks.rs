@@ -130,7 +130,8 @@ fn is_open(words: &[String]) -> bool {
 
 /// Returns whether a value only names a licence, or links to terms of use.
 fn is_terms_of_use(text: &str) -> bool {
-    let (words, is_address) = (words(text), text.contains("://") && !text.contains(' '));
+    let words = words(text);
+    let is_address = text.contains("://") && !text.contains(' ');
     let has = |parts: &[&str]| words.iter().any(|word| parts.iter().any(|it| word.contains(it)));
     let is_about_terms = has(&["licen", "lizenz", "creativecommons"])
         || (is_address && has(&["villkor", "terms"]))

@@ -49,7 +49,8 @@ pub fn similar<T: PartialEq>(typed: &str, names: impl IntoIterator<Item = (Strin
 /// before a name that contains the other.
 fn difference(typed: &str, name: &str) -> Option<usize> {
     let lengths = [typed, name].map(|text| text.chars().count());
-    let (shorter, longer) = (lengths[0].min(lengths[1]), lengths[0].max(lengths[1]));
+    let shorter = lengths[0].min(lengths[1]);
+    let longer = lengths[0].max(lengths[1]);
     if shorter == 0 || longer > COMPARED_CHARS_MAX {
         return None;
     }
@@ -69,8 +70,8 @@ fn difference(typed: &str, name: &str) -> Option<usize> {
 fn edit_distance(one: &str, other: &str) -> usize {
     let other: Vec<char> = other.chars().collect();
     let cell = |row: &[usize], at: usize| row.get(at).copied().unwrap_or_default();
-    let (mut before, mut above): (Vec<usize>, Vec<usize>) =
-        (Vec::new(), (0..=other.len()).collect());
+    let mut before: Vec<usize> = Vec::new();
+    let mut above: Vec<usize> = (0..=other.len()).collect();
     let mut previous = None;
     for (line, letter) in one.chars().enumerate() {
         let mut row = vec![line + 1];

@@ -82,7 +82,8 @@ impl PublisherFields {
     /// Returns the fields of a draft with the number normalised, or the faults of the edited ones.
     fn typed(&self, draft: &Draft) -> Result<Self, Vec<FieldFault>> {
         let trimmed = |text: &str| text.trim().to_owned();
-        let (name, kind) = (trimmed(&draft.publisher_name), trimmed(&draft.publisher_type));
+        let name = trimmed(&draft.publisher_name);
+        let kind = trimmed(&draft.publisher_type);
         let number = given(&draft.publisher_number).map(values::organisation_number).transpose();
         let mut faults = Vec::new();
         if let Some(fault) = values::name(&name).err().filter(|_| name != self.name) {

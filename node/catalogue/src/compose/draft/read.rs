@@ -287,7 +287,8 @@ impl<'a> Reader<'a> {
         };
         let start = end(term::DCAT_START_DATE, term::SCHEMA_START_DATE, "period_start");
         let end = end(term::DCAT_END_DATE, term::SCHEMA_END_DATE, "period_end");
-        (self.read.draft.period_start, self.read.draft.period_end) = (start, end);
+        self.read.draft.period_start = start;
+        self.read.draft.period_end = end;
         self.read.parts.period = Some(period);
     }
 

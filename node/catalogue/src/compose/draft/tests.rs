@@ -206,7 +206,8 @@ fn hidden_properties_survive_an_edit() {
     let mut draft = existing.draft().clone();
     draft.title_en = owned("Air");
     let after = existing.edited(&draft, None).unwrap();
-    let (old, new) = (lines(&before), lines(&after));
+    let old = lines(&before);
+    let new = lines(&after);
     let removed: Vec<_> = old.iter().filter(|line| !new.contains(line)).collect();
     let added: Vec<_> = new.iter().filter(|line| !old.contains(line)).collect();
     assert_eq!((removed.len(), added.len()), (0, 1), "{removed:#?} {added:#?}");
@@ -256,7 +257,8 @@ fn overflowing_values_are_listed_and_survive_an_edit() {
         ..existing.draft().clone()
     };
     let after = existing.edited(&typed, None).unwrap();
-    let (old, new) = (lines(&before), lines(&after));
+    let old = lines(&before);
+    let new = lines(&after);
     let differ = old.iter().filter(|line| !new.contains(line));
     assert_eq!(differ.count(), 1, "{new:#?}");
     assert_eq!(old.len(), new.len());

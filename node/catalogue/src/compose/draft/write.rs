@@ -135,8 +135,8 @@ impl Writer<'_> {
         descriptions: [(&str, &String); 2],
     ) {
         for (language, text) in titles {
-            let (field, read) =
-                (format!("{prefix}title_{language}"), values::text_in(language, LINE_CHARS_MAX));
+            let field = format!("{prefix}title_{language}");
+            let read = values::text_in(language, LINE_CHARS_MAX);
             self.value(subject, term::DCTERMS_TITLE, &field, text, read);
         }
         for (language, text) in descriptions {
@@ -163,16 +163,20 @@ impl Writer<'_> {
             let read = values::chosen(vocabulary::place_iri);
             self.value(&dataset, term::DCTERMS_SPATIAL, "places", place, read);
         }
-        let (field, read) = ("access_rights", values::chosen(vocabulary::access_right_iri));
+        let field = "access_rights";
+        let read = values::chosen(vocabulary::access_right_iri);
         self.value(&dataset, term::DCTERMS_ACCESS_RIGHTS, field, &draft.access_rights, read);
-        let (field, read) = ("frequency", values::chosen(vocabulary::frequency_iri));
+        let field = "frequency";
+        let read = values::chosen(vocabulary::frequency_iri);
         self.value(&dataset, term::DCTERMS_ACCRUAL_PERIODICITY, field, &draft.frequency, read);
-        let (field, read) = ("high_value", values::chosen(vocabulary::high_value_iri));
+        let field = "high_value";
+        let read = values::chosen(vocabulary::high_value_iri);
         self.value(&dataset, term::DCATAP_HVD_CATEGORY, field, &draft.high_value, read);
         if given(&draft.high_value).is_some() {
             self.add_iri(&dataset, term::DCATAP_APPLICABLE_LEGISLATION, HIGH_VALUE_REGULATION);
         }
-        let (page, standard) = (&draft.landing_page, &draft.conforms_to);
+        let page = &draft.landing_page;
+        let standard = &draft.conforms_to;
         self.value(&dataset, term::DCAT_LANDING_PAGE, "landing_page", page, values::address);
         self.value(&dataset, term::DCTERMS_CONFORMS_TO, "conforms_to", standard, values::address);
     }
@@ -181,12 +185,14 @@ impl Writer<'_> {
         let dataset = self.dataset.clone();
         self.value(&dataset, term::DCTERMS_ISSUED, "issued", &draft.issued, values::date);
         self.value(&dataset, term::DCTERMS_MODIFIED, "modified", &draft.modified, values::date);
-        let (start, end) = (given(&draft.period_start), given(&draft.period_end));
+        let start = given(&draft.period_start);
+        let end = given(&draft.period_end);
         if start.is_some() || end.is_some() {
-            let (existing, class) =
-                (self.target.parts.period.clone(), term::DCTERMS_PERIOD_OF_TIME);
+            let existing = self.target.parts.period.clone();
+            let class = term::DCTERMS_PERIOD_OF_TIME;
             let node = self.part(&dataset, term::DCTERMS_TEMPORAL, class, "period", existing);
-            let (from, to) = (&draft.period_start, &draft.period_end);
+            let from = &draft.period_start;
+            let to = &draft.period_end;
             self.value(&node, term::DCAT_START_DATE, "period_start", from, values::date);
             self.value(&node, term::DCAT_END_DATE, "period_end", to, values::date);
         }
@@ -234,7 +240,8 @@ impl Writer<'_> {
     }
 
     fn contact(&mut self, draft: &Draft) {
-        let (name, email) = (given(&draft.contact_name), given(&draft.contact_email));
+        let name = given(&draft.contact_name);
+        let email = given(&draft.contact_email);
         let telephone = given(&draft.contact_telephone);
         if name.is_none() && email.is_none() && telephone.is_none() {
             return;
@@ -254,7 +261,8 @@ impl Writer<'_> {
             }
         }
         let Some(telephone) = telephone else { return };
-        let (link, field) = (term::VCARD_HAS_TELEPHONE, "contact_telephone");
+        let link = term::VCARD_HAS_TELEPHONE;
+        let field = "contact_telephone";
         if self.target.parts.has_bare_telephone {
             return self.value(&contact, link, field, telephone, values::telephone);
         }
@@ -373,7 +381,8 @@ impl Writer<'_> {
         let descriptions = [("sv", &one.description_sv), ("en", &one.description_en)];
         self.add_texts(node, &field(""), titles, descriptions);
         let read = values::chosen(vocabulary::availability_iri);
-        let (field, availability) = (field("availability"), &one.availability);
+        let field = field("availability");
+        let availability = &one.availability;
         self.value(node, term::DCATAP_AVAILABILITY, &field, availability, read);
     }
 

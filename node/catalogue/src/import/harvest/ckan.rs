@@ -147,7 +147,8 @@ fn find(session: &mut Session<'_>, address: &str) -> Result<Option<Site>, Harves
         Err(error) => return Err(error),
     };
     let text = |name| status.text_of(name).map(str::to_owned);
-    let (title, about) = (text("site_title"), text("site_description"));
+    let title = text("site_title");
+    let about = text("site_description");
     Ok(Some(Site { address: address.trim_end_matches('/').to_owned(), title, about }))
 }
 

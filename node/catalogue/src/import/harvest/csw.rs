@@ -285,8 +285,11 @@ fn read_once(
 ) -> Result<Option<Pass>, HarvestError> {
     let invalid = |error: ParseError| unreadable(address, error);
     let mut collection = Collection::new(owners).map_err(invalid)?;
-    let (mut received, mut broken, mut total) = (HashSet::new(), Vec::new(), None);
-    let (mut start, mut size) = (1_u64, size_max);
+    let mut received = HashSet::new();
+    let mut broken = Vec::new();
+    let mut total = None;
+    let mut start = 1_u64;
+    let mut size = size_max;
     while total.is_none_or(|total| start <= total) {
         match request(session, address, &query.page(start, size)) {
             Ok((items, matched)) => {

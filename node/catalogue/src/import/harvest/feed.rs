@@ -25,7 +25,8 @@ pub(super) fn follow(session: &mut Session<'_>, first: Document) -> Result<Page,
     let mut seen = BTreeSet::from([bare(&requested)]);
     let mut to_do = VecDeque::new();
     let mut document = first;
-    let (mut number, mut empty_pages) = (0, 0);
+    let mut number = 0;
+    let mut empty_pages = 0;
     loop {
         let import = |error| unreadable(&document.address, error);
         let format = format(&document);

@@ -35,9 +35,11 @@ pub(super) fn add_links(header: &str, paging: &mut Paging) {
 
 /// Splits at a separator, except inside `<…>` and `"…"`.
 fn split_outside_quotes(text: &str, separator: char) -> Vec<&str> {
-    let (mut closing, mut is_escaped) = (None, false);
+    let mut closing = None;
+    let mut is_escaped = false;
     let last_bracket = text.rfind('>');
-    let (mut parts, mut start) = (Vec::new(), 0);
+    let mut parts = Vec::new();
+    let mut start = 0;
     for (at, character) in text.char_indices() {
         match (closing, character) {
             _ if is_escaped => is_escaped = false,

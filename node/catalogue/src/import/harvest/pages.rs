@@ -77,7 +77,8 @@ fn read_once(
     page: Page,
 ) -> Result<Option<(Page, Option<Document>)>, HarvestError> {
     let requested = first.address.clone();
-    let (form, mut total) = (page.form, page.paging.total);
+    let form = page.form;
+    let mut total = page.paging.total;
     let mut link_to = link(&page, &requested, &requested)?;
     if link_to.is_none() {
         return without_link(session, first, page).map(Some);
@@ -199,7 +200,8 @@ struct Progress {
 
 impl Progress {
     fn add(&mut self, page: &Page) {
-        let (graph, items) = (&page.graph, page.items());
+        let graph = &page.graph;
+        let items = page.items();
         let subjects = graph.ids().chunk_by(|[one, ..], [other, ..]| one == other);
         let subjects = subjects.filter_map(|triples| graph.iri(triples.first()?[0]));
         let subjects: HashSet<String> = subjects.map(str::to_owned).collect();

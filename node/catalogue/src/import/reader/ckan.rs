@@ -302,7 +302,8 @@ impl Reader {
     }
 
     fn coverage(&mut self, dataset: TermId, fields: &Fields<'_>, path: &Path<'_>) -> Done {
-        let (start, end) = (fields.text("temporal_start"), fields.text("temporal_end"));
+        let start = fields.text("temporal_start");
+        let end = fields.text("temporal_end");
         if start.is_some() || end.is_some() {
             self.map.period(dataset, start, end)?;
         }

@@ -92,9 +92,11 @@ impl Feed {
         let ids = graph.find(&[term::RDF_TYPE, AS_OBJECT, AS_PUBLISHED, TREE_NODE, TREE_VIEW]);
         let id = |iri| ids.get(iri).copied();
         let mut activities: BTreeMap<TermId, Activity> = BTreeMap::new();
-        let (mut nodes, mut views) = (Vec::new(), Vec::new());
+        let mut nodes = Vec::new();
+        let mut views = Vec::new();
         for [subject, predicate, object] in graph.ids() {
-            let (predicate, text) = (Some(*predicate), graph.term(*object).text());
+            let predicate = Some(*predicate);
+            let text = graph.term(*object).text();
             let Some(text) = text else { continue };
             if predicate == id(TREE_NODE) {
                 nodes.push(text.to_owned());

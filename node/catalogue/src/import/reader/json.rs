@@ -190,9 +190,15 @@ fn shape_of(events: &mut Events<'_>) -> Result<Shape, ParseError> {
     if first != JsonEvent::StartObject {
         return Ok(Shape::Other);
     }
-    let (mut depth, mut key) = (1_usize, String::new());
-    let (mut datasets, mut own_context, mut success, mut result) = (false, false, false, false);
-    let (mut members, mut is_catalogue, mut entry) = (false, false, EntrySigns::default());
+    let mut depth = 1_usize;
+    let mut key = String::new();
+    let mut datasets = false;
+    let mut own_context = false;
+    let mut success = false;
+    let mut result = false;
+    let mut members = false;
+    let mut is_catalogue = false;
+    let mut entry = EntrySigns::default();
     while depth > 0 {
         let event = events.next()?;
         let known = |text: &str| text.contains("project-open-data") || text.contains("dcat-us");

@@ -123,7 +123,8 @@ pub(super) fn refuse_markup(text: &str) -> Result<(), ParseError> {
         ));
     }
     let Some(name) = tag_name(start) else { return Ok(()) };
-    let (start, local) = (head(start), name.rsplit(':').next().unwrap_or(name));
+    let start = head(start);
+    let local = name.rsplit(':').next().unwrap_or(name);
     let is_error = has(ERROR_ROOTS, local) || (local == "Envelope" && start.contains("Fault>"));
     if is_error && start.contains(&format!("</{name}>")) {
         let message = quoting("this is an XML exception, not a catalogue", &xml_text(start));

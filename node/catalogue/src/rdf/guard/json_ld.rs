@@ -145,8 +145,10 @@ impl<'a> Scan<'a> {
         if contexts.adding.is_empty() {
             return Ok(());
         }
-        (self.terms_max, self.added) = (contexts.terms_max, contexts.added);
-        let (mut depth, mut inside) = (0_usize, None);
+        self.terms_max = contexts.terms_max;
+        self.added = contexts.added;
+        let mut depth = 0_usize;
+        let mut inside = None;
         loop {
             match self.next()? {
                 JsonEvent::StartObject | JsonEvent::StartArray => {

@@ -48,8 +48,10 @@ impl<'a> PxWebRoute<'a> {
         };
         let (application, rest) = parts.split_at_checked(parts.windows(3).position(is_start)?)?;
         let (api, [_database, .., table]) = rest.split_at_checked(3)? else { return None };
-        let (language, table) = (*api.last()?, *table);
-        let (application, api) = (application.to_vec(), api.to_vec());
+        let language = *api.last()?;
+        let table = *table;
+        let application = application.to_vec();
+        let api = api.to_vec();
         Some(Self { scheme, authority, application, api, language, table })
     }
 

@@ -81,7 +81,8 @@ fn harvest_portal(path: &str) -> Result<Harvest, HarvestError> {
 
 #[test]
 fn filters_in_a_url_are_passed_on() {
-    let (all, provby) = ("baths ferries schools wells", "baths schools wells");
+    let all = "baths ferries schools wells";
+    let provby = "baths schools wells";
     for (path, expected) in [
         ("", all),
         ("/dataset/?page=2&sort=name+asc&q=&_tags_limit=0&utm_source=mail", all),
@@ -247,7 +248,8 @@ fn a_saved_search_must_have_as_many_packages_as_it_counts() {
         let results: Vec<_> = names.iter().map(|name| package(name, "provby", "a", "b")).collect();
         response(&json!({ "count": 3, "results": results }))
     };
-    let (first, second) = (page(&["a", "b"]), page(&["c"]));
+    let first = page(&["a", "b"]);
+    let second = page(&["c"]);
     let error = import_file(&first, None, false).unwrap_err();
     assert_eq!(
         error.to_string(),

@@ -152,7 +152,8 @@ impl Query {
         ];
         common.extend(kept.iter().map(|(name, value)| (&**name, &**value)));
         common.extend(defaults.into_iter().filter(|(name, _)| parameter(address, name).is_none()));
-        let (types, schema) = (parameter(address, "typeNames"), parameter(address, "outputSchema"));
+        let types = parameter(address, "typeNames");
+        let schema = parameter(address, "outputSchema");
         let types = types.as_deref();
         // Dublin Core, the default of CSW, has too little to describe a dataset.
         let given = schema.as_deref().filter(|schema| !schema.contains("csw"));

@@ -89,7 +89,8 @@ impl Fetch for Server {
         let Some(body) = self.body(&address) else {
             return Err(FetchError::Unreachable { address, reason: "timeout".to_owned() });
         };
-        let (validators, body) = (Validators::default(), body.into_bytes());
+        let validators = Validators::default();
+        let body = body.into_bytes();
         Ok(Answer::Found(Document { address, media_type: None, validators, body }))
     }
 }

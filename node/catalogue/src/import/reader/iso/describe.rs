@@ -65,7 +65,8 @@ fn flat(texts: &[Text]) -> impl Iterator<Item = &str> {
 
 impl Describer<'_> {
     pub(super) fn describe(&mut self, class: &str, parties: &[Party<'_>]) -> Done {
-        let (record, node) = (self.record, self.node);
+        let record = self.record;
+        let node = self.node;
         self.mapping.class(node, class)?;
         self.texts(node, term::DCTERMS_TITLE, &record.texts_at(record.about, "citation/*/title"))?;
         self.texts(node, term::DCTERMS_DESCRIPTION, &record.texts_at(record.about, "abstract"))?;
@@ -116,7 +117,8 @@ impl Describer<'_> {
             self.mapping.add_text(self.node, term::DCTERMS_IDENTIFIER, identifier)?;
         }
         for code in self.record.about.values_at("citation/*/identifier/*/code") {
-            let (property, class) = (format!("{ADMS}identifier"), format!("{ADMS}Identifier"));
+            let property = format!("{ADMS}identifier");
+            let class = format!("{ADMS}Identifier");
             let other = self.mapping.nested(self.node, &property, &class, None)?;
             self.mapping.add_text(other, "http://www.w3.org/2004/02/skos/core#notation", code)?;
         }
@@ -146,8 +148,8 @@ impl Describer<'_> {
             if party.has_role("originator") {
                 self.agent(self.node, term::DCTERMS_CREATOR, party)?;
             } else if let Some(role) = ATTRIBUTED.iter().find(|role| party.has_role(role)) {
-                let (property, class) =
-                    (format!("{PROV}qualifiedAttribution"), format!("{PROV}Attribution"));
+                let property = format!("{PROV}qualifiedAttribution");
+                let class = format!("{PROV}Attribution");
                 let attribution = self.mapping.nested(self.node, &property, &class, None)?;
                 let role = format!("{CODE_LISTS}ResponsiblePartyRole/{role}");
                 self.mapping.add_iri(attribution, "http://www.w3.org/ns/dcat#hadRole", &role)?;
@@ -170,12 +172,14 @@ impl Describer<'_> {
             let number = party.telephone.unwrap_or_default().replace("(0)", "");
             let number: String = number.chars().filter(|c| !" -.()".contains(*c)).collect();
             let iri = content_iri("contact", [name, email, &number]);
-            let (property, class) = (term::DCAT_CONTACT_POINT, term::VCARD_ORGANIZATION);
+            let property = term::DCAT_CONTACT_POINT;
+            let class = term::VCARD_ORGANIZATION;
             let contact = self.mapping.nested(self.node, property, class, Some(&iri))?;
             self.mapping.add_text(contact, term::VCARD_FN, name)?;
             self.mapping.add_iri(contact, term::VCARD_HAS_EMAIL, &format!("mailto:{email}"))?;
             if number.parse::<u64>().is_ok() {
-                let (property, class) = (term::VCARD_HAS_TELEPHONE, term::VCARD_VOICE);
+                let property = term::VCARD_HAS_TELEPHONE;
+                let class = term::VCARD_VOICE;
                 let voice =
                     self.mapping.nested(contact, property, class, Some(&format!("{iri}:voice")))?;
                 self.mapping.add_iri(voice, term::VCARD_HAS_VALUE, &format!("tel:{number}"))?;
@@ -186,8 +190,11 @@ impl Describer<'_> {
 
     /// Adds the keywords, themes and categories of high-value data.
     fn subjects(&mut self) -> Done {
-        let (record, subject) = (self.record, format!("{DCTERMS}subject"));
-        let (mut stated, mut aligned, mut topical) = (Vec::new(), Vec::new(), Vec::new());
+        let record = self.record;
+        let subject = format!("{DCTERMS}subject");
+        let mut stated = Vec::new();
+        let mut aligned = Vec::new();
+        let mut topical = Vec::new();
         for group in record.about.all("descriptiveKeywords/*") {
             let thesaurus = group.value_at("thesaurusName/*/title").unwrap_or_default();
             if thesaurus.eq_ignore_ascii_case("initiativ") {
@@ -346,8 +353,8 @@ impl Describer<'_> {
             Some(Access::Restricted) => "RESTRICTED",
             Some(Access::NonPublic) => "NON_PUBLIC",
             Some(Access::Unclear(text)) => {
-                let (property, class) =
-                    (term::DCTERMS_ACCESS_RIGHTS, format!("{DCTERMS}RightsStatement"));
+                let property = term::DCTERMS_ACCESS_RIGHTS;
+                let class = format!("{DCTERMS}RightsStatement");
                 let statement = self.mapping.nested(self.node, property, &class, None)?;
                 return self.mapping.add_text(statement, term::RDFS_LABEL, &text);
             }
@@ -362,8 +369,8 @@ impl Describer<'_> {
         if texts.is_empty() {
             return Ok(());
         }
-        let (property, class) =
-            (format!("{DCTERMS}provenance"), format!("{DCTERMS}ProvenanceStatement"));
+        let property = format!("{DCTERMS}provenance");
+        let class = format!("{DCTERMS}ProvenanceStatement");
         let statement = self.mapping.nested(self.node, &property, &class, None)?;
         self.texts(statement, term::DCTERMS_DESCRIPTION, &texts)
     }
@@ -401,7 +408,8 @@ impl Describer<'_> {
         let iri = content_iri("distribution", key.into_iter().chain(flat(&link.title)));
         // Records without identifiers may have the same title, and must not share distributions.
         let iri = record::identifier(self.record.root).map(|_| iri.as_str());
-        let (property, class) = (term::DCAT_DISTRIBUTION, term::DCAT_CLASS_DISTRIBUTION);
+        let property = term::DCAT_DISTRIBUTION;
+        let class = term::DCAT_CLASS_DISTRIBUTION;
         let node = self.mapping.nested(self.node, property, class, iri)?;
         self.mapping.add_iri(node, term::DCAT_ACCESS_URL, &link.url)?;
         if link.is_file {
@@ -440,8 +448,10 @@ impl Describer<'_> {
 fn polygon(sides: [&str; 4]) -> Option<(String, bool)> {
     let [west, south, east, north] = sides.map(|side| side.replace(',', ".").parse::<f64>().ok());
     let within = |side: Option<f64>, limit: f64| side.filter(|degrees| degrees.abs() <= limit);
-    let (west, east) = (within(west, 180.0)?, within(east, 180.0)?);
-    let (south, north) = (within(south, 90.0)?, within(north, 90.0)?);
+    let west = within(west, 180.0)?;
+    let east = within(east, 180.0)?;
+    let south = within(south, 90.0)?;
+    let north = within(north, 90.0)?;
     let is_upside_down = south > north;
     let (south, north) = (south.min(north), south.max(north));
     let ring = |west: f64, east: f64| {

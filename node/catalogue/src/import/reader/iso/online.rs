@@ -51,7 +51,9 @@ pub(super) fn links<'a>(record: &Record<'a>) -> (Vec<Link>, Vec<&'a str>) {
         .collect();
     // With several formats, it is unknown which one a link has.
     let stated = formats.first().filter(|_| formats.len() == 1).cloned().flatten();
-    let (mut links, mut invalid, mut seen) = (Vec::new(), Vec::new(), BTreeSet::new());
+    let mut links = Vec::new();
+    let mut invalid = Vec::new();
+    let mut seen = BTreeSet::new();
     for resource in resources {
         let Some(linkage) = resource.value_at("linkage") else { continue };
         let Some(url) = super::web_address(linkage) else {

@@ -64,7 +64,8 @@ fn link_on_line(line: &str) -> Option<String> {
     const LABELS: [&str; 6] = ["", "se", "see", "licens", "licence", "license"]; // typos: svenska
     let (label, link) = line.split_at(line.find("http")?);
     let is_mark = |it: char| it.is_whitespace() || "()<>\".,;:-".contains(it);
-    let (label, link) = (label.trim_matches(is_mark).to_lowercase(), link.trim_matches(is_mark));
+    let label = label.trim_matches(is_mark).to_lowercase();
+    let link = link.trim_matches(is_mark);
     let licence = known(link).filter(|_| !link.contains(char::is_whitespace))?;
     (LABELS.contains(&&*label) || named(&label).as_ref() == Some(&licence)).then_some(licence)
 }

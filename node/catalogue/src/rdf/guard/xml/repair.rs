@@ -186,7 +186,8 @@ impl<'a> Repairs<'a> {
         let source = self.source;
         let slice = |place: Range<usize>| source.get(place).unwrap_or_default();
         self.notices.sort_by_key(|(_, place, _)| place.start);
-        let (mut line, mut at) = (1, 0);
+        let mut line = 1;
+        let mut at = 0;
         let notices = self.notices.into_iter().map(|(kind, place, meant)| {
             line += super::line_at(slice(at..place.start).as_bytes(), usize::MAX) - 1;
             at = place.start;
@@ -205,7 +206,8 @@ impl<'a> Repairs<'a> {
             return (None, notices);
         }
         self.edits.sort_by_key(|(place, _)| place.start);
-        let (mut text, mut at) = (String::with_capacity(source.len()), 0);
+        let mut text = String::with_capacity(source.len());
+        let mut at = 0;
         for (place, replacement) in self.edits {
             text.push_str(slice(at..place.start));
             text.push_str(&replacement);
