@@ -37,7 +37,8 @@ pub fn about(name: &str, tables: &[Table]) -> About {
         _ => None,
     };
     let title = above.map_or_else(|| readable(name), excerpt);
-    let (description, period) = (description(tables), period(tables));
+    let description = description(tables);
+    let period = period(tables);
     About { description, is_swedish: is_swedish(&title, tables), period, title }
 }
 
@@ -118,7 +119,8 @@ fn is_swedish(title: &str, tables: &[Table]) -> bool {
     let words = columns().filter(|column| column.kind() == Kind::Text);
     let values = words.flat_map(|column| column.different().take(VALUES_READ));
     let texts = core::iter::once(title).chain(columns().map(Column::name)).chain(values);
-    let (mut has_own, mut has_others) = (false, false);
+    let mut has_own = false;
+    let mut has_others = false;
     for letter in texts.flat_map(str::chars) {
         has_own |= matches!(letter, 'å' | 'Å');
         has_others |= matches!(letter, 'æ' | 'Æ' | 'ø' | 'Ø' | 'ü' | 'ß');

@@ -467,7 +467,8 @@ fn units(marks: &Marks<'_>) -> (Option<String>, BTreeMap<String, String>) {
     let lines = marks.names.iter().filter_map(|name| plan.by.zip(*name));
     let fixed = plan.only.iter().copied();
     let unit_of = |(cells, code): (Cells<'_>, u32)| {
-        let (units, value) = (&cells.column.meaning().units, &*cells.text(code));
+        let units = &cells.column.meaning().units;
+        let value = &*cells.text(code);
         let unit = units.get(value).map(String::as_str).or(measure.unit()).unwrap_or_default();
         (!units.is_empty()).then(|| (excerpt(value), excerpt(unit)))
     };
@@ -495,11 +496,13 @@ fn date_range(marks: &Marks<'_>) -> Option<(String, String)> {
 /// Returns the time column that a chart does not show, with its first and last period.
 fn period_range(marks: &Marks<'_>) -> Option<(String, String, String)> {
     let plan = &marks.plan;
-    let (time, mut shown) = (plan.mixed_periods?, plan.rows.clone());
+    let time = plan.mixed_periods?;
+    let mut shown = plan.rows.clone();
     if plan.axis.is_none() {
         plan.along.keep_where(&mut shown, |code| marks.places.contains(&code));
     }
-    let (mut seen, mut ends) = (Bits::none(time.column.ranked as usize), None);
+    let mut seen = Bits::none(time.column.ranked as usize);
+    let mut ends = None;
     time.each_code(&shown, |code| {
         if code < time.column.ranked && !seen.contains(code) {
             seen.insert(code);

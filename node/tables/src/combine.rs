@@ -190,7 +190,8 @@ fn write(
             Origin::Duplicate => {
                 let rows = keys.take_duplicates()?;
                 merger.mark(&column, &rows)?;
-                let (mut rows, mut end) = (rows.iter_from(0).peekable(), 0);
+                let mut rows = rows.iter_from(0).peekable();
+                let mut end = 0;
                 for (part, count) in parts.iter().zip(&mut duplicates) {
                     end += part.rows;
                     while rows.next_if(|row| (*row as usize) < end).is_some() {

@@ -92,7 +92,8 @@ pub fn compare(old: &Table, new: &Table) -> Difference {
 
 /// Pairs the columns of two editions by name, and the rest ignoring case and spacing.
 fn shared_columns<'t>(old: &'t Table, new: &'t Table) -> Vec<SharedColumn<'t>> {
-    let (old_columns, new_columns) = (by_key(old), by_key(new));
+    let old_columns = by_key(old);
+    let new_columns = by_key(new);
     let mut renamed: BTreeMap<String, VecDeque<&Column>> = BTreeMap::new();
     for column in old.columns().iter().filter(|column| !new_columns.contains_key(column.key())) {
         renamed.entry(fold_name(column.key())).or_default().push_back(column);

@@ -159,7 +159,8 @@ fn tables(list: &[Value]) -> Result<Vec<Object<'_>>, Refusal> {
 
 /// Checks that the columns have distinct names, and that the key and the chart use them.
 fn check_names(schema: &TableSchema, object: &Object<'_>) -> Result<(), Refusal> {
-    let (mut names, mut headers) = (BTreeSet::new(), BTreeSet::new());
+    let mut names = BTreeSet::new();
+    let mut headers = BTreeSet::new();
     for column in &schema.columns {
         let header = column.header.as_ref().unwrap_or(&column.name);
         if !names.insert(&column.name) {

@@ -94,7 +94,9 @@ pub fn table_pages(data: &[u8]) {
             .or((first % 8 == 7).then_some(&Api::Linked))
             .map_or(pxweb, |it| Task::Pages(*it, url(), format));
         let task = if first & 0x40 == 0 { task } else { Task::Flattened(Box::new(task)) };
-        let (mut responses, mut spool, mut file) = (parts(data), Vec::new(), Vec::new());
+        let mut responses = parts(data);
+        let mut spool = Vec::new();
+        let mut file = Vec::new();
         let mut server = |request: &PageRequest| {
             let host = url::Url::parse(&request.url).map(|it| it.origin().ascii_serialization());
             assert_eq!(host.as_deref(), Ok("https://a.example"), "a link left the server");
@@ -116,7 +118,8 @@ pub fn table_px(data: &[u8]) {
 /// The responses of a PxWeb server: some JSON, and the PC-Axis response to a query.
 pub fn table_pxweb(data: &[u8]) {
     let mut parts = parts(data);
-    let (json, answer) = (parts.next().unwrap_or_default(), parts.next().unwrap_or_default());
+    let json = parts.next().unwrap_or_default();
+    let answer = parts.next().unwrap_or_default();
     let limits = ServerLimits::parse(json);
     assert!(limits.cells_max() != Some(0), "a limit of zero is not unknown");
     std::hint::black_box((limits.interval(), Identity::new(answer, "", &[]).compare("A", json)));
@@ -214,7 +217,8 @@ pub fn table_archive(data: &[u8]) {
 /// bytes from the end and a new value, so the corpus survives changes to the format.
 pub fn table_packed(data: &[u8]) {
     let mut parts = parts(data);
-    let (file, changes) = (parts.next().unwrap_or_default(), parts.next().unwrap_or_default());
+    let file = parts.next().unwrap_or_default();
+    let changes = parts.next().unwrap_or_default();
     let tables = read(file, Hint::default()).unwrap_or_default();
     let mut changed = tables.first().map_or_default(Table::encode);
     for &[low, high, value] in changes.as_chunks::<3>().0 {
@@ -248,7 +252,8 @@ fn query_stored(file: &TableFile) {
 pub fn table_schema(data: &[u8]) {
     const FILE: &[u8] = b"Kod;Dag;Antal\n0164;3/4/2024;1,250\n0020;5/6/2024;-999\n";
     let mut parts = parts(data);
-    let (schema, file) = (parts.next().unwrap_or_default(), parts.next().unwrap_or(FILE));
+    let schema = parts.next().unwrap_or_default();
+    let file = parts.next().unwrap_or(FILE);
     let imported = exchange::import(schema).map(|imported| imported.tables).ok();
     let signed = serde_json::from_slice::<TableSchema>(schema).map(|one| vec![one]).ok();
     for schemas in imported.into_iter().chain(signed) {
@@ -259,7 +264,8 @@ pub fn table_schema(data: &[u8]) {
 /// A specification as a schema file or in its signed form, a data file, and files of aliases.
 pub fn table_specification(data: &[u8]) {
     let mut parts = parts(data);
-    let (schema, file) = (parts.next().unwrap_or_default(), parts.next().unwrap_or_default());
+    let schema = parts.next().unwrap_or_default();
+    let file = parts.next().unwrap_or_default();
     let aliases: Vec<&[u8]> = parts.collect();
     let imported = Definition::import(schema, &aliases).map(|(definition, _)| definition);
     for definition in imported.into_iter().chain(Definition::decode(schema)) {
@@ -475,7 +481,9 @@ fn parts(data: &[u8]) -> impl Iterator<Item = &[u8]> {
 fn stored_zip<'a>(members: impl IntoIterator<Item = (&'a [u8], &'a [u8])>) -> Vec<u8> {
     let short = |number: usize| u16::try_from(number).unwrap_or(u16::MAX).to_le_bytes();
     let long = |number: usize| u32::try_from(number).unwrap_or(u32::MAX).to_le_bytes();
-    let (mut bytes, mut directory, mut count) = (Vec::new(), Vec::new(), 0);
+    let mut bytes = Vec::new();
+    let mut directory = Vec::new();
+    let mut count = 0;
     for (name, content) in members {
         let mut checksum = Crc::new();
         checksum.update(content);
@@ -486,7 +494,8 @@ fn stored_zip<'a>(members: impl IntoIterator<Item = (&'a [u8], &'a [u8])>) -> Ve
         directory.extend([b"PK\x01\x02\0\0", &*fields, &[0; 10], &offset, name].concat());
         count += 1;
     }
-    let (count, place) = (short(count), [long(directory.len()), long(bytes.len())]);
+    let count = short(count);
+    let place = [long(directory.len()), long(bytes.len())];
     let end = [b"PK\x05\x06\0\0\0\0", &count[..], &count, place.as_flattened(), &[0; 2]].concat();
     [bytes, directory, end].concat()
 }

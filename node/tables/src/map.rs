@@ -98,7 +98,9 @@ impl Locator<'_> {
     ) -> Result<Plot, QueryError> {
         let mut plot = Plot::default();
         plot.counts.unread = count;
-        let (mut next, mut vertices, mut bytes) = (Vec::new(), 0, 0);
+        let mut next = Vec::new();
+        let mut vertices = 0;
+        let mut bytes = 0;
         loop {
             next.extend(rows.by_ref().take(self.chunk_rows() - next.len()));
             if next.is_empty() || bytes > MAP_GEOMETRY_BYTES_MAX {

@@ -236,8 +236,8 @@ pub struct Page<'t> {
 impl<'t> Page<'t> {
     /// Returns all of a batch's table, whose rows have these numbers in their source.
     pub(crate) fn whole(table: &'t Table, places: Vec<u32>) -> Self {
-        let (columns, rows) =
-            ((0..table.columns.len()).collect(), (0..).take(table.rows).collect());
+        let columns = (0..table.columns.len()).collect();
+        let rows = (0..).take(table.rows).collect();
         Self {
             table,
             columns,

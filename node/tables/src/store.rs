@@ -185,7 +185,8 @@ impl TableFile {
     pub fn values(&self, name: &str, max: usize) -> Result<Vec<String>, QueryError> {
         let scan = self.scan();
         let cells = scan.named(name)?;
-        let (mut values, mut bytes) = (Vec::new(), 0);
+        let mut values = Vec::new();
+        let mut bytes = 0;
         cells.each(0..cells.len().min(max.try_into().unwrap_or(u32::MAX)), |_, text| {
             bytes += text.len();
             if bytes <= 1 << 20 {
@@ -222,7 +223,8 @@ impl Layout {
     pub(crate) fn load(&self, storage: &dyn Storage) -> io::Result<Table> {
         let scan = Scan::stored(self, storage);
         let columns = scan.columns().zip(&self.extents).map(|(cells, extent)| {
-            let (mut values, mut codes) = (Values::default(), Vec::new());
+            let mut values = Values::default();
+            let mut codes = Vec::new();
             values.text.reserve_exact(extent.text_bytes as usize);
             values.ends.reserve_exact(extent.values as usize);
             cells.each(0..cells.len(), |_, text| {

@@ -93,7 +93,8 @@ fn random_cell(random: &mut Rand32) -> Cell {
     const TEXTS: [&str; 8] =
         ["Provby", "Åviken & <Ön>", "0164", "1,250", "\"citat\"", "Rīga – 𝄞", "=1+1", "87,5 %"];
     let mut below = |end: u32| f64::from(random.rand_range(0..end));
-    let (large, digits) = (below(2_000_000_000) - 1e9, below(100_000));
+    let large = below(2_000_000_000) - 1e9;
+    let digits = below(100_000);
     match random.rand_range(0..10) {
         0 => Cell::Empty,
         1 => Cell::Boolean(large > 0.0),
@@ -113,7 +114,8 @@ fn generated_workbooks_have_the_cells_that_calamine_reads() {
     for seed in 0..25 {
         let mut random = Rand32::new(seed);
         let sheets = ["Första", "Andra"].map(|name| {
-            let (rows, columns) = (random.rand_range(2..60), random.rand_range(2..9));
+            let rows = random.rand_range(2..60);
+            let columns = random.rand_range(2..9);
             let row = |_| (0..columns).map(|_| random_cell(&mut random)).collect();
             (name, (0..rows).map(row).collect())
         });

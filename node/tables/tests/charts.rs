@@ -90,7 +90,8 @@ fn ledger(cell: impl Fn(u32, u32) -> Option<&'static str>) -> String {
     let mut text = "Datum;Leverantör;Belopp\n".to_owned();
     for month in 1..4 {
         for invoice in 0..12 {
-            let (day, supplier) = (2 + invoice / 8 * 7 * month, invoice % 7);
+            let day = 2 + invoice / 8 * 7 * month;
+            let supplier = invoice % 7;
             let amount = cell(month, invoice).unwrap_or("100");
             writeln!(text, "2024-{month:02}-{day:02};Firma {supplier};{amount}").unwrap();
         }
@@ -174,7 +175,9 @@ fn days_are_joined_into_months_only_if_the_measure_allows_it() {
 fn a_long_series_shows_its_latest_cells_and_counts_the_earlier_ones() {
     let mut text = "Tid;Totalt antal fall\n".to_owned();
     for step in 0..1_100 {
-        let (day, hour, minute) = (1 + step / 144, step / 6 % 24, step % 6 * 10);
+        let day = 1 + step / 144;
+        let hour = step / 6 % 24;
+        let minute = step % 6 * 10;
         writeln!(text, "2024-03-{day:02} {hour:02}:{minute:02};{step}").unwrap();
     }
     let chart = offered(&inferred(&text));
@@ -471,7 +474,8 @@ fn a_chart_from_another_node_is_checked() {
 fn roles_are_proposed_unless_they_are_stated() {
     let mut text = "Nr;Namn;Typ;Kommunkod;Läsår;lat;Medelinkomst\n".to_owned();
     for row in 1..8 {
-        let (kind, income) = (["grund", "gymnasium"][row % 2], 310_000 + row * 137);
+        let kind = ["grund", "gymnasium"][row % 2];
+        let income = 310_000 + row * 137;
         writeln!(text, "{row};Skola {row};{kind};0114;2023/24;57,{row};{income}").unwrap();
     }
     let roles = |table: &Table| -> Vec<String> {

@@ -93,7 +93,8 @@ impl Random {
 
     /// Returns a header and rows. The first column has no missing values.
     fn table(&mut self) -> Vec<Vec<String>> {
-        let (width, first) = (2 + self.below(5), self.below(NAMES.len()));
+        let width = 2 + self.below(5);
+        let first = self.below(NAMES.len());
         let sorts: Vec<usize> = (0..width).map(|_| self.below(7)).collect();
         let name = |column: usize| NAMES[(first + column) % NAMES.len()].to_owned();
         let mut rows = vec![(0..width).map(name).collect()];
@@ -168,7 +169,8 @@ fn values(table: &Table) -> Vec<Vec<String>> {
 
 #[test]
 fn values_are_unchanged_or_there_is_a_warning() {
-    let (mut wrong, mut warned) = (Vec::new(), Vec::new());
+    let mut wrong = Vec::new();
+    let mut warned = Vec::new();
     for seed in 0..SEEDS {
         let mut random = Random(Rand32::new(seed));
         let rows = random.table();

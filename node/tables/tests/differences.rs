@@ -188,7 +188,8 @@ fn a_table_that_is_not_whole_gives_a_partial_difference() {
                 if row % 100 == 99 { wide.clone() } else { format!("a{row};1") }
             },
         );
-    let (cut, whole) = (table(&uneven), table("Ort;Antal\na0;1\n"));
+    let cut = table(&uneven);
+    let whole = table("Ort;Antal\na0;1\n");
     assert!(!cut.is_whole());
     assert!(compare(&cut, &whole).is_partial && compare(&whole, &cut).is_partial);
 }

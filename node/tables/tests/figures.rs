@@ -147,7 +147,9 @@ fn a_label_that_is_repeated_on_its_subtotal_holds_for_the_rows_between() {
 fn a_reader_can_draw_whole_readings_but_no_code() {
     let mut text = "Datum;Vattenstånd;Konto\n".to_owned();
     for day in 0..336 {
-        let (month, level, account) = (day / 28 + 1, 5370 + day % 23, 4010 + day % 7 * 130);
+        let month = day / 28 + 1;
+        let level = 5370 + day % 23;
+        let account = 4010 + day % 7 * 130;
         writeln!(text, "2025-{month:02}-{:02};{level};{account}", day % 28 + 1).unwrap();
     }
     let table = inferred(&text);
@@ -173,7 +175,8 @@ fn ledger(first: &str) -> String {
     let suppliers =
         [first, "Aby Bygg AB", "Beby Mat AB", "Ceby El AB", "Deby Total", "Eby Data AB"];
     for row in 0..48 {
-        let (month, day) = (1 + row / 12, 1 + 2 * (row % 12));
+        let month = 1 + row / 12;
+        let day = 1 + 2 * (row % 12);
         let department = ["Skola", "Omsorg"][row % 5 % 2];
         let amount = 1_000 + row * row * 37 % 5_000;
         writeln!(text, "2025-{month:02}-{day:02};{};{department};{amount}", suppliers[row % 6])

@@ -95,7 +95,8 @@ fn a_hash_can_begin_a_header_or_a_row() {
 
 #[test]
 fn facts_above_the_table_are_no_header() {
-    let (wide, guessed) = ("Bad|Djup|Temp / A|2|18 / B|3|19", "header-guessed");
+    let wide = "Bad|Djup|Temp / A|2|18 / B|3|19";
+    let guessed = "header-guessed";
     check(&[
         ("Rapport;Bad\nUttag;2024-09-01\n\nBad;Djup;Temp\nA;2;18\nB;3;19\n", wide, guessed),
         ("Rapport;Vatten;\nUttag;maj;\nBad;Djup;Temp\nA;2;18\nB;3;19\n", wide, guessed),
@@ -162,7 +163,8 @@ fn only_units_are_taken_for_units() {
 
 #[test]
 fn notes_below_the_table_are_no_rows() {
-    let (head, rows) = ("Ort;K;M\nA;1;2\nB;3;4\n", "Ort|K|M / A|1|2 / B|3|4");
+    let head = "Ort;K;M\nA;1;2\nB;3;4\n";
+    let rows = "Ort|K|M / A|1|2 / B|3|4";
     let many =
         "\nUppgifterna avser hela året.\n\nSenaste uppdatering:\n20250221 08:00\nKälla:\nX\n";
     for (notes, more, warning) in [
@@ -278,7 +280,8 @@ fn the_dialect_and_the_head_number_rows_as_a_spreadsheet_does() {
 
 #[test]
 fn stated_rows_are_used_and_misfits_reported() {
-    let (usual, misfit) = ("Ort|Temp / A|18 / B|19", "schema-misfit");
+    let usual = "Ort|Temp / A|18 / B|19";
+    let misfit = "schema-misfit";
     for (dialect, expected, warning) in [
         (r#"{"header_rows":[5],"unit_row":6}"#, usual, ""),
         (r#"{"unit_row":6}"#, usual, ""),
@@ -341,14 +344,16 @@ fn a_sheet_is_read_by_its_dialect() {
     assert!(messages(table).contains("Row 3 was read as the first row of data"));
     let mut schema = table.schema();
     schema.columns.clear();
-    (schema.dialect.header_rows, schema.dialect.first_row) = (Some(vec![3]), None);
+    schema.dialect.header_rows = Some(vec![3]);
+    schema.dialect.first_row = None;
     let table = &read_with(&file, Hint::default(), &[schema]).unwrap()[0];
     assert_eq!((&*cells(table), &*codes(table)), ("10|20 / 11|25 / 12|27", ""));
 }
 
 #[test]
 fn a_row_of_only_dashes_below_the_header_is_read_as_units() {
-    let (cells, guessed) = ("Bad|Län|Prov|Djup / A|X|1|2 / B|Y|3|4", "units-guessed");
+    let cells = "Bad|Län|Prov|Djup / A|X|1|2 / B|Y|3|4";
+    let guessed = "units-guessed";
     check(&[
         ("Bad,Län,Prov,Djup\n,,-,-\nA,X,1,2\nB,Y,3,4\n", cells, guessed),
         ("Bad,Län,Prov,Djup\n-,-,-,-\nA,X,1,2\nB,Y,3,4\n", cells, guessed),

@@ -61,7 +61,8 @@ fn cells() -> Vec<u8> {
 #[test]
 fn an_embedded_chart_changes_no_cell_and_the_records_after_it_count() {
     let chart = substream(0x0020, &[number(0, 0, 1.0), label(1, 1, "Serie"), number(5, 0, 3.0)]);
-    let (comment, merge) = (record(0x001c, &[0; 8]), record(0x00e5, &words(&[1, 1, 2, 0, 0])));
+    let comment = record(0x001c, &[0; 8]);
+    let merge = record(0x00e5, &words(&[1, 1, 2, 0, 0]));
     let tables = tables(&xls(&[], &[cells(), chart.clone(), chart, comment, merge]));
     assert_eq!(shown(&tables[0]), ["Blad1", "Ort|Antal", "Provby|5", "Provby|7"]);
     assert_eq!(tables[0].hidden(), [Hidden::Comments(1)]);

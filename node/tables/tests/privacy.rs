@@ -47,7 +47,8 @@ fn persons(count: u64) -> Vec<String> {
 
 /// Returns reproducible random numbers with so many digits.
 fn random(seed: u64, digits: u32, count: usize) -> Vec<String> {
-    let (mut rng, least) = (Rand64::new(seed.into()), 10_u64.pow(digits - 1));
+    let mut rng = Rand64::new(seed.into());
+    let least = 10_u64.pow(digits - 1);
     let next = || rng.rand_range(least..10 * least).to_string();
     core::iter::repeat_with(next).take(count).collect()
 }
@@ -404,7 +405,8 @@ fn rows_that_a_schema_skips_are_still_checked() {
             let mut schema = tables(&file)[0].schema();
             schema.columns.clear();
             schema.dialect.header_rows = Some(vec![1]);
-            (schema.dialect.first_row, schema.dialect.footer_rows) = (Some(3), Some(1));
+            schema.dialect.first_row = Some(3);
+            schema.dialect.footer_rows = Some(1);
             let tables = read_with(&file, Hint::default(), &[schema]);
             assert_eq!(shown(&tables.as_ref().unwrap()[0])[2..], ["-|Ängsby"], "{name}");
             let found = check_privacy(&file, name, &tables).findings;

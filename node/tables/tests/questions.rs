@@ -216,7 +216,8 @@ fn answers_are_written_in_the_form_that_is_wanted() {
     };
     assert_eq!(csv(Csv::Comma), "a,b,c\r\n1234.50,0164,\"x;\"\"y\"\"\"\r\n..,\"2,5\",\r\n");
     assert_eq!(csv(Csv::Semicolon), "\u{feff}a;b;c\r\n1234,50;0164;\"x;\"\"y\"\"\"\r\n..;2,5;\r\n");
-    let (mut json, mut lines) = (Vec::new(), Vec::new());
+    let mut json = Vec::new();
+    let mut lines = Vec::new();
     write_json(&page, &mut json).unwrap();
     write_json_lines(&page, &mut lines).unwrap();
     let rows = [r#"{"a":1234.50,"b":"0164","c":"x;\"y\""}"#, r#"{"a":"..","b":"2,5","c":null}"#];
@@ -260,8 +261,10 @@ fn three_hundred_thousand_rows_are_queried_at_once() {
     let mut rng = Rand32::new(1);
     for row in 0..300_000 {
         let any = rng.rand_range(0..1 << 31);
-        let (town, day) = (any % 290, any % 28 + 1);
-        let (crowns, cents) = (any % 9999, any % 100);
+        let town = any % 290;
+        let day = any % 28 + 1;
+        let crowns = any % 9999;
+        let cents = any % 100;
         writeln!(
             file,
             "Stad {town};{town:04};2024-01-{day:02};{crowns},{cents:02};Faktura {any};{row}"

@@ -137,8 +137,10 @@ fn a_stated_type_reads_currencies_and_short_booleans() {
 fn columns_are_renamed_and_described() {
     let table = corrected(SAMPLES, |schema| {
         let column = &mut schema.columns[1];
-        (column.name, column.header) = ("kväve".into(), Some("Halt".into()));
-        (column.title, column.unit) = (Some("Totalkväve".into()), Some("mg/l".into()));
+        column.name = "kväve".into();
+        column.header = Some("Halt".into());
+        column.title = Some("Totalkväve".into());
+        column.unit = Some("mg/l".into());
         column.description = Some("Ytvatten".into());
         column.meaning.role = Some(ColumnRole::Measure);
     });
@@ -175,7 +177,8 @@ fn columns_match_in_any_order_and_case_or_by_position() {
     let table = &read_by(" ANTAL;plats\n2;B\n", &[schema])[0];
     assert_eq!((keys(table), warnings(table)), (vec!["Antal", "Plats"], vec![]));
     let table = corrected("0164;2,5\n0165;3,5\n", |schema| {
-        (schema.columns[0].name, schema.columns[1].name) = ("Kod".into(), "Djup".into());
+        schema.columns[0].name = "Kod".into();
+        schema.columns[1].name = "Djup".into();
     });
     assert_eq!(keys(&table), ["Kod", "Djup"]);
 }
@@ -197,9 +200,12 @@ fn a_file_that_no_longer_fits_names_each_difference() {
 #[test]
 fn tables_match_by_source_and_else_by_position() {
     let schema = |source: &str, name: &str| {
-        let (mut schema, mut column) = (TableSchema::default(), ColumnSchema::default());
-        (column.name, column.header) = (name.into(), Some("Plats".into()));
-        (schema.source, schema.columns) = (source.into(), vec![column]);
+        let mut schema = TableSchema::default();
+        let mut column = ColumnSchema::default();
+        column.name = name.into();
+        column.header = Some("Plats".into());
+        schema.source = source.into();
+        schema.columns = vec![column];
         schema
     };
     let read = |sheets: &[&str], schemas: &[TableSchema]| {
@@ -220,7 +226,8 @@ fn tables_match_by_source_and_else_by_position() {
 #[test]
 fn a_single_schema_gives_its_layout_to_a_sheet_with_another_name() {
     let mut schema = TableSchema::default();
-    (schema.source, schema.dialect.header_rows) = ("Nov".into(), Some(Vec::new()));
+    schema.source = "Nov".into();
+    schema.dialect.header_rows = Some(Vec::new());
     let schemas = [schema];
     let rows = |sheets: &[&str], schemas: &[TableSchema]| {
         read_by(&workbook(sheets), schemas).iter().map(Table::rows).collect::<Vec<_>>()

@@ -22,7 +22,8 @@ pub(crate) fn request(file: &TableFile, parameters: &str) -> Request {
 
 /// Returns the number and the cells of each row of a result.
 pub(crate) fn run(file: &TableFile, request: &Request) -> Result<Vec<(u32, String)>, QueryError> {
-    let (mut cursor, mut rows) = (file.run(request)?, Vec::new());
+    let mut cursor = file.run(request)?;
+    let mut rows = Vec::new();
     let expected = cursor.remaining();
     while let Some(batch) = cursor.next_batch()? {
         let cells = |row| batch.table().row(row).collect::<Vec<_>>().join("|");
@@ -34,7 +35,8 @@ pub(crate) fn run(file: &TableFile, request: &Request) -> Result<Vec<(u32, Strin
 
 /// Returns a ledger with odd and missing cells, and a last column that ends early.
 fn ledger(rows: u32) -> String {
-    let (mut file, mut rng) = (String::from("Ort;Dag;Belopp;Text;Sist\n"), Rand32::new(7));
+    let mut file = String::from("Ort;Dag;Belopp;Text;Sist\n");
+    let mut rng = Rand32::new(7);
     for row in 0..rows {
         let any = rng.rand_range(0..1 << 31);
         let amount = match any % 97 {
@@ -42,7 +44,8 @@ fn ledger(rows: u32) -> String {
             1 => String::new(),
             _ => format!("{},{:02}", any % 9_973, any % 89),
         };
-        let (town, day) = (any % 300, any % 28 + 1);
+        let town = any % 300;
+        let day = any % 28 + 1;
         let last = if row < rows / 2 { "ja" } else { "" };
         writeln!(file, "Ö {town};2024-02-{day:02};{amount};F{any};{last}").unwrap();
     }

@@ -12,7 +12,8 @@ use crate::{shown, tables};
 
 /// Packs files as a workbook does.
 pub(crate) fn packed(files: &[(&str, &[u8])]) -> Vec<u8> {
-    let (mut bytes, mut list) = (Vec::new(), Vec::new());
+    let mut bytes = Vec::new();
+    let mut list = Vec::new();
     for (name, content) in files {
         let mut encoder =
             flate2::write::DeflateEncoder::new(Vec::new(), flate2::Compression::best());
@@ -36,7 +37,8 @@ pub(crate) fn packed(files: &[(&str, &[u8])]) -> Vec<u8> {
         list.extend([b"PK\x01\x02\x14\0", &*shared, &[0; 10], &at, name.as_bytes()].concat());
     }
     let count = u16::try_from(files.len()).unwrap().to_le_bytes();
-    let (length, at) = (u32::try_from(list.len()).unwrap(), u32::try_from(bytes.len()).unwrap());
+    let length = u32::try_from(list.len()).unwrap();
+    let at = u32::try_from(bytes.len()).unwrap();
     bytes.extend(list);
     bytes.extend(
         [

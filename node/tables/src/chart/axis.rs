@@ -118,7 +118,9 @@ impl<'t> Axis<'t> {
             return None;
         }
         let mut dated: Vec<(u32, Span)> = Vec::with_capacity(used.used);
-        let (mut has_weeks, mut has_quarters, mut are_short) = (true, true, true);
+        let mut has_weeks = true;
+        let mut has_quarters = true;
+        let mut are_short = true;
         cells.each(used.codes().next()?..used.codes().last()? + 1, |code, text| {
             if let Some(span) = (used.of(code) > 0).then(|| span(column, code, text)).flatten() {
                 dated.push((code, span));
@@ -141,7 +143,8 @@ impl<'t> Axis<'t> {
         };
         drop(moments);
         // Hours are placed by elapsed time, so the hour that ends summer time has two positions.
-        let (zone, is_hourly) = (dated.first()?.1.offset, steps.step == Step::Hour);
+        let zone = dated.first()?.1.offset;
+        let is_hourly = steps.step == Step::Hour;
         let shift = |span: &Span| if is_hourly { span.offset - zone } else { 0 };
         let moment = |span: &Span| as_written(span) - shift(span);
         if dated.iter().any(|(_, span)| shift(span) != 0) {
@@ -299,7 +302,9 @@ impl Steps {
     /// Finds the positions for a step, and how many of them have a moment.
     fn by(step: Step, parts: i64, moments: &[i64]) -> Option<(Self, usize)> {
         let first = step.of(moments.first()?.checked_mul(parts)?);
-        let (mut stride, mut last, mut filled) = (0, first, 1);
+        let mut stride = 0;
+        let mut last = first;
+        let mut filled = 1;
         for moment in moments {
             let number = step.of(moment.checked_mul(parts)?);
             if number != last {
@@ -310,7 +315,8 @@ impl Steps {
         }
         let stride = stride.max(1);
         let places = usize::try_from((last.checked_sub(first)? / stride).checked_add(1)?).ok()?;
-        let (is_coarser, is_quarterly) = (false, false);
+        let is_coarser = false;
+        let is_quarterly = false;
         Some((Self { step, parts, first, stride, places, is_coarser, is_quarterly }, filled))
     }
 

@@ -294,7 +294,8 @@ impl Lines {
         let Some(by) = plan.by else {
             return Some(Self { of: Vec::new(), names: vec![None], found: 1 });
         };
-        let (counts, sums) = (Counts::new(by, &plan.rows), measure.sums(by, &plan.rows)?);
+        let counts = Counts::new(by, &plan.rows);
+        let sums = measure.sums(by, &plan.rows)?;
         let adds_up = matches!(how, How::Sum | How::Count);
         let size = |code: u32| {
             let rows = u32::try_from(counts.of(code)).unwrap_or(u32::MAX);

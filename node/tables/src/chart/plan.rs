@@ -194,7 +194,8 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
             return None;
         }
         for (key, value) in &spec.only {
-            let (cells, mut found) = (scan.columns().find(|cells| cells.column.key == *key)?, None);
+            let cells = scan.columns().find(|cells| cells.column.key == *key)?;
+            let mut found = None;
             cells.each(0..cells.len(), |code, text| {
                 found = found.or((text == value).then_some(code));
             });

@@ -66,7 +66,8 @@ impl Reshaped {
 
 /// Reads a column into memory, with each row repeated.
 fn copy(cells: Cells<'_>, rows: usize, times: usize) -> Column {
-    let (mut values, mut codes) = (Values::default(), Vec::new());
+    let mut values = Values::default();
+    let mut codes = Vec::new();
     cells.each(0..cells.len(), |_, text| {
         values.add(text);
     });
@@ -147,7 +148,9 @@ fn has_broken_year(periods: impl Iterator<Item = String>) -> bool {
 fn unpivot(scan: &Scan<'_>, count: usize) -> Option<Reshaped> {
     let dated = dated_columns(scan)?;
     let form = dated.first()?.0.form;
-    let (mut periods, mut subjects, mut places) = (Vec::new(), Vec::new(), BTreeMap::new());
+    let mut periods = Vec::new();
+    let mut subjects = Vec::new();
+    let mut places = BTreeMap::new();
     let mut seen = BTreeSet::new();
     for (name, cells) in &dated {
         periods.extend(seen.insert((true, name.period)).then_some(name.period));

@@ -60,7 +60,8 @@ impl Reader<'_> {
     fn refill(&mut self, (values, bytes): (u32, u32)) -> io::Result<bool> {
         let count = self.buffer.len();
         if self.next >= count.div_ceil(2) && self.first + count < self.cells.len() {
-            (self.first, self.next) = (self.first + self.next, 0);
+            self.first = self.first + self.next;
+            self.next = 0;
             self.buffer = self.cells.run(self.first..self.first.saturating_add(values), bytes);
             if self.buffer.ends.is_empty() {
                 return Err(Damaged::Content.into());
@@ -126,7 +127,8 @@ impl Collector {
     /// Removes the cells, and returns them as a sorted column with the heading and type of `blank`.
     pub(super) fn take(&mut self, blank: &Column) -> Column {
         self.index.clear();
-        let (values, codes) = (core::mem::take(&mut self.values), core::mem::take(&mut self.codes));
+        let values = core::mem::take(&mut self.values);
+        let codes = core::mem::take(&mut self.codes);
         let mut column = blank.with_cells(values, codes, (0, 0));
         column.set_type(Typing { kind: blank.kind, notation: blank.notation });
         column
@@ -152,7 +154,9 @@ pub(super) fn merge<'s>(
             waiting.push(reader);
         }
     }
-    let (mut collector, mut base, mut last) = (Collector::default(), 0_u32, None::<String>);
+    let mut collector = Collector::default();
+    let mut base = 0_u32;
+    let mut last = None::<String>;
     while !waiting.is_empty() {
         let (readers, pivot) = next_round(blank, &mut waiting);
         let counts: Vec<u32> = readers.iter().map(|it| it.count_until(pivot.as_deref())).collect();
@@ -190,7 +194,8 @@ fn next_round<'a>(
     blank: &Column,
     waiting: &mut BinaryHeap<Reader<'a>>,
 ) -> (Vec<Reader<'a>>, Option<String>) {
-    let (mut readers, mut pivot) = (Vec::new(), None::<String>);
+    let mut readers = Vec::new();
+    let mut pivot = None::<String>;
     while let Some(reader) = waiting.peek_mut() {
         let is_beyond = |text: &str| {
             pivot.as_deref().is_some_and(|pivot| blank.compare_cells(text, pivot).is_gt())

@@ -35,7 +35,8 @@ pub(super) fn hash_rows<'s>(
     columns: impl Iterator<Item = Cells<'s>>,
     hash_cell: impl Fn(&Column, u32, &str) -> u64,
 ) -> Vec<u64> {
-    let (mut rows, mut codes) = (vec![0_u64; rows], Vec::new());
+    let mut rows = vec![0_u64; rows];
+    let mut codes = Vec::new();
     for cells in columns {
         let mut hashes = Vec::new();
         cells.each(0..cells.len(), |code, text| hashes.push(hash_cell(cells.column, code, text)));

@@ -69,7 +69,8 @@ fn name(source: &Source) -> (String, String) {
 
 impl<'s> Keys<'s> {
     pub(super) fn new(parts: &[&ListedPart], key_columns: usize, scratch: &'s Scratch) -> Self {
-        let (mut publishers, mut rows) = (BTreeMap::new(), 0);
+        let mut publishers = BTreeMap::new();
+        let mut rows = 0;
         for part in parts {
             let new = Publisher { rows: Vec::new(), numbers: None, codes: Spool::new(scratch) };
             publishers.entry(name(&part.source)).or_insert(new).rows.push(rows..rows + part.rows);
@@ -104,7 +105,8 @@ impl<'s> Keys<'s> {
 
     /// Makes the current column a part of the keys.
     pub(super) fn end_column(&mut self) -> io::Result<()> {
-        (self.values, self.placeholders) = (0, Bits::none(self.rows));
+        self.values = 0;
+        self.placeholders = Bits::none(self.rows);
         for publisher in self.publishers.values_mut() {
             let mut codes = core::mem::replace(&mut publisher.codes, Spool::new(self.scratch));
             if let Some(numbers) = publisher.numbers.take() {

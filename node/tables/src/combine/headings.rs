@@ -43,7 +43,8 @@ pub(super) fn plan(definition: &Definition, blank: &Table) -> Vec<(Column, Origi
     let source = |name, description, role, text: fn(&Source) -> &str| {
         (heading(name, description, Kind::Text, role), Origin::Source(text))
     };
-    let (category, code) = (ColumnRole::Category, ColumnRole::Code);
+    let category = ColumnRole::Category;
+    let code = ColumnRole::Code;
     let mut of_parts = blank.columns.iter().cloned().zip(0..);
     let mut plan =
         vec![source(columns::PUBLISHER, "The dataset's publisher.", category, |it| &it.publisher)];

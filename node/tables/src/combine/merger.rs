@@ -101,7 +101,9 @@ impl<'a, 'w> Merger<'a, 'w> {
             self.writer.add_values(&piece.values)
         })?;
         self.writer.end_values()?;
-        let (odd, mut odd_cells, mut codes) = (survey.column.odd_codes(), 0, Vec::new());
+        let odd = survey.column.odd_codes();
+        let mut odd_cells = 0;
+        let mut codes = Vec::new();
         let mut ranked = Vec::new();
         for ((part, cells), merged) in self.parts.iter().zip(cells).zip(merged) {
             let merged = merged.into_vec()?;
@@ -138,7 +140,9 @@ impl<'a, 'w> Merger<'a, 'w> {
         parts: impl Iterator<Item = (&'c Cells<'c>, u32)>,
         width: u8,
     ) -> io::Result<()> {
-        let (value_type, mut amounts, mut codes) = (survey.value_type(), Vec::new(), Vec::new());
+        let value_type = survey.value_type();
+        let mut amounts = Vec::new();
+        let mut codes = Vec::new();
         for (part, (cells, ranked)) in self.parts.iter().zip(parts) {
             amounts.clear();
             cells.each(0..ranked, |_, text| {
@@ -187,7 +191,8 @@ impl<'a, 'w> Merger<'a, 'w> {
 
     /// Writes a column that is true in the marked rows, and false in the others.
     pub(super) fn mark(&mut self, blank: &Column, marked: &Bits) -> io::Result<()> {
-        let (has_false, has_true) = (marked.count() < self.rows(), !marked.is_empty());
+        let has_false = marked.count() < self.rows();
+        let has_true = !marked.is_empty();
         let texts = [has_false.then_some("false"), has_true.then_some("true")];
         let column = self.add_texts(blank, texts.into_iter().flatten())?;
         let mut rows = 0_u32..;

@@ -95,7 +95,8 @@ impl Profile {
         conformed: &Conformed,
         part: &TableFile,
     ) -> Result<Self, QueryError> {
-        let (scan, count) = (part.scan(), part.rows());
+        let scan = part.scan();
+        let count = part.rows();
         let rows = row_hashes(count, terms(&scan));
         let constants = terms(&scan).filter(|it| it.column.ranked == 1);
         let mut profile = Self {
@@ -179,7 +180,8 @@ fn by_row<T: Copy>(
     rows: usize,
     read: fn(&str) -> Option<T>,
 ) -> impl Iterator<Item = Option<T>> {
-    let (mut values, mut codes) = (Vec::new(), Vec::new());
+    let mut values = Vec::new();
+    let mut codes = Vec::new();
     cells.each(0..cells.column.ranked, |_, text| values.push(read(text)));
     cells.codes(0..rows, &mut codes);
     codes.into_iter().map(move |code| *values.get(code as usize)?)

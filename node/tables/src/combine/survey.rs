@@ -217,7 +217,8 @@ impl Contents for Profile {
 impl Totals {
     /// Searches a piece whose first value has the code `base`, and follows `odd_before` odd values.
     fn add(&mut self, piece: &Column, base: u32, odd_before: u32) {
-        let (text, count) = (|code: u32| piece.values.text(code), piece.values.len());
+        let text = |code: u32| piece.values.text(code);
+        let count = piece.values.len();
         let stated: BTreeSet<&str> = piece.meaning().totals.iter().map(|it| it.trim()).collect();
         if !stated.is_empty() {
             let found = (0..count).filter(|code| stated.contains(text(*code).trim()));

@@ -97,7 +97,8 @@ fn varied() -> Definition {
 /// Returns a cell of a column. `style` selects the rarer forms that a whole run has, and `spread`
 /// is roughly the number of distinct values.
 fn random_cell(chance: &mut Rand32, name: &str, style: u32, spread: u32) -> String {
-    let (number, rare) = (chance.rand_range(0..spread), chance.rand_range(0..40));
+    let number = chance.rand_range(0..spread);
+    let rare = chance.rand_range(0..40);
     let pick = |texts: &[&str]| texts[number as usize % texts.len()].to_owned();
     match (name, rare) {
         (_, 0) if !style.is_multiple_of(3) => pick(&["", " ", "..", "N/A", "-"]),
@@ -179,9 +180,11 @@ fn assert_equals_reference(seed: u32, parts: u32, rows: u32) -> TableFile {
     let expected = TableFile::of(&reference(&definition, &tables));
     assert!(merged.load().unwrap() == expected.load().unwrap(), "seed {seed}");
     for (ours, theirs) in merged.fields().iter().zip(expected.fields()) {
-        let (mut ours, mut theirs) = (ours.clone(), theirs.clone());
+        let mut ours = ours.clone();
+        let mut theirs = theirs.clone();
         // Sums are found within each file, and added columns have no totals.
-        (ours.facts.part_sum_rows, theirs.facts.sum_row) = (Vec::new(), None);
+        ours.facts.part_sum_rows = Vec::new();
+        theirs.facts.sum_row = None;
         if columns::ALL.contains(&theirs.key()) {
             theirs.facts.likely_totals.clear();
         }
@@ -276,8 +279,10 @@ fn a_stock_is_summed_over_publishers_but_not_over_years() {
 fn a_damaged_part_gives_an_error_or_a_sound_table() {
     let definition = varied();
     let tables = random_tables(&definition, 17, 2, 900);
-    let (mut parts, sound) = (stored(&tables), tables[1].encode());
-    let (mut chance, mut failures) = (Rand32::new(1), 0);
+    let mut parts = stored(&tables);
+    let sound = tables[1].encode();
+    let mut chance = Rand32::new(1);
+    let mut failures = 0;
     for _ in 0..150 {
         let mut bytes = sound.clone();
         let at = chance.rand_range(0..u32::try_from(bytes.len()).unwrap());

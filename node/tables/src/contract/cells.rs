@@ -99,7 +99,9 @@ fn check_fill(
     let has_gaps =
         old.amounts >= 2 * CELLS_MIN && usual >= 1.0 && fill <= 0.75 && fewest_rows >= CELLS_MIN;
     let is_emptied = new.filled == 0 && usual >= share(2 * CELLS_MIN, fewest_rows).clamp(0.1, 0.9);
-    let (name, usual, fill) = (&new.name, percent(usual), percent(fill));
+    let name = &new.name;
+    let usual = percent(usual);
+    let fill = percent(fill);
     (is_halved || has_gaps || is_emptied).then(|| {
         Rule::EmptyCells.broken(sentence!(
             "Kolumnen ”{name}” har ett värde i {fill} av raderna, mot minst {usual} tidigare.",
@@ -116,7 +118,8 @@ pub(super) const fn is_constant(column: &ColumnProfile) -> bool {
 /// Finds that a placeholder, such as zero or `NULL`, has replaced all values. Rows may share a date.
 fn check_variety(old: &ColumnHistory, new: &ColumnProfile) -> Option<Deviation> {
     let was_varied = old.values.size() >= VARIED_VALUES_MIN && !old.was_constant;
-    let (name, rows) = (&new.name, new.filled);
+    let name = &new.name;
+    let rows = new.filled;
     (was_varied && is_constant(new) && new.kind != Some(Kind::Date)).then(|| {
         Rule::EmptyCells.broken(sentence!(
             "Kolumnen ”{name}” har samma värde i {rows} rader, och inget annat. Tidigare varierade den.",
@@ -127,7 +130,8 @@ fn check_variety(old: &ColumnHistory, new: &ColumnProfile) -> Option<Deviation> 
 
 fn check_sign(old: &ColumnHistory, new: &ColumnProfile) -> Option<Deviation> {
     let (lowest, highest) = old.negatives.filter(|_| new.amounts >= CELLS_MIN)?;
-    let (name, now) = (&new.name, percent(new.negatives));
+    let name = &new.name;
+    let now = percent(new.negatives);
     ((new.negatives - highest).max(lowest - new.negatives) > 0.7).then(|| {
         Rule::Magnitudes.broken(sentence!(
             "Talen i ”{name}” har bytt tecken: {now} av dem är negativa.",
@@ -145,7 +149,8 @@ pub(super) fn check_magnitude(old: &ColumnHistory, new: &ColumnProfile) -> Optio
     }
     let factor =
         if is_small || !old.is_well_filled() { SMALL_SAMPLE_FACTOR } else { MAGNITUDE_FACTOR };
-    let (name, usual) = (&new.name, *old.medians.first()?);
+    let name = &new.name;
+    let usual = *old.medians.first()?;
     let message = if new.kind == Some(Kind::Geometry) {
         let is_near = |earlier: &f64| (median / earlier).max(earlier / median) < COORDINATE_FACTOR;
         if old.medians.iter().any(is_near) {
@@ -223,7 +228,8 @@ fn check_swaps(pairs: &[Pair<'_>]) -> Option<Deviation> {
             if has_moved(second_old, first_old, first_new, *first_bar)
                 && has_moved(first_old, second_old, second_new, *second_bar)
             {
-                let (first, second) = (&first_new.name, &second_new.name);
+                let first = &first_new.name;
+                let second = &second_new.name;
                 return Some(Rule::Swaps.broken(sentence!(
                     "Kolumnerna ”{first}” och ”{second}” verkar ha bytt värden med varandra.",
                     "The columns “{first}” and “{second}” seem to have exchanged their values."

@@ -125,7 +125,8 @@ pub(super) fn check_replacement(known: &TableHistory, table: &TableProfile) -> O
     if !is_replaced || old.is_snapshot {
         return None;
     }
-    let (name, day) = (&new.column, day_text(old.last));
+    let name = &new.column;
+    let day = day_text(old.last);
     Some(Rule::Period.broken(sentence!(
         "Filen gäller en senare period, och ersätter raderna med ”{name}” till och med {day}.",
         "The file covers a later period, and replaces the rows with “{name}” up to {day}."
@@ -147,7 +148,9 @@ pub(super) fn check_newest(known: &TableHistory, table: &TableProfile) -> Option
     if !(is_behind_series || is_far_back) || is_correction {
         return None;
     }
-    let (name, before, after) = (&new.column, day_text(old.last), day_text(new.last));
+    let name = &new.column;
+    let before = day_text(old.last);
+    let after = day_text(new.last);
     Some(Rule::Outdated.broken(sentence!(
         "Det senaste datumet i ”{name}” har gått tillbaka från {before} till {after}.",
         "The newest date in “{name}” has gone back from {before} to {after}."

@@ -75,7 +75,8 @@ pub(super) fn check(known: &TableHistory, table: &TableProfile, habits: Habits) 
     match periods::restart(known, table) {
         Some(restart) if habits.restart == Some(restart) => {}
         Some(restart) if table.period.is_some() => {
-            let (before, after) = (known.rows(), table.rows);
+            let before = known.rows();
+            let after = table.rows;
             let (swedish, english) = restart.words();
             found.push(Rule::Rows.broken(sentence!(
                 "Tabellen börjar om för {swedish}, med {after} rader i stället för {before}.",
@@ -145,7 +146,8 @@ fn peak(known: &TableHistory) -> usize {
 }
 
 pub(super) fn check_count(known: &TableHistory, rows: usize) -> Option<Deviation> {
-    let (before, peak) = (known.rows(), peak(known));
+    let before = known.rows();
+    let peak = peak(known);
     if rows >= rows_min(known) {
         return None;
     }

@@ -30,7 +30,8 @@ impl Matching {
     /// Matches rows by the best key that is unique in both editions.
     pub(super) fn find(old: &Table, new: &Table, shared: &[SharedColumn<'_>]) -> Self {
         if shared.is_empty() {
-            let (added, removed) = ((0..new.rows()).collect(), (0..old.rows()).collect());
+            let added = (0..new.rows()).collect();
+            let removed = (0..old.rows()).collect();
             return Self { added, removed, ..Self::default() };
         }
         let by_key = |key: Key<'_>| {
@@ -119,7 +120,8 @@ impl Groups {
             for column in key {
                 column.id(side, row).hash(&mut hasher);
             }
-            let (hash, next) = (hasher.finish(), known.len());
+            let hash = hasher.finish();
+            let next = known.len();
             let is_same = |(other, first, _): &(u64, (Side, usize), usize)| {
                 *other == hash
                     && key.iter().all(|column| column.id(first.0, first.1) == column.id(side, row))

@@ -143,10 +143,11 @@ pub(super) fn apply_row_counts(
     if count.is_none() && skipped.is_none() {
         return Ok(());
     }
-    let (count, skipped) = (count.unwrap_or(1), skipped.unwrap_or(0));
+    let count = count.unwrap_or(1);
+    let skipped = skipped.unwrap_or(0);
     if count > HEAD_ROWS {
-        let (swedish, english) =
-            (format!("högst {HEAD_ROWS} rader"), format!("at most {HEAD_ROWS} rows"));
+        let swedish = format!("högst {HEAD_ROWS} rader");
+        let english = format!("at most {HEAD_ROWS} rows");
         return Err(object.expected("headerRowCount", &swedish, &english));
     }
     let header = (skipped + 1..=skipped + count).collect();
@@ -163,7 +164,8 @@ fn set_rows(
     report: &mut Report,
 ) {
     if dialect.header_rows.as_ref().is_some_and(|before| *before != header) {
-        (dialect.unit_row, dialect.first_row) = (None, None);
+        dialect.unit_row = None;
+        dialect.first_row = None;
     }
     set(&mut dialect.header_rows, header, object, "header", report);
     if let Some(row) = first_row {

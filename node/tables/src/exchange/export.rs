@@ -49,9 +49,10 @@ fn examples(cells: Cells<'_>) -> Column {
     const ALL_BELOW: u32 = 64 * 1024;
     const BYTES_MAX: usize = 8 * 1024 * 1024;
     let column = cells.column;
-    let (mut values, mut codes) = (Values::default(), Vec::new());
-    let (mut shapes, mut shape) =
-        (HashSet::with_hasher(foldhash::fast::RandomState::default()), Vec::new());
+    let mut values = Values::default();
+    let mut codes = Vec::new();
+    let mut shapes = HashSet::with_hasher(foldhash::fast::RandomState::default());
+    let mut shape = Vec::new();
     let is_described = column.kind.has_ranks() || column.notation.doubt.is_some();
     cells.each(0..if is_described { cells.len() } else { 0 }, |code, text| {
         shape.clear();

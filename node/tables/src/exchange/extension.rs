@@ -371,7 +371,8 @@ pub(super) fn refuse_unknown(
     else {
         return Ok(());
     };
-    let (key, known) = (excerpt(key), known.join(", "));
+    let key = excerpt(key);
+    let known = known.join(", ");
     let hint = if known.is_empty() {
         say("Flytta den till tabellens schema.", "move it into the schema of the table")
     } else {

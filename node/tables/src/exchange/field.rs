@@ -79,7 +79,8 @@ impl Field<'_> {
     /// Applies `decimalChar` and `groupChar`.
     pub(super) fn set_marks(&mut self, object: &Object<'_>) -> Result<(), Refusal> {
         let inferred = ("tecknet avgörs av filen", "the mark is inferred from the file");
-        let (decimal, group) = (object.text("decimalChar")?, object.text("groupChar")?);
+        let decimal = object.text("decimalChar")?;
+        let group = object.text("groupChar")?;
         if decimal.is_some() && decimal == group {
             let english = "different marks for decimals and thousands";
             return Err(object.expected(

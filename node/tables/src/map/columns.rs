@@ -57,7 +57,8 @@ pub(super) fn candidates(table: &Table) -> Vec<Columns> {
     let geometry = table.columns.iter().position(|column| column.kind == Kind::Geometry);
     if is_combined(table) {
         let trusted = || {
-            let (north, east) = (index_of(table, LATITUDE)?, index_of(table, LONGITUDE)?);
+            let north = index_of(table, LATITUDE)?;
+            let east = index_of(table, LONGITUDE)?;
             Some(Columns::Trusted { north, east, deviations: index_of(table, DEVIATIONS)? })
         };
         return Vec::from_iter(trusted().or(geometry.map(Columns::Geometry)));
@@ -69,7 +70,8 @@ pub(super) fn candidates(table: &Table) -> Vec<Columns> {
         let numbers = table.columns.iter().enumerate().filter(|(_, it)| it.kind == Kind::Number);
         numbers.filter(|(_, column)| is_named(column, known)).take(PAIRS_MAX).collect()
     };
-    let (easts, mut pairs) = (named(&EAST), Vec::new());
+    let easts = named(&EAST);
+    let mut pairs = Vec::new();
     for (north, column) in named(&NORTH) {
         let naming = if is_named(column, &CERTAIN) {
             Naming::Certain

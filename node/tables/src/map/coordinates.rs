@@ -191,7 +191,9 @@ pub(crate) fn locate_stated(rows: &[Written]) -> Located {
 }
 
 fn locate_pairs(pairs: Vec<Pair>) -> Located {
-    let (mut degrees, mut swedish, mut foreign) = (Vec::new(), 0, 0);
+    let mut degrees = Vec::new();
+    let mut swedish = 0;
+    let mut foreign = 0;
     for pair in &pairs {
         match pair {
             Pair::Degrees(position) => degrees.push(*position),

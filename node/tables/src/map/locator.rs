@@ -176,13 +176,15 @@ impl<'t> Locator<'t> {
     }
 
     fn new(source: &Source<'t>, columns: Columns) -> Result<Self, QueryError> {
-        let (rows, mut sample) = (source.scan().rows, Vec::new());
+        let rows = source.scan().rows;
+        let mut sample = Vec::new();
         if !matches!(columns, Columns::Trusted { .. }) {
             let step = rows.div_ceil(MAP_SAMPLE_ROWS).max(1);
             let sampled: Vec<u32> = (0..).take(rows).step_by(step).collect();
             sample = pairs(source.read(&columns.indices(), &sampled)?.table());
         }
-        let (located, is_whole) = (locate_stated(&sample), sample.len() == rows);
+        let located = locate_stated(&sample);
+        let is_whole = sample.len() == rows;
         Ok(Self { source: source.clone(), columns, sample, located, is_whole })
     }
 

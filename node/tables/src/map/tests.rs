@@ -66,14 +66,16 @@ fn columns_are_coordinates_by_their_names_and_values() {
 
 #[test]
 fn a_filtered_row_of_a_large_table_is_judged_by_the_whole_table() {
-    let (mut text, rows) = ("Kod;Lat;Lon\n".to_owned(), 2 * MAP_SAMPLE_ROWS + 7);
+    let mut text = "Kod;Lat;Lon\n".to_owned();
+    let rows = 2 * MAP_SAMPLE_ROWS + 7;
     for row in 0..rows {
         // Northern Gotland with its coordinates swapped, which is also a place in Oman.
         writeln!(text, "P{row};18.{};57.{}", 7000 + row % 500, 7000 + row % 499).unwrap();
     }
     text.push_str("Visby;18.3;57.63\nHemse;18.37;57.24\n");
     let file = file(&text);
-    let (all, one) = (plot(&file, &[]), plot(&file, &[("Kod", "P30001")]));
+    let all = plot(&file, &[]);
+    let one = plot(&file, &[("Kod", "P30001")]);
     assert_eq!(all.counts.placed + all.counts.implausible, rows + 2);
     let same: Vec<_> = all.points.iter().filter(|(row, _)| *row == 30_001).copied().collect();
     assert_eq!(one.points, same);

@@ -136,7 +136,8 @@ impl Table {
         let names = stated.iter().map(|one| one.map(|one| &*one.name).filter(|it| !is_blank(it)));
         let mut columns: Vec<_> = self.columns.iter_mut().enumerate().zip(names).collect();
         columns.sort_by_key(|(_, name)| name.is_none());
-        let (mut taken, mut renamed) = (BTreeSet::new(), HashMap::new());
+        let mut taken = BTreeSet::new();
+        let mut renamed = HashMap::new();
         for ((index, column), name) in columns {
             let key = unique_key(name.unwrap_or(&column.key), index, &mut taken);
             if key != column.key {
@@ -274,7 +275,8 @@ fn pairs(tables: &[Table], schemas: &[TableSchema]) -> Pairs {
 /// Returns the schemas with the sources of their tables, if a table with another name was read
 /// without its dialect and must be read again.
 pub(crate) fn renamed(tables: &[Table], schemas: &[TableSchema]) -> Option<Vec<TableSchema>> {
-    let (mut renamed, mut is_needed) = (schemas.to_vec(), false);
+    let mut renamed = schemas.to_vec();
+    let mut is_needed = false;
     for (schema, place) in renamed.iter_mut().zip(pairs(tables, schemas).places) {
         let table = place.and_then(|place| tables.get(place));
         if let Some(table) = table.filter(|table| table.source != schema.source) {
@@ -290,7 +292,8 @@ pub(crate) fn renamed(tables: &[Table], schemas: &[TableSchema]) -> Option<Vec<T
 pub(crate) fn all(tables: Vec<Table>, schemas: &[TableSchema]) -> Vec<Table> {
     let pairs = pairs(&tables, schemas);
     let mut unmatched: Vec<Option<Table>> = tables.into_iter().map(Some).collect();
-    let (mut tables, mut absent) = (Vec::new(), Vec::new());
+    let mut tables = Vec::new();
+    let mut absent = Vec::new();
     for (schema, place) in schemas.iter().zip(pairs.places) {
         if let Some(mut table) = place.and_then(|place| unmatched.get_mut(place)?.take()) {
             table.apply(schema);
@@ -346,7 +349,8 @@ impl Pairs {
         }
         for (place, key) in self.places.iter_mut().zip(stated).filter(|(it, _)| it.is_none()) {
             if let Some((index, is_taken)) = free.get_mut(&key).and_then(VecDeque::pop_front) {
-                (*place, *is_taken) = (Some(index), true);
+                *place = Some(index);
+                *is_taken = true;
             }
         }
     }

@@ -146,7 +146,8 @@ mod tests {
 
     #[test]
     fn codes_keep_their_values_as_the_list_widens() {
-        let (mut codes, all) = (Codes::default(), [1, 255, 256, 65_535, 65_536, 0]);
+        let mut codes = Codes::default();
+        let all = [1, 255, 256, 65_535, 65_536, 0];
         for code in all {
             codes.push(code);
         }

@@ -74,9 +74,11 @@ impl Values {
             return;
         }
         let mut bytes = core::mem::take(&mut self.text).into_bytes();
-        let (mut lengths, mut ranges) = (vec![0; order.len()], Vec::new());
-        let (mut sorted_from, mut left, mut moved) =
-            (bytes.len(), order.len(), Vec::with_capacity(bytes.len() / 3));
+        let mut lengths = vec![0; order.len()];
+        let mut ranges = Vec::new();
+        let mut sorted_from = bytes.len();
+        let mut left = order.len();
+        let mut moved = Vec::with_capacity(bytes.len() / 3);
         for part in order.rchunks(order.len() / 4 + 1) {
             left -= part.len();
             let mut slots = lengths.iter_mut().skip(left);
@@ -88,13 +90,15 @@ impl Values {
                     moved.extend_from_slice(bytes.get(range).unwrap_or_default());
                 }
             }
-            let (mut start, mut kept) = (0, 0);
+            let mut start = 0;
+            let mut kept = 0;
             for (end, position) in self.ends.iter_mut().zip(positions) {
                 if (*position as usize) < left {
                     bytes.copy_within(start as usize..*end as usize, kept as usize);
                     kept += *end - start;
                 }
-                (start, *end) = (*end, kept);
+                start = *end;
+                *end = kept;
             }
             sorted_from -= moved.len();
             if let Some(target) = bytes.get_mut(sorted_from..sorted_from + moved.len()) {
@@ -413,7 +417,9 @@ impl Column {
 
     /// Sets a type that leaves the order of the dictionary as it is.
     pub(crate) fn set_notation(&mut self, Typing { kind, notation }: Typing) {
-        (self.kind, self.writing, self.notation) = (kind, notation.writing(), notation);
+        self.kind = kind;
+        self.writing = notation.writing();
+        self.notation = notation;
         if notation.is_percent {
             self.heading.unit.get_or_insert_with(|| "%".to_owned());
         }
@@ -421,7 +427,9 @@ impl Column {
 
     /// Returns the codes in use in sort order, and the numbers of ranked and odd values.
     fn sort_order(&self) -> (Vec<u32>, u32, u32) {
-        let (mut order, mut odd, mut missing) = (Vec::new(), Vec::new(), Vec::new());
+        let mut order = Vec::new();
+        let mut odd = Vec::new();
+        let mut missing = Vec::new();
         let mut ranks = Vec::new();
         order.reserve_exact(self.values.ends.len());
         ranks.reserve_exact(if self.kind.has_ranks() { self.values.ends.len() } else { 0 });
@@ -447,7 +455,8 @@ impl Column {
         // The empty value is the very last.
         missing.sort_unstable_by_key(|code| Reverse(text(*code)));
         let count = |length: usize| u32::try_from(length).unwrap_or(u32::MAX);
-        let (ranked_count, odd_count) = (count(order.len()), count(odd.len()));
+        let ranked_count = count(order.len());
+        let odd_count = count(odd.len());
         order.extend(odd.into_iter().chain(missing));
         (order, ranked_count, odd_count)
     }
@@ -490,7 +499,8 @@ enum Cell {
 
 /// Finds the first code below `end` that satisfies a condition, which all later ones satisfy too.
 pub(crate) fn first_where(end: u32, holds: impl Fn(u32) -> bool) -> u32 {
-    let (mut low, mut high) = (0, end);
+    let mut low = 0;
+    let mut high = end;
     while low < high {
         let middle = low + (high - low) / 2;
         if holds(middle) {

@@ -44,7 +44,8 @@ impl Table {
         if !self.may_be_handmade() {
             return;
         }
-        let (labels, is_workbook) = (self.labels_written_once(), self.dialect.delimiter.is_none());
+        let labels = self.labels_written_once();
+        let is_workbook = self.dialect.delimiter.is_none();
         let found = self.columns.iter().enumerate().map(|(index, column)| {
             if labels.contains(&(index, true)) {
                 Some(Convention::FillDown)
@@ -231,7 +232,8 @@ impl Column {
             }
             label
         });
-        (self.codes, self.rest) = (codes.collect::<Vec<_>>().into(), u32::MAX);
+        self.codes = codes.collect::<Vec<_>>().into();
+        self.rest = u32::MAX;
     }
 
     fn convention_warning(&self, seems_unfilled: bool) -> Option<(WarningCode, Sentence)> {

@@ -185,9 +185,11 @@ fn name_key(name: &str) -> String {
 /// Converts degrees on the Bessel ellipsoid by the Helmert transformation EPSG 1896.
 fn from_rt90(latitude: f64, longitude: f64) -> (f64, f64) {
     const BESSEL: (f64, f64) = (6_377_397.155, 0.006_674_372_231_8);
-    let ((sine, cosine), longitude) = (latitude.to_radians().sin_cos(), longitude.to_radians());
+    let (sine, cosine) = latitude.to_radians().sin_cos();
+    let longitude = longitude.to_radians();
     let radius = BESSEL.0 / (1.0 - BESSEL.1 * sine * sine).sqrt();
-    let (x, y) = (radius * cosine * longitude.cos(), radius * cosine * longitude.sin());
+    let x = radius * cosine * longitude.cos();
+    let y = radius * cosine * longitude.sin();
     let z = radius * (1.0 - BESSEL.1) * sine;
     let [rx, ry, rz] = [-0.855, 2.141, -7.023].map(|seconds: f64| (seconds / 3600.0).to_radians());
     let (x, y, z) =
@@ -216,16 +218,20 @@ impl Projection {
     /// Returns the longitude and latitude, by Lantmäteriet's formulas for Gauss-Krüger.
     pub(crate) fn invert(self, north: f64, east: f64) -> (f64, f64) {
         let n = FLATTENING / (2.0 - FLATTENING);
-        let (n2, n3, n4) = (n.powi(2), n.powi(3), n.powi(4));
+        let n2 = n.powi(2);
+        let n3 = n.powi(3);
+        let n4 = n.powi(4);
         let radius = self.scale * AXIS / (1.0 + n) * (1.0 + n2 / 4.0 + n4 / 64.0);
-        let (xi, eta) = ((north - self.false_north) / radius, (east - self.false_east) / radius);
+        let xi = (north - self.false_north) / radius;
+        let eta = (east - self.false_east) / radius;
         let terms = [
             n / 2.0 - 2.0 * n2 / 3.0 + 37.0 * n3 / 96.0 - n4 / 360.0,
             n2 / 48.0 + n3 / 15.0 - 437.0 * n4 / 1_440.0,
             17.0 * n3 / 480.0 - 37.0 * n4 / 840.0,
             4_397.0 * n4 / 161_280.0,
         ];
-        let (mut up, mut across) = (xi, eta);
+        let mut up = xi;
+        let mut across = eta;
         for (term, times) in terms.into_iter().zip([2.0, 4.0, 6.0, 8.0]) {
             up -= term * (times * xi).sin() * (times * eta).cosh();
             across -= term * (times * xi).cos() * (times * eta).sinh();
@@ -233,7 +239,9 @@ impl Projection {
         let conformal = (up.sin() / across.cosh()).asin();
         let longitude = (across.sinh() / up.cos()).atan();
         let e2 = FLATTENING * (2.0 - FLATTENING);
-        let (e4, e6, e8) = (e2.powi(2), e2.powi(3), e2.powi(4));
+        let e4 = e2.powi(2);
+        let e6 = e2.powi(3);
+        let e8 = e2.powi(4);
         let sine = conformal.sin();
         let latitude = conformal
             + sine

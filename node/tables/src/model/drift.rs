@@ -28,7 +28,8 @@ impl Table {
             .map(|it| fold_name(it))
             .collect();
         let found: BTreeSet<_> = self.columns.iter().map(|it| fold_name(it.key())).collect();
-        let (mut all, mut gone) = (stated.to_vec(), BTreeSet::new());
+        let mut all = stated.to_vec();
+        let mut gone = BTreeSet::new();
         for key in self.columns.iter().map(Column::key).filter(|it| !known.contains(&fold_name(it)))
         {
             let earlier = Dated::parse(key).and_then(|it| series.get(&(it.subject, it.form)));
@@ -78,8 +79,10 @@ impl Column {
 
     /// Returns a schema without the statements that this file has outdated, and describes those.
     pub(super) fn without_outdated(&self, schema: &ColumnSchema) -> (ColumnSchema, Vec<Sentence>) {
-        let (mut schema, mut changes) = (schema.clone(), Vec::new());
-        let (name, unit) = (excerpt(self.key()), self.units_text());
+        let mut schema = schema.clone();
+        let mut changes = Vec::new();
+        let name = excerpt(self.key());
+        let unit = self.units_text();
         if let Some(old) = schema.file_unit.clone().filter(|old| *old != unit)
             && (unit.is_empty() || schema.unit.as_ref() != Some(&unit))
         {
@@ -97,7 +100,8 @@ impl Column {
             && old != new
             && self.sole_punctuation() == Some(new)
         {
-            (schema.kind, schema.decimal_comma) = (None, None);
+            schema.kind = None;
+            schema.decimal_comma = None;
             changes.push(sentence!(
                 "Talen i kolumnen ”{name}” är skrivna med ”{new}”, men decimaltecknet var tidigare \
                  ”{old}”. Kontrollera om ”{new}” avskiljer decimaler eller tusental.",

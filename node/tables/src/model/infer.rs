@@ -424,7 +424,8 @@ impl Tally {
             return Ok((self.point.decimal + self.point.either > 0).then_some(false));
         }
         let usual = clues.origin.usual_decimal_comma();
-        let (for_comma, for_point) = (self.needing(true), self.needing(false));
+        let for_comma = self.needing(true);
+        let for_point = self.needing(false);
         if for_comma + for_point > 0 {
             let is_comma = for_comma > for_point || (for_comma == for_point && usual == Some(true));
             // The other mark separates thousands only if nothing suggests that it is decimal too.

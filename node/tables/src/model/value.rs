@@ -166,7 +166,9 @@ impl Column {
     }
 
     fn date_type(&self) -> Option<ValueType> {
-        let (mut has_time, mut has_zone, mut has_local) = (false, false, false);
+        let mut has_time = false;
+        let mut has_zone = false;
+        let mut has_local = false;
         for text in self.ranked_values() {
             let span = date::span(text, self.writing.month_first)?;
             let (nanos, is_zoned) = time_details(text);
@@ -216,7 +218,8 @@ fn simple_decimal(text: &str, mark: u8) -> Option<(i128, u8)> {
     if bare.len() > 18 || !bare.first()?.is_ascii_digit() || !bare.last()?.is_ascii_digit() {
         return None;
     }
-    let (mut digits, mut scale) = (0_i64, 0);
+    let mut digits = 0_i64;
+    let mut scale = 0;
     for (index, byte) in bare.iter().enumerate() {
         if byte.is_ascii_digit() {
             digits = digits * 10 + i64::from(byte - b'0');

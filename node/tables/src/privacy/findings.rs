@@ -34,7 +34,9 @@ pub fn findings(tables: &[Table]) -> Vec<Finding> {
 
 /// Returns the findings in the tables, and the numbers in their cells.
 pub(crate) fn in_tables(tables: &[Table]) -> (Vec<Finding>, Judged) {
-    let (mut findings, mut reported, mut seen) = (Vec::new(), Vec::new(), Vec::new());
+    let mut findings = Vec::new();
+    let mut reported = Vec::new();
+    let mut seen = Vec::new();
     for (index, table) in tables.iter().enumerate() {
         let columns = table.columns.iter().filter(|column| column.kind() != Kind::Geometry);
         findings

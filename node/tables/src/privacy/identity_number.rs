@@ -49,7 +49,8 @@ pub(crate) struct Candidate {
 impl Candidate {
     /// Returns whether the last digit is the Luhn check digit of the others.
     pub(crate) fn has_check_digit(&self) -> bool {
-        let (mut rest, mut sum) = (self.number, 0);
+        let mut rest = self.number;
+        let mut sum = 0;
         while rest > 0 {
             let doubled = rest / 10 % 10 * 2;
             sum += rest % 10 + doubled / 10 + doubled % 10;
@@ -77,7 +78,8 @@ pub(crate) fn may_have_candidates(text: &str, digits_min: usize) -> bool {
     };
     // Each has a bit wherever so many digits follow each other.
     let three = digits & digits >> 1 & digits >> 2;
-    let (four, six) = (three & three >> 1, three & three >> 3);
+    let four = three & three >> 1;
+    let six = three & three >> 3;
     // The forms without six digits in a row are `80-01-01-1234` and `8 001 011 234`.
     let after_first = |bits: u64| bits & bits.wrapping_add(bits.isolate_lowest_one());
     let ends_with_four = || four & after_first(after_first(after_first(digits))) != 0;
@@ -248,7 +250,8 @@ impl Written {
 
     /// Interprets the digits, unless their surroundings make them part of something else.
     fn candidate(self, bytes: &[u8], start: usize) -> Option<Candidate> {
-        let (before, after) = (bytes.get(..start)?, from(bytes, self.end));
+        let before = bytes.get(..start)?;
+        let after = from(bytes, self.end);
         let Digits { mut value, mut count } = self.digits;
         let mut spelling = self.separated.unwrap_or(match count {
             12 => Spelling::Twelve,
@@ -261,7 +264,8 @@ impl Written {
         if spelling == Spelling::Twelve && value % 100 == 1 {
             let is_vat = ends_with_country(before);
             if is_vat || !has_century(value) {
-                (value, count) = (value / 100, 10);
+                value = value / 100;
+                count = 10;
                 spelling = if is_vat && !is_ambiguous { Spelling::Distinctive } else { spelling };
                 is_ambiguous = spelling != Spelling::Distinctive;
             }
@@ -291,7 +295,8 @@ impl Written {
 
 /// Returns whether ten digits begin with a date and go on with a birth number.
 fn is_birthday(year: u64, number: u64) -> bool {
-    let (month, day) = (number / 1_000_000 % 100, number / 10_000 % 100);
+    let month = number / 1_000_000 % 100;
+    let day = number / 10_000 % 100;
     // A coordination number has 60 added to the day.
     let day = if day > 60 { day - 60 } else { day };
     let [year, month, day] = [year, month, day].map(u64::cast_signed);
@@ -370,7 +375,8 @@ mod tests {
     fn the_quick_test_passes_every_text_that_has_a_candidate() {
         let mut parts = vec!["1", "12", "12", "121", "1212", "121212", "12-12-12", " 121 212"];
         parts.extend(["-", "-", " ", " ", "–", "+", ".", "/", "E+", "9", "%20", "x", "\n"]);
-        let (mut found, mut ruled_out) = (0, 0);
+        let mut found = 0;
+        let mut ruled_out = 0;
         for text in crate::text::bytes::random_texts(&parts, 9, 100_000) {
             let has_candidate = candidates(&text).next().is_some();
             assert!(may_have_candidates(&text, 7) || !has_candidate, "{text:?}");

@@ -22,7 +22,8 @@ struct Level<'a> {
 /// Adds each value under its key. Positions are byte offsets.
 pub(super) fn search(text: &str, tally: &mut Tally<'_>) {
     let bytes = text.as_bytes();
-    let (mut parents, mut level) = (Vec::new(), Level::default());
+    let mut parents = Vec::new();
+    let mut level = Level::default();
     let mut at = 0;
     while let Some(byte) = bytes.get(at) {
         let start = at;

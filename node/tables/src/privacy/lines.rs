@@ -32,9 +32,12 @@ impl Lines {
 
     /// Returns how many bytes were searched. The next piece must begin with the others.
     pub(super) fn search(&mut self, text: &str, is_last: bool, tally: &mut Tally<'_>) -> usize {
-        let (bytes, delimiter, headings) = (text.as_bytes(), self.delimiter, &mut self.headings);
+        let bytes = text.as_bytes();
+        let delimiter = self.delimiter;
+        let headings = &mut self.headings;
         let mut finder = Finder::new(bytes, [b'\n', b'\r', b'"', delimiter]);
-        let (mut start, (mut row, mut index, offset)) = (0, self.next);
+        let mut start = 0;
+        let (mut row, mut index, offset) = self.next;
         let mut is_quoted = false;
         let mut next = 0;
         while next < bytes.len() + usize::from(is_last) {
@@ -65,7 +68,9 @@ impl Lines {
             }
             start = next;
             if is_line_end {
-                (row, index, is_quoted) = (row + 1, 0, false);
+                row = row + 1;
+                index = 0;
+                is_quoted = false;
             } else {
                 index += 1;
             }

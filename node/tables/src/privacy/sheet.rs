@@ -34,7 +34,8 @@ pub(super) fn is_narrow_markup(file: impl Read) -> bool {
 }
 
 pub(super) fn search(mut file: impl Read, dialect: Dialect, tally: &mut Tally<'_>) -> Outcome {
-    let (mut buffer, mut outcome) = (Vec::new(), Outcome::default());
+    let mut buffer = Vec::new();
+    let mut outcome = Outcome::default();
     loop {
         let wanted = buffer.len().max(PIECE_BYTES);
         let read = file.by_ref().take(wanted as u64).read_to_end(&mut buffer);

@@ -71,7 +71,8 @@ fn search_table(
     index: usize,
     tally: &mut Tally<'_>,
 ) -> Result<bool, Failure> {
-    let (columns, is_technical) = (database.columns(table)?, is_housekeeping(table));
+    let columns = database.columns(table)?;
+    let is_technical = is_housekeeping(table);
     let is_spatial_index = table.starts_with("rtree_");
     let mut has_binary = false;
     database.scan(table, &columns, |values| {
@@ -107,7 +108,8 @@ fn number_at<const N: usize>(bytes: &[u8], at: usize) -> Option<usize> {
 
 /// Returns the numbers of the free pages. They are listed in a chain of trunk pages.
 fn free_pages(bytes: &[u8], page_bytes: usize) -> BTreeSet<usize> {
-    let (mut free, mut next) = (BTreeSet::new(), number_at::<4>(bytes, 32));
+    let mut free = BTreeSet::new();
+    let mut next = number_at::<4>(bytes, 32);
     let page = |number: usize| bytes.chunks(page_bytes).nth(number.checked_sub(1)?);
     while let Some(trunk) = next.filter(|number| free.insert(*number)).and_then(page) {
         let count = number_at::<4>(trunk, 4).unwrap_or(0);
@@ -154,7 +156,9 @@ struct Remains<'a, 'b> {
 impl Remains<'_, '_> {
     /// Adds the rows, and the strings between them. Returns whether there was a row with text.
     fn search(&mut self, bytes: &[u8]) -> bool {
-        let (mut rest, mut between, mut has_text) = (bytes, Vec::new(), false);
+        let mut rest = bytes;
+        let mut between = Vec::new();
+        let mut has_text = false;
         while let Some((first, next)) = rest.split_first() {
             if let Some((values, after)) = self.whole_cell(rest).or_else(|| self.freed_cell(rest)) {
                 has_text |= self.add(&values);
@@ -202,7 +206,8 @@ impl Remains<'_, '_> {
         mut record: &'c [u8],
         is_end: fn(&mut Self, &[u8]) -> bool,
     ) -> Option<(Values<'c>, &'c [u8])> {
-        let (mut types, mut total) = (Vec::new(), 0_usize);
+        let mut types = Vec::new();
+        let mut total = 0_usize;
         while total == 0 || !is_end(self, record.get(total..)?) {
             self.work_left = self.work_left.checked_sub(1)?;
             let serial_type = varint(&mut record)?;

@@ -388,7 +388,8 @@ impl Group {
 
 /// Returns the probability of at least `successes` in `trials`, or 1 if that many are expected.
 fn binomial_tail(successes: u32, trials: u32, chance: f64) -> f64 {
-    let (k, n) = (f64::from(successes), f64::from(trials));
+    let k = f64::from(successes);
+    let n = f64::from(trials);
     if k <= n * chance {
         return 1.0;
     }

@@ -191,7 +191,8 @@ impl<'a> Walk<'a> {
     /// Searches a large file of delimited text. Returns `None` if it must be searched whole.
     fn pieces(&mut self, input: &Input<'_>, part: &SearchedFile<'_>) -> Option<()> {
         let mut pieces = input.pieces(None).filter(|it| is_readable(&it.text))?;
-        let (mut tally, mut lines) = (self.tally(part), lines::Lines::new(&pieces.text));
+        let mut tally = self.tally(part);
+        let mut lines = lines::Lines::new(&pieces.text);
         let mut is_encoded = is_encoded(pieces.text.trim_start());
         loop {
             let used = lines.search(&pieces.text, pieces.is_last(), &mut tally);

@@ -25,7 +25,8 @@ impl Table {
             .collect();
         split_keys.sort_by_key(|(_, parts)| Reverse(parts.len()));
         let folded: Vec<String> = names.iter().map(|name| fold_name(name)).collect();
-        let (mut found, mut at) = (Vec::new(), 0);
+        let mut found = Vec::new();
+        let mut at = 0;
         while let Some(rest @ [name, ..]) = names.get(at..) {
             let folded = folded.get(at..).unwrap_or_default();
             let longest = split_keys.iter().find(|(_, parts)| folded.starts_with(parts));

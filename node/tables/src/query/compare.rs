@@ -29,7 +29,8 @@ pub(super) fn mark_equal<'a>(
     let column = cells.column;
     let texts: HashSet<&str> = operands.into_iter().map(str::trim).collect();
     reject_ambiguous(cells, texts.iter().copied())?;
-    let (mut periods, mut ranges) = (BTreeSet::new(), BTreeSet::new());
+    let mut periods = BTreeSet::new();
+    let mut ranges = BTreeSet::new();
     for text in &texts {
         if let Some(period) = period(column, text) {
             periods.insert(period);
@@ -129,7 +130,8 @@ fn reject_ambiguous<'a>(
     else {
         return Ok(());
     };
-    let (name, value) = (excerpt(column.key()), excerpt(operand));
+    let name = excerpt(column.key());
+    let value = excerpt(operand);
     Err(Unanswerable(Refusal::with_hint(
         sentence!(
             "”{value}” kan läsas på två sätt, eftersom kolumnen ”{name}” har punkt mellan \
@@ -283,7 +285,8 @@ pub(crate) fn has_amounts_as_text(cells: Cells<'_>) -> bool {
 }
 
 fn read_as_text(column: &Column, operand: &str) -> Unanswerable {
-    let (name, value) = (excerpt(column.key()), excerpt(operand));
+    let name = excerpt(column.key());
+    let value = excerpt(operand);
     Unanswerable(Refusal::with_hint(
         sentence!(
             "Kolumnen ”{name}” läses som text och kan inte jämföras med ”{value}” i storlek.",
@@ -300,7 +303,8 @@ fn read_as_text(column: &Column, operand: &str) -> Unanswerable {
 
 fn incomparable(cells: Cells<'_>, operand: &str) -> Unanswerable {
     let column = cells.column;
-    let (name, value) = (excerpt(column.key()), excerpt(operand));
+    let name = excerpt(column.key());
+    let value = excerpt(operand);
     let message = sentence!(
         "”{value}” kan inte jämföras med värdena i kolumnen ”{name}”.",
         "“{value}” cannot be compared with the values of the column “{name}”"

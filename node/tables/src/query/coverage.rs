@@ -21,7 +21,8 @@ pub type DatedMonth = (DayRange, u64);
 
 /// Returns the days from the first to the last that some months cover. The months are in order.
 pub fn days_covered(months: &[DatedMonth]) -> Option<DayRange> {
-    let ((first, later), (last, earlier)) = (months.split_first()?, months.split_last()?);
+    let (first, later) = months.split_first()?;
+    let (last, earlier) = months.split_last()?;
     let rows = first.0.hull(last.0);
     if recurs_every(12, months) {
         return Some(rows.widened(12));

@@ -96,7 +96,8 @@ impl Cursor {
         rows: Bits,
     ) -> Result<Self, Unanswerable> {
         let (before, after) = request.split_filters(file.outline());
-        let (matching_rows, left_out) = (rows.count(), scan.count_left_out(&before)?);
+        let matching_rows = rows.count();
+        let left_out = scan.count_left_out(&before)?;
         let mut warnings = request.warnings.clone();
         warnings.extend(scan.filter_warnings(&before, matching_rows)?);
         let mut about_table = Use::of_request(scan, request, &rows).warnings(scan);
@@ -121,10 +122,12 @@ impl Cursor {
             selection = Selection::of_request(&groups, request, groups.matching(&after)?)?;
             selection.total = selection.total.max(total);
             warnings.extend(groups.filter_warnings(&after, selection.total)?);
-            (source, fields) = (Source::Grouped(Box::new(table)), selection.fields(&all));
+            source = Source::Grouped(Box::new(table));
+            fields = selection.fields(&all);
         } else {
             selection = Selection::of_request(scan, request, rows)?;
-            (source, fields) = (Source::Stored(file.clone()), selection.fields(file.fields()));
+            source = Source::Stored(file.clone());
+            fields = selection.fields(file.fields());
         }
         totals.retain(|(total, _)| fields.iter().any(|field: &Field| field.key() == total.key()));
 
@@ -252,7 +255,8 @@ impl Cursor {
         if count == 0 {
             return Ok(None);
         }
-        let (scan, selection) = (self.source.scan(), &mut self.selection);
+        let scan = self.source.scan();
+        let selection = &mut self.selection;
         let batch = loop {
             match selection.take(&scan, count, if count > 1 { BATCH_BYTES } else { CELL_BYTES_MAX })
             {
@@ -326,7 +330,9 @@ impl Selection {
         let total = rows.count();
         let position = page.start.min(total);
         let end = page.end.clamp(position, total);
-        let (found, least, batch_rows) = (Vec::new(), None, batch_rows(columns.len()));
+        let found = Vec::new();
+        let least = None;
+        let batch_rows = batch_rows(columns.len());
         Self { rows, columns, order, total, position, end, found, least, batch_rows }
     }
 

@@ -36,7 +36,8 @@ impl Scan<'_> {
         let columns = ordered.filter_map(|filter| self.named(&filter.column).ok());
         let mut with_odd: Option<Bits> = None;
         for cells in columns.filter(|cells| cells.column.odd > 0) {
-            let (mut rows, mut odd) = (Bits::all(self.rows), Bits::none(cells.len() as usize));
+            let mut rows = Bits::all(self.rows);
+            let mut odd = Bits::none(cells.len() as usize);
             odd.insert_range(cells.column.odd_codes());
             cells.keep_rows(&mut rows, &odd);
             with_odd.get_or_insert_with(|| Bits::none(self.rows)).union(&rows);

@@ -108,7 +108,8 @@ pub(crate) fn run<'s>(
     }
     let (columns, fields): (Vec<Column>, Vec<Field>) = results.into_iter().unzip();
     let mut table = scan.table.with_columns(columns, merging.groups);
-    (table.primary_key, table.chart) = (Vec::new(), ChartChoice::Automatic);
+    table.primary_key = Vec::new();
+    table.chart = ChartChoice::Automatic;
     Ok(Grouped { table, fields, cautions, totals })
 }
 
@@ -118,7 +119,8 @@ pub(crate) fn cautions(
     request: &Request,
     rows: &Bits,
 ) -> Result<Vec<Warning>, Unanswerable> {
-    let (levels, mut accumulators) = (levels(scan, request)?, accumulators(scan, request)?);
+    let levels = levels(scan, request)?;
+    let mut accumulators = accumulators(scan, request)?;
     let mut checks = Checks::new(scan, &accumulators, &levels, rows);
     if checks.needs_groups()
         && let Ok(grouped) = run(scan, request, rows)

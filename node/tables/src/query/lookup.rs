@@ -25,7 +25,9 @@ impl TableFile {
     /// Finds a value in a column, ignoring letter case and surrounding spaces.
     pub fn find_value(&self, name: &str, typed: &str) -> Result<Option<String>, QueryError> {
         let scan = self.scan();
-        let (cells, typed, mut found) = (scan.named(name)?, typed.trim().to_lowercase(), None);
+        let cells = scan.named(name)?;
+        let typed = typed.trim().to_lowercase();
+        let mut found = None;
         cells.each(0..cells.len(), |_, text| {
             if found.is_none() && text.trim().to_lowercase() == typed {
                 found = Some(text.to_owned());

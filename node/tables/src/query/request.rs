@@ -145,7 +145,8 @@ impl Request {
         table: &Table,
         parameters: impl IntoIterator<Item = (&'a str, &'a str)>,
     ) -> Result<Self, Unanswerable> {
-        let (mut request, mut others) = (Self::default(), Vec::new());
+        let mut request = Self::default();
+        let mut others = Vec::new();
         for (name, value) in parameters {
             let is_flag = ["", "true", "1", "on"].contains(&value);
             match split(name).filter(|_| table.column(name).is_none()) {
@@ -186,7 +187,8 @@ fn is_unknown_function(table: &Table, name: &str) -> bool {
 }
 
 fn no_function(name: &str) -> Unanswerable {
-    let (name, all) = (excerpt(name), Function::words().join(", "));
+    let name = excerpt(name);
+    let all = Function::words().join(", ");
     Unanswerable(Refusal::with_hint(
         sentence!("{name} är inte en känd beräkning.", "{name} is not a known aggregate"),
         sentence!("Välj bland {all}.", "the functions are {all}"),
@@ -194,7 +196,8 @@ fn no_function(name: &str) -> Unanswerable {
 }
 
 fn takes_no_value(name: &str, value: &str) -> Unanswerable {
-    let (name, value) = (excerpt(name), excerpt(value));
+    let name = excerpt(name);
+    let value = excerpt(value);
     Unanswerable(Refusal::with_hint(
         sentence!("{name} ska inte ha något värde.", "{name} takes no value"),
         sentence!(
@@ -205,7 +208,8 @@ fn takes_no_value(name: &str, value: &str) -> Unanswerable {
 }
 
 fn no_period(name: &str, value: &str) -> Unanswerable {
-    let (name, value) = (excerpt(name), excerpt(value));
+    let name = excerpt(name);
+    let value = excerpt(value);
     Unanswerable(Refusal::with_hint(
         sentence!("”{value}” är inte en period.", "“{value}” is not a period"),
         sentence!(

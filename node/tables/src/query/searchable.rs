@@ -76,7 +76,8 @@ pub fn values(tables: &[TableFile], budget_bytes: usize) -> Result<Vec<ColumnVal
             if columns.len() == COLUMNS_MAX {
                 break;
             }
-            let (column, values) = (cells.column.key().to_owned(), names(cells, table.rows()));
+            let column = cells.column.key().to_owned();
+            let values = names(cells, table.rows());
             let mut found = ColumnValues { table: index, column, values };
             found.shrink_to(budget_bytes);
             columns.extend(Some(found).filter(|found| !found.values.is_empty()));
@@ -85,7 +86,8 @@ pub fn values(tables: &[TableFile], budget_bytes: usize) -> Result<Vec<ColumnVal
     }
     let mut by_cost: Vec<&mut ColumnValues> = columns.iter_mut().collect();
     by_cost.sort_by_cached_key(|column| column.cost_bytes());
-    let (mut left, count) = (budget_bytes, by_cost.len());
+    let mut left = budget_bytes;
+    let count = by_cost.len();
     for (done, column) in by_cost.into_iter().enumerate() {
         column.shrink_to(left / (count - done));
         left -= column.cost_bytes();
@@ -105,7 +107,8 @@ fn may_have_names(cells: &Cells<'_>) -> bool {
 
 /// Returns the names in a column: the most frequent first, and then the shortest.
 fn names(cells: Cells<'_>, rows: usize) -> Vec<(String, u32)> {
-    let (mut counts, mut codes) = (vec![0_u32; cells.len() as usize], Vec::new());
+    let mut counts = vec![0_u32; cells.len() as usize];
+    let mut codes = Vec::new();
     for start in (0..rows).step_by(BLOCK) {
         cells.codes(start..rows.min(start + BLOCK), &mut codes);
         for code in &codes {

@@ -58,8 +58,9 @@ struct Placing {
 impl Placing {
     /// Replaces each code with its place in the order.
     fn place(&self, cells: Cells<'_>, codes: &mut [u32]) {
-        let (ranked, present, all) =
-            (cells.column.ranked, cells.column.odd_codes().end, cells.len());
+        let ranked = cells.column.ranked;
+        let present = cells.column.odd_codes().end;
+        let all = cells.len();
         for code in codes {
             let first = self.firsts.get(*code as usize).copied().unwrap_or(*code);
             let place = if self.descends && first < ranked { ranked - 1 - first } else { first };
@@ -123,7 +124,8 @@ impl Order {
 
     /// Calls `visit` with the keys of the selected rows, a block at a time.
     fn each_block(&self, scan: &Scan<'_>, rows: &Bits, mut visit: impl FnMut(&[u128])) {
-        let (mut keys, mut codes) = (Vec::new(), Vec::new());
+        let mut keys = Vec::new();
+        let mut codes = Vec::new();
         rows.each_block(BLOCK, |block, positions| {
             keys.clear();
             keys.resize(positions.len(), 0);
@@ -152,7 +154,8 @@ impl Order {
         least: u128,
         count: usize,
     ) -> Vec<u128> {
-        let (mut kept, mut bound) = (Vec::new(), u128::MAX);
+        let mut kept = Vec::new();
+        let mut bound = u128::MAX;
         let room = (2 * count).max(1_024);
         self.each_block(scan, rows, |keys| {
             for key in keys {
@@ -185,7 +188,8 @@ impl Order {
             });
             let mut digit = 0;
             while let Some(left) = counts.get(digit).and_then(|rows| count.checked_sub(*rows)) {
-                (count, digit) = (left, digit + 1);
+                count = left;
+                digit = digit + 1;
             }
             prefix |= digit as u128;
         }
@@ -196,14 +200,18 @@ impl Order {
 /// Returns for each number the code of its first spelling. Returns nothing for other kinds, and for
 /// more than [`SPELLINGS_MAX`] numbers.
 pub(crate) fn first_spellings(cells: Cells<'_>) -> Vec<u32> {
-    let (column, mut firsts) = (cells.column, Vec::new());
+    let column = cells.column;
+    let mut firsts = Vec::new();
     if column.kind == Kind::Number && column.ranked <= SPELLINGS_MAX {
-        let (mut first, mut spelling, mut rank) = (0, String::new(), None);
+        let mut first = 0;
+        let mut spelling = String::new();
+        let mut rank = None;
         let exact = |text: &str| column.exact(text, column.writing);
         cells.each(0..column.ranked, |code, text| {
             let own = column.parse(text, column.writing);
             if own != rank || exact(text) != exact(&spelling) {
-                (first, rank) = (code, own);
+                first = code;
+                rank = own;
                 text.clone_into(&mut spelling);
             }
             firsts.push(first);

@@ -73,7 +73,8 @@ impl TableFile {
 
     /// Returns the rows that have an [odd](crate::Column::is_odd) cell in a column.
     pub fn odd_rows(&self, column: &str) -> Result<RowSet, QueryError> {
-        let (scan, mut rows) = (self.scan(), Bits::all(self.rows()));
+        let scan = self.scan();
+        let mut rows = Bits::all(self.rows());
         let cells = scan.named(column)?;
         cells.keep_where(&mut rows, |code| cells.column.odd_codes().contains(&code));
         scan.finish(Ok(RowSet(rows)))

@@ -96,7 +96,9 @@ struct Archive<'a> {
 
 impl Archive<'_> {
     fn read(&self) -> Result<Vec<Table>, Refusal> {
-        let (mut tables, mut secondary, mut unread) = (Vec::new(), Vec::new(), Vec::new());
+        let mut tables = Vec::new();
+        let mut secondary = Vec::new();
+        let mut unread = Vec::new();
         let mut is_cut = self.zip.is_cut;
         for name in self.data_files() {
             if tables.len() + secondary.len() >= TABLES_MAX {
@@ -188,7 +190,8 @@ fn is_prose(bytes: &[u8], tables: &[Table]) -> bool {
 
 fn report_unread(table: &mut Table, unread: &[(&str, Refusal)]) {
     for (name, refusal) in unread.iter().take(UNREAD_MEMBERS_NAMED_MAX) {
-        let (name, Sentence { swedish, english }) = (excerpt(name), &refusal.message);
+        let name = excerpt(name);
+        let Sentence { swedish, english } = &refusal.message;
         let message = sentence!(
             "Filen ”{name}” i arkivet kunde inte läsas. {swedish}",
             "The archived file “{name}” could not be read: {english}."
@@ -209,7 +212,8 @@ fn named_refusal((name, refusal): (&str, Refusal)) -> Refusal {
     if refusal == workbook::all_hidden() || refusal == zip::broken() {
         return refusal;
     }
-    let (name, Sentence { swedish, english }) = (excerpt(name), refusal.message);
+    let name = excerpt(name);
+    let Sentence { swedish, english } = refusal.message;
     let message = sentence!(
         "Filen ”{name}” i arkivet kunde inte läsas. {swedish}",
         "the archived file “{name}” could not be read: {english}"

@@ -85,7 +85,9 @@ impl Cube {
         let time = variables.iter().rposition(Variable::looks_like_time);
         let time = time.filter(|_| !variables.iter().any(is_time));
         let mut grid = Grid::new(left).with_columns(variables.len() + others.len());
-        let (mut headings, mut numbers, mut has_key) = (Vec::new(), Vec::new(), true);
+        let mut headings = Vec::new();
+        let mut numbers = Vec::new();
+        let mut has_key = true;
         for (index, (variable, draft)) in variables.iter().zip(&mut grid.drafts).enumerate() {
             let mut heading = variable.heading.clone();
             let role = if time == Some(index) { ColumnRole::Time } else { ColumnRole::Category };

@@ -74,10 +74,12 @@ pub(crate) fn has_escaped_quote(text: &str) -> bool {
 /// be a sentence.
 fn even_share(sample: &str, syntax: Syntax, rival: Option<char>) -> usize {
     let is_comma = syntax.delimiter == Some(',');
-    let (mut rows, mut split_rows) = (0_usize, 0_usize);
+    let mut rows = 0_usize;
+    let mut split_rows = 0_usize;
     let mut lengths: BTreeMap<usize, usize> = BTreeMap::new();
     let mut reader = Rows::new(sample, syntax);
-    let (mut cells, mut header) = (Vec::new(), None);
+    let mut cells = Vec::new();
+    let mut header = None;
     while reader.read(&mut cells) {
         if cells.iter().all(|cell| is_blank(cell)) {
             continue;
@@ -117,8 +119,10 @@ fn are_names(cells: &[Cow<'_, str>]) -> bool {
 /// Returns whether three adjacent rows have equally many cells and no space after a delimiter, as
 /// a short table among many lines of notes has.
 fn has_even_block(sample: &str, syntax: Syntax) -> bool {
-    let (mut reader, mut cells) = (Rows::new(sample, syntax), Vec::new());
-    let (mut length, mut run) = (0, 0);
+    let mut reader = Rows::new(sample, syntax);
+    let mut cells = Vec::new();
+    let mut length = 0;
+    let mut run = 0;
     while run < 3 && reader.read(&mut cells) {
         let is_row = cells.len() > 1 && !cells.iter().any(|cell| cell.starts_with(' '));
         // The header has no decimal commas, so they cannot begin a block.
@@ -158,8 +162,11 @@ pub(crate) fn rival(text: &str, chosen: Syntax) -> Option<char> {
 /// Returns the rows and cells of the longest run of well-formed rows that have the same number of
 /// cells, more than one. A row with decimal commas cannot begin a run, because a header has none.
 fn longest_block(sample: &str, syntax: Syntax) -> (usize, usize) {
-    let (mut reader, mut cells) = (Rows::new(sample, syntax), Vec::new());
-    let (mut longest, mut run, mut length) = ((0, 0), 0, 0);
+    let mut reader = Rows::new(sample, syntax);
+    let mut cells = Vec::new();
+    let mut longest = (0, 0);
+    let mut run = 0;
+    let mut length = 0;
     while reader.read(&mut cells) {
         let is_row = !core::mem::take(&mut reader.has_stray_quote) && cells.len() > 1;
         let begins = is_row && (syntax.delimiter != Some(',') || decimals(&cells) == 0);
@@ -185,15 +192,19 @@ pub(crate) fn splits(text: &str, delimiter: char) -> bool {
 /// Returns whether a space follows every delimiter at the beginning of a text. A minority of
 /// quoted cells may lack it, because many programs only read a quote directly after a delimiter.
 pub(crate) fn is_spaced(text: &str, syntax: Syntax) -> bool {
-    let (mut rows, mut cells) = (Rows::new(beginning(text, SAMPLE_BYTES), syntax), Vec::new());
+    let mut rows = Rows::new(beginning(text, SAMPLE_BYTES), syntax);
+    let mut cells = Vec::new();
     while !rows.has_unspaced_cell && rows.read(&mut cells) {}
     !rows.has_unspaced_cell && rows.unspaced_quotes < rows.spaced_cells.max(1)
 }
 
 /// Counts the stray quotation marks and the changes of row length when a text has this syntax.
 pub(crate) fn count_faults(text: &str, syntax: Syntax) -> (usize, usize) {
-    let (mut rows, mut cells) = (Rows::new(text, syntax), Vec::new());
-    let (mut stray, mut changes, mut length) = (0, 0, None);
+    let mut rows = Rows::new(text, syntax);
+    let mut cells = Vec::new();
+    let mut stray = 0;
+    let mut changes = 0;
+    let mut length = None;
     while rows.read(&mut cells) {
         stray += usize::from(core::mem::take(&mut rows.has_stray_quote));
         if cells.len() > 1 {
@@ -219,7 +230,8 @@ fn without_formula(cell: Cow<'_, str>) -> Cow<'_, str> {
 /// Resolves `\"`, `\\` and an escaped delimiter. Also returns whether a quotation mark was not
 /// escaped.
 fn unescape(cell: &str, delimiter: Option<char>) -> (String, bool) {
-    let (mut text, mut has_stray) = (String::with_capacity(cell.len()), false);
+    let mut text = String::with_capacity(cell.len());
+    let mut has_stray = false;
     let mut characters = cell.chars().peekable();
     while let Some(character) = characters.next() {
         has_stray |= character == '"';
@@ -253,7 +265,8 @@ pub(crate) fn unwrapped(text: &str) -> Option<String> {
         lines.push('\n');
     }
     let mut rows = Rows::new(&lines, Syntax::new(Some(delimiter(&lines)?.into())));
-    let (mut cells, mut usual) = (Vec::new(), None);
+    let mut cells = Vec::new();
+    let mut usual = None;
     while rows.read(&mut cells) {
         let is_empty = cells.iter().all(|cell| is_blank(cell));
         if !is_empty && (cells.len() < 3 || *usual.get_or_insert(cells.len()) != cells.len()) {
@@ -395,7 +408,9 @@ impl<'a> Rows<'a> {
         if !is_ascii || self.syntax.skips_spaces || !self.has_unspaced_cell {
             return;
         }
-        let (text, lead, mut start) = (self.text, self.lead, self.at);
+        let text = self.text;
+        let lead = self.lead;
+        let mut start = self.at;
         while cells.len() <= COLUMNS_MAX {
             let end = self.specials.next_from(start);
             let Some(cell) =
@@ -443,8 +458,10 @@ impl<'a> Rows<'a> {
 
     /// Reads to the next delimiter or the end of the line.
     fn bare(&mut self) -> Cow<'a, str> {
-        let (start, escapes) = (self.at, self.syntax.backslash_escapes);
-        let (mut has_quote, mut has_escape) = (false, false);
+        let start = self.at;
+        let escapes = self.syntax.backslash_escapes;
+        let mut has_quote = false;
+        let mut has_escape = false;
         loop {
             self.at = self.specials.next_from(self.at);
             if self.is_boundary(self.at) {
@@ -510,9 +527,11 @@ impl<'a> Rows<'a> {
 
     /// Returns the position and line of the next quotation mark that can close a cell.
     fn find_closing(&self, start: usize) -> (usize, usize) {
-        let (bytes, escapes) = (self.text.as_bytes(), self.syntax.backslash_escapes);
+        let bytes = self.text.as_bytes();
+        let escapes = self.syntax.backslash_escapes;
         let is_special = |byte: &u8| *byte == b'"' || (escapes && *byte == b'\\');
-        let (mut at, mut are_doubled) = (start, true);
+        let mut at = start;
+        let mut are_doubled = true;
         while let Some(found) = bytes.get(at..).and_then(|rest| rest.iter().position(is_special)) {
             let mut quote = at + found;
             if self.byte(quote) == Some(b'\\') {
@@ -531,7 +550,8 @@ impl<'a> Rows<'a> {
                 return (quote, self.line + cell.split(|byte| *byte == b'\n').count() - 1);
             }
             // This is an inch mark, or a quotation mark that was not doubled.
-            (at, are_doubled) = (quote + 1, false);
+            at = quote + 1;
+            are_doubled = false;
         }
         (usize::MAX, usize::MAX)
     }
@@ -557,8 +577,9 @@ mod tests {
     use super::*;
 
     fn rows(text: &str, delimiter: u8) -> Vec<Vec<String>> {
-        let (mut reader, mut cells, mut rows) =
-            (Rows::new(text, Syntax::new(Some(delimiter.into()))), Vec::new(), Vec::new());
+        let mut reader = Rows::new(text, Syntax::new(Some(delimiter.into())));
+        let mut cells = Vec::new();
+        let mut rows = Vec::new();
         while reader.read(&mut cells) {
             rows.push(cells.iter().map(|cell| cell.clone().into_owned()).collect());
         }
@@ -585,7 +606,8 @@ mod tests {
         let mut compared = 0;
         for text in crate::text::bytes::random_texts(&parts, 10, 10_000) {
             for syntax in syntaxes.into_iter().flatten() {
-                let (mut fast, mut general) = (Rows::new(&text, syntax), Rows::new(&text, syntax));
+                let mut fast = Rows::new(&text, syntax);
+                let mut general = Rows::new(&text, syntax);
                 let Some(cell) = fast.plain() else {
                     assert_eq!(fast.at, 0, "{text:?} {syntax:?}");
                     continue;

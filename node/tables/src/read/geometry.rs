@@ -131,7 +131,9 @@ fn check_degrees(table: &mut Table) {
     const NORTH: [Range<f64>; 2] = [54.0..72.0, 4.0..35.0];
     let is_geometry = |column: &&Column| column.kind() == Kind::Geometry;
     let Some(column) = table.columns().iter().find(is_geometry) else { return };
-    let (mut places, mut swapped, mut others) = (0, 0, 0);
+    let mut places = 0;
+    let mut swapped = 0;
+    let mut others = 0;
     for (x, y) in
         column.different().filter(|it| Crs::of_geometry(it).is_none()).filter_map(first_position)
     {

@@ -96,7 +96,9 @@ impl Metadata {
     }
 
     fn tables(&self, database: &Database, mut left: GridBudget) -> (Vec<Table>, Unread) {
-        let (mut tables, mut unread, mut listed) = (Vec::new(), Unread::default(), BTreeSet::new());
+        let mut tables = Vec::new();
+        let mut unread = Unread::default();
+        let mut listed = BTreeSet::new();
         let mut tried = 0;
         for content @ [name, data_type, ..] in &self.contents {
             if !listed.insert(name.to_ascii_lowercase()) {
@@ -204,7 +206,8 @@ impl Unread {
 
     fn record_in(&self, table: &mut Table) {
         for cause in self.0.iter().map(|(cause, _)| *cause).collect::<BTreeSet<_>>() {
-            let (names, (swedish, english)) = (self.names(cause), cause.subject());
+            let names = self.names(cause);
+            let (swedish, english) = cause.subject();
             let message = sentence!(
                 "Filen innehåller {swedish}, som inte visas: {names}.",
                 "The file has {english}, which are not shown: {names}."
@@ -229,7 +232,8 @@ impl Unread {
                 return Refusal::with_hint(message, export_again());
             }
         };
-        let (names, (swedish, english)) = (self.names(cause), cause.subject());
+        let names = self.names(cause);
+        let (swedish, english) = cause.subject();
         let message = sentence!(
             "GeoPackage-filen innehåller bara {swedish}, som inte kan visas: {names}.",
             "the GeoPackage has only {english}, which cannot be shown: {names}"

@@ -150,9 +150,11 @@ impl Pieces<'_> {
         let decoded =
             memchr::memchr(0, &bytes).is_none().then(|| text::decode_as(&bytes, self.label))??;
         self.text.push_str(&decoded.text);
-        let (is_ascii, decoded) = (bytes.is_ascii(), Some(decoded.into_certain()?));
+        let is_ascii = bytes.is_ascii();
+        let decoded = Some(decoded.into_certain()?);
         if self.is_ascii {
-            (self.is_ascii, self.decoded) = (is_ascii, decoded);
+            self.is_ascii = is_ascii;
+            self.decoded = decoded;
             return Some(());
         }
         (is_ascii || self.decoded == decoded).then_some(())

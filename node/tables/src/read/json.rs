@@ -157,7 +157,8 @@ fn search<'a>(object: &Members<'a>, path: &[String], lists: &mut Vec<List<'a>>) 
             let (header, names) = header.map(|index| headers.remove(index)).unzip();
             used.extend(header);
             let title = if key == "features" { title.clone() } else { Some(excerpt(key)) };
-            let (names, system) = (names.unwrap_or_default(), system.clone());
+            let names = names.unwrap_or_default();
+            let system = system.clone();
             lists.push(List { items, path: path(), title, names, system });
             if lists.len() > 2 * TABLES_MAX {
                 keep_longest(lists);
@@ -308,7 +309,8 @@ impl List<'_> {
     /// of other items, and whether there were GeoJSON features.
     fn add_objects(&mut self, grid: &mut Grid) -> (usize, bool) {
         let mut columns: BTreeMap<String, usize> = BTreeMap::new();
-        let (mut others, mut has_features) = (0, false);
+        let mut others = 0;
+        let mut has_features = false;
         for item in &self.items {
             let Some(mut row) = Members::of(item) else {
                 others += usize::from(item.get() != "null");

@@ -133,7 +133,9 @@ pub(crate) fn table(grid: Grid, mut around: SheetContext) -> Option<Table> {
     let broken = BrokenRows(broken.take(BROKEN_ROWS_MAX).collect());
 
     let mut table = Table::new(grid, headings, &rows, around.marks);
-    (table.title, table.dialect, table.head) = (title, dialect, head);
+    table.title = title;
+    table.dialect = dialect;
+    table.head = head;
     table.row_numbers = row_numbers;
     table.broken_rows = broken;
     let below = quote(

@@ -124,7 +124,8 @@ fn fill(cube: &mut Cube, keywords: &Keywords<'_>, variables: &[Variable], data: 
         variables.iter().map_while(|variable| keys(keywords, &variable.heading.name)).collect();
     let others = variables.get(keys.len()..).unwrap_or_default();
     let mut positions = vec![0; variables.len()];
-    let (mut tokens, mut fits) = (syntax::tokens(data).peekable(), true);
+    let mut tokens = syntax::tokens(data).peekable();
+    let mut fits = true;
     while keys.is_empty() || tokens.peek().is_some() {
         let mut is_known = true;
         for (keys, position) in keys.iter().zip(&mut positions) {
@@ -150,7 +151,8 @@ fn fill(cube: &mut Cube, keywords: &Keywords<'_>, variables: &[Variable], data: 
 /// Returns the position of each key of a variable, if the data have keys for it.
 fn keys<'k>(keywords: &'k Keywords<'_>, name: &str) -> Option<BTreeMap<&'k str, usize>> {
     let by_code = keywords.first("KEYS", name)?.eq_ignore_ascii_case("CODES");
-    let (codes, values) = (keywords.values("CODES", name), keywords.values("VALUES", name));
+    let codes = keywords.values("CODES", name);
+    let values = keywords.values("VALUES", name);
     let count = if values.is_empty() { codes.len() } else { values.len() };
     let keys = if (by_code && !codes.is_empty()) || values.is_empty() { codes } else { values };
     Some(keys.iter().map(|key| &**key).zip(0..count).collect())

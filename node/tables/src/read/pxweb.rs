@@ -245,7 +245,8 @@ fn fitting(counts: &[usize], time: Option<usize>, cells_max: u64) -> Vec<usize> 
     // Binary search for the largest common cap on the number of values.
     let capped =
         |most: usize| -> Vec<usize> { taken.iter().map(|count| (*count).min(most)).collect() };
-    let (mut fits, mut too_many) = (1, taken.iter().max().map_or(1, |most| most.saturating_add(1)));
+    let mut fits = 1;
+    let mut too_many = taken.iter().max().map_or(1, |most| most.saturating_add(1));
     while fits + 1 < too_many {
         let middle = fits + (too_many - fits) / 2;
         if cells(&capped(middle)) <= cells_max {

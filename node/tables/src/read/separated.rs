@@ -50,12 +50,13 @@ pub(super) fn read_pieces(input: &Input<'_>, dialect: &Dialect) -> Option<Table>
     let mut pieces = input.pieces(dialect.encoding.as_deref())?;
     let parts = preamble::split(&pieces.text, stated_delimiter(dialect));
     parts.delimiter.filter(|_| parts.preamble.len() < parts.body.len() / 2)?;
-    let (mut reader, mut start) =
-        (Reader::new(&parts, dialect.clone(), input.length), parts.preamble.len());
+    let mut reader = Reader::new(&parts, dialect.clone(), input.length);
+    let mut start = parts.preamble.len();
     // A legacy encoding grows when it is decoded.
     reader.grid.left.add_bytes(input.length);
     loop {
-        let (body, mut doubts) = (pieces.text.get(start..)?.trim_end_matches('\u{1a}'), Vec::new());
+        let body = pieces.text.get(start..)?.trim_end_matches('\u{1a}');
+        let mut doubts = Vec::new();
         let escapes = choose_escapes(body, reader.syntax, dialect.backslash_escapes, &mut doubts);
         if !doubts.is_empty()
             || escapes != reader.syntax.backslash_escapes && delimited::has_escaped_quote(body)
@@ -110,7 +111,8 @@ impl Reader {
         let delimiter_doubt =
             dialect.delimiter.is_none().then(|| delimiter_doubt(parts.body, syntax)).flatten();
         let mut around = SheetContext { marks, dialect, ..SheetContext::default() };
-        let (mut grid, mut cells) = (Grid::new(GridBudget::of(length)), Vec::new());
+        let mut grid = Grid::new(GridBudget::of(length));
+        let mut cells = Vec::new();
         for (_, line) in preamble::lines(parts.preamble) {
             Rows::new(line, syntax).read(&mut cells);
             grid.add(cells.iter().map(|cell| &**cell).enumerate());
@@ -134,9 +136,11 @@ impl Reader {
 
     /// Adds rows, and returns their bytes. It stops before a quoted cell that may end in a later piece.
     fn add_rows(&mut self, body: &str, is_last: bool) -> usize {
-        let (grid, lengths) = (&mut self.grid, &mut self.around.lengths);
-        let (mut rows, mut cells, mut block) =
-            (Rows::new(body, self.syntax), Vec::new(), Block::default());
+        let grid = &mut self.grid;
+        let lengths = &mut self.around.lengths;
+        let mut rows = Rows::new(body, self.syntax);
+        let mut cells = Vec::new();
+        let mut block = Block::default();
         let certain = if is_last {
             body.len()
         } else {

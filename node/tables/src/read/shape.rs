@@ -180,7 +180,8 @@ fn polygons(rings: &[PolygonRing<impl Vertex>]) -> Option<String> {
 /// Puts each hole after the innermost outer ring that contains it. A shapefile may have its rings
 /// in any order. If the search finds none or takes too long, the preceding outer ring is used.
 fn group_rings<P: Vertex>(rings: &[PolygonRing<P>]) -> Vec<Vec<&[P]>> {
-    let (mut polygons, mut holes) = (Vec::new(), Vec::new());
+    let mut polygons = Vec::new();
+    let mut holes = Vec::new();
     for ring in rings {
         match ring {
             PolygonRing::Outer(points) => polygons.push(vec![points.as_slice()]),
@@ -206,7 +207,8 @@ fn group_rings<P: Vertex>(rings: &[PolygonRing<P>]) -> Vec<Vec<&[P]>> {
 /// Returns whether a ring contains the middle of another ring's first edge.
 fn contains<P: Vertex>(ring: &[P], other: &[P]) -> bool {
     let [first, second, ..] = other else { return false };
-    let (x, y) = (first.x().midpoint(second.x()), first.y().midpoint(second.y()));
+    let x = first.x().midpoint(second.x());
+    let y = first.y().midpoint(second.y());
     let crosses = |(a, b): &(&P, &P)| {
         (a.y() > y) != (b.y() > y) && x < a.x() + (y - a.y()) / (b.y() - a.y()) * (b.x() - a.x())
     };

@@ -134,7 +134,8 @@ pub(crate) fn decode_as<'a>(bytes: &'a [u8], label: Option<&str>) -> Option<Text
         None => narrow(bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(bytes), stated)?,
     };
     if let Some(label) = label.filter(|_| stated.is_none() || !fits) {
-        let (label, used) = (excerpt(label), &text.encoding);
+        let label = excerpt(label);
+        let used = &text.encoding;
         let message = sentence!(
             "Filen kan inte läsas med teckenkodningen ”{label}”. Den lästes som {used}.",
             "The file cannot be read in the encoding “{label}”. It was read as {used}."
@@ -185,7 +186,8 @@ fn utf16(bytes: &[u8]) -> Option<&'static Encoding> {
     let sample = bytes.get(..bytes.len().min(4_096)).unwrap_or_default();
     let zeros =
         |from: usize| sample.iter().skip(from).step_by(2).filter(|byte| **byte == 0).count();
-    let (even, odd) = (zeros(0), zeros(1));
+    let even = zeros(0);
+    let odd = zeros(1);
     let pairs = sample.len() / 2;
     if pairs < 2 {
         None

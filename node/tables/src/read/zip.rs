@@ -72,7 +72,8 @@ impl UnpackBudget {
     /// Reads to the end or to the first error. The `stated` length only sizes the buffer: growing
     /// it copies it, and needs the memory twice.
     fn salvage(&self, mut inflated: Inflated<'_>, stated: u64) -> (Vec<u8>, bool) {
-        let (mut unpacked, mut wanted) = (Vec::new(), stated);
+        let mut unpacked = Vec::new();
+        let mut wanted = stated;
         loop {
             // One byte more reveals the end, or that the room is exceeded.
             let step = wanted.min(self.held.get()) + 1;
@@ -171,7 +172,9 @@ impl<'a> Zip<'a> {
                 return None;
             }
             let [name, extra, comment] = [28, 30, 32].map(|field| place::<2>(header, field));
-            let (name, extra, comment) = (name?, extra?, comment?);
+            let name = name?;
+            let extra = extra?;
+            let comment = comment?;
             let raw = header.get(46..46 + name)?;
             let mut path = decode_name(raw);
             if let Some(unicode) = unicode_name(raw, header.get(46 + name..46 + name + extra)?) {

@@ -39,7 +39,8 @@ impl Layout {
     fn from_header(header: &[&str]) -> Option<Self> {
         let keys: Vec<String> = header.iter().map(|name| name_key(name)).collect();
         let find = |list: &str| keys.iter().position(|key| list.split(' ').any(|it| it == key));
-        let (pattern, mut value) = (find(PATTERN), find(VALUE));
+        let pattern = find(PATTERN);
+        let mut value = find(VALUE);
         let from = pattern.or_else(|| find(FROM)).or_else(|| value.take())?;
         let (column, to) = match (find(COLUMN), find(TO), value) {
             (Some(column), to, value) => (column, to.or(value)),
@@ -100,7 +101,8 @@ impl Skip {
                 "they apply to one file only",
             ),
         };
-        let (count, mut distinct) = (texts.len(), texts.to_vec());
+        let count = texts.len();
+        let mut distinct = texts.to_vec();
         distinct.dedup();
         let list = excerpt(&distinct.join(", "));
         let message = sentence!(
@@ -149,7 +151,8 @@ pub(super) fn add(
     let mut skipped: BTreeMap<Skip, Vec<String>> = BTreeMap::new();
     for row in rows.iter().skip(layout.has_header.into()) {
         let cell = |at: usize| row.get(at).copied().unwrap_or_default();
-        let (column, from) = (cell(layout.column), cell(layout.from));
+        let column = cell(layout.column);
+        let from = cell(layout.from);
         let term = reader.term(column);
         let added = match layout.to.map(cell) {
             _ if from.is_empty() => Ok(()),
@@ -179,7 +182,8 @@ fn is_pattern(from: &str, to: &str, has_patterns: bool) -> bool {
 
 impl<'d> Reader<'d> {
     fn new(definition: &'d mut Definition) -> Self {
-        let (mut owners, mut values) = (BTreeMap::new(), BTreeMap::new());
+        let mut owners = BTreeMap::new();
+        let mut values = BTreeMap::new();
         let terms = || definition.columns.iter().enumerate();
         let aliases = terms()
             .flat_map(|(at, term)| term.title.iter().chain(&term.aliases).map(move |it| (at, it)));

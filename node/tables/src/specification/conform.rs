@@ -205,7 +205,8 @@ impl Definition {
         let mut seen = HashSet::new();
         let mut repeated = groups.iter().filter(|(_, group)| !seen.insert(*group));
         let (row, _) = repeated.next()?;
-        let (count, names) = (repeated.count() + 1, excerpt(&self.key.join(", ")));
+        let count = repeated.count() + 1;
+        let names = excerpt(&self.key.join(", "));
         let example = excerpt(&key.iter().map(|it| it.value(*row)).collect::<Vec<_>>().join(", "));
         let message = sentence!(
             "Nyckeln ”{names}” upprepas på {count} av raderna, till exempel ”{example}”.",
@@ -218,7 +219,8 @@ impl Definition {
 impl<'d> Work<'d, '_> {
     /// Conforms one column. Returns `None` if its text is too long to store.
     fn column(&mut self, source: &Source<'d, '_>) -> Option<Column> {
-        let (term, rows) = (source.term, self.file.rows());
+        let term = source.term;
+        let rows = self.file.rows();
         let mut values = Values::default();
         values.add("");
         let Some(cells) = source.cells else {
@@ -229,10 +231,12 @@ impl<'d> Work<'d, '_> {
             }
             return Some(empty(term, rows));
         };
-        let (style, blank) = (self.style(source, cells), blank(term));
+        let style = self.style(source, cells);
+        let blank = blank(term);
         let mut checker =
             Checker::new((term, cells.column), style, &mut self.shared, &mut self.budget);
-        let (mut results, mut fits) = (Vec::with_capacity(cells.len() as usize), true);
+        let mut results = Vec::with_capacity(cells.len() as usize);
+        let mut fits = true;
         cells.each(0..cells.len(), |_, cell| {
             let (text, fault) = match checker.check(cell) {
                 Ok(text) => (text, None),
@@ -255,10 +259,11 @@ impl<'d> Work<'d, '_> {
         }
         let mut codes = Vec::new();
         cells.codes(0..rows, &mut codes);
-        let (mut begun, mut totals) = (BTreeMap::new(), self.totals.iter().peekable());
+        let mut begun = BTreeMap::new();
+        let mut totals = self.totals.iter().peekable();
         for (row, code) in codes.iter_mut().enumerate() {
-            let (old, (new, mut fault)) =
-                (*code, results.get(*code as usize).copied().unwrap_or_default());
+            let old = *code;
+            let (new, mut fault) = results.get(*code as usize).copied().unwrap_or_default();
             *code = new;
             if totals.next_if(|total| **total == row).is_some() {
                 fault = (source.is_measure() && new != 0).then_some(Fault::TotalRow);
@@ -397,7 +402,8 @@ pub(super) fn by_row<T: Copy>(
     rows: usize,
     read: impl Fn(&str) -> Option<T>,
 ) -> Vec<Option<T>> {
-    let (mut values, mut codes) = (Vec::new(), Vec::new());
+    let mut values = Vec::new();
+    let mut codes = Vec::new();
     cells.each(0..cells.len(), |_, text| values.push(read(clean(text))));
     cells.codes(0..rows, &mut codes);
     codes.into_iter().map(|code| values.get(code as usize).copied().flatten()).collect()
@@ -416,7 +422,8 @@ pub(super) fn unreadable(text: &str, unit: Option<&str>, column: &Column) -> Str
 
 /// Returns the warnings about a column whose cells may all be valid.
 fn doubts(term: &Term, checker: &Checker<'_, '_>) -> Vec<Warning> {
-    let (name, mut doubts) = (excerpt(&term.name), Vec::new());
+    let name = excerpt(&term.name);
+    let mut doubts = Vec::new();
     if checker.has_dropped_time {
         let message = sentence!(
             "Kolumnen ”{name}” har klockslag i filen. Bara dagen tas med.",
@@ -436,7 +443,8 @@ fn doubts(term: &Term, checker: &Checker<'_, '_>) -> Vec<Warning> {
 }
 
 fn about_column(term: &Term, fault: Fault, code: WarningCode) -> Warning {
-    let (name, Sentence { swedish, english }) = (excerpt(&term.name), fault.message(term));
+    let name = excerpt(&term.name);
+    let Sentence { swedish, english } = fault.message(term);
     let message = sentence!(
         "Vissa värden i kolumnen ”{name}” kan inte jämföras med andras. {swedish}",
         "Some values of the column “{name}” cannot be compared with others. {english}"
@@ -531,7 +539,9 @@ pub(super) fn build(term: &Term, values: Values, codes: Vec<u32>) -> Column {
     column.set_type(typing(term));
     let values = &column.values;
     if (1..values.len()).any(|code| values.bytes(code) == values.bytes(code - 1)) {
-        let (mut distinct, mut firsts, mut merged) = (Values::default(), Vec::new(), Vec::new());
+        let mut distinct = Values::default();
+        let mut firsts = Vec::new();
+        let mut merged = Vec::new();
         for code in 0..values.len() {
             if code == 0 || values.bytes(code) != values.bytes(code - 1) {
                 distinct.add(values.text(code));

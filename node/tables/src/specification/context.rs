@@ -18,8 +18,8 @@ pub(super) fn doubts<'s>(
 ) -> Vec<Warning> {
     let notes = table.remarks().map(|note| note.english.as_str());
     let texts = notes.chain(table.title()).chain([table.source.as_str()]);
-    let (mut units, mut warnings) =
-        (texts.flat_map(mentioned_units).collect::<Vec<_>>(), Vec::new());
+    let mut units = texts.flat_map(mentioned_units).collect::<Vec<_>>();
+    let mut warnings = Vec::new();
     for cells in left_out {
         if cells.len() <= UNITS_MAX {
             cells.each(0..cells.len(), |_, text| units.extend(money(text)));

@@ -21,7 +21,8 @@ const GEOMETRIES: [&str; 6] = ["geometry", "geometri", "geom", "wkt", "geojson",
 
 /// Splits `GeoX` and `n_koordinat` into lower-case words.
 pub(super) fn words(text: &str) -> Vec<String> {
-    let (mut spaced, mut previous) = (String::new(), ' ');
+    let mut spaced = String::new();
+    let mut previous = ' ';
     for letter in text.chars() {
         if letter.is_uppercase() && previous.is_lowercase() {
             spaced.push(' ');

@@ -60,7 +60,8 @@ fn field(term: &Term) -> Map<String, Value> {
         let is_json = matches!(term.kind, Kind::Number | Kind::Boolean);
         serde_json::from_str(text).ok().filter(|_| is_json).unwrap_or_else(|| json!(text))
     };
-    let (limits, bound) = (&term.constraints, |it: &Option<String>| json!(it.as_ref().map(typed)));
+    let limits = &term.constraints;
+    let bound = |it: &Option<String>| json!(it.as_ref().map(typed));
     let constraints = properties([
         ("required", json!(term.is_required.then_some(true))),
         ("enum", term.allowed.iter().map(typed).collect()),

@@ -46,7 +46,8 @@ impl Definition {
         let term = |column: &ColumnSchema| {
             let mut term = Term::of_column(column);
             // One file's notation and unconfirmed meanings do not belong in a specification.
-            (term.decimal_comma, term.month_first) = (None, None);
+            term.decimal_comma = None;
+            term.month_first = None;
             if schema.status == Status::Inferred {
                 term.meaning = Meaning::default();
             }
@@ -67,10 +68,13 @@ impl Definition {
         if schemas.len() > 1 {
             return Err(several_tables(schemas.len()));
         }
-        let (mut extras, mut position, mut shared) = (Vec::new(), None, None);
+        let mut extras = Vec::new();
+        let mut position = None;
+        let mut shared = None;
         let population = schemas.last_mut().and_then(|schema| schema.remove(POPULATION));
         if let Some(schema) = schemas.pop() {
-            (position, shared) = (schema.remove(COORDINATES), schema.remove(VALUE_ALIASES));
+            position = schema.remove(COORDINATES);
+            shared = schema.remove(VALUE_ALIASES);
             extras = field::take_extras(schema);
         }
         let imported = exchange::import_json(&json)?;
@@ -119,7 +123,8 @@ impl Definition {
             term.meaning.role = Some(ColumnRole::Coordinate);
             // Specifications often call a coordinate text, or give it no type.
             if north != east && term.kind != Kind::Number {
-                (term.kind, term.format) = (Kind::Number, Format::Any);
+                term.kind = Kind::Number;
+                term.format = Format::Any;
                 term.constraints = super::Constraints::default();
             }
         }

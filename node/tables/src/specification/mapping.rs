@@ -95,7 +95,8 @@ impl<'a> Matcher<'a> {
             let mut candidates = keys.iter().filter_map(|key| free.get(key)).flatten().copied();
             let index = candidates.find(|index| self.is_taken.get(*index) == Some(&false));
             if let Some(is_taken) = index.and_then(|index| self.is_taken.get_mut(index)) {
-                (*found, *is_taken) = (index.map(|index| (index, by)), true);
+                *found = index.map(|index| (index, by));
+                *is_taken = true;
             }
         }
     }
@@ -167,7 +168,8 @@ impl Mapping {
 
     /// Returns whether the table is so like the specification that it is worth suggesting.
     pub fn is_likely(&self, definition: &Definition) -> bool {
-        let (matched, terms) = (self.matched.len(), definition.columns.len());
+        let matched = self.matched.len();
+        let terms = definition.columns.len();
         let (present, required) = self.required(definition);
         let has_core = required > 2 && 3 * present >= 2 * required;
         let has_most_of_file = matched > 3 && matched > self.unmatched.len();
@@ -178,7 +180,8 @@ impl Mapping {
 
     /// Returns whether the table has data of the specification's kind, not notes or examples.
     pub fn is_usable(&self, definition: &Definition) -> bool {
-        let (matched, terms) = (self.matched.len(), definition.columns.len());
+        let matched = self.matched.len();
+        let terms = definition.columns.len();
         let (present, required) = self.required(definition);
         let has_enough = matched > 3
             || (matched == 3 && matched > self.unmatched.len())

@@ -48,7 +48,8 @@ impl Order {
         if let Some(month_first) = cells.column.notation.month_first {
             return Self::Known(month_first);
         }
-        let (mut order, mut has_points) = (Self::Open, false);
+        let mut order = Self::Open;
+        let mut has_points = false;
         cells.each(0..cells.len(), |_, text| {
             let text = clean(text);
             let Some(separator) = date::day_month_separator(text) else { return };

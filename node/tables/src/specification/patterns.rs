@@ -85,11 +85,14 @@ impl Pattern {
 
 /// Splits a replacement into its references to groups, each with the text that follows it.
 pub(super) fn pieces(replacement: &str) -> Vec<(Option<usize>, &str)> {
-    let (mut pieces, mut group, mut start) = (Vec::new(), None, 0);
+    let mut pieces = Vec::new();
+    let mut group = None;
+    let mut start = 0;
     for (at, pair) in replacement.as_bytes().windows(2).enumerate() {
         if let [b'\\', digit @ b'0'..=b'9'] = pair {
             pieces.push((group, replacement.get(start..at).unwrap_or_default()));
-            (group, start) = (Some(usize::from(digit - b'0')), at + 2);
+            group = Some(usize::from(digit - b'0'));
+            start = at + 2;
         }
     }
     pieces.push((group, replacement.get(start..).unwrap_or_default()));

@@ -86,13 +86,16 @@ pub(super) struct Marks {
 
 impl Marks {
     pub(super) fn new(rows: usize) -> Self {
-        let (deviations, lists, longer) = (Vec::new(), Vec::new(), HashMap::new());
+        let deviations = Vec::new();
+        let lists = Vec::new();
+        let longer = HashMap::new();
         Self { deviations, rows: vec![0; rows], lists, longer, latest: None }
     }
 
     /// Begins a deviation, and returns its index for [`Marks::mark`].
     pub(super) fn begin(&mut self, column: &str, code: &str, message: Sentence) -> usize {
-        let (column, code) = (column.to_owned(), code.to_owned());
+        let column = column.to_owned();
+        let code = code.to_owned();
         self.deviations.push(Deviation { column, code, message, cells: 0, examples: Vec::new() });
         self.deviations.len() - 1
     }
@@ -132,7 +135,8 @@ impl Marks {
     /// Completes the report, and returns the values and codes of the `deviations` column.
     pub(super) fn finish(mut self, report: &mut Report) -> Option<(Values, Vec<u32>)> {
         report.deviating_rows = self.rows.iter().filter(|list| **list > 0).count() as u64;
-        let (mut values, mut codes) = (Values::default(), vec![None; self.lists.len() + 1]);
+        let mut values = Values::default();
+        let mut codes = vec![None; self.lists.len() + 1];
         let mut rows = core::mem::take(&mut self.rows);
         for list in &mut rows {
             let code = codes.get_mut(*list as usize)?;

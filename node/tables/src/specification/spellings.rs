@@ -56,7 +56,8 @@ impl<'d> Spellings<'d> {
         let spellings =
             aliases.spellings.iter().flat_map(|(value, all)| all.iter().map(move |it| (it, value)));
         for (spelling, value) in allowed.iter().zip(allowed).chain(spellings) {
-            let (key, value) = (fold_name(spelling), value.as_str());
+            let key = fold_name(spelling);
+            let value = value.as_str();
             if let Some(key) = loose(&key) {
                 all.loose.entry(key).or_insert(Some(value)).take_if(|first| *first != value);
             }

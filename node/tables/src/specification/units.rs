@@ -91,7 +91,9 @@ pub fn mentioned_units(text: &str) -> BTreeSet<&'static str> {
     const WORDS_MAX: usize = 2_000;
     let words = text.split(|it: char| !it.is_alphanumeric()).filter(|it| !it.is_empty());
     let words: Vec<String> = words.take(WORDS_MAX).map(str::to_lowercase).collect();
-    let (mut found, mut before, mut rest) = (BTreeSet::new(), "", words.as_slice());
+    let mut found = BTreeSet::new();
+    let mut before = "";
+    let mut rest = words.as_slice();
     while let [word, ..] = rest {
         let is_stated = ["i", "in"].contains(&before);
         let phrase = |count: usize| Some((count, money(&rest.get(..count)?.join(" "))?));
@@ -103,7 +105,8 @@ pub fn mentioned_units(text: &str) -> BTreeSet<&'static str> {
         if !is_number(before) && (is_stated || !is_number(word)) {
             found.extend(unit.map(|(_, unit)| unit));
         }
-        (before, rest) = (word, rest.get(unit.map_or(1, |(count, _)| count)..).unwrap_or_default());
+        before = word;
+        rest = rest.get(unit.map_or(1, |(count, _)| count)..).unwrap_or_default();
     }
     found
 }

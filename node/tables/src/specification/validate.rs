@@ -96,7 +96,8 @@ impl Definition {
 }
 
 fn check_name(term: &Term, taken: &mut BTreeSet<String>) -> Result<(), Refusal> {
-    let (name, folded) = (excerpt(&term.name), fold_name(&term.name));
+    let name = excerpt(&term.name);
+    let folded = fold_name(&term.name);
     let is_plain = term.name == one_line(&term.name) && !term.name.contains(char::is_control);
     if name.is_empty() || !is_plain || term.name.len() > TERM_NAME_BYTES_MAX {
         return Err(Refusal::with_hint(

@@ -38,7 +38,8 @@ impl ResultBuilder {
 
     /// Adds the next cell of a column. Numbers have a decimal point, and `NULL` is empty.
     pub fn add(&mut self, column: usize, text: &str) -> Result<(), SqlError> {
-        (self.cells, self.bytes) = (self.cells + 1, self.bytes + text.len());
+        self.cells = self.cells + 1;
+        self.bytes = self.bytes + text.len();
         if self.cells > CELLS_MAX || self.bytes > TEXT_BYTES_MAX {
             let size = TEXT_BYTES_MAX >> 20;
             return Err(SqlError::new(
@@ -61,7 +62,8 @@ impl ResultBuilder {
 
     /// Returns the table.
     pub fn finish(self) -> Table {
-        let (mut table, mut taken) = (Table::empty(), BTreeSet::new());
+        let mut table = Table::empty();
+        let mut taken = BTreeSet::new();
         for (index, (name, kind, draft)) in self.columns.into_iter().enumerate() {
             let key = unique_key(&name, index, &mut taken);
             table.rows = draft.codes.len();

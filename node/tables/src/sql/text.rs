@@ -235,7 +235,8 @@ fn condition(of: &str, field: Option<&Field>, filter: &Filter, operands: &[Strin
 }
 
 fn compare(of: &str, field: Option<&Field>, operator: &str, value: &str) -> String {
-    let (value, column) = (value.trim(), field.map(Field::column));
+    let value = value.trim();
+    let column = field.map(Field::column);
     if let Some(field) = field
         && let Some(span) = period(&field.column, value)
     {

@@ -43,7 +43,8 @@ impl Bits {
     }
 
     pub(crate) fn insert_range(&mut self, members: Range<u32>) {
-        let (start, end) = (members.start as usize, self.len.min(members.end as usize));
+        let start = members.start as usize;
+        let end = self.len.min(members.end as usize);
         let words = self.words.iter_mut().enumerate().take(end.div_ceil(64)).skip(start / 64);
         for (index, word) in words {
             *word |= below(end - index * 64) & !below(start.saturating_sub(index * 64));
@@ -98,7 +99,8 @@ impl Bits {
 
     /// Returns up to `count` members from `first` on, in order.
     pub(crate) fn list_from(&self, first: u32, count: usize) -> Vec<u32> {
-        let (mut list, mut mask) = (Vec::with_capacity(count + 64), !below(first as usize % 64));
+        let mut list = Vec::with_capacity(count + 64);
+        let mut mask = !below(first as usize % 64);
         for (index, word) in
             (first / 64..).zip(self.words.get(first as usize / 64..).unwrap_or_default())
         {

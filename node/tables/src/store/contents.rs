@@ -81,7 +81,8 @@ impl Dictionary for Cells<'_> {
     }
 
     fn count(&self, max: usize, test: impl Fn(&str) -> bool) -> usize {
-        let (mut count, mut first) = (0, 0);
+        let mut count = 0;
+        let mut first = 0;
         while count < max && first < self.column.ranked {
             let end = self.column.ranked.min(first.saturating_add(SEARCHED_AT_ONCE));
             self.each(first..end, |_, text| count += usize::from(test(trim(text))));

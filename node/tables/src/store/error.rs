@@ -56,7 +56,8 @@ impl Table {
 
     pub(crate) fn no_column(&self, name: &str) -> Unanswerable {
         let names: Vec<&str> = self.columns.iter().map(Column::key).collect();
-        let (name, names) = (excerpt(name), excerpt(&names.join(", ")));
+        let name = excerpt(name);
+        let names = excerpt(&names.join(", "));
         Unanswerable(Refusal::with_hint(
             sentence!("Det finns ingen kolumn ”{name}”.", "there is no column “{name}”"),
             sentence!("Kolumnerna är: {names}", "the columns are: {names}"),

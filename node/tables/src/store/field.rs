@@ -180,7 +180,8 @@ impl Field {
     /// Describes a column in memory, without searching it for totals.
     pub(crate) fn in_memory(column: &Column, value_type: ValueType, role: Role) -> Self {
         let mut heading = column.with_cells(Values::default(), Vec::new(), (0, 0));
-        (heading.ranked, heading.odd) = (column.ranked, column.odd);
+        heading.ranked = column.ranked;
+        heading.odd = column.odd;
         Self::new(heading, Facts::counted(column, value_type, role))
     }
 }
@@ -275,11 +276,14 @@ fn sum_row(codes: &Codes, amounts: &[Amount]) -> Option<u32> {
         let is_extreme = |code: &u32| *code == 0 || *code as usize + 1 == amounts.len();
         let own = codes.get(*row).filter(is_extreme).and_then(|code| amounts.get(code as usize));
         own.is_some_and(|own| {
-            let (mut all, mut count): (Amount, usize) = (0, 0);
+            let mut all: Amount = 0;
+            let mut count: usize = 0;
             for amount in codes.iter().filter_map(|code| amounts.get(code as usize)) {
-                (all, count) = (all.wrapping_add(*amount), count + usize::from(*amount != 0));
+                all = all.wrapping_add(*amount);
+                count = count + usize::from(*amount != 0);
             }
-            let (size, error) = (own.unsigned_abs(), all.wrapping_sub(*own).abs_diff(*own));
+            let size = own.unsigned_abs();
+            let error = all.wrapping_sub(*own).abs_diff(*own);
             count > PARTS_MIN && size >= SUM_MIN && error <= size / ACCURACY
         })
     };

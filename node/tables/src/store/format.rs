@@ -314,7 +314,8 @@ impl ColumnHead {
 
     fn is_sound(&self, rows: usize) -> bool {
         let Extent { values, coded_rows, rest, amount_width, .. } = self.extent;
-        let (coded_rows, has_amounts) = (coded_rows as usize, amount_width > 0);
+        let coded_rows = coded_rows as usize;
+        let has_amounts = amount_width > 0;
         self.ranked.checked_add(self.odd).is_some_and(|count| count <= values)
             && (coded_rows == rows || (coded_rows < rows && rest < values))
             && [0, 4, 8, 16].contains(&amount_width)
@@ -392,7 +393,9 @@ impl Layout {
         if !is_sound {
             return Err(Damaged::Content.into());
         }
-        let (mut fields, mut extents, mut at) = (Vec::new(), Vec::new(), arrays.start);
+        let mut fields = Vec::new();
+        let mut extents = Vec::new();
+        let mut at = arrays.start;
         for (index, column) in columns.into_iter().enumerate() {
             let extent = Extent { start: at, is_text_first: is_streamed, ..column.extent };
             at = extent.end();

@@ -37,7 +37,8 @@ impl Table {
 impl TableFile {
     /// Returns the same keys as [`Table::quantities`].
     pub fn quantities(&self) -> Result<Vec<&str>, QueryError> {
-        let (scan, mut keys) = (self.scan(), Vec::new());
+        let scan = self.scan();
+        let mut keys = Vec::new();
         for (field, cells) in self.fields().iter().zip(scan.columns()) {
             if field.role() == Role::Measure && field.column().is_quantity(&cells.text(0)) {
                 keys.push(field.key());

@@ -193,12 +193,15 @@ impl<'t> Scan<'t> {
     fn gather(&self, base: u64, mut ranges: &[Range<u64>], mut visit: impl FnMut(&[u8])) {
         let mut buffer = Vec::new();
         while let Some((first, others)) = ranges.split_first() {
-            let (start, mut end, mut count) = (first.start, first.end, 1);
+            let start = first.start;
+            let mut end = first.end;
+            let mut count = 1;
             for range in others {
                 if range.start > end + GAP_BYTES || range.end > start + READ_BYTES {
                     break;
                 }
-                (end, count) = (end.max(range.end), count + 1);
+                end = end.max(range.end);
+                count = count + 1;
             }
             let bytes = self.read(base + start..base + end, &mut buffer);
             let within = |at: u64| usize::try_from(at.checked_sub(start)?).ok();
@@ -280,7 +283,9 @@ impl<'s> Cells<'s> {
         let Some(extent) = self.extent else {
             return codes.for_each(|code| visit(code, self.column.values.text(code)));
         };
-        let (mut buffer, mut spans, mut code) = (Vec::new(), Vec::new(), codes.start);
+        let mut buffer = Vec::new();
+        let mut spans = Vec::new();
+        let mut code = codes.start;
         for first in codes.clone().step_by(BLOCK).map(u64::from) {
             let last = u64::from(codes.end).min(first + BLOCK as u64);
             let range = extent.ends_at() + 4 * first.saturating_sub(1)..extent.ends_at() + 4 * last;
@@ -325,7 +330,8 @@ impl<'s> Cells<'s> {
             }
             for end in ends {
                 longest = longest.max(end - start);
-                (start, first) = (end, first + 1);
+                start = end;
+                first = first + 1;
             }
         }
     }
@@ -412,7 +418,8 @@ impl<'s> Cells<'s> {
         if let Some(extent) = self.extent {
             self.scan.gather(extent.text_at(), spans, add);
         } else {
-            let (text, at) = (self.column.values.text.as_bytes(), |at| usize::try_from(at).ok());
+            let text = self.column.values.text.as_bytes();
+            let at = |at| usize::try_from(at).ok();
             let part = |span: &Range<u64>| text.get(at(span.start)?..at(span.end)?);
             for span in spans {
                 add(part(span).unwrap_or_default());
@@ -441,7 +448,8 @@ impl<'s> Cells<'s> {
             self.column.codes.copy_to(rows.clone(), codes);
             return codes.resize(rows.len(), self.column.rest);
         };
-        let (end, width) = (rows.end.min(extent.coded_rows as usize), extent.code_width());
+        let end = rows.end.min(extent.coded_rows as usize);
+        let width = extent.code_width();
         let at = |row: usize| extent.codes_at() + row as u64 * u64::from(width);
         let mut buffer = Vec::new();
         for start in (rows.start..end).step_by(BLOCK) {
@@ -516,7 +524,8 @@ impl<'s> Cells<'s> {
     ) {
         amounts.clear();
         let Some(extent) = self.extent else { return };
-        let (end, width) = (block.end.min(extent.coded_rows as usize), extent.amount_width);
+        let end = block.end.min(extent.coded_rows as usize);
+        let width = extent.amount_width;
         let at = |row: usize| extent.amounts_at() + row as u64 * u64::from(width);
         let mut buffer = Vec::new();
         let bytes = self.scan.read(at(block.start.min(end))..at(end), &mut buffer);
@@ -529,7 +538,8 @@ impl<'s> Cells<'s> {
 
     /// Returns the stored amounts of these sorted rows.
     pub(crate) fn amounts_at(&self, mut rows: &[u32]) -> Vec<Amount> {
-        let (mut all, mut amounts) = (Vec::new(), Vec::new());
+        let mut all = Vec::new();
+        let mut amounts = Vec::new();
         while let Some(&first) = rows.first() {
             let near;
             (near, rows) =
@@ -608,7 +618,8 @@ fn widen<const WIDTH: usize>(
     amounts: &mut Vec<Amount>,
     decode: impl Fn([u8; WIDTH]) -> Amount,
 ) {
-    let (stored, none) = (bytes.as_chunks().0, Amount::MIN >> (128 - 8 * WIDTH));
+    let stored = bytes.as_chunks().0;
+    let none = Amount::MIN >> (128 - 8 * WIDTH);
     let is_whole = positions.len() == stored.len()
         && positions.last().is_some_and(|last| (*last as usize) < stored.len());
     if is_whole {

@@ -40,7 +40,8 @@ impl<'a, const N: usize> Finder<'a, N> {
     #[inline(never)]
     fn search_from(&mut self, mut at: usize) -> usize {
         while let Some(rest) = self.bytes.get(at..) {
-            (self.start, self.found) = (at, compare(rest, self.wanted));
+            self.start = at;
+            self.found = compare(rest, self.wanted);
             if self.found != 0 {
                 return at + self.found.trailing_zeros() as usize;
             }

@@ -96,7 +96,9 @@ fn iso(text: &str) -> Option<Span> {
         [b'T' | b' ', _, _, b':', _, _, b':', _, _]
         | [b'T' | b' ', _, _, b':', _, _, b':', _, _, b'Z'] => {
             let two = |at: usize| digits(time.get(at..at + 2)?);
-            let (hours, minutes, seconds) = (two(1)?, two(4)?, two(7)?);
+            let hours = two(1)?;
+            let minutes = two(4)?;
+            let seconds = two(7)?;
             let start = day.start + hours * 3_600 + minutes * 60 + seconds;
             let is_valid = hours <= 24 && minutes < 60 && seconds <= 60;
             is_valid.then_some(Span { start, length: 1, offset: 0 })
@@ -173,7 +175,8 @@ fn parts(text: &str, month_first: bool) -> Option<(i64, i64, i64)> {
     if first.len() == 4 {
         return Some((number(first, 4..=4)?, number(second, 1..=2)?, number(third, 1..=2)?));
     }
-    let (first, second) = (number(first, 1..=2)?, number(second, 1..=2)?);
+    let first = number(first, 1..=2)?;
+    let second = number(second, 1..=2)?;
     let (day, month) = if month_first { (second, first) } else { (first, second) };
     Some((number(third, 4..=4)?, month, day))
 }

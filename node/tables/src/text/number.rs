@@ -135,9 +135,11 @@ pub(crate) fn readings(text: &str) -> Option<Readings> {
 }
 
 fn any_readings(text: &str) -> Option<Readings> {
-    let (with_comma, with_point) = (any_value(text, true), any_value(text, false));
+    let with_comma = any_value(text, true);
+    let with_point = any_value(text, false);
     with_comma.or(with_point)?;
-    let (has_comma, has_point) = (text.contains(','), text.contains('.'));
+    let has_comma = text.contains(',');
+    let has_point = text.contains('.');
     Some(Readings { with_comma, with_point, has_comma, has_point })
 }
 

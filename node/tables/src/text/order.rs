@@ -20,12 +20,14 @@ pub(crate) fn compare(a: &str, b: &str) -> Ordering {
             return a.len().cmp(&b.len());
         };
         if first.is_ascii_digit() && second.is_ascii_digit() {
-            let ((one, rest), (two, other)) = (split_digits(a), split_digits(b));
+            let (one, rest) = split_digits(a);
+            let (two, other) = split_digits(b);
             let order = one.len().cmp(&two.len()).then_with(|| one.cmp(two));
             if order.is_ne() {
                 return order;
             }
-            (a, b) = (rest, other);
+            a = rest;
+            b = other;
         } else {
             let order = weight(first).cmp(&weight(second));
             if order.is_ne() {

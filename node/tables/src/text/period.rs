@@ -95,8 +95,8 @@ impl<'a> Dated<'a> {
         let gaps = || name.match_indices(GAPS).map(|(at, _)| name.split_at(at));
         let ends = gaps().rev().take(4).chain(gaps().take(4).map(|(start, rest)| (rest, start)));
         let splits = ends.chain([("", name)]).filter_map(|(subject, period)| {
-            let (subject, period) =
-                (subject.trim_matches(GAPS), without_footnote(period.trim_matches(GAPS)));
+            let subject = subject.trim_matches(GAPS);
+            let period = without_footnote(period.trim_matches(GAPS));
             let subject = if is_listed(&subject.to_lowercase(), "år year") { "" } else { subject };
             Some(Self { period, form: form(period)?, subject })
         });

@@ -229,7 +229,8 @@ pub fn check_export_size(
         request.query.columns.extend(geometry.map(|field| field.key().to_owned()));
     }
     let cursor = table.run(&request)?;
-    let (rows, columns) = (cursor.remaining() as u64, cursor.fields().len() as u64);
+    let rows = cursor.remaining() as u64;
+    let columns = cursor.fields().len() as u64;
     let cells = rows.saturating_mul(columns);
     let row_groups = cells.saturating_mul(4).div_ceil(EXPORT_ROW_GROUP_BYTES as u64);
     if format == Some(ExportFormat::Parquet)
@@ -275,7 +276,8 @@ pub fn check_text_size(
 
 /// Returns the length of a row that has the longest value of each of these columns.
 fn longest_row(table: &TableFile, fields: &[Field]) -> Result<u64, QueryError> {
-    let (scan, mut bytes) = (table.scan(), 0);
+    let scan = table.scan();
+    let mut bytes = 0;
     for field in fields {
         bytes += u64::from(scan.named(field.key())?.longest());
     }

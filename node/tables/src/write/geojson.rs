@@ -52,7 +52,8 @@ impl GeoJsonWriter {
         let fields = || cursor.fields().iter().enumerate();
         let names: Vec<String> =
             fields().map(|(index, field)| unique_key(field.key(), index, &mut taken)).collect();
-        let (mut properties, mut columns) = (Vec::new(), Vec::new());
+        let mut properties = Vec::new();
+        let mut columns = Vec::new();
         for ((index, field), name) in fields().zip(names) {
             let column = field.column();
             columns.push(json!({
@@ -75,7 +76,8 @@ impl GeoJsonWriter {
         about.insert("columns".to_owned(), json!(columns));
         about.insert("warnings".to_owned(), json!(cursor.warnings()));
         let head = format!(r#"{{"type":"FeatureCollection","dela":{},"features":["#, json!(about));
-        let (head, locations) = (head.into_bytes(), VecDeque::new());
+        let head = head.into_bytes();
+        let locations = VecDeque::new();
         Ok(Self { locator, properties, head, batch: None, locations, has_features: false })
     }
 

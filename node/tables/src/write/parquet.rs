@@ -100,7 +100,8 @@ impl<W: Write + Send> ParquetWriter<W> {
 
     /// Adds rows, and writes a row group if they complete one.
     pub(super) fn push(&mut self, batch: Batch) -> io::Result<()> {
-        let (group, table) = (&mut self.group, batch.table());
+        let group = &mut self.group;
+        let table = batch.table();
         let values = table.columns().iter().flat_map(crate::model::column::Column::different);
         group.rows += table.rows();
         group.memory_bytes += values.map(|value| value.len() + 4).sum::<usize>()
@@ -280,7 +281,8 @@ impl Cells<'_> {
     ) -> Result<()> {
         let mut writer = group.next_column()?.ok_or_else(no_column)?;
         let out = writer.typed::<T>();
-        let (mut values, mut levels) = (Vec::new(), Vec::new());
+        let mut values = Vec::new();
+        let mut levels = Vec::new();
         for table in self.batches.iter().map(Batch::table) {
             let column = table.columns().get(self.leaf.index).ok_or_else(no_column)?;
             let distinct = column.different().map(|cell| self.convert(cell, &to));

@@ -76,7 +76,8 @@ fn exported_text_equals_that_of_the_page_writers() {
 
 #[test]
 fn a_long_export_is_complete_and_comes_in_bounded_chunks() {
-    let (table, csv) = (long_table(), ExportFormat::Csv(Csv::Comma));
+    let table = long_table();
+    let csv = ExportFormat::Csv(Csv::Comma);
     let written = chunks(&table, &[], csv);
     assert!(written.iter().all(|chunk| chunk.len() < 600_000));
     let mut expected = Vec::new();

@@ -75,8 +75,8 @@ impl FormattedColumn {
                 prefix.push(b':');
             }
         }
-        let (mut bytes, mut offsets) =
-            (Vec::with_capacity(column.values.text.len() + SHORT), vec![0]);
+        let mut bytes = Vec::with_capacity(column.values.text.len() + SHORT);
+        let mut offsets = vec![0];
         for value in column.different().chain([""]) {
             match (lines, typed) {
                 (Lines::Csv(dialect), None) => {

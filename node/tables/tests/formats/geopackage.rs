@@ -194,7 +194,8 @@ fn sql_in_the_file_is_never_run() {
 
 #[test]
 fn a_long_default_value_cannot_multiply_the_work() {
-    let (rows, long) = (add_rows(2_000, "n"), "x".repeat(50_000));
+    let rows = add_rows(2_000, "n");
+    let long = "x".repeat(50_000);
     let bytes = file(&format!("{rows} ALTER TABLE bad ADD lång TEXT DEFAULT '{long}'"));
     let table = &tables(&bytes)[0];
     assert!(!table.is_whole() && table.rows() < 20, "{} rows", table.rows());
@@ -208,7 +209,8 @@ fn the_privacy_check_covers_all_tables_and_deleted_rows() {
     assert_eq!(report(&adjacent, "a.gpkg"), PrivacyReport::default());
     // The code follows the number without a delimiter, so a search of the bytes would miss it.
     let row = "INSERT INTO bad (namn, kod) VALUES ('19121212-1212', '1480');";
-    let (few, many) = (add_rows(3, "'Bad'"), add_rows(300, "'Bad'"));
+    let few = add_rows(3, "'Bad'");
+    let many = add_rows(300, "'Bad'");
     for changes in [
         row.to_owned(),
         format!("{row} DELETE FROM bad WHERE fid = 3"),

@@ -112,7 +112,8 @@ fn omitted_content_gives_a_warning() {
 
 #[test]
 fn common_deviations_give_the_same_rows_and_a_remark() {
-    let (first, second) = (r#"{"a":"NaN, // ]","b":1}"#, r#"{"a":"x\"","b":null}"#);
+    let first = r#"{"a":"NaN, // ]","b":1}"#;
+    let second = r#"{"a":"x\"","b":null}"#;
     let expected = lines(&table(format!("[{first},{second}]")));
     assert_eq!(expected, ["a|b", "NaN, // ]|1", "x\"|"]);
     for file in [
@@ -155,7 +156,8 @@ fn a_schema_chooses_the_header_of_a_list_of_rows() {
     let file = r#"{"rader":[["a","b"],["Plats","Djup"],["Åsa","djupt"],["Ön","grunt"]]}"#;
     let mut schema = table(file).schema();
     schema.columns.clear();
-    (schema.dialect.header_rows, schema.dialect.first_row) = (Some(vec![2]), None);
+    schema.dialect.header_rows = Some(vec![2]);
+    schema.dialect.first_row = None;
     let read = read_with(file.as_bytes(), Hint::default(), &[schema]).unwrap();
     assert_eq!(lines(&read[0]), ["Plats|Djup", "Åsa|djupt", "Ön|grunt"]);
 }

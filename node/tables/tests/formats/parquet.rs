@@ -98,7 +98,9 @@ fn write(fields: &str, leaves: &[Leaf]) -> Vec<u8> {
 
 #[test]
 fn values_are_exact_and_have_their_declared_kind() {
-    let (number, date, text) = (Kind::Number, Kind::Date, Kind::Text);
+    let number = Kind::Number;
+    let date = Kind::Date;
+    let text = Kind::Text;
     let wide = [(-1_234_567_890_123_456_789_012_345_i128).to_be_bytes(), 5_i128.to_be_bytes()];
     let cases = [
         ("boolean a", integers(&[1, 0]), ["true", "false"], Kind::Boolean),
@@ -167,7 +169,8 @@ fn encoded(rows: usize) -> Vec<(Vec<u8>, Vec<String>)> {
     let numbers: Vec<i64> =
         present.map(|_| i64::from(random.rand_i32() >> random.rand_range(0..32))).collect();
     let texts = |format: fn(&i64) -> String| numbers.iter().map(format).collect::<Vec<_>>();
-    let (plain, words) = (texts(i64::to_string), texts(|number| format!("Prov {number}")));
+    let plain = texts(i64::to_string);
+    let words = texts(|number| format!("Prov {number}"));
     let bits: Vec<i64> = numbers.iter().map(|number| number & 1).collect();
     let integer = [PLAIN, DELTA_BINARY_PACKED, BYTE_STREAM_SPLIT];
     let columns = [

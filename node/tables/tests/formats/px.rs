@@ -80,7 +80,8 @@ fn values_with_the_same_name_are_told_apart_by_their_codes() {
 #[test]
 fn an_open_ended_class_is_a_label_like_the_others() {
     let ages: Vec<String> = (0..100).map(|age| format!("\"{age}\"")).collect();
-    let (ages, data) = (ages.join(","), "1 ".repeat(101));
+    let ages = ages.join(",");
+    let data = "1 ".repeat(101);
     let table = table(format!(
         "CONTENTS=\"Antal\";STUB=\"ålder\";VALUES(\"ålder\")={ages},\"100+\";DATA={data};"
     ));

@@ -31,7 +31,8 @@ fn dbf(names: &[&str]) -> Vec<u8> {
         .add_logical_field("brygga".try_into().unwrap())
         .build_with_dest(&mut bytes);
     for (index, name) in names.iter().enumerate() {
-        let (mut record, is_first) = (Record::default(), index == 0);
+        let mut record = Record::default();
+        let is_first = index == 0;
         for (field, value) in [
             ("namn", FieldValue::Character(Some((*name).to_owned()))),
             ("djup", FieldValue::Numeric(is_first.then_some(1.25))),
@@ -105,7 +106,8 @@ fn the_encoding_comes_from_the_cpg_file_or_the_language_driver() {
     ] {
         let mut dbf = dbf(&["R~ga", "b"]);
         let at = dbf.windows(4).position(|bytes| bytes == b"R~ga").unwrap();
-        (dbf[at + 1], dbf[29]) = (byte, driver);
+        dbf[at + 1] = byte;
+        dbf[29] = driver;
         let table = table(zipped(&[("shp", &points()), ("dbf", &dbf), ("cpg", cpg.as_bytes())]));
         assert_eq!((table.columns()[0].value(0), codes(&table)), (name, vec![]), "{cpg} {driver}");
     }
@@ -138,7 +140,8 @@ fn the_projection_is_a_remark_if_the_map_supports_it() {
 
 #[test]
 fn missing_and_damaged_parts_are_reported() {
-    let (shp, dbf) = (points(), dbf(&["a", "b"]));
+    let shp = points();
+    let dbf = dbf(&["a", "b"]);
     assert_eq!(codes(&table(zipped(&[("shp", &shp)]))), ["values-left-out"]);
     assert!(assert_refused(&shp, "one part").hint.unwrap().english.contains("zip"));
     assert_refused(zipped(&[("shp", &shp[..shp.len() - 1]), ("dbf", &dbf)]), ".shp file");
@@ -149,7 +152,8 @@ fn missing_and_damaged_parts_are_reported() {
 #[test]
 fn damage_never_causes_a_panic() {
     let corners = [(0.0, 0.0), (0.0, 9.0), (9.0, 0.0)].map(|(x, y)| Point::new(x, y));
-    let (shp, dbf) = (shp(&[Polygon::new(PolygonRing::Outer(corners.to_vec()))]), dbf(&["Åsa"]));
+    let shp = shp(&[Polygon::new(PolygonRing::Outer(corners.to_vec()))]);
+    let dbf = dbf(&["Åsa"]);
     assert!(count_refusals(&shp, |shp| zipped(&[("shp", shp), ("dbf", &dbf)])) > 0);
     assert!(count_refusals(&dbf, |dbf| zipped(&[("shp", &shp), ("dbf", dbf)])) > 0);
 }

@@ -106,7 +106,8 @@ fn texts_are_cleaned_and_checked() {
 fn the_signed_schema_settles_what_the_file_leaves_open() {
     let csv = "datum\tleverantor\tbelopp\n03/04/2024\tProv AB\t1,234\n05/06/2024\tTest AB\t-999\n";
     let mut schema = file(csv).schema().clone();
-    (schema.columns[0].month_first, schema.columns[2].decimal_comma) = (Some(true), Some(false));
+    schema.columns[0].month_first = Some(true);
+    schema.columns[2].decimal_comma = Some(false);
     schema.columns[2].missing_values = vec!["-999".to_owned()];
     let table = &read_with(csv.as_bytes(), Hint::default(), &[schema]).unwrap()[0];
     let conformed = ledger().conform(&TableFile::of(table)).unwrap();

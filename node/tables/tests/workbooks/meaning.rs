@@ -51,7 +51,8 @@ fn percentages_and_codes_are_read_as_shown() {
 
 #[test]
 fn scaled_numbers_have_the_magnitude_of_the_sheet_or_a_warning() {
-    let (scaled, stored) = (["1234.567", "-2", "0.5"], ["1234567", "-2000", "500"]);
+    let scaled = ["1234.567", "-2", "0.5"];
+    let stored = ["1234567", "-2000", "500"];
     for (style, expected, warnings) in [
         (Style::Thousands, scaled, &[][..]),
         (Style::ThousandsWithUnit, scaled, &["scaled-numbers"]),

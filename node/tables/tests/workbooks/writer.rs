@@ -93,15 +93,18 @@ pub(crate) fn xlsx(sheets: &[Sheet<'_>], path: &str) -> Vec<u8> {
         format!(r#"<Relationship Id="{id}" Type="{TYPES}/{kind}" Target="{target}"/>"#)
     };
     let (folder, file) = path.split_at(path.rfind('/').map_or(0, |slash| slash + 1));
-    let (mut members, mut list) = (Vec::new(), String::new());
+    let mut members = Vec::new();
+    let mut list = String::new();
     let mut relations = relation("s", "styles", "styles.xml");
     for (index, (name, rows)) in sheets.iter().enumerate() {
-        let (id, part) = (format!("r{index}"), format!("worksheets/sheet{index}.xml"));
+        let id = format!("r{index}");
+        let part = format!("worksheets/sheet{index}.xml");
         write!(list, r#"<sheet name="{name}" sheetId="{}" r:id="{id}"/>"#, index + 1).unwrap();
         relations += &relation(&id, "worksheet", &part);
         members.push((format!("{folder}{part}"), xlsx_sheet(rows)));
     }
-    let (mut codes, mut styles) = (String::new(), String::new());
+    let mut codes = String::new();
+    let mut styles = String::new();
     for (id, (code, ..)) in (164..).zip(FORMATS) {
         write!(codes, r#"<numFmt numFmtId="{id}" formatCode="{}"/>"#, escape(code)).unwrap();
         write!(styles, r#"<xf numFmtId="{id}"/>"#).unwrap();
@@ -209,7 +212,8 @@ fn ods(sheets: &[Sheet<'_>]) -> Vec<u8> {
         for cells in rows {
             xml += "<table:table-row>";
             for run in cells.chunk_by(|a, b| a == b) {
-                let (count, rest) = (run.len(), ods_cell(&run[0]));
+                let count = run.len();
+                let rest = ods_cell(&run[0]);
                 write!(xml, r#"<table:table-cell table:number-columns-repeated="{count}" {rest}"#)
                     .unwrap();
                 xml += "</table:table-cell>";

@@ -32,7 +32,8 @@ impl<'t> Dimension<'t> {
     /// it as contents.
     pub(super) fn new(cells: Cells<'t>, status: Status, trusts_names: bool) -> Option<Self> {
         let column = cells.column;
-        let (role, meaning) = (column.proposed_role_with(&cells), column.meaning());
+        let role = column.proposed_role_with(&cells);
+        let meaning = column.meaning();
         let groups =
             !matches!(role, ColumnRole::Measure | ColumnRole::Coordinate | ColumnRole::Other);
         if !groups && !restricts_sums(column) {

@@ -15,7 +15,8 @@ pub(super) struct Groups<'t> {
 
 impl<'t> Groups<'t> {
     pub(super) fn new(rows: &Bits, columns: [Option<Cells<'t>>; 2], limit: usize) -> Self {
-        let (mut rows, columns) = (rows.clone(), columns.into_iter().flatten());
+        let mut rows = rows.clone();
+        let columns = columns.into_iter().flatten();
         for cells in columns.clone() {
             cells.remove_rows(&mut rows, &cells.blanks());
         }
@@ -66,7 +67,8 @@ mod tests {
         };
         let file = ["A;B;C;H;U\n".to_owned(), (0..600).map(line).collect()].concat();
         let table = read(file.as_bytes(), Hint::default()).unwrap().remove(0);
-        let (scan, mut rows) = (Scan::in_memory(&table), Bits::none(600));
+        let scan = Scan::in_memory(&table);
+        let mut rows = Bits::none(600);
         (0..600).filter(|row| row % 7 != 0).for_each(|row| rows.insert(row));
         let columns = || scan.columns().map(Some).chain([None]);
         for pair in columns().flat_map(|first| columns().map(move |second| [first, second])) {

@@ -28,11 +28,12 @@ impl Planner<'_, '_> {
         if self.how != How::Sum || !plan.is_time || !has_periods || is_ledger {
             return Some(BTreeSet::new());
         }
-        let (groups_max, unchecked) =
-            (self.measure.groups_max, (!self.is_statistics()).then(BTreeSet::new));
+        let groups_max = self.measure.groups_max;
+        let unchecked = (!self.is_statistics()).then(BTreeSet::new);
         // A part is named by the first columns that tell the rows of a point apart.
-        let (mut keys, mut distinct, row_count) =
-            (vec![position, line], points.len(), rows.count());
+        let mut keys = vec![position, line];
+        let mut distinct = points.len();
+        let row_count = rows.count();
         for dimension in self.dimensions.iter().filter(|one| !one.is_time) {
             // A row number names no part that another period could have.
             if distinct == row_count || Counts::new(dimension.cells, &plan.rows).most < 2 {
@@ -74,13 +75,15 @@ fn ends_of_parts(
     keys: &[Key<'_>],
     groups_max: usize,
 ) -> Option<[Vec<(u32, u32)>; 2]> {
-    let (mut ends, mut places) = (Vec::new(), Vec::new());
+    let mut ends = Vec::new();
+    let mut places = Vec::new();
     let parts = Numbering::new(rows, keys, groups_max, |block, positions, ids, count| {
         ends.resize(count, (u32::MAX, 0));
         position.read(block, positions, &mut places);
         for (id, place) in ids.iter().zip(&places) {
             if let Some((first, last)) = ends.get_mut(*id as usize) {
-                (*first, *last) = (*place.min(first), *place.max(last));
+                *first = *place.min(first);
+                *last = *place.max(last);
             }
         }
     })?;

@@ -94,7 +94,8 @@ impl<'t, 'p> Selection<'t, 'p> {
     }
 
     pub(super) fn into_plan(mut self) -> Option<Plan<'t>> {
-        let (along, planner) = (self.along, self.planner);
+        let along = self.along;
+        let planner = self.planner;
         if !self.is_line && planner.how != How::Count {
             let totals = along.totals(&self.rows);
             if Counts::new(along.cells, &self.rows).used >= totals.len() + 2 {

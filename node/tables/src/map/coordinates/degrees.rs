@@ -91,11 +91,13 @@ impl Bulk {
         let range = |values: &mut [f64]| {
             values.sort_unstable_by(f64::total_cmp);
             let quarter = values.len() / 4;
-            let (low, high) = (values.get(quarter)?, values.iter().nth_back(quarter)?);
+            let low = values.get(quarter)?;
+            let high = values.iter().nth_back(quarter)?;
             let margin = 3.0 * (high - low) + MARGIN;
             Some((low - margin, high + margin))
         };
-        let ((west, east), (south, north)) = (range(&mut xs)?, range(&mut ys)?);
+        let (west, east) = range(&mut xs)?;
+        let (south, north) = range(&mut ys)?;
         Some(Self { least: (west, south), greatest: (east, north), rows: xs.len() })
     }
 
@@ -111,7 +113,8 @@ impl Bulk {
 
     /// Returns its longer and its shorter side.
     fn sides(&self) -> (f64, f64) {
-        let (width, height) = (self.greatest.0 - self.least.0, self.greatest.1 - self.least.1);
+        let width = self.greatest.0 - self.least.0;
+        let height = self.greatest.1 - self.least.1;
         (width.max(height), width.min(height))
     }
 
@@ -244,7 +247,8 @@ impl Survey {
 
     /// Decides a row that lies outside the bulk as it is written.
     fn place_outside(&self, written: Position) -> Outcome {
-        let (turned, verdict) = (turn(written), Verdict::of(written));
+        let turned = turn(written);
+        let verdict = Verdict::of(written);
         let local = self.bulk.filter(Bulk::is_local);
         let is_swapped_file = matches!(self.habit, Habit::Swapped);
         // A bulk as large as a continent contains many turned positions by chance.

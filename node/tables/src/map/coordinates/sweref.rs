@@ -28,7 +28,8 @@ pub(super) struct Point {
 
 impl Point {
     pub(super) fn of(first: f64, second: f64) -> Option<Self> {
-        let (north, east) = (first.max(second), first.min(second));
+        let north = first.max(second);
+        let east = first.min(second);
         (NORTHINGS.contains(&north) && EASTINGS.contains(&east))
             .then(|| Self { position: utm(33).invert(north, east), is_swapped: first < second })
     }

@@ -143,7 +143,8 @@ fn a_column_that_is_no_coordinate_places_no_row() {
 #[test]
 fn sweref_99_tm_is_converted_in_either_order() {
     let rows = [(6_768_593.345, 702_745.127), (6_989_134.048, 348_083.148)];
-    let (right, swapped) = (located(&rows), located(&turned(&rows)));
+    let right = located(&rows);
+    let swapped = located(&turned(&rows));
     let (longitude, latitude) = right.positions[1].unwrap();
     assert!((longitude - 12.0).abs() < 1e-7 && (latitude - 63.0).abs() < 1e-7);
     assert_eq!((right.flags, right.summary.system.as_str()), (vec![None; 2], "SWEREF 99 TM"));

@@ -163,7 +163,8 @@ impl Grid {
             }
         }
         block.cells.clear();
-        (block.rows, block.bytes) = (0, 0);
+        block.rows = 0;
+        block.bytes = 0;
         !self.is_cut
     }
 
@@ -216,14 +217,17 @@ mod tests {
 
     #[test]
     fn values_in_order_are_found_again_when_the_order_ends() {
-        let (up, down) = (0..ROWS_MAX * 3, (ROWS_MAX..ROWS_MAX * 5).rev());
+        let up = 0..ROWS_MAX * 3;
+        let down = (ROWS_MAX..ROWS_MAX * 5).rev();
         let numbers = up.clone().chain(down).chain(up.clone().map(|it| it * 2)).chain(up);
         let mut texts: Vec<String> = numbers.map(|number| number.to_string()).collect();
         texts.extend((0..ROWS_MAX).map(|number| format!("Å{number}")));
         texts.extend((0..ROWS_MAX).map(|number| format!("A\u{30a}{number}")));
         texts.extend(["Å7", "same"].map(|text| vec![text.to_owned(); ROWS_MAX]).concat());
         texts.extend((0..ROWS_MAX).map(|number| format!("new {number}")));
-        let (mut single, mut draft, mut numbers) = (Draft::new(), Draft::new(), Vec::new());
+        let mut single = Draft::new();
+        let mut draft = Draft::new();
+        let mut numbers = Vec::new();
         let mut runs = 0;
         for block in texts.chunks(ROWS_MAX) {
             draft.number_all(|| block.iter().map(String::as_str), &mut numbers);
@@ -238,13 +242,12 @@ mod tests {
     fn blocks_give_the_same_grid_as_single_rows() {
         let parts = [";", ";", ";", "a", "b", "1", "2", "3", "Å", "A\u{30a}", " ", "\0"];
         let lines = crate::text::bytes::random_texts(&parts, 14, 3_000);
-        let (few_cells, few_bytes) = (
-            GridBudget { cells: 4_000, bytes: 1 << 20 },
-            GridBudget { cells: 1 << 20, bytes: 5_000 },
-        );
+        let few_cells = GridBudget { cells: 4_000, bytes: 1 << 20 };
+        let few_bytes = GridBudget { cells: 1 << 20, bytes: 5_000 };
         for (left, is_cut) in [(GridBudget::of(0), false), (few_cells, true), (few_bytes, true)] {
-            let (mut single, mut grid, mut block) =
-                (Grid::new(left), Grid::new(left), Block::default());
+            let mut single = Grid::new(left);
+            let mut grid = Grid::new(left);
+            let mut block = Block::default();
             for line in &lines {
                 single.add(line.split(';').enumerate());
                 let mut row: Vec<_> = line.split(';').map(Cow::from).collect();

@@ -196,10 +196,12 @@ mod tests {
         );
         // Few hashes, at the end of the table, make searches long and wrap them around.
         for (count, ones) in [(texts.len(), 0), (500, u32::MAX - 3)] {
-            let (mut index, mut values) = (Index::default(), Values::default());
+            let mut index = Index::default();
+            let mut values = Values::default();
             let mut expected = HashMap::new();
             for text in &texts[..count] {
-                let (hash, next) = (index.hash(text) | ones, values.len());
+                let hash = index.hash(text) | ones;
+                let next = values.len();
                 index.reserve(if next == 300 { 3_001 } else { 0 });
                 let number = index.find(hash, text, &values).unwrap_or_else(|vacancy| {
                     index.insert(vacancy, values.add(text).unwrap());

@@ -45,7 +45,8 @@ impl Table {
         }
         if has_others {
             let keys: Vec<&str> = others.iter().map(|(key, _)| key.as_str()).collect();
-            let (count, keys) = (keys.len(), excerpt(&keys.join(", ")));
+            let count = keys.len();
+            let keys = excerpt(&keys.join(", "));
             let message = sentence!(
                 "Detsamma gäller {count} kolumner till: {keys}.",
                 "The same applies to {count} more columns: {keys}."
@@ -131,7 +132,8 @@ impl Column {
         }
         #[expect(clippy::cast_possible_truncation, reason = "it is within DAYS")]
         let (year, month, day) = date::year_month_day(least as i64 - EPOCH);
-        let (name, example) = (excerpt(&self.key), excerpt(self.values.text(0)));
+        let name = excerpt(&self.key);
+        let example = excerpt(self.values.text(0));
         let date = format!("{year}-{month:02}-{day:02}");
         let message = sentence!(
             "Kolumnen ”{name}” läses som tal, men kan vara datum som kalkylprogrammet har sparat \
@@ -147,9 +149,11 @@ impl Column {
     fn describe_both_numbers(&self) -> Option<Sentence> {
         self.different().find_map(|text| {
             let bare = number::without_unit(text, self.unit());
-            let (one, other) = (number::value(bare, true)?, number::value(bare, false)?);
+            let one = number::value(bare, true)?;
+            let other = number::value(bare, false)?;
             bare.contains([',', '.']).then(|| {
-                let (text, readings) = (excerpt(text), [one.min(other), one.max(other)]);
+                let text = excerpt(text);
+                let readings = [one.min(other), one.max(other)];
                 let [low, high] = readings.map(|reading| reading.to_string());
                 let [swedish_low, swedish_high] = [&low, &high].map(|it| it.replace('.', ","));
                 sentence!(
@@ -163,7 +167,8 @@ impl Column {
 
     fn describe_both_dates(&self) -> Option<Sentence> {
         self.different().find_map(|text| {
-            let (one, other) = (date::plain(text, false)?, date::plain(text, true)?);
+            let one = date::plain(text, false)?;
+            let other = date::plain(text, true)?;
             (one != other).then(|| {
                 let text = excerpt(text);
                 sentence!(
@@ -177,7 +182,8 @@ impl Column {
     }
 
     fn describe_odd_cells(&self) -> Sentence {
-        let (name, example) = (excerpt(&self.key), excerpt(self.values.text(self.ranked)));
+        let name = excerpt(&self.key);
+        let example = excerpt(self.values.text(self.ranked));
         let (swedish, english) = match self.kind {
             Kind::Date => ("datum", "a date"),
             Kind::Boolean => ("ja eller nej", "yes or no"),
@@ -206,7 +212,8 @@ impl Column {
 fn oversized(column: &Column) -> Option<(WarningCode, Sentence)> {
     let is_too_long = |text: &str| text.len() > CELL_BYTES_MAX;
     (is_too_long(&column.values.text) && column.different().any(is_too_long)).then(|| {
-        let (name, size) = (excerpt(column.key()), CELL_BYTES_MAX >> 20);
+        let name = excerpt(column.key());
+        let size = CELL_BYTES_MAX >> 20;
         let message = sentence!(
             "Kolumnen ”{name}” har en cell som är större än {size} MiB. Den finns i filen, men kan \
              inte visas eller sökas i.",

@@ -64,7 +64,8 @@ impl FloatSum {
         let sum = self.sum + term;
         let (large, small) =
             if self.sum.abs() >= term.abs() { (self.sum, term) } else { (term, self.sum) };
-        (self.sum, self.error) = (sum, self.error + (large - sum + small));
+        self.sum = sum;
+        self.error = self.error + (large - sum + small);
     }
 
     fn value(self) -> f64 {
@@ -134,7 +135,8 @@ impl<'s> Accumulator<'s> {
             return ratio.add(&block, positions, ids, groups);
         }
         self.counts.resize(groups, 0);
-        let (counts, function) = (&mut self.counts, self.aggregate.function);
+        let counts = &mut self.counts;
+        let function = self.aggregate.function;
         let Some(Input { field, cells }) = self.input else {
             return fold(
                 counts,
@@ -143,7 +145,8 @@ impl<'s> Accumulator<'s> {
                 |(), (), _| {},
             );
         };
-        let (mut codes, mut amounts) = (Vec::new(), Vec::new());
+        let mut codes = Vec::new();
+        let mut amounts = Vec::new();
         let amount_of = |code: u32| *self.by_code.get(code as usize).unwrap_or(&NO_AMOUNT);
         if matches!(self.state, State::Exact(_) | State::Approximate(_)) && cells.has_amounts() {
             cells.amounts_in(block, positions, &mut amounts);
@@ -244,7 +247,8 @@ impl<'s> Accumulator<'s> {
         rows: usize,
         room: &mut u64,
     ) -> Result<(Column, Field), Unanswerable> {
-        let (function, included) = (self.aggregate.function, self.included());
+        let function = self.aggregate.function;
+        let included = self.included();
         let source = self.input.map(|input| input.field).filter(|_| function != Function::Count);
         let is_mean = function == Function::Avg;
         let (mut column, value_type) = match (self.state, self.input) {
@@ -289,11 +293,15 @@ impl<'s> Accumulator<'s> {
         let is_measure = column.kind == Kind::Number;
         let role = if is_measure { ColumnRole::Measure } else { ColumnRole::Other };
         column.heading.meaning = Meaning { role: Some(role), ..Meaning::default() };
-        (column.key, column.heading.name) = (self.aggregate.key(), self.aggregate.key());
-        (column.title, column.heading.description, column.header) = (None, None, None);
+        column.key = self.aggregate.key();
+        column.heading.name = self.aggregate.key();
+        column.title = None;
+        column.heading.description = None;
+        column.header = None;
         let role = if is_measure { Role::Measure } else { Role::Other };
         let mut field = Field::in_memory(&column, value_type, role);
-        (field.aggregate, field.cells_left_out) = (Some(self.aggregate), rows - included);
+        field.aggregate = Some(self.aggregate);
+        field.cells_left_out = rows - included;
         Ok((column, field))
     }
 }
@@ -390,7 +398,8 @@ fn extreme(function: Function, one: u32, other: u32) -> u32 {
 
 /// Divides to [`MEAN_DECIMALS`] more decimals, and rounds half away from zero.
 fn mean(sum: i128, count: u32) -> i128 {
-    let (count, factor) = (i128::from(count.max(1)), 10_i128.pow(MEAN_DECIMALS.into()));
+    let count = i128::from(count.max(1));
+    let factor = 10_i128.pow(MEAN_DECIMALS.into());
     let fraction = (2 * (sum % count) * factor + sum.signum() * count) / (2 * count);
     (sum / count).saturating_mul(factor).saturating_add(fraction)
 }
@@ -408,8 +417,8 @@ fn decimals(
         let (whole, fraction) = digits.split_at(digits.len() - usize::from(most));
         let (fraction, _) =
             fraction.split_at(fraction.trim_end_matches('0').len().max(least.into()));
-        let (sign, mark) =
-            (if number < 0 { "-" } else { "" }, if fraction.is_empty() { "" } else { "." });
+        let sign = if number < 0 { "-" } else { "" };
+        let mark = if fraction.is_empty() { "" } else { "." };
         [sign, whole, mark, fraction].concat()
     });
     (column, ValueType::exact(greatest.unwrap_or(0), most))
@@ -444,7 +453,8 @@ fn number_column<T: Copy>(
     let present = numbers.iter().enumerate().filter_map(|(row, number)| Some(((*number)?, row)));
     let mut sorted: Vec<(T, usize)> = present.collect();
     sorted.sort_unstable_by(|one, other| compare(&one.0, &other.0));
-    let (mut values, mut codes) = (Values::default(), vec![None; numbers.len()]);
+    let mut values = Values::default();
+    let mut codes = vec![None; numbers.len()];
     for equal in sorted.chunk_by(|one, next| compare(&one.0, &next.0).is_eq()) {
         let text = equal.first().map_or_default(|(number, _)| write(*number));
         let code = values.add(&if comma { text.replace('.', ",") } else { text });
@@ -452,7 +462,8 @@ fn number_column<T: Copy>(
             codes.get_mut(*row).into_iter().for_each(|slot| *slot = code);
         }
     }
-    let (ranked, codes) = (values.len(), with_blank(&mut values, &codes));
+    let ranked = values.len();
+    let codes = with_blank(&mut values, &codes);
     let unit = source.and_then(|field| field.column.heading.unit.clone());
     let mut column = Column::unsorted(Heading { unit, ..Heading::default() }, values, codes, false);
     let notation = Notation { decimal_comma: Some(comma), ..Notation::default() };
@@ -472,7 +483,8 @@ fn cells_of(
     let mut values = read_within(input, &used, room)?;
     let mut present = present.into_iter();
     let codes: Vec<_> = codes.iter().map(|code| code.and_then(|_| present.next())).collect();
-    let (ranked, codes) = (values.len(), with_blank(&mut values, &codes));
+    let ranked = values.len();
+    let codes = with_blank(&mut values, &codes);
     Ok(input.field.column.with_cells(values, codes, (ranked, 0)))
 }
 

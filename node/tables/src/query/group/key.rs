@@ -71,8 +71,9 @@ impl<'s> Level<'s> {
         }
         let used = renumber(&mut codes, cells.len());
         let texts = read_within(self.input, &used, room)?;
-        let (mut values, mut kept, mut known) =
-            (Values::default(), Vec::new(), HashMap::with_hasher(RandomState::default()));
+        let mut values = Values::default();
+        let mut kept = Vec::new();
+        let mut known = HashMap::with_hasher(RandomState::default());
         let mut renamed = Vec::with_capacity(used.len());
         for (index, code) in (0..).zip(&used) {
             let (identity, name) = identify(&field.column, *code, texts.text(index), self.period);
@@ -90,7 +91,8 @@ impl<'s> Level<'s> {
         let mut heading = Heading { name: field.column.name().to_owned(), ..Heading::default() };
         heading.meaning.role = Some(ColumnRole::Time);
         let mut column = Column::unsorted(heading, values, codes, false);
-        (column.key, column.title) = (field.column.key.clone(), field.column.title.clone());
+        column.key = field.column.key.clone();
+        column.title = field.column.title.clone();
         let kind = if period == Period::Year { Kind::Number } else { Kind::Date };
         column.set_type(Typing { kind, notation: Notation::default() });
         Ok(column)
@@ -153,7 +155,8 @@ fn identify<'a>(
     text: &'a str,
     period: Option<Period>,
 ) -> (Identity<'a>, Cow<'a, str>) {
-    let (text, month_first) = (trim(text), column.writing.month_first);
+    let text = trim(text);
+    let month_first = column.writing.month_first;
     if code >= column.odd_codes().end {
         return (Identity::Missing, "".into());
     }
@@ -220,7 +223,8 @@ fn runs(input: Input<'_>, period: Period) -> Result<Vec<u32>, Unanswerable> {
             ),
         )));
     }
-    let (mut runs, mut last) = (Vec::new(), None);
+    let mut runs = Vec::new();
+    let mut last = None;
     input.cells.each_period(|codes, range| {
         let own = range.and_then(|range| period_of(range, period));
         if (own.is_none() || own != last) && runs.len() <= 4 * GROUPS_MAX {
@@ -238,7 +242,8 @@ pub(super) fn columns(
     numbering: Numbering,
     room: &mut u64,
 ) -> Result<(Vec<(Column, Field)>, Merging), Unanswerable> {
-    let (mut columns, count) = (Vec::new(), numbering.count);
+    let mut columns = Vec::new();
+    let count = numbering.count;
     for (level, classes) in levels.iter().zip(numbering.into_classes()) {
         let column = level.column(classes, room)?;
         let source = level.input.field;
@@ -251,7 +256,8 @@ pub(super) fn columns(
     let key = |group: usize| columns.iter().map(move |(column, ..)| column.code(group));
     let mut order: Vec<usize> = (0..count).collect();
     order.sort_unstable_by(|one, other| key(*one).cmp(key(*other)));
-    let (mut targets, mut firsts) = (vec![0; count], Vec::new());
+    let mut targets = vec![0; count];
+    let mut firsts = Vec::new();
     for (equal, target) in order.chunk_by(|one, next| key(*one).eq(key(*next))).zip(0..) {
         firsts.extend(equal.first().copied());
         for group in equal {

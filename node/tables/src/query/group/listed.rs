@@ -85,7 +85,8 @@ impl Listed {
         input: Input<'_>,
         merging: &Merging,
     ) -> Result<Vec<Option<i128>>, Unanswerable> {
-        let (groups, state) = (self.merged(merging)?, RandomState::default());
+        let groups = self.merged(merging)?;
+        let state = RandomState::default();
         let mut used = groups.concat();
         used.sort_unstable();
         used.dedup();

@@ -59,8 +59,10 @@ impl<'s> Measure<'s> {
     ) -> Option<Vec<Group>> {
         let ranked = self.cells.map_or(0, |cells| cells.column.ranked);
         let examined = if wants_medians { self.cells } else { None };
-        let (mut sums, mut groups) = (self.start_sum()?, Vec::new());
-        let (mut codes, mut codes_by_group) = (Vec::new(), Vec::new());
+        let mut sums = self.start_sum()?;
+        let mut groups = Vec::new();
+        let mut codes = Vec::new();
+        let mut codes_by_group = Vec::new();
         let numbering =
             Numbering::new(rows, keys, self.groups_max, |block, positions, ids, count| {
                 sums.add(block.clone(), positions, ids, count);

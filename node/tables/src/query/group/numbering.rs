@@ -173,8 +173,9 @@ impl Numbering {
             Split { direct: vec![0; if bound <= room { bound } else { 0 }], ..Split::default() }
         });
         let mut splits: Vec<Split> = splits.collect();
-        let (mut ids, mut classes, mut count) =
-            (Vec::new(), Vec::new(), usize::from(keys.is_empty()));
+        let mut ids = Vec::new();
+        let mut classes = Vec::new();
+        let mut count = usize::from(keys.is_empty());
         rows.each_block(BLOCK, |block, positions| {
             ids.clear();
             ids.resize(positions.len(), 0);
@@ -216,7 +217,9 @@ pub(crate) fn count_groups(rows: &Bits, keys: &[Key<'_>], groups_max: usize) -> 
     if bound > BITS_MAX.min(rows.count().saturating_mul(BITS_PER_ROW_MAX)) {
         return Some(Numbering::new(rows, keys, groups_max, |_, _, _, _| {})?.count);
     }
-    let (mut seen, mut ids, mut classes) = (Bits::none(bound), Vec::new(), Vec::new());
+    let mut seen = Bits::none(bound);
+    let mut ids = Vec::new();
+    let mut classes = Vec::new();
     rows.each_block(BLOCK, |block, positions| {
         ids.clear();
         ids.resize(positions.len(), 0_u32);

@@ -31,7 +31,8 @@ pub(crate) fn group<'s>(
     rows: &Bits,
     select: impl Fn(&Table) -> Result<(Vec<u32>, usize), Unanswerable>,
 ) -> Result<Option<(Grouped, usize)>, Unanswerable> {
-    let (levels, state) = (levels(scan, request)?, RandomState::default());
+    let levels = levels(scan, request)?;
+    let state = RandomState::default();
     let bound =
         levels.iter().map(|it| it.key().width).fold(1, usize::saturating_mul).min(rows.count());
     let partitions = bound.div_ceil((groups_max(request) / 2).max(1));
@@ -49,11 +50,13 @@ pub(crate) fn group<'s>(
         some.intersect(rows);
         run(scan, request, &some)
     };
-    let (mut nominees, mut total) = (HashSet::with_hasher(RandomState::default()), 0);
+    let mut nominees = HashSet::with_hasher(RandomState::default());
+    let mut total = 0;
     for partition in 0..partitions as u64 {
         let table =
             group_where(&|hash| (u64::from(hash) * partitions as u64) >> 32 == partition)?.table;
-        let ((chosen, count), groups) = (select(&table)?, Scan::in_memory(&table));
+        let (chosen, count) = select(&table)?;
+        let groups = Scan::in_memory(&table);
         let of_groups = hashes(
             &state,
             table.rows,
@@ -73,7 +76,8 @@ pub(crate) fn group<'s>(
         let of_all =
             whole.fields.iter().zip(whole.table.row(0)).find(|(own, _)| own.key() == field.key());
         if let Some((own, sum)) = of_all {
-            (*field, *cell) = (own.clone(), sum.to_owned());
+            *field = own.clone();
+            *cell = sum.to_owned();
         }
     }
     Ok(Some((Grouped { cautions: whole.cautions, ..grouped }, total)))
@@ -85,7 +89,8 @@ fn hashes<'s>(
     rows: usize,
     keys: impl Iterator<Item = (Cells<'s>, bool)>,
 ) -> Vec<u32> {
-    let (mut hashes, mut codes) = (vec![0_u32; rows], Vec::new());
+    let mut hashes = vec![0_u32; rows];
+    let mut codes = Vec::new();
     for (cells, ignores_case) in keys {
         let mut values = Vec::with_capacity(cells.len() as usize);
         cells.each(0..cells.len(), |code, text| {

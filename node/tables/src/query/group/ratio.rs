@@ -46,7 +46,8 @@ impl<'s> Ratio<'s> {
                 .map(|(item, _)| *item)
                 .collect()
         };
-        let (positions, ids) = (complete(positions), complete(ids));
+        let positions = complete(positions);
+        let ids = complete(ids);
         for sum in &mut self.sums {
             sum.add(block.clone(), &positions, &ids, groups);
         }

@@ -45,7 +45,8 @@ pub(super) fn with(url: &Url, pairs: &[(&str, &str)]) -> Url {
             url::form_urlencoded::byte_serialize(value.as_bytes()).collect::<String>()
         )
     });
-    let (query, mut url) = (kept.chain(added).collect::<Vec<_>>().join("&"), url.clone());
+    let query = kept.chain(added).collect::<Vec<_>>().join("&");
+    let mut url = url.clone();
     url.set_query(Some(&*query).filter(|query| !query.is_empty()));
     url
 }

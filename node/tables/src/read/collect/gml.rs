@@ -51,7 +51,8 @@ fn attribute<'a>(node: Node<'a, '_>, name: &str) -> Option<&'a str> {
 
 /// Returns whether a document can be parsed without deep recursion.
 pub(super) fn is_shallow(xml: &str) -> bool {
-    let (mut reader, mut depth) = (quick_xml::Reader::from_str(xml), 0_usize);
+    let mut reader = quick_xml::Reader::from_str(xml);
+    let mut depth = 0_usize;
     while depth <= NESTING_MAX {
         match reader.read_event() {
             Ok(Event::Start(_)) => depth += 1,
@@ -197,7 +198,8 @@ impl Reader {
                 _ => stated.unwrap_or(2),
             };
             for tuple in numbers.chunks(dimension.max(2)) {
-                let (first, second) = (*tuple.first()?, *tuple.get(1)?);
+                let first = *tuple.first()?;
+                let second = *tuple.get(1)?;
                 let (x, y) = if self.is_north_first { (second, first) } else { (first, second) };
                 positions.push(position(x, y, tuple.get(2).copied())?);
             }

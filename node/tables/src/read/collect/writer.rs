@@ -187,12 +187,15 @@ impl<'a> RowWriter<'a> {
     }
 
     fn json<'c>(&mut self, cells: impl Iterator<Item = (&'c str, Cell<'c>)>) -> io::Result<String> {
-        let (mut members, mut geometry, table) = (Vec::new(), None, &mut self.table);
+        let mut members = Vec::new();
+        let mut geometry = None;
+        let table = &mut self.table;
         for (name, cell) in cells {
             let takes_geometry = table.rows == 0 || table.format == Some(FileFormat::GeoJson);
             match cell {
                 Cell::Geometry(shape, crs) if geometry.is_none() && takes_geometry => {
-                    (geometry, table.format) = (Some(shape), Some(FileFormat::GeoJson));
+                    geometry = Some(shape);
+                    table.format = Some(FileFormat::GeoJson);
                     let crs = crs.unwrap_or(Crs::WGS84);
                     if shape != "null" && *table.crs.get_or_insert(crs) != crs {
                         return Err(io::Error::other(
@@ -205,7 +208,8 @@ impl<'a> RowWriter<'a> {
                 Cell::Text(text) => members.push(format!("{}:{}", json!(name), json!(text))),
             }
         }
-        let (members, geometry) = (members.join(","), geometry.unwrap_or("null"));
+        let members = members.join(",");
+        let geometry = geometry.unwrap_or("null");
         Ok(match table.format {
             Some(FileFormat::GeoJson) => {
                 format!(r#"{{"type":"Feature","properties":{{{members}}},"geometry":{geometry}}}"#)

@@ -78,7 +78,8 @@ impl Reader<'_> {
     fn header(&mut self) -> Option<u32> {
         self.is_little_endian = self.bytes()? == [1];
         let code = u32::from_le_bytes(self.bytes()?);
-        let (flags, code) = (code >> 29, code & 0x1fff_ffff);
+        let flags = code >> 29;
+        let code = code & 0x1fff_ffff;
         self.has_z = flags & 4 != 0 || matches!(code / 1_000, 1 | 3);
         self.has_m = flags & 2 != 0 || matches!(code / 1_000, 2 | 3);
         let has_srid = flags & 1 != 0;
@@ -105,7 +106,8 @@ impl Reader<'_> {
 
     #[expect(clippy::option_option, reason = "a point can be cut off, or be whole and empty")]
     fn point(&mut self) -> Option<Option<String>> {
-        let (x, y) = (self.number()?, self.number()?);
+        let x = self.number()?;
+        let y = self.number()?;
         let z = if self.has_z { Some(self.number()?) } else { None };
         self.input.split_off(..if self.has_m { 8 } else { 0 })?;
         Some(position(x, y, z))

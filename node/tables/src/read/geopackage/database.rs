@@ -225,7 +225,8 @@ fn list_objects(connection: &Connection) -> Result<BTreeMap<String, (String, boo
         "SELECT name, substr(sql, 1, 13) LIKE 'CREATE TABLE ' FROM sqlite_schema \
          WHERE type LIKE 'table' OR type LIKE 'view'",
     )?;
-    let (mut rows, mut objects) = (statement.query([])?, BTreeMap::new());
+    let mut rows = statement.query([])?;
+    let mut objects = BTreeMap::new();
     while let Some(row) = rows.next()? {
         let name = lossy(row.get_ref(0)?);
         let object = (name.clone(), row.get_ref(1)? == ValueRef::Integer(1));

@@ -23,7 +23,8 @@ pub(in crate::read) fn to_geojson(root: &Members<'_>, zone: Option<Zone>) -> Opt
     let features = root.find("type").is_none().then(|| root.items("features"))?;
     let first = Members::of(features.first()?)?;
     Members::of(first.find("attributes")?)?;
-    let (dates, has_z) = (date_fields(root), root.text("hasZ") == "true");
+    let dates = date_fields(root);
+    let has_z = root.text("hasZ") == "true";
     let features = list(features.iter().map(|feature| {
         let feature = Members::of(feature)?;
         let cells = feature.object("attributes").0.into_iter().map(|(name, value)| {
@@ -41,7 +42,8 @@ pub(in crate::read) fn to_geojson(root: &Members<'_>, zone: Option<Zone>) -> Opt
         ))
     }))?;
     let crs = system(root).or_else(|| system(&first.object("geometry")));
-    let (crs, is_cut) = (json!(crs), root.text("exceededTransferLimit") == "true");
+    let crs = json!(crs);
+    let is_cut = root.text("exceededTransferLimit") == "true";
     Some(format!(
         r#"{{"type":"FeatureCollection","crs":{crs},"exceededTransferLimit":{is_cut},"features":{features}}}"#
     ))
@@ -85,8 +87,8 @@ pub(in crate::read) fn format_time(millis: i64, zone: Option<Zone>) -> String {
             format!("{}{:02}:{:02}", if ahead < 0 { '-' } else { '+' }, minutes / 60, minutes % 60)
         }
     };
-    let ((year, month, day), time) =
-        (year_month_day(seconds.div_euclid(DAY)), seconds.rem_euclid(DAY));
+    let (year, month, day) = year_month_day(seconds.div_euclid(DAY));
+    let time = seconds.rem_euclid(DAY);
     let time = format!("{:02}:{:02}:{:02}.{rest:03}", time / 3600, time / 60 % 60, time % 60);
     let time = time.trim_end_matches(".000");
     format!("{year:04}-{month:02}-{day:02}T{time}{offset}")

@@ -278,7 +278,8 @@ pub(super) fn partial_list(root: &Members<'_>, lists: &[List<'_>]) -> Option<(us
     let index = lists.iter().position(has_usual_name).or_else(|| lists.iter().position(is_data))?;
     let list = lists.get(index)?;
     let paging = Paging::around(root, list);
-    let (rows, total) = (list.items.len(), paging.stated_total(list));
+    let rows = list.items.len();
+    let total = paging.stated_total(list);
     // The total may count the rows of several lists.
     let all_rows: usize = lists.iter().filter(|it| is_data(it)).map(|it| it.items.len()).sum();
     let is_partial = match total {

@@ -175,7 +175,8 @@ fn variables(dataset: &Members<'_>, footnotes: &mut Footnotes) -> Option<Vec<Var
     let dimensions = dataset.object("dimension");
     // Version 1 has the shape of the cube among the dimensions.
     let shape = if dataset.find("size").is_some() { dataset } else { &dimensions };
-    let (ids, sizes) = (shape.items("id"), shape.items("size"));
+    let ids = shape.items("id");
+    let sizes = shape.items("size");
     if ids.len() != sizes.len() || !(1..COLUMNS_MAX - 1).contains(&ids.len()) {
         return None;
     }
@@ -207,7 +208,8 @@ fn codes<'a>(category: &Members<'a>) -> Option<Vec<Cow<'a, str>>> {
 
 fn variable(id: &str, dimension: &Members<'_>, footnotes: &mut Footnotes) -> Option<Variable> {
     let name = dimension.first_text(&["label"]).map_or_else(|| id.to_owned(), Cow::into_owned);
-    let (category, extension) = (dimension.object("category"), dimension.object("extension"));
+    let category = dimension.object("category");
+    let extension = dimension.object("extension");
     let codes = codes(&category)?;
     let [mut names, mut units, children, mut notes] =
         ["label", "unit", "child", "note"].map(|member| by_name(category.object(member)));

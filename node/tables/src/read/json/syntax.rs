@@ -54,7 +54,8 @@ fn string_length(text: &str) -> usize {
 
 /// Returns a text without the deviations. `NaN` becomes null, and `Infinity` a string.
 pub(super) fn repaired(text: &str) -> String {
-    let (mut output, mut rest) = (String::with_capacity(text.len()), text);
+    let mut output = String::with_capacity(text.len());
+    let mut rest = text;
     // The position in `output` of a comma that no value has followed yet.
     let mut comma = None;
     while let Some(first) = rest.chars().next() {
@@ -99,7 +100,8 @@ pub(super) fn remark(first_error: &serde_json::Error) -> Sentence {
 
 /// Explains an error in a text.
 pub(super) fn refusal(text: &str, error: &serde_json::Error) -> Refusal {
-    let (line, column) = (error.line(), error.column());
+    let line = error.line();
+    let column = error.column();
     let found = text.split('\n').nth(line.saturating_sub(1)).unwrap_or_default();
     let found = found.as_bytes().get(column.saturating_sub(1));
     let reason = error.to_string();

@@ -23,7 +23,8 @@ pub(super) fn data_rows(sheet: &Sheet<'_>, layout: &Layout) -> (Vec<usize>, Vec<
             drafts.all(|draft| draft.code(*row) == draft.code(*header))
         })
     };
-    let (mut rows, mut repeated) = (Vec::with_capacity(layout.data.len()), Vec::new());
+    let mut rows = Vec::with_capacity(layout.data.len());
+    let mut repeated = Vec::new();
     for row in layout.data.clone() {
         if is_repeated(&row) { &mut repeated } else { &mut rows }.push(row);
     }
@@ -137,7 +138,8 @@ fn other_table(sheet: &Sheet<'_>, layout: &Layout, repeated: &[usize]) -> Option
 /// or a majority of rows that the delimiter does not split.
 fn uneven_row(sheet: &Sheet<'_>, layout: &Layout, around: &SheetContext) -> Option<Doubt> {
     let length = |row: usize| around.lengths.get(row).map_or(0, |cells| usize::from(*cells));
-    let (grid, data) = (sheet.grid, layout.data.clone());
+    let grid = sheet.grid;
+    let data = layout.data.clone();
     let is_comma = around.marks == Marks::PointLikely;
     // A lone name above `1,5` and `2,5` is taken for a title.
     let title = layout.top().checked_sub(1).filter(|row| {
@@ -160,7 +162,8 @@ fn uneven_row(sheet: &Sheet<'_>, layout: &Layout, around: &SheetContext) -> Opti
         .or_else(|| data.clone().find(|row| !is_regular && length(*row) > expected));
     if let Some(row) = longer {
         let is_split = (1..length(row)).any(|column| {
-            let (whole, decimals) = (grid.text(row, column - 1), grid.text(row, column));
+            let whole = grid.text(row, column - 1);
+            let decimals = grid.text(row, column);
             whole.parse::<i64>().is_ok() && decimals.parse::<u64>().is_ok()
         });
         return Some(if is_comma && is_split {

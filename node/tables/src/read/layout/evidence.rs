@@ -33,7 +33,10 @@ pub(super) fn judge(row: &Row<'_>, below: &[Row<'_>]) -> Verdict {
     let others: Vec<&Row<'_>> =
         below.iter().filter(|other| row.count == 1 || other.cells != row.cells).collect();
     let recurs = |column, cell: Cell<'_>| others.iter().any(|other| other.cell(column) == cell);
-    let (mut names, mut values, mut numbers, mut periods) = (0, 0, 0, 0);
+    let mut names = 0;
+    let mut values = 0;
+    let mut numbers = 0;
+    let mut periods = 0;
     for (position, (column, cell)) in row.filled().enumerate() {
         let usual = profile.look(column);
         match cell.look {

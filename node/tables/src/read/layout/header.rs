@@ -272,7 +272,8 @@ fn names_periods(upper: &Row<'_>, lower: &Row<'_>) -> bool {
 
 /// Follows a header downwards. Returns its last row, and whether each added row was clearly needed.
 fn last_header_row(rows: &[Row<'_>], first: usize) -> (usize, bool) {
-    let (mut last, mut is_plain) = (first, true);
+    let mut last = first;
+    let mut is_plain = true;
     while last + 1 - first < HEADER_ROWS_MAX
         && let Some([.., upper, next]) = rows.get(first..=last + 1)
         && let Some(header) = rows.get(first..=last)
@@ -281,7 +282,8 @@ fn last_header_row(rows: &[Row<'_>], first: usize) -> (usize, bool) {
             || next.cells == upper.cells)
     {
         let profile = Profile::new(after(rows, last + 1));
-        let (names, contrasts) = (joined(header), next.contrasts(&profile).count());
+        let names = joined(header);
+        let contrasts = next.contrasts(&profile).count();
         let is_unnamed = |column: usize| names.get(column).is_none_or(String::is_empty);
         let is_ambiguous = |column: usize| {
             is_unnamed(column)
@@ -298,7 +300,8 @@ fn last_header_row(rows: &[Row<'_>], first: usize) -> (usize, bool) {
         if !next.has_only_names(&profile) || !(is_needed || is_likely) {
             break;
         }
-        (last, is_plain) = (last + 1, is_plain && is_needed);
+        last = last + 1;
+        is_plain = is_plain && is_needed;
     }
     (last, is_plain)
 }
@@ -354,7 +357,8 @@ fn rival_above(
 /// Finds a row at the top of the data that could be the header, or a part of it.
 fn rival_below(header: &[Row<'_>], data: &[Row<'_>]) -> Option<usize> {
     const ROWS: usize = 10;
-    let (names, profile) = (joined(header), Profile::new(data));
+    let names = joined(header);
+    let profile = Profile::new(data);
     // A title above one column differs from a header only by the blank row below it.
     if names.len() == 1 {
         return data.iter().take(3).find(|row| row.is_below_gap).map(|row| row.index);
@@ -369,7 +373,8 @@ fn rival_below(header: &[Row<'_>], data: &[Row<'_>]) -> Option<usize> {
         return data.first().map(|row| row.index);
     }
     let position = data.iter().take(ROWS).position(|row| row.has(Look::Number))?.checked_sub(1)?;
-    let (row, below) = (data.get(position)?, block(after(data, position)));
+    let row = data.get(position)?;
+    let below = block(after(data, position));
     let is_name = |column: usize| {
         let cell = row.cell(column);
         cell.look == Look::Words

@@ -33,7 +33,9 @@ pub(super) fn layout(sheet: &Sheet<'_>, dialect: &Dialect, doubts: &mut Vec<Doub
     if let Some(number) = dialect.unit_row {
         if let Some(row) = exact_row(grid, number).filter(|row| *row >= least) {
             layout.header.retain(|header| *header < row);
-            (layout.units, layout.data.start, least) = (Some(row), row + 1, row + 1);
+            layout.units = Some(row);
+            layout.data.start = row + 1;
+            least = row + 1;
             guesses.retain(|guess| !matches!(guess, Doubt::Units(_)));
         } else {
             doubts.push(Doubt::UnitsMisfit(number));

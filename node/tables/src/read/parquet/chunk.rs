@@ -157,7 +157,9 @@ impl Chunk<'_> {
             }
             _ => {}
         }
-        let (leaf, mut numbers, mut failure) = (self.leaf, Vec::new(), Failure::Damaged);
+        let leaf = self.leaf;
+        let mut numbers = Vec::new();
+        let mut failure = Failure::Damaged;
         let is_item = !leaf.lists.is_empty();
         let draft = if is_item { &mut self.items } else { &mut *self.draft };
         let done = encoding::values(how, leaf.width, data, count, |bytes| {

@@ -70,13 +70,15 @@ impl<'a> Input<'a> {
 
 /// Decodes the mixture of run lengths and bit packing that levels and dictionary indices have.
 pub(super) fn runs(data: &[u8], width: u8, count: usize) -> Option<Vec<u32>> {
-    let (mut input, mut numbers) = (Input(data), Vec::new());
+    let mut input = Input(data);
+    let mut numbers = Vec::new();
     if width > 32 {
         return None;
     }
     while numbers.len() < count {
         let header = input.count()?;
-        let (length, left) = (header >> 1, count - numbers.len());
+        let length = header >> 1;
+        let left = count - numbers.len();
         if header & 1 == 1 {
             let stored = length.checked_mul(8)?;
             let packed = input.packed(width, stored.min(left), stored)?;
@@ -92,7 +94,9 @@ pub(super) fn runs(data: &[u8], width: u8, count: usize) -> Option<Vec<u32>> {
 
 /// Decodes integers that are stored as bit-packed differences.
 fn deltas(input: &mut Input<'_>, count: usize) -> Option<Vec<i64>> {
-    let (block, miniblocks, stated) = (input.count()?, input.count()?, input.count()?);
+    let block = input.count()?;
+    let miniblocks = input.count()?;
+    let stated = input.count()?;
     let stored = block.checked_div(miniblocks).filter(|stored| *stored > 0 && stated == count)?;
     let mut last = input.zigzag()?;
     let mut numbers = vec![last; count.min(1)];
@@ -148,7 +152,8 @@ pub(super) fn values(
             .into_iter()
             .try_for_each(|length| found(input.take(length_of(length))?)),
         (Encoding::DELTA_BYTE_ARRAY, _) => {
-            let (prefixes, suffixes) = (deltas(&mut input, count)?, deltas(&mut input, count)?);
+            let prefixes = deltas(&mut input, count)?;
+            let suffixes = deltas(&mut input, count)?;
             let mut value = Vec::new();
             prefixes.into_iter().zip(suffixes).try_for_each(|(prefix, suffix)| {
                 value.truncate(value.get(..length_of(prefix))?.len());

@@ -51,9 +51,12 @@ pub(super) fn page_bytes(chunk: &[u8]) -> Option<usize> {
     const COMPRESSED: i64 = 3;
     const VERSION_2: i64 = 8;
     const LEVEL_BYTES: [i64; 2] = [5, 6];
-    let (mut input, mut total) = (Input(chunk), 0_usize);
+    let mut input = Input(chunk);
+    let mut total = 0_usize;
     while !input.0.is_empty() {
-        let (mut uncompressed, mut compressed, mut levels) = (0, 0, [0, 0]);
+        let mut uncompressed = 0;
+        let mut compressed = 0;
+        let mut levels = [0, 0];
         fields(&mut input, |input, id, kind| {
             match (id, kind) {
                 (UNCOMPRESSED, INTEGER) => uncompressed = size(input)?,
@@ -96,7 +99,8 @@ fn fields<'a>(
     let mut id = 0_i64;
     loop {
         let byte = input.byte()?;
-        let (delta, kind) = (byte >> 4, byte & 0x0f);
+        let delta = byte >> 4;
+        let kind = byte & 0x0f;
         if kind == 0 {
             return Some(());
         }

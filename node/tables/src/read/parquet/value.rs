@@ -120,12 +120,15 @@ impl Format {
             }
             Self::Int96 => {
                 const JULIAN_1970: i128 = 2_440_588;
-                let (nanoseconds, day) = (integer(input.take(8)?, true)?, integer(input.0, true)?);
+                let nanoseconds = integer(input.take(8)?, true)?;
+                let day = integer(input.0, true)?;
                 timestamp((day - JULIAN_1970) * DAY_SECONDS * 1_000_000_000 + nanoseconds, 9)?
             }
             Self::Interval => {
                 let mut part = || input.array().map(u32::from_le_bytes);
-                let (months, days, time) = (part()?, part()?, part()?);
+                let months = part()?;
+                let days = part()?;
+                let time = part()?;
                 format!("P{months}M{days}DT{}.{:03}S", time / 1_000, time % 1_000)
             }
             Self::Uuid => {
@@ -164,7 +167,8 @@ fn integer(bytes: &[u8], is_signed: bool) -> Option<i128> {
 
 /// Converts a 16-bit floating-point number.
 fn half(bits: u16) -> f32 {
-    let (exponent, fraction) = (i32::from(bits >> 10 & 0x1f), bits & 0x3ff);
+    let exponent = i32::from(bits >> 10 & 0x1f);
+    let fraction = bits & 0x3ff;
     let size = match exponent {
         0 => f32::from(fraction) / 2_f32.powi(24),
         31 if fraction == 0 => f32::INFINITY,
@@ -186,7 +190,8 @@ fn decimal(mut bytes: Vec<u8>, scale: u8) -> Option<String> {
             (*byte, carry) = (!*byte).overflowing_add(u8::from(carry));
         }
     }
-    let (mut reversed, mut digits) = (String::new(), 0);
+    let mut reversed = String::new();
+    let mut digits = 0;
     while digits <= usize::from(scale) || bytes.iter().any(|byte| *byte != 0) {
         if digits > 0 && digits == usize::from(scale) {
             reversed.push('.');
@@ -194,7 +199,8 @@ fn decimal(mut bytes: Vec<u8>, scale: u8) -> Option<String> {
         let mut rest = 0_u32;
         for byte in bytes.iter_mut().skip_while(|byte| **byte == 0) {
             let part = rest << 8 | u32::from(*byte);
-            (*byte, rest) = (u8::try_from(part / 10).ok()?, part % 10);
+            *byte = u8::try_from(part / 10).ok()?;
+            rest = part % 10;
         }
         reversed.push(char::from_digit(rest, 10)?);
         digits += 1;
@@ -209,7 +215,8 @@ fn day(days: i128) -> Option<String> {
 
 fn time(ticks: i128, digits: u32) -> String {
     let second = 10_i128.pow(digits);
-    let (seconds, fraction) = (ticks.div_euclid(second), ticks.rem_euclid(second));
+    let seconds = ticks.div_euclid(second);
+    let fraction = ticks.rem_euclid(second);
     let fraction = format!(".{fraction:0width$}", width = digits as usize);
     let fraction = fraction.trim_end_matches('0').trim_end_matches('.');
     format!("{:02}:{:02}:{:02}{fraction}", seconds / 3_600, seconds / 60 % 60, seconds % 60)

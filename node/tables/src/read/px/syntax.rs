@@ -22,7 +22,9 @@ pub(crate) struct Keywords<'a> {
 impl<'a> Keywords<'a> {
     /// Parses the statements, and returns them with the data. Returns `None` without `DATA=`.
     pub(crate) fn parse(text: &'a str) -> Option<(Self, &'a str)> {
-        let (mut keywords, mut rest, mut is_translation) = (Self::default(), text, false);
+        let mut keywords = Self::default();
+        let mut rest = text;
+        let mut is_translation = false;
         loop {
             rest = rest.trim_start_matches(|mark: char| mark == ';' || mark.is_whitespace());
             if rest.starts_with('"') {
@@ -83,7 +85,8 @@ impl<'a> Keywords<'a> {
 /// YES is, or consists of quoted parts without a comma between them.
 fn strings(text: &str, end: char) -> (Vec<Cow<'_, str>>, &str) {
     let mut values: Vec<Cow<'_, str>> = Vec::new();
-    let (mut rest, mut is_new) = (text, true);
+    let mut rest = text;
+    let mut is_new = true;
     loop {
         let is_new_line = rest.trim_start_matches([' ', '\t']).starts_with(['\r', '\n']);
         rest = rest.trim_start();
@@ -95,14 +98,16 @@ fn strings(text: &str, end: char) -> (Vec<Cow<'_, str>>, &str) {
             return (values, rest);
         }
         if let Some(after) = rest.strip_prefix(',') {
-            (rest, is_new) = (after, true);
+            rest = after;
+            is_new = true;
         } else if let Some(quoted) = rest.strip_prefix('"') {
             let (value, after) = split_quoted(quoted);
             match values.last_mut() {
                 Some(last) if !is_new => last.to_mut().push_str(value),
                 _ => values.push(value.into()),
             }
-            (rest, is_new) = (after, false);
+            rest = after;
+            is_new = false;
         } else {
             let length = rest.find([',', ';', '"', '\r', '\n', end]).unwrap_or(rest.len());
             let (value, after) = rest.split_at(length);

@@ -220,7 +220,8 @@ mod tests {
     #[test]
     fn only_the_same_identifier_and_variables_verify_a_table() {
         use Likeness::{Different, Same, Similar};
-        let (both, matrix) = ("MATRIX=\"M1\";\nTABLEID=\"TAB1\";", "MATRIX=\"M1\";");
+        let both = "MATRIX=\"M1\";\nTABLEID=\"TAB1\";";
+        let matrix = "MATRIX=\"M1\";";
         let px =
             |id, matrix, contents| json!({ "tableid": id, "matrix": matrix, "contents": contents });
         for (ids, px, first, expected) in [

@@ -91,7 +91,9 @@ pub(super) fn variables(head: &str) -> Vec<ReturnedVariable> {
 
 /// Splits keywords as a server writes them: each statement begins a line.
 pub(super) fn statements(head: &str) -> Vec<Statement<'_>> {
-    let (mut starts, mut at, mut has_ended) = (vec![0], 0, false);
+    let mut starts = vec![0];
+    let mut at = 0;
+    let mut has_ended = false;
     for line in head.split_inclusive('\n') {
         if has_ended && begins_statement(line) {
             starts.push(at);
@@ -167,7 +169,8 @@ fn swapped(
     for one in statements.iter().filter(is_translation) {
         translations.entry(one.keyword).or_default().extend([one.keyword, one.rest]);
     }
-    let (mut first, mut last): (Vec<&str>, Vec<&str>) = (Vec::new(), Vec::new());
+    let mut first: Vec<&str> = Vec::new();
+    let mut last: Vec<&str> = Vec::new();
     for &Statement { keyword, language: own, rest } in statements {
         let about = rest.strip_prefix("(\"").and_then(|rest| rest.split_once('"'));
         let about = about.and_then(|(name, rest)| Some((*renamed.get(name)?, rest)));

@@ -30,7 +30,8 @@ pub(in crate::read) fn fetch(
     let mut request =
         PageRequest { url: config.clone(), accept: "*/*".to_owned(), ..PageRequest::default() };
     let limits = optional(server(&request))?.map_or_default(|it| ServerLimits::parse(&it.body));
-    (request.url, request.pause) = (metadata.clone(), limits.interval());
+    request.url = metadata.clone();
+    request.pause = limits.interval();
     let described = server(&request)?.body;
     let mut description = Description::parse(&described)
         .ok_or_else(|| Failure::new("the URL does not return a PxWeb table"))?;
@@ -102,7 +103,8 @@ impl Plan {
         let mut blocks = vec![Self { chosen: Vec::new(), version: self.version }];
         for (variable, (values, parts)) in self.chosen.iter().zip(splits) {
             let extend = |(block, part): (&Self, usize)| {
-                let (mut block, mut selected) = (block.clone(), variable.clone());
+                let mut block = block.clone();
+                let mut selected = variable.clone();
                 selected.values = variable
                     .values
                     .get(part * values / parts..(part + 1) * values / parts)?
@@ -131,7 +133,8 @@ fn occurrences(values: &[String]) -> impl Iterator<Item = (&str, usize)> {
 
 fn merge(parts: &[Response], cells: u64) -> Option<String> {
     let head = merge_keywords(parts)?;
-    let (mut offsets, mut size) = (HashMap::new(), 1_usize);
+    let mut offsets = HashMap::new();
+    let mut size = 1_usize;
     let all = variables(&head);
     for variable in all.iter().rev() {
         let stride = size;
@@ -169,15 +172,16 @@ fn merge(parts: &[Response], cells: u64) -> Option<String> {
 
 /// Returns the keywords of all parts, with the lists of values joined.
 fn merge_keywords(parts: &[Response]) -> Option<String> {
-    let (mut order, mut merged) = (Vec::new(), BTreeMap::<_, Vec<&str>>::new());
+    let mut order = Vec::new();
+    let mut merged = BTreeMap::<_, Vec<&str>>::new();
     let mut seen = HashSet::new();
     for (part, statement) in parts.iter().flat_map(|part| repeat(part).zip(statements(&part.head)))
     {
         let end = if statement.rest.starts_with('(') { statement.rest.find("\")")? } else { 0 };
         let (subject, value) =
             statement.rest.split_at(end + statement.rest.get(end..)?.find('=')? + 1);
-        let (key, value) =
-            ((statement.keyword, statement.language, subject), value.trim().trim_end_matches(';'));
+        let key = (statement.keyword, statement.language, subject);
+        let value = value.trim().trim_end_matches(';');
         let values = merged.entry(key).or_insert_with(|| {
             order.push(key);
             Vec::new()

@@ -44,7 +44,9 @@ pub(super) fn comment(line: &str) -> String {
 
 /// Splits a file. `stated` is the delimiter that a schema names.
 pub(super) fn split(file: &str, stated: Option<char>) -> Parts<'_> {
-    let (mut named, mut first_comment, mut end) = (None, None, None);
+    let mut named = None;
+    let mut first_comment = None;
+    let mut end = None;
     for (at, line) in lines(file).filter(|(_, line)| !is_blank(line)) {
         if let Some(mark) = named_delimiter(line).filter(|_| first_comment.is_none()) {
             named = Some(mark);

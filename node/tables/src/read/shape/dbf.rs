@@ -51,7 +51,8 @@ impl<'a> File<'a> {
         let header_bytes = usize::from(u16::from_le_bytes([header[8], header[9]]));
         let record_bytes = usize::from(u16::from_le_bytes([header[10], header[11]]));
         // The first byte of a record marks it as deleted.
-        let (mut fields, mut start) = (Vec::new(), 1);
+        let mut fields = Vec::new();
+        let mut start = 1;
         let (blocks, _) = bytes.get(BLOCK_BYTES..header_bytes)?.as_chunks::<BLOCK_BYTES>();
         for block in blocks.iter().take_while(|block| block[0] != b'\r') {
             let length = usize::from(block[16]).max(1);

@@ -66,12 +66,15 @@ struct Census {
 impl Census {
     fn new(bytes: &[u8]) -> Self {
         let mut counts = [Occurrences::default(); 256];
-        let (mut total, mut in_runs) = (0, 0);
+        let mut total = 0;
+        let mut in_runs = 0;
         for at in non_ascii(bytes) {
             let byte = |at: usize| bytes.get(at).copied().unwrap_or(b' ');
-            let (before, after) = (byte(at.wrapping_sub(1)), byte(at + 1));
+            let before = byte(at.wrapping_sub(1));
+            let after = byte(at + 1);
             let Some(count) = counts.get_mut(usize::from(byte(at))) else { continue };
-            let (follows, precedes) = (before.is_ascii_alphabetic(), after.is_ascii_alphabetic());
+            let follows = before.is_ascii_alphabetic();
+            let precedes = after.is_ascii_alphabetic();
             count.all += 1;
             count.before_letter += usize::from(precedes);
             count.between_letters += usize::from(follows && precedes);
@@ -137,7 +140,8 @@ struct Reading {
 
 /// Returns the most likely encoding, and a warning if another plausible one reads differently.
 pub(super) fn guess(bytes: &[u8]) -> (Charset, Option<Warning>) {
-    let (census, usual) = (Census::new(bytes), Charset::Web(WINDOWS_1252));
+    let census = Census::new(bytes);
+    let usual = Charset::Web(WINDOWS_1252);
     let nordic = census.reading(usual, &[NORDIC]);
     let is_runs = census.in_runs * 2 > census.total;
     let is_mostly_swedish = nordic.swedish * 2 >= census.total && !is_runs;
@@ -209,7 +213,8 @@ fn warning(bytes: &[u8], chosen: Charset, rival: Charset) -> Option<Warning> {
     let word = words(bytes).find(|word| chosen.decode(word) != rival.decode(word))?;
     let [ours, theirs] = [chosen, rival]
         .map(|charset| excerpt(&charset.decode(word).replace(char::is_control, "\u{fffd}")));
-    let (chosen, rival) = (chosen.name(), rival.name());
+    let chosen = chosen.name();
+    let rival = rival.name();
     let message = sentence!(
         "Teckenkodningen är osäker. Filen lästes som {chosen}, vilket ger ”{ours}”; som {rival} \
          blir det ”{theirs}”.",

@@ -24,7 +24,8 @@ pub(super) fn by_table(characters: impl Iterator<Item = char>, bytes: &[u8]) -> 
     for ((utf8, length), character) in table.iter_mut().zip(characters) {
         *length = u8::try_from(character.encode_utf8(utf8).len()).unwrap_or_default();
     }
-    let (mut text, mut buffer) = (room_for(bytes.len(), bytes), vec![0; 4 * PIECE_BYTES]);
+    let mut text = room_for(bytes.len(), bytes);
+    let mut buffer = vec![0; 4 * PIECE_BYTES];
     for piece in bytes.chunks(PIECE_BYTES) {
         let mut end = 0_usize;
         for (utf8, length) in piece.iter().filter_map(|byte| table.get(usize::from(*byte))) {
@@ -43,7 +44,8 @@ pub(super) fn by_table(characters: impl Iterator<Item = char>, bytes: &[u8]) -> 
 /// Decodes any encoding.
 pub(super) fn in_pieces(encoding: &'static Encoding, mut bytes: &[u8]) -> String {
     let units = if encoding.is_ascii_compatible() { bytes.len() } else { bytes.len() / 2 };
-    let (mut text, mut piece) = (room_for(units, bytes), String::with_capacity(PIECE_BYTES));
+    let mut text = room_for(units, bytes);
+    let mut piece = String::with_capacity(PIECE_BYTES);
     let mut decoder = encoding.new_decoder_without_bom_handling();
     loop {
         piece.clear();

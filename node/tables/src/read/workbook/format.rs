@@ -158,7 +158,8 @@ fn moment(value: f64, from_1904: bool) -> Option<String> {
         return None;
     }
     let seconds = seconds(value);
-    let (day, time) = (seconds.div_euclid(86_400), seconds.rem_euclid(86_400));
+    let day = seconds.div_euclid(86_400);
+    let time = seconds.rem_euclid(86_400);
     let mut text = String::new();
     if day > 0 || time == 0 {
         // Workbooks wrongly count 1900 as a leap year.

@@ -204,7 +204,9 @@ impl Reader {
         }
         let [name, style] =
             ["name", "style-name"].map(|name| attribute(element, name).unwrap_or_default());
-        (self.row, self.column, self.is_full) = (0, 0, false);
+        self.row = 0;
+        self.column = 0;
+        self.is_full = false;
         self.column_styles.clear();
         if self.styles.hides_sheet(&style) {
             self.sheets.hidden.push(name);

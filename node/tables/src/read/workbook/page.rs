@@ -173,7 +173,8 @@ impl Reader {
                 // An outer table without rows is only a layout wrapper.
                 self.is_page |= self.sheet.as_ref().is_some_and(|sheet| sheet.grid.rows > 0);
                 self.cell = None;
-                (self.row, self.column) = (0, 0);
+                self.row = 0;
+                self.column = 0;
                 self.cells.clear();
                 self.covered.clear();
                 self.sheet = Some(self.sheets.begin(String::new()));
@@ -202,7 +203,8 @@ impl Reader {
 
     fn end_cell(&mut self) {
         let (Some(cell), Some(sheet)) = (self.cell.take(), &mut self.sheet) else { return };
-        let (begin, end) = (self.column, (self.column + cell.columns).min(COLUMNS_MAX));
+        let begin = self.column;
+        let end = (self.column + cell.columns).min(COLUMNS_MAX);
         if cell.rows > 1 {
             self.covered.resize(self.covered.len().max(end), 0);
             let covered = self.covered.get_mut(begin..end).unwrap_or_default();

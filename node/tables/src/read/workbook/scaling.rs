@@ -41,10 +41,8 @@ impl ScaledCells {
     pub(super) fn report(&self, table: &mut Table) {
         for (scaling, (count, row, column)) in &self.0 {
             let first = cell_name(*row, *column);
-            let (celler, cells) = (
-                format!("antal celler: {count}, den första är {first}"),
-                format!("cells: {count}, starting at {first}"),
-            );
+            let celler = format!("antal celler: {count}, den första är {first}");
+            let cells = format!("cells: {count}, starting at {first}");
             let message = match scaling {
                 Scaling::Divided => sentence!(
                     "Bladet visar tal i tusental eller miljoner, och de återges så ({celler}).",

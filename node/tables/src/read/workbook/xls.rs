@@ -178,7 +178,8 @@ fn utf16(bytes: &[u8]) -> String {
 fn records(stream: &[u8]) -> impl Iterator<Item = (u64, &[u8])> {
     let mut rest = stream;
     core::iter::from_fn(move || {
-        let (record_type, length) = (number::<2>(rest, 0)?, place::<2>(rest, 2)?);
+        let record_type = number::<2>(rest, 0)?;
+        let length = place::<2>(rest, 2)?;
         let record = rest.get(4..4 + length)?;
         rest = rest.get(4 + length..)?;
         Some((record_type, record))
@@ -217,7 +218,8 @@ impl<'a> StringReader<'a> {
             if !rest.is_empty() {
                 return Some(rest);
             }
-            (self.piece, self.at) = (self.piece + 1, 0);
+            self.piece = self.piece + 1;
+            self.at = 0;
         }
     }
 
@@ -348,7 +350,8 @@ impl Book {
         sheet.is_broken_off = true;
         for (record_type, record) in sheet_records(stream) {
             let field = |at| place::<2>(record, at).unwrap_or(0);
-            let (row, column) = (field(0), field(2));
+            let row = field(0);
+            let column = field(2);
             match record_type {
                 0x000a => {
                     sheet.is_broken_off = false;

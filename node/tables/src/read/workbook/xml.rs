@@ -93,7 +93,9 @@ impl Reader {
             b"Worksheet" => {
                 let name = attribute(element, "Name").unwrap_or_default();
                 self.sheet = Some(self.sheets.begin(name));
-                (self.row, self.column, self.is_hidden) = (0, 0, false);
+                self.row = 0;
+                self.column = 0;
+                self.is_hidden = false;
                 self.column_styles.clear();
             }
             b"Column" => {
@@ -106,7 +108,8 @@ impl Reader {
                 }
             }
             b"Row" => {
-                (self.row, self.column) = (place(self.row), 0);
+                self.row = place(self.row);
+                self.column = 0;
                 self.is_row_hidden = is_set(element, "Hidden");
                 self.row_style = attribute(element, "StyleID");
             }

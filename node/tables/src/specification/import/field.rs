@@ -119,7 +119,8 @@ impl Extras {
         } else if is_csvw {
             (lower(field.get("datatype")), String::new())
         } else {
-            let (kind, format) = (lower(field.get("type")), lower(field.get("format")));
+            let kind = lower(field.get("type"));
+            let format = lower(field.get("format"));
             let standard = TYPES.iter().find(|names| names.split(' ').any(|name| name == kind));
             let standard = standard.and_then(|names| names.split(' ').next()).unwrap_or(&kind);
             let standard = if standard == "geopoint" { "string" } else { standard };
@@ -166,7 +167,8 @@ impl Extras {
     }
 
     fn set_type(&self, term: &mut Term, is_key: bool) {
-        let (stated, format) = (self.stated.0.trim_start_matches("xsd:"), self.stated.1.as_str());
+        let stated = self.stated.0.trim_start_matches("xsd:");
+        let format = self.stated.1.as_str();
         let is_whole = stated.ends_with("integer")
             || stated.starts_with("unsigned")
             || ["int", "long", "short", "byte", "year", "gyear"].contains(&stated);
@@ -232,7 +234,8 @@ fn set(term: &mut Term, key: &str, value: &Value) -> Option<()> {
     let items = value.as_array().map_or(core::slice::from_ref(value), Vec::as_slice);
     let texts = || items.iter().filter_map(text).filter(|text| !text.is_empty());
     let length = || text(value)?.parse().ok();
-    let (kind, format) = (term.kind, term.format);
+    let kind = term.kind;
+    let format = term.format;
     let bound = || canonical(&text(value)?, kind, Format::Any).filter(|_| kind.has_ranks());
     let limits = &mut term.constraints;
     match key {
@@ -276,7 +279,8 @@ fn canonical(text: &str, kind: Kind, format: Format) -> Option<String> {
 }
 
 pub(super) fn not_applied(column: &str, property: &str) -> Warning {
-    let (name, property) = (excerpt(column), excerpt(property));
+    let name = excerpt(column);
+    let property = excerpt(property);
     let message = sentence!(
         "”{property}” i fältet ”{name}” stöds inte som det står, och kontrolleras inte.",
         "“{property}” of the field “{name}” is not supported as written, and is not checked."

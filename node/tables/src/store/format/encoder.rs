@@ -73,10 +73,8 @@ impl<'t> Encoder<'t> {
             if extent.row_text_bytes > 0 {
                 let mut ends = Vec::with_capacity(column.codes.len());
                 write_rows(column, out, |bytes, codes| {
-                    let (texts, before) = (
-                        column.values.select(codes, bytes.capacity()),
-                        ends.last().copied().unwrap_or(0),
-                    );
+                    let texts = column.values.select(codes, bytes.capacity());
+                    let before = ends.last().copied().unwrap_or(0);
                     ends.extend(texts.ends.iter().map(|end| before + end));
                     *bytes = texts.text.into_bytes();
                 })?;
@@ -102,7 +100,8 @@ fn write_rows(
     out: &mut dyn Write,
     mut encode: impl FnMut(&mut Vec<u8>, &[u32]),
 ) -> io::Result<()> {
-    let (mut bytes, mut codes) = (Vec::new(), Vec::new());
+    let mut bytes = Vec::new();
+    let mut codes = Vec::new();
     (0..column.codes.len()).step_by(BLOCK).try_for_each(|start| {
         bytes.clear();
         codes.clear();
@@ -141,7 +140,8 @@ fn describe(column: &Column) -> (ColumnHead, Vec<u8>) {
 
 /// Returns the length of the text in row order, if that is worth storing.
 fn row_text_bytes(column: &Column) -> Option<u32> {
-    let (values, codes) = (&column.values, &column.codes);
+    let values = &column.values;
+    let codes = &column.codes;
     if values.text.len() + 4 * values.ends.len() < SCATTERED_BYTES_MIN {
         return None;
     }

@@ -53,7 +53,8 @@ pub(super) fn span(text: &str) -> Option<Span> {
         return None;
     }
     let mut rest = text;
-    let (first, second) = (next_part(&mut rest, true)?, next_part(&mut rest, false)?);
+    let first = next_part(&mut rest, true)?;
+    let second = next_part(&mut rest, false)?;
     if let ((Month(month), Year(year)) | (Year(year), Month(month)), "") = ((first, second), rest) {
         return Span::of_months(year, month, 1);
     }

@@ -47,7 +47,8 @@ impl Usual {
             }
         }
         if let [mark @ (b',' | b'.'), decimals @ ..] = rest {
-            (number.mark, rest) = (Some(*mark), decimals);
+            number.mark = Some(*mark);
+            rest = decimals;
             number.decimals = number.take_digits(&mut rest)?;
             number.may_group = may_group && number.decimals == 3;
         }

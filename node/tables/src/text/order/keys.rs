@@ -140,7 +140,8 @@ impl Keys {
 
     /// Adds the key of a text. No character's key begins with a zero byte, which marks the end.
     fn add(&mut self, text: &str, bytes: usize) {
-        let (mut rest, limit) = (trim(text).chars(), self.bytes.len() + bytes);
+        let mut rest = trim(text).chars();
+        let limit = self.bytes.len() + bytes;
         while self.bytes.len() < limit {
             let is_plain = |byte: &u8| byte.is_ascii() && !byte.is_ascii_digit();
             let room = limit - self.bytes.len();
@@ -203,7 +204,8 @@ impl Keys {
                 self.sort(tie, depth + CHUNK_BYTES, text);
             } else {
                 tie.sort_unstable_by(|one, other| {
-                    let (one, other) = (text(one.number()), text(other.number()));
+                    let one = text(one.number());
+                    let other = text(other.number());
                     compare(one, other).then_with(|| one.cmp(other))
                 });
             }

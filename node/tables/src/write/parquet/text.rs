@@ -35,7 +35,8 @@ pub(super) struct TextPage<'a> {
 
 /// The distinct values of a chunk, and for each page the index of each code's value among them.
 fn dictionary<'a>(pages: &[TextPage<'a>]) -> Option<(Vec<&'a str>, Vec<Vec<u32>>)> {
-    let (mut known, mut values) = (HashMap::<_, _, RandomState>::default(), Vec::new());
+    let mut known = HashMap::<_, _, RandomState>::default();
+    let mut values = Vec::new();
     let mut index = |value: Option<&'a str>| {
         let Some(value) = value else { return Some(0) };
         let index = *known.entry(value).or_insert_with(|| {
@@ -108,21 +109,28 @@ pub(super) fn write<W: Write + Send>(
     let mut sink = TrackedWrite::new(Vec::new());
     let mut writer = SerializedPageWriter::new(&mut sink);
     let mut zstd = zstd::bulk::Compressor::new(ZstdLevel::default().compression_level())?;
-    let (dictionary, mut encodings) = (dictionary(pages), vec![Encoding::PLAIN, Encoding::RLE]);
-    let (mut data_offset, mut unpacked, mut rows, mut nulls) = (0, 0, 0, 0);
+    let dictionary = dictionary(pages);
+    let mut encodings = vec![Encoding::PLAIN, Encoding::RLE];
+    let mut data_offset = 0;
+    let mut unpacked = 0;
+    let mut rows = 0;
+    let mut nulls = 0;
     if let Some((values, _)) = &dictionary {
         let mut bytes = Vec::new();
         plain(values, &mut bytes)?;
-        let (buf, num_values) = (zstd.compress(&bytes)?.into(), values.len().try_into()?);
+        let buf = zstd.compress(&bytes)?.into();
+        let num_values = values.len().try_into()?;
         let page =
             Page::DictionaryPage { buf, num_values, encoding: Encoding::PLAIN, is_sorted: false };
         let written = writer.write_page(CompressedPage::new(page, bytes.len()))?;
-        (data_offset, unpacked) = (written.bytes_written, written.uncompressed_size);
+        data_offset = written.bytes_written;
+        unpacked = written.uncompressed_size;
         encodings.push(Encoding::RLE_DICTIONARY);
     }
     for (number, page) in pages.iter().enumerate() {
         let (mut bytes, codes) = page.levels()?;
-        (rows, nulls) = (rows + page.rows, nulls + page.rows - codes.len());
+        rows = rows + page.rows;
+        nulls = nulls + page.rows - codes.len();
         let indexed =
             dictionary.as_ref().and_then(|(values, all)| Some((values, all.get(number)?)));
         let encoding = if let Some((values, indices)) = indexed {

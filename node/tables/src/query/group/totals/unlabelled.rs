@@ -94,7 +94,8 @@ fn is_near_sum(total: &Group, parts: &[&Group]) -> bool {
 
 /// Finds the sums of the values before them, if there are several and they cover most values.
 fn subtotals(sums: &[(u32, f64)]) -> Option<Parts> {
-    let (mut open, mut totals) = (Vec::<(u32, f64)>::new(), Parts::new());
+    let mut open = Vec::<(u32, f64)>::new();
+    let mut totals = Parts::new();
     let mut of_several = 0;
     let is_multiple =
         |unit: &f64| sums.iter().all(|(_, sum)| is_same(*sum, (sum / unit).round() * unit));

@@ -24,7 +24,8 @@ pub(super) struct Section {
 impl Section {
     /// Returns the sections for numbers, of which there are one to three.
     pub(super) fn parse_all(code: &str) -> Vec<Self> {
-        let (mut sections, mut section) = (Vec::new(), Self::default());
+        let mut sections = Vec::new();
+        let mut section = Self::default();
         let mut characters = code.chars().filter(|character| !character.is_control());
         while let Some(character) = characters.next() {
             match character {

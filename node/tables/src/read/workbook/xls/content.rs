@@ -73,7 +73,9 @@ fn workbook(stream: &[u8], each: &mut dyn FnMut(Content<'_>)) {
 
 /// Returns whether every sheet and chart that begins also ends.
 fn visit_records(book: &Book, stream: &[u8], each: &mut dyn FnMut(Content<'_>)) -> bool {
-    let (mut depth, mut continued, mut field) = (0_usize, 0, NO_COLUMN);
+    let mut depth = 0_usize;
+    let mut continued = 0;
+    let mut field = NO_COLUMN;
     for (record_type, record) in records(stream) {
         if record_type != 0x003c {
             continued = record_type;
