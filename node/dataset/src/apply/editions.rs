@@ -88,14 +88,16 @@ impl Change<'_> {
         let source = &mut self.state.files[source];
         let is_public = source.is_public();
         let hold = source.hold.take_if(|_| !is_public).ok_or_else(outdated)?;
-        let (source_key, feed) = (source.key, source.job.take());
+        let source_key = source.key;
+        let feed = source.job.take();
 
         let file = &mut self.state.files[target];
         file.hold = Some(Hold { name, ..hold });
         if let Some(feed) = feed {
             file.switch_job(JobFeed { replaces: file.newest(), ..feed });
         }
-        let (key, rules) = (file.key, self.state.rules.clone());
+        let key = file.key;
+        let rules = self.state.rules.clone();
         self.state.rules.merge(key, &rules, source_key);
         Ok(())
     }
