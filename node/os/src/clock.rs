@@ -104,7 +104,8 @@ impl ClockState {
     fn advance(&mut self, elapsed: Duration, system: Timestamp) {
         self.trusted = self.trusted.after(elapsed);
         if let Some(DoubtedTime { time, lasted }) = self.doubted.take() {
-            let (time, lasted) = (time.after(elapsed), lasted.saturating_add(elapsed));
+            let time = time.after(elapsed);
+            let lasted = lasted.saturating_add(elapsed);
             // A further jump ahead, such as the next night's downtime, does not contradict this one.
             let has_lasted = system.after(CLOCK_SET_BACK) >= time
                 && (time > self.trusted || system < self.trusted);
@@ -165,7 +166,8 @@ impl SteadyClock {
         let (state, read_at) = &mut *guard;
         // Timestamps have whole milliseconds, so the remainder is left for the next reading.
         let millis = u64::try_from(read_at.elapsed().as_millis()).unwrap_or_default();
-        let (elapsed, system) = (Duration::from_millis(millis), now());
+        let elapsed = Duration::from_millis(millis);
+        let system = now();
         *read_at += elapsed;
         state.advance(elapsed, system);
         (*state, system)
@@ -223,7 +225,8 @@ mod tests {
     #[test]
     fn a_brief_jump_is_never_believed_however_often_it_happens() {
         for wrong in [START.after(DAY * 400), START.after(DAY * 70), Timestamp::default()] {
-            let (mut state, mut real) = (steady(), START);
+            let mut state = steady();
+            let mut real = START;
             for _ in 0..5 {
                 run(&mut state, wrong, 300);
                 real = real.after(HOUR * 5);

@@ -62,7 +62,8 @@ impl WentBack {
 /// Changes the flag, and returns whether it now holds back more.
 fn change(data: &Path, change: impl FnOnce(&mut WentBack)) -> io::Result<bool> {
     let _changing = CHANGING.lock().unwrap_or_else(PoisonError::into_inner);
-    let (path, before) = (data.join(NAME), WentBack::read(data)?);
+    let path = data.join(NAME);
+    let before = WentBack::read(data)?;
     let mut after = before.clone();
     change(&mut after);
     if after == WentBack::default() && after != before {
@@ -96,7 +97,8 @@ pub fn token_names(data: &Path) -> io::Result<Vec<String>> {
 
 /// Sets the flag. Returns whether anything waits or is disabled that was not before.
 pub fn set(data: &Path, restored_to: Option<Timestamp>) -> io::Result<bool> {
-    let ((acting, _), tokens) = (acting_names(data)?, token_names(data)?);
+    let (acting, _) = acting_names(data)?;
+    let tokens = token_names(data)?;
     if WentBack::read(data)?.since.is_none() {
         // A one-time link that was used or revoked since would work again.
         unless_missing(fs::remove_dir_all(data.join("sign-in-links")))?;
@@ -150,7 +152,8 @@ pub fn release_token(data: &Path, name: &str) -> io::Result<()> {
 /// Clears the flag. The tokens stay disabled.
 pub fn clear(data: &Path) -> io::Result<()> {
     let cleared = change(data, |flag| {
-        (flag.since, flag.restored_to) = (None, None);
+        flag.since = None;
+        flag.restored_to = None;
         flag.waiting.clear();
         flag.is_signed_by_retired_key = false;
     });

@@ -88,7 +88,8 @@ pub fn limit_output(bytes: u64) -> io::Result<()> {
 #[cfg(target_os = "linux")]
 fn lower_limit(resource: rustix::process::Resource, soft: u64, hard: u64) -> io::Result<()> {
     let inherited = rustix::process::getrlimit(resource).maximum.unwrap_or(u64::MAX);
-    let (current, maximum) = (Some(soft.min(inherited)), Some(hard.min(inherited)));
+    let current = Some(soft.min(inherited));
+    let maximum = Some(hard.min(inherited));
     Ok(rustix::process::setrlimit(resource, rustix::process::Rlimit { current, maximum })?)
 }
 
