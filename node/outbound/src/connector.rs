@@ -159,7 +159,8 @@ impl Transport for ProxyTransport {
         let after = |wanted: u8| head.iter().position(|byte| *byte == wanted).map(|at| at + 1);
         let ends = after(b' ').zip(after(b'\n')).filter(|(method, line)| method < line);
         let (method, line) = ends.ok_or(ureq::Error::ConnectionFailed)?;
-        let (origin, header) = (origin.as_bytes(), header.as_bytes());
+        let origin = origin.as_bytes();
+        let header = header.as_bytes();
         let head = [&head[..method], origin, &head[method..line], header, &head[line..]].concat();
         send(&mut *self.inner, &head, timeout)
     }

@@ -103,7 +103,8 @@ impl Credential {
         source: &str,
         url: &str,
     ) -> Option<(&'a HeaderName, &'a HeaderValue)> {
-        let (source, url) = (parse(source)?, parse(url)?);
+        let source = parse(source)?;
+        let url = parse(url)?;
         let matching = credentials.iter().filter(|credential| credential.covers(&url));
         let best = matching.max_by_key(|credential| credential.prefix.path().len())?;
         (source.origin() == url.origin()).then_some((&best.name, &best.value))

@@ -144,7 +144,8 @@ fn the_guard_holds_behind_a_proxy() {
 
 #[test]
 fn exceptions_are_reached_directly_without_the_credentials() {
-    let ((proxy, proxied), (port, requests)) = (serve(OK), serve(OK));
+    let (proxy, proxied) = serve(OK);
+    let (port, requests) = serve(OK);
     let mut policy = policy(proxy);
     // The second matches only by the host's address, which is loopback.
     for entry in ["direct.example", ""] {
