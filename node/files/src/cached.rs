@@ -15,7 +15,9 @@ impl Files {
     ///
     /// The file is not synced. If a crash damages it, its hash shows that, and it is fetched again.
     pub fn cache_from(&self, path: &Path, file: &FileId, leaves: &Leaves) -> io::Result<()> {
-        let (linked, pieces, place) = (self.draft(), self.draft(), self.place(file));
+        let linked = self.draft();
+        let pieces = self.draft();
+        let place = self.place(file);
         link_or_copy(path, linked.path())?;
         fs::write(pieces.path(), leaves.bytes())?;
         fs::rename(pieces.path(), with_suffix(&place, PIECES))?;

@@ -113,7 +113,8 @@ fn read_blocks(
     (start, end): (u64, u64),
     blocks: &mut Vec<u8>,
 ) -> io::Result<()> {
-    let (first, end) = (start / BLOCK, end.next_multiple_of(BLOCK).min(content_bytes));
+    let first = start / BLOCK;
+    let end = end.next_multiple_of(BLOCK).min(content_bytes);
     blocks.resize(usize::try_from(end - first * BLOCK).map_err(io::Error::other)?, 0);
     raw(first * BLOCK, blocks)?;
     let mut checksums = vec![[0; 4]; blocks.len().div_ceil(BLOCK_BYTES)];
@@ -227,7 +228,8 @@ impl Storage for CheckedFile {
             return Err(io::ErrorKind::UnexpectedEof.into());
         }
         self.checked(|raw| {
-            let (mut start, mut blocks) = (offset, Vec::new());
+            let mut start = offset;
+            let mut blocks = Vec::new();
             for chunk in buffer.chunks_mut(CHUNK_BYTES) {
                 let end = start + chunk.len() as u64;
                 read_blocks(raw, self.content_bytes, (start, end), &mut blocks)?;
@@ -322,7 +324,8 @@ mod tests {
     #[test]
     fn a_damaged_file_is_deleted_but_its_replacement_is_not() {
         let folder = tempfile::tempdir().unwrap();
-        let (path, sound) = (folder.path().join("a"), with_checksums(&content(2 * BLOCK_BYTES)));
+        let path = folder.path().join("a");
+        let sound = with_checksums(&content(2 * BLOCK_BYTES));
         fs::write(&path, &sound).unwrap();
         let [first, second] = [(); 2].map(|()| CheckedFile::open(&path).unwrap());
         File::options().write(true).open(&path).unwrap().write_all_at(&[255], BLOCK).unwrap();

@@ -167,7 +167,8 @@ mod tests {
     fn a_linked_replica_frees_no_room_and_is_not_touched_by_use() {
         let folder = tempfile::tempdir().unwrap();
         let files = Files::copies(folder.path()).unwrap();
-        let (file, replica) = (cached(&files, 1, 100), folder.path().join("replica"));
+        let file = cached(&files, 1, 100);
+        let replica = folder.path().join("replica");
         assert_eq!(files.freed_by(&file), 100);
         std::fs::hard_link(files.place(&file), &replica).unwrap();
         assert_eq!(files.freed_by(&file), 0);

@@ -136,7 +136,8 @@ mod tests {
     #[test]
     fn exports_are_evicted_by_last_use_and_removed_with_their_file() {
         let data = tempfile::tempdir().unwrap();
-        let (files, file) = (Files::own(data.path()).unwrap(), FileId::from_bytes([7; 32]));
+        let files = Files::own(data.path()).unwrap();
+        let file = FileId::from_bytes([7; 32]);
         fs::write(files.place(&file), "a").unwrap();
         let keys = [b"a", b"b", b"c"].map(|key| blake3::hash(key));
         for (age, key) in (1..).zip(&keys) {

@@ -130,7 +130,8 @@ impl Files {
         if let Some(known) = self.known_condition(file, age_max) {
             return known;
         }
-        let (path, stamps) = (self.place(file), self.stamps(file));
+        let path = self.place(file);
+        let stamps = self.stamps(file);
         let is_settled = stamps.into_iter().flatten().all(Stamp::is_settled);
         let condition = if !has_hash(&path, file) {
             // It may have been removed while it was read.

@@ -234,7 +234,8 @@ impl Files {
     pub fn link_into(&self, file: &FileId, folder: &Path) -> io::Result<bool> {
         let Some(path) = self.find(file) else { return Ok(false) };
         for end in ["", TABLES] {
-            let (from, to) = (with_suffix(&path, end), folder.join(format!("{file}{end}")));
+            let from = with_suffix(&path, end);
+            let to = folder.join(format!("{file}{end}"));
             let draft = with_suffix(&to, DRAFT);
             // An intact copy from an earlier move must not be replaced by a damaged one.
             let is_there = if end.is_empty() { has_hash(&to, file) } else { to.exists() };
@@ -403,7 +404,8 @@ mod tests {
     fn a_damaged_note_does_not_hide_the_others() {
         let folder = tempfile::tempdir().unwrap();
         let files = Files::copies(folder.path()).unwrap();
-        let (good, damaged) = (FileId::from_bytes([1; 32]), FileId::from_bytes([2; 32]));
+        let good = FileId::from_bytes([1; 32]);
+        let damaged = FileId::from_bytes([2; 32]);
         files.note(&good, "text").unwrap();
         fs::write(with_suffix(&files.place(&damaged), NOTE), [0xff]).unwrap();
         assert!(files.notes().unwrap().contains(&(good, "text".to_owned())));

@@ -218,7 +218,8 @@ mod tests {
         let csv = format!("club;amount\n{}", rows.collect::<Vec<_>>().concat());
         let encoded = dela_tables::read(csv.as_bytes(), Hint::default()).unwrap()[0].encode();
         let contents = Contents { lengths: vec![encoded.len() as u64], ..Contents::default() };
-        let (folder, mut sound) = (tempfile::tempdir().unwrap(), Vec::new());
+        let folder = tempfile::tempdir().unwrap();
+        let mut sound = Vec::new();
         contents.write(&[encoded], &mut sound).unwrap();
         let path = folder.path().join("a.tables");
         let opened = || match open(&path, "", 0).unwrap() {
