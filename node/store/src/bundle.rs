@@ -167,7 +167,8 @@ impl<'a> PackedRecord<'a> {
 
 fn labels(bytes: &[u8]) -> Result<Vec<(RecordHeader, RecordRange)>, TableError> {
     let (all, _) = bytes.as_chunks::<LABEL_BYTES>();
-    let (mut labels, mut begin) = (Vec::with_capacity(all.len()), 0_usize);
+    let mut labels = Vec::with_capacity(all.len());
+    let mut begin = 0_usize;
     for [position @ .., a, b, c, d, kind, bits] in all {
         let position = tables::read_position(position)?;
         let length = usize::try_from(u32::from_be_bytes([*a, *b, *c, *d]));
@@ -305,7 +306,8 @@ mod tests {
         let small = b"Luft".as_slice();
         let records = [(1, small), (1, &noise), (0, small), (0, small), (1, small), (2, small)];
         let mut packer = Packer::for_commits().unwrap();
-        let (mut bundler, mut made) = (Bundler::new(&mut packer), Vec::new());
+        let mut bundler = Bundler::new(&mut packer);
+        let mut made = Vec::new();
         for (seq, (kind, bytes)) in (1..).zip(records) {
             made.extend(bundler.add(
                 RecordHeader { position: at(seq), kind, standing: Standing::Verified },

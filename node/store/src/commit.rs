@@ -62,7 +62,8 @@ impl CommitPlan {
         let agency = batch.catalogue.id();
         let known = directory.number(&agency);
         let number = known.unwrap_or_else(|| directory.next());
-        let (mut records, mut removed) = (BTreeMap::new(), Vec::new());
+        let mut records = BTreeMap::new();
+        let mut removed = Vec::new();
         let mut entities = BTreeMap::new();
         // The entities for the change log. A new record is left out until it is verified.
         let mut changed = BTreeSet::new();
@@ -187,7 +188,8 @@ fn bundles(
     records: &Records,
     packer: &mut Packer,
 ) -> Result<Writes, TableError> {
-    let (mut writes, mut bundler) = (Writes::new(), Bundler::new(packer));
+    let mut writes = Writes::new();
+    let mut bundler = Bundler::new(packer);
     let written = |(last, value)| (tables::record_key(number, last), Some(value));
     let mut changes = records.iter().peekable();
     while let Some((first, _)) = changes.peek() {

@@ -250,7 +250,8 @@ fn copy(from: &Path, to: &Path) -> Result<(), TableError> {
 fn copy_trees(old: &sled::Db, to: &Path) -> Result<(), TableError> {
     let new = open_engine(to, CACHE_BYTES)?;
     for name in old.tree_names() {
-        let (read, written) = (old.open_tree(&name)?, new.open_tree(&name)?);
+        let read = old.open_tree(&name)?;
+        let written = new.open_tree(&name)?;
         let is_whole = if name == tables::RECORDS.as_bytes() {
             rebundle(&read, &written)?;
             count_records(&written)? == count_records(&read)?
@@ -288,7 +289,8 @@ fn wait_until_closed(dir: &Path) -> Result<(), TableError> {
 fn rebundle(read: &sled::Tree, written: &sled::Tree) -> Result<(), TableError> {
     let mut packer = Packer::for_compaction().map_err(sled::Error::Io)?;
     let mut bundler = Bundler::new(&mut packer);
-    let (mut made, mut agency) = (Vec::new(), 0);
+    let mut made = Vec::new();
+    let mut agency = 0;
     let keyed = |number| move |(last, value)| (tables::record_key(number, last), value);
     for entry in read {
         let (key, value) = entry?;

@@ -50,7 +50,8 @@ impl EngineFiles {
     /// Syncs the blobs that are not yet synced, then the log that refers to them. Returns how many
     /// blobs were synced.
     pub(crate) fn sync(&mut self, blobs: Blobs) -> io::Result<usize> {
-        let (folder, mut count) = (self.dir.join(BLOBS), 0);
+        let folder = self.dir.join(BLOBS);
+        let mut count = 0;
         for name in blobs.difference(&self.synced) {
             match File::options().write(true).open(folder.join(name)) {
                 // The engine has replaced the page since.

@@ -42,7 +42,8 @@ impl LatestPositions {
         let mut all = Vec::new();
         for entry in rows {
             let (key, value) = entry?;
-            let (number, first) = (tables::key_number(&key)?, tables::key_position(&key)?);
+            let number = tables::key_number(&key)?;
+            let first = tables::key_position(&key)?;
             for [place, entity @ ..] in cells(&value)? {
                 let seq = first.seq.saturating_add(u64::from(*place));
                 all.push((

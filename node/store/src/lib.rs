@@ -176,7 +176,8 @@ impl SledStore {
         let Options { changes_max, cache_bytes, .. } = options;
         let acts = Acts::beside(high_water);
         let files = EngineFiles::open(dir).map_err(|error| StoreError::io(dir, error))?;
-        let (files, high_water) = (Mutex::new(files), mark);
+        let files = Mutex::new(files);
+        let high_water = mark;
         let store = Self {
             shared,
             packer,
@@ -373,7 +374,8 @@ fn open_engine(dir: &Path, cache_bytes: u64) -> Result<sled::Db, sled::Error> {
 /// change is missing.
 fn origin(tables: &Tables, folder: &Folder) -> Result<u64, TableError> {
     const ORIGIN: &str = "origin";
-    let (flushed, trees) = (folder.flushed(), tables.trees()?);
+    let flushed = folder.flushed();
+    let trees = tables.trees()?;
     if let Some(bytes) = trees.meta.get(ORIGIN)? {
         let origin = bytes.as_ref().try_into().map(u64::from_be_bytes);
         let origin = origin.map_err(|_| tables::damaged("the store's id is invalid"))?;
@@ -614,7 +616,8 @@ impl SledStore {
         );
         let plan = shared.check_damage(plan)?;
         let added = batch.put.iter().chain(&batch.judged).map(|(record, _)| record);
-        let (agency, changed) = (batch.catalogue.id(), plan.removed.iter().chain(added));
+        let agency = batch.catalogue.id();
+        let changed = plan.removed.iter().chain(added);
         shared.removals.observe(&agency, changed);
         // For a new agency, hold the lock so that no reader sees its number without its id.
         let directory = plan.new_agency.map(|agency| (shared.directory.write(), agency));
@@ -624,7 +627,8 @@ impl SledStore {
             let seen = directory.last_change;
             directory.set_catalogue(plan.number, batch.catalogue.clone(), seen);
         }
-        let (number, last_change) = (plan.number, plan.last_change);
+        let number = plan.number;
+        let last_change = plan.last_change;
         Ok(PendingCommit { number, catalogue: batch.catalogue, last_change })
     }
 

@@ -32,7 +32,8 @@ impl RecentCache {
     }
 
     pub(crate) fn add(&mut self, number: u32, record: &Record, standing: Standing) {
-        let (place, bytes) = ((number, record.position()), record.bytes().len());
+        let place = (number, record.position());
+        let bytes = record.bytes().len();
         self.records.insert(place, (record.clone(), standing));
         self.order.push_back((place, bytes));
         self.bytes += bytes;

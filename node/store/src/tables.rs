@@ -515,7 +515,8 @@ mod tests {
             agency: 3,
             entities: vec![EntityId::from_bytes([1; 16]), EntityId::from_bytes([2; 16])],
         };
-        let (key, value) = (commit.first.to_be_bytes(), commit.encode());
+        let key = commit.first.to_be_bytes();
+        let value = commit.encode();
         assert_eq!(commit.last(), 8);
         assert_eq!(Commit::decode(&key, &value), Some(commit));
         assert_eq!(Commit::decode(&key, &value[..value.len() - 1]), None);

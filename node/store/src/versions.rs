@@ -32,7 +32,8 @@ pub struct Version {
 impl Version {
     /// Extracts the identifying fields of a record.
     pub(crate) fn of(record: &Record) -> Self {
-        let (position, issued_at) = (record.position(), record.issued_at());
+        let position = record.position();
+        let issued_at = record.issued_at();
         Self { position, issued_at, record: record.id() }
     }
 
