@@ -40,7 +40,8 @@ impl Combinations {
             return Self::default();
         }
         let mut numbers = HashMap::with_hasher(RandomState::default());
-        let (mut values, mut its) = (Vec::new(), Vec::new());
+        let mut values = Vec::new();
+        let mut its = Vec::new();
         let of_entries = (0..column.num_docs()).map(|entry| {
             its.clear();
             its.extend(column.values_for_doc(entry).take(VALUES_MAX + 1));

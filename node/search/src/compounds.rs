@@ -71,12 +71,14 @@ fn split<'w>(
     if !WORD_CHARS.contains(&length) || !word.chars().all(char::is_alphabetic) {
         return Ok(None);
     }
-    let (mut best, mut best_rank) = (None, 0);
+    let mut best = None;
+    let mut best_rank = 0;
     for (at, _) in word.char_indices().take(length - LAST_CHARS_MIN + 1).skip(FIRST_CHARS_MIN) {
         let (first, last) = word.split_at(at);
         let bare = first.strip_suffix('s').filter(|it| it.chars().count() >= FIRST_CHARS_MIN);
         let first = bare.unwrap_or(first);
-        let (title_words, letters) = (vocabulary.fields.title_words, first.chars().count());
+        let title_words = vocabulary.fields.title_words;
+        let letters = first.chars().count();
         let is_word = is_known(first, vocabulary)?;
         let begins = letters >= PREFIX_CHARS_MIN && vocabulary.has_prefix(title_words, first)?;
         let is_last_word = is_known(last, vocabulary)?;
@@ -90,7 +92,8 @@ fn split<'w>(
             _ => 0,
         };
         if rank > best_rank {
-            (best, best_rank) = (Some((first, last)), rank);
+            best = Some((first, last));
+            best_rank = rank;
         }
     }
     Ok(best)

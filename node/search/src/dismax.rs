@@ -345,15 +345,18 @@ impl BlockDisMaxScorer {
         });
         let next = self.sources.iter().filter_map(|(_, block)| block.first());
         let first = next.map(|(doc, _)| *doc).min().unwrap_or(TERMINATED);
-        (self.first, self.doc) = (first, first);
-        let (found, scores) = (&mut self.found, self.scores.as_mut_slice());
+        self.first = first;
+        self.doc = first;
+        let found = &mut self.found;
+        let scores = self.scores.as_mut_slice();
         found.clear();
         scores.fill((0.0, 0.0));
         for (source, block) in &mut self.sources {
             while let Some(&(last, _)) = block.last() {
                 for (doc, score) in &*block {
                     let Some((best, sum)) = scores.get_mut((doc - first) as usize) else { break };
-                    (*best, *sum) = (if *score > *best { *score } else { *best }, *sum + score);
+                    *best = if *score > *best { *score } else { *best };
+                    *sum = *sum + score;
                     found.insert(doc - first);
                 }
                 if last >= first + WINDOW {
@@ -470,7 +473,8 @@ mod tests {
                 theirs.advance();
             }
             for stride in DIVISORS.into_iter().chain([TERMINATED]) {
-                let (mut ours, mut target) = (scorer(&best), 0);
+                let mut ours = scorer(&best);
+                let mut target = 0;
                 for (doc, score) in &expected {
                     if *doc >= target {
                         assert_eq!(ours.doc(), *doc, "{words:?} by {stride}");

@@ -65,7 +65,8 @@ impl Numbering {
                 streams.push((segment, stream));
             }
         }
-        let (mut values, mut of_segments) = (Vec::new(), vec![Vec::new(); readers.len()]);
+        let mut values = Vec::new();
+        let mut of_segments = vec![Vec::new(); readers.len()];
         let mut least = Vec::new();
         while let Some(key) = streams.iter().map(|(_, stream)| stream.key()).min() {
             least.clear();

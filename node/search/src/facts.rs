@@ -102,7 +102,8 @@ impl<T: Copy> Parsed<T> {
         term: Term,
         parse: fn(&str) -> Option<T>,
     ) -> tantivy::Result<Self> {
-        let (column, mut values) = (segment.fast_fields().str(term.name())?, Vec::new());
+        let column = segment.fast_fields().str(term.name())?;
+        let mut values = Vec::new();
         for ordinal in 0..column.as_ref().map_or(0, |it| it.num_terms() as u64) {
             values.push(text_at(column.as_ref(), ordinal)?.as_deref().and_then(parse));
         }
@@ -123,9 +124,12 @@ fn visit_segment(segment: &SegmentReader, visit: &mut dyn FnMut(Facts)) -> tanti
         vocabulary::high_value_category(it)?.annex_section()
     })?;
     let columns = segment.fast_fields();
-    let (high, low) = (columns.u64("id_high")?, columns.u64("id_low")?);
-    let (marks, of_forms) = (columns.u64("marks")?, columns.u64("form_marks")?);
-    let (signed, overdue) = (columns.u64("signed")?, columns.u64("overdue")?);
+    let high = columns.u64("id_high")?;
+    let low = columns.u64("id_low")?;
+    let marks = columns.u64("marks")?;
+    let of_forms = columns.u64("form_marks")?;
+    let signed = columns.u64("signed")?;
+    let overdue = columns.u64("overdue")?;
     let licences = columns.str(Term::Licence.name())?;
     for doc in segment.doc_ids_alive() {
         let note = notes.of(doc).next();

@@ -153,7 +153,8 @@ pub(crate) struct Place {
 
 /// Finds the places in a question.
 pub(crate) fn find(question: &[Word], vocabulary: &Vocabulary<'_>) -> tantivy::Result<Vec<Place>> {
-    let (mut places, mut start) = (Vec::new(), 0);
+    let mut places = Vec::new();
+    let mut start = 0;
     while start < question.len() {
         let mut found = None;
         for length in (1..=NAME_WORDS_MAX).rev() {
@@ -178,11 +179,12 @@ impl Place {
         let is = |at: Option<usize>, wanted: &[&str]| {
             at.and_then(|at| question.get(at)).is_some_and(|it| wanted.contains(&it.text.as_str()))
         };
-        let (is_municipal, is_county) =
-            (is(Some(name.end), &MUNICIPAL), is(Some(name.end), &COUNTY));
+        let is_municipal = is(Some(name.end), &MUNICIPAL);
+        let is_county = is(Some(name.end), &COUNTY);
         let is_region = is(name.start.checked_sub(1), &["region"]);
         let is_marked = is_municipal || (last.is_capitalised && name.start > 0);
-        let (own_key, wider_key) = (key(&typed), county_key(&typed));
+        let own_key = key(&typed);
+        let wider_key = county_key(&typed);
         if MUNICIPAL.contains(&last.text.as_str())
             || (!is_marked && ORDINARY.contains(&own_key.as_str()))
         {
@@ -208,10 +210,12 @@ impl Place {
         };
         if has_wider && (is_county || is_region || !has_own) {
             let members = municipalities::all().iter().filter(|one| Some(one.county) == code);
-            (place.key, place.members) = (wider_key, members.collect());
+            place.key = wider_key;
+            place.members = members.collect();
         } else if let Some(real) = real {
             let county = COUNTIES.iter().find(|(_, code)| *code == real.county);
-            (place.key, place.county) = (key(&words(real.name)), county.map(|it| it.0.as_str()));
+            place.key = key(&words(real.name));
+            place.county = county.map(|it| it.0.as_str());
             place.spellings.insert(words(real.name));
         }
         Ok((has_own || has_wider).then_some(place))

@@ -133,7 +133,9 @@ pub(crate) fn schema() -> (Schema, Fields) {
         swedish: builder.add_text_field(&format!("{name}_sv"), text(analysis::SWEDISH)),
         english: builder.add_text_field(&format!("{name}_en"), text(analysis::ENGLISH)),
     };
-    let (title, keyword, body) = (weighted("title"), weighted("keyword"), weighted("body"));
+    let title = weighted("title");
+    let keyword = weighted("keyword");
+    let body = weighted("body");
     let fields = Fields {
         id: builder.add_bytes_field("id", BytesOptions::default().set_indexed()),
         id_high: builder.add_u64_field("id_high", FAST),
@@ -241,7 +243,8 @@ const DOCUMENT_BYTES: usize = 4 * 1024;
 
 impl DocumentBuilder {
     pub(crate) fn new(fields: Fields) -> Self {
-        let (tokens, places) = (TokenCache::new(), PlaceKeys::default());
+        let tokens = TokenCache::new();
+        let places = PlaceKeys::default();
         Self { fields, tokens, places, is_verbatim: false, gathered: BTreeMap::new() }
     }
 

@@ -186,7 +186,9 @@ mod tests {
 
     #[test]
     fn fresh_and_cached_terms_match_the_analyzers() {
-        let (ours, theirs, mut tokens) = (tokenizers(), analysis::analyzers(), TokenCache::new());
+        let ours = tokenizers();
+        let theirs = analysis::analyzers();
+        let mut tokens = TokenCache::new();
         let long = format!(
             "före {} efter {}",
             "ö".repeat(WORD_BYTES_MAX / 2),

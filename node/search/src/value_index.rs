@@ -113,8 +113,12 @@ impl FileValues {
         all: impl IntoIterator<Item = (usize, &'a str, &'a [(String, u32)])>,
     ) -> Self {
         let offset = |length: usize| u32::try_from(length).unwrap_or(u32::MAX);
-        let (mut analysis, mut text, mut words) = (Analysis::new(), String::new(), String::new());
-        let (mut columns, mut entries, mut starts) = (Vec::new(), Vec::new(), Vec::new());
+        let mut analysis = Analysis::new();
+        let mut text = String::new();
+        let mut words = String::new();
+        let mut columns = Vec::new();
+        let mut entries = Vec::new();
+        let mut starts = Vec::new();
         for (table, column, values) in all {
             for (value, rows) in values {
                 let parts = analysis.folded_words(&analysis::composed(value));
@@ -240,7 +244,9 @@ pub(crate) struct Overlap {
 
 impl Overlap {
     fn of(dataset: EntityId, file: &Arc<FileValues>, value: usize, all: &[Probe]) -> Option<Self> {
-        let (mut extent, mut words, mut names) = (Extent::Exact, 0, 0);
+        let mut extent = Extent::Exact;
+        let mut words = 0;
+        let mut names = 0;
         let line = line_from(&file.words, file.before(value).words_end);
         for (position, word) in line.split(' ').enumerate() {
             // Statistics put a code before a name: `2480 Umeå`.
@@ -272,7 +278,8 @@ impl Overlap {
     }
 
     pub(crate) fn to_match(&self) -> Option<ValueMatch> {
-        let (file, entry) = (&self.file, self.file.entries.get(self.value)?);
+        let file = &self.file;
+        let entry = self.file.entries.get(self.value)?;
         let (table, column) = file.columns.get(entry.column as usize)?;
         let text = file.before(self.value).text_end as usize..entry.text_end as usize;
         Some(ValueMatch {
