@@ -141,7 +141,8 @@ fn describe(error: &DataFusionError, text: &str, tables: &[(String, TableFile)])
     if let DataFusionError::SchemaError(error, _) = error
         && let SchemaError::FieldNotFound { field, valid_fields } = &**error
     {
-        let (name, all) = (field.flat_name(), listed(valid_fields.iter().map(|it| &it.name)));
+        let name = field.flat_name();
+        let all = listed(valid_fields.iter().map(|it| &it.name));
         return SqlError::new(
             [&format!("Det finns ingen kolumn ”{name}”."), &format!("there is no column “{name}”")],
             [
@@ -153,10 +154,8 @@ fn describe(error: &DataFusionError, text: &str, tables: &[(String, TableFile)])
     if let Some(name) =
         text.strip_prefix("table ").and_then(|it| it.strip_suffix("' not found")?.split_once('\''))
     {
-        let (name, all) = (
-            name.1.trim_start_matches("datafusion.public."),
-            listed(tables.iter().map(|it| &it.0)),
-        );
+        let name = name.1.trim_start_matches("datafusion.public.");
+        let all = listed(tables.iter().map(|it| &it.0));
         return SqlError::new(
             [&format!("Det finns ingen tabell ”{name}”."), &format!("there is no table “{name}”")],
             [

@@ -135,7 +135,8 @@ async fn collect(
         };
         (names.get(index).and_then(Option::as_ref).unwrap_or(field.name()).clone(), kind)
     });
-    let (mut result, mut text) = (ResultBuilder::new(columns.collect()), String::new());
+    let mut result = ResultBuilder::new(columns.collect());
+    let mut text = String::new();
     let options = FormatOptions::new().with_display_error(false);
     while let Some(batch) = batches.try_next().await? {
         for (index, column) in batch.columns().iter().enumerate() {

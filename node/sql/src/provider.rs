@@ -225,8 +225,8 @@ impl TableProvider for StoredTable {
         let chosen = |indices: &[usize]| {
             indices.iter().map(|index| Arc::clone(&self.columns[*index])).collect()
         };
-        let (columns, rows) =
-            (projection.map_or_else(|| self.columns.clone(), chosen), self.select(state, filters)?);
+        let columns = projection.map_or_else(|| self.columns.clone(), chosen);
+        let rows = self.select(state, filters)?;
         let count = rows.count().min(limit.unwrap_or(usize::MAX));
         Ok(DataSourceExec::from_data_source(Scan {
             schema: schema(&columns),
@@ -253,7 +253,8 @@ impl Iterator for Scan {
 
     fn next(&mut self) -> Option<Self::Item> {
         let rows = rows_from(&self.rows, self.next, self.count.min(BATCH as usize));
-        (self.next, self.count) = (rows.last()? + 1, self.count - rows.len());
+        self.next = rows.last()? + 1;
+        self.count = self.count - rows.len();
         let options = RecordBatchOptions::new().with_row_count(Some(rows.len()));
         let arrays: Result<_> = self.columns.iter().map(|column| column.read(&rows)).collect();
         Some(arrays.and_then(|it| {
