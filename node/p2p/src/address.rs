@@ -408,11 +408,9 @@ mod tests {
         let suits = |address: &Multiaddr, peer: &Multiaddr| {
             reach(peer) <= reach_of_all(std::slice::from_ref(address))
         };
-        let (machine, site, world) = (
-            address("/ip4/127.0.0.1/tcp/1"),
-            address("/ip4/10.1.2.3/tcp/1"),
-            address("/ip4/192.0.2.7/tcp/1"),
-        );
+        let machine = address("/ip4/127.0.0.1/tcp/1");
+        let site = address("/ip4/10.1.2.3/tcp/1");
+        let world = address("/ip4/192.0.2.7/tcp/1");
         assert!(suits(&machine, &machine) && suits(&site, &machine) && suits(&world, &machine));
         assert!(!suits(&machine, &site) && suits(&site, &site) && suits(&world, &site));
         assert!(!suits(&machine, &world) && !suits(&site, &world) && suits(&world, &world));
@@ -427,8 +425,9 @@ mod tests {
     #[test]
     fn a_node_signs_only_its_addresses_of_the_widest_scope() {
         let widest_of = |texts: &[&str]| widest(texts.iter().map(|text| text.parse().unwrap()));
-        let (machine, site, world) =
-            ("/ip4/127.0.0.1/tcp/1", "/ip4/10.1.2.3/tcp/1", "/ip4/192.0.2.7/tcp/1");
+        let machine = "/ip4/127.0.0.1/tcp/1";
+        let site = "/ip4/10.1.2.3/tcp/1";
+        let world = "/ip4/192.0.2.7/tcp/1";
         assert_eq!(widest_of(&[machine, site, world, world]), [world]);
         assert_eq!(widest_of(&[machine, site, "/ip4/0.0.0.0/tcp/1"]), [site]);
         assert_eq!(widest_of(&[machine]), [machine]);

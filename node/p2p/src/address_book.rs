@@ -436,7 +436,8 @@ impl AddressBook {
     /// Records a node's report of its role, or that it lacks the protocol.
     pub(crate) fn note_role(&mut self, peer: &PeerId, report: Option<&RoleMessage>) {
         let Some(entry) = self.entries.get_mut(peer) else { return };
-        (entry.is_old, entry.machine) = (report.is_none(), report.and_then(|it| it.machine));
+        entry.is_old = report.is_none();
+        entry.machine = report.and_then(|it| it.machine);
         if report.is_some_and(|report| report.is_hub == Some(false)) {
             entry.places.clear();
         }

@@ -210,7 +210,8 @@ impl OptionalFrame {
         let header = Header::read(io, bytes_max).await?;
         let Header { kind, body_bytes, payload_bytes } = header;
         if kind == PLAIN && body_bytes == payload_bytes && payload_bytes > 0 {
-            let (mut flag, mut data) = ([0_u8], vec![0; payload_bytes - 1]);
+            let mut flag = [0_u8];
+            let mut data = vec![0; payload_bytes - 1];
             io.read_exact(&mut flag).await?;
             io.read_exact(&mut data).await?;
             return Ok((flag == [1]).then_some(data));
@@ -519,7 +520,8 @@ mod tests {
             issued_at: Timestamp::from_millis(1),
             expires_at: Timestamp::from_millis(2),
         };
-        let (here, elsewhere) = (FederationId::open("here"), FederationId::open("elsewhere"));
+        let here = FederationId::open("here");
+        let elsewhere = FederationId::open("elsewhere");
         let read = |federation: &FederationId| {
             let key = SecretKey::from_bytes(&[1; 32]);
             let record = NodeRecord::sign(&key, federation, &statement).unwrap();

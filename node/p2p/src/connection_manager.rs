@@ -105,7 +105,8 @@ impl BookFile {
             return;
         }
         let Some(path) = self.path.clone() else { return };
-        (self.revision, self.at) = (book.revision(), now);
+        self.revision = book.revision();
+        self.at = now;
         let text = book.text();
         self.writing = Some(tokio::task::spawn_blocking(move || {
             if let Err(error) = atomic_file::replace(&path, text.as_bytes()) {
@@ -366,7 +367,8 @@ mod tests {
         };
         let mut network = Network::start(config(2)).unwrap();
         network.dial(&address).unwrap();
-        let (mut connected, mut parted) = (0, 0);
+        let mut connected = 0;
+        let mut parted = 0;
         while connected < 2 {
             let event = tokio::select! {
                 event = network.next() => event,

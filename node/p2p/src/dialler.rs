@@ -222,9 +222,11 @@ mod tests {
     /// Fails every dial and returns the waits between them.
     fn waits(has_enough_peers: bool, count: usize) -> Vec<Duration> {
         let mut rng = Rng::seeded(7);
-        let (mut dialler, mut now) = (Dialler::default(), Instant::now());
+        let mut dialler = Dialler::default();
+        let mut now = Instant::now();
         dialler.add(place(), None, now);
-        let (mut waits, mut last) = (Vec::new(), now);
+        let mut waits = Vec::new();
+        let mut last = now;
         while waits.len() < count {
             if let Some((opts, _)) = dialler.due(|_| false, now) {
                 waits.push(now - last);
@@ -277,7 +279,8 @@ mod tests {
     #[test]
     fn a_peer_is_dialled_at_once_after_a_backoff_reset() {
         let mut rng = Rng::seeded(7);
-        let (mut dialler, now) = (Dialler::default(), Instant::now());
+        let mut dialler = Dialler::default();
+        let now = Instant::now();
         dialler.add(place(), None, now);
         for round in 0..10 {
             let later = now + 2 * RETRY_AFTER_MAX * round;

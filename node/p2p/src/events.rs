@@ -169,14 +169,16 @@ impl Network {
             && link.on_demand == Some(connection)
         {
             // The peer made the connection that remains.
-            (link.on_demand, link.outbound) = (None, false);
+            link.on_demand = None;
+            link.outbound = false;
         }
         self.on_fewer_connections(peer);
     }
 
     fn on_disconnected(&mut self, peer: PeerId) {
         let Some(link) = self.links.remove(&peer) else { return };
-        let (content, now) = (self.has_enough_peers(), self.now());
+        let content = self.has_enough_peers();
+        let now = self.now();
         self.dialler.disconnected(&peer, content, &mut self.rng, now.instant);
         if link.on_demand.is_none() {
             let lasted = now.instant.duration_since(link.since);
@@ -234,7 +236,8 @@ impl Network {
             } else {
                 "it is not a Dela node"
             };
-            let (reason, is_configured) = (reason.to_owned(), self.dialler.wants(&peer));
+            let reason = reason.to_owned();
+            let is_configured = self.dialler.wants(&peer);
             self.events.push_back(NetworkEvent::Foreign { node, reason, is_configured });
             self.swarm.disconnect_peer_id(peer).ok();
             return;

@@ -118,7 +118,8 @@ impl Body for PieceAnswer {
             encoded = spawn_blocking(move || encode_relayed(data)).await?;
         }
         let (frame, is_timed) = encoded;
-        let (frame, begun) = (frame?, Instant::now());
+        let frame = frame?;
+        let begun = Instant::now();
         frame.write(io).await?;
         if is_timed {
             slots.compression().observe(begun.elapsed());

@@ -93,7 +93,8 @@ impl Network {
         let is_available =
             |peer: &PeerId| address::node_of(peer).is_some_and(|it| available.contains(&it));
         let down = self.book.nodes().find(|(peer, entry)| entry.is_down && is_available(peer));
-        let (down, chosen) = (down.map(|(peer, _)| *peer), self.leaf.choice.choose(&available));
+        let down = down.map(|(peer, _)| *peer);
+        let chosen = self.leaf.choice.choose(&available);
         for peer in chosen.iter().filter_map(address::peer_of).chain(down) {
             if !self.links.contains_key(&peer) && !self.is_dialling(&peer) {
                 self.dial_entry(peer, self.book.places_of(&peer), None);

@@ -355,8 +355,8 @@ impl Places {
         if peers.len() > config::TARGETS_MAX {
             return Err(NetworkError::TooManyPeers);
         }
-        let (listen, external) =
-            (read(listen, Purpose::Listen)?, read(external, Purpose::External)?);
+        let listen = read(listen, Purpose::Listen)?;
+        let external = read(external, Purpose::External)?;
         Ok(Self { listen, peers, external })
     }
 }

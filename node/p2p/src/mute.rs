@@ -89,7 +89,8 @@ mod tests {
     #[test]
     fn mutes_are_limited_and_expire() {
         let mut mutes = MutedPeers::default();
-        let (now, second) = (Instant::now(), Duration::from_secs(1));
+        let now = Instant::now();
+        let second = Duration::from_secs(1);
         let peer = PeerId::random();
         assert!(mutes.begin(peer, second, 0, now));
         assert!(!mutes.begin(peer, second * 3, 0, now), "it is already");
@@ -106,7 +107,8 @@ mod tests {
     #[test]
     fn only_peers_that_keep_sending_count_as_flooding() {
         let mut mutes = MutedPeers::default();
-        let (quiet, loud) = (PeerId::random(), PeerId::random());
+        let quiet = PeerId::random();
+        let loud = PeerId::random();
         let now = Instant::now();
         mutes.begin(quiet, Duration::from_secs(1), 5_000, now);
         mutes.begin(loud, Duration::from_secs(1), 5_000, now);

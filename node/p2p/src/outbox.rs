@@ -203,7 +203,8 @@ impl Network {
     }
 
     fn send(&mut self, entry: QueuedRequest) {
-        let (peer, lane) = (entry.peer, entry.request.lane());
+        let peer = entry.peer;
+        let lane = entry.request.lane();
         let behaviour = self.swarm.behaviour_mut();
         let id = match &entry.request {
             Outgoing::Piece(question, _) => behaviour.files.send_request(&peer, *question),

@@ -331,7 +331,8 @@ mod tests {
     #[test]
     fn reconnecting_does_not_reset_the_rate_limit() {
         let mut exchange = Exchange::default();
-        let (peer, now) = (PeerId::random(), Instant::now());
+        let peer = PeerId::random();
+        let now = Instant::now();
         for _ in 0..SERVED_MAX {
             assert!(exchange.serves(peer, now));
         }

@@ -122,7 +122,8 @@ pub(crate) struct PendingRequests<I = InboundRequestId, C = ResponseChannel<Resp
 
 impl<I, C> Default for PendingRequests<I, C> {
     fn default() -> Self {
-        let (waiting, held) = (BTreeMap::new(), VecDeque::new());
+        let waiting = BTreeMap::new();
+        let held = VecDeque::new();
         Self { token_last: 0, waiting, held, pages: HashMap::new() }
     }
 }
@@ -228,7 +229,8 @@ mod tests {
     #[test]
     fn a_peer_that_floods_pushes_out_only_its_own_announcements() {
         let mut table = Announcements::default();
-        let (quiet, loud) = (PeerId::random(), PeerId::random());
+        let quiet = PeerId::random();
+        let loud = PeerId::random();
         let (first, _) = table.push(waiting(0, quiet));
         for n in 0..ANNOUNCEMENTS_PER_PEER_MAX {
             assert_eq!(table.push(waiting(n, loud)).1, None);
@@ -268,7 +270,8 @@ mod tests {
     #[test]
     fn a_peer_that_floods_with_questions_leaves_room_for_others() {
         let mut table: PendingRequests<u32, ()> = PendingRequests::default();
-        let (loud, other) = (PeerId::random(), PeerId::random());
+        let loud = PeerId::random();
+        let other = PeerId::random();
         for id in 0..100 {
             let pushed = table.push(id, loud, status(), ());
             let fits = usize::try_from(id).unwrap() < QUESTIONS_PER_PEER_MAX;
@@ -284,7 +287,8 @@ mod tests {
     #[test]
     fn two_pages_at_once_go_to_a_peer_and_the_next_when_one_is_sent() {
         let mut table: PendingRequests<u32, ()> = PendingRequests::default();
-        let (slow, other) = (PeerId::random(), PeerId::random());
+        let slow = PeerId::random();
+        let other = PeerId::random();
         let mut tokens = Vec::new();
         for id in 0..2 {
             let PushOutcome::Ask(token, _) = table.push(id, slow, since(), ()) else {

@@ -166,7 +166,8 @@ impl Network {
 
     /// Sends presence requests to the peers for which one is due.
     pub(crate) fn send_due_presences(&mut self) {
-        let (now, every) = (Instant::now(), self.pace.presence);
+        let now = Instant::now();
+        let every = self.pace.presence;
         let is_due = |peer: &&PeerId| {
             let last = self.presences.last.get(peer);
             let has_leaf =

@@ -66,7 +66,8 @@ impl PeerRole {
             new.is_hub = new.is_hub.or(held.is_hub);
             new.has_reached = new.has_reached.or(held.has_reached);
         }
-        (self.is_old, self.report) = (report.is_none(), report);
+        self.is_old = report.is_none();
+        self.report = report;
     }
 
     pub(crate) fn is_leaf(&self) -> bool {
@@ -106,7 +107,8 @@ impl Network {
     /// Makes this node a leaf even if others can dial it.
     #[doc(hidden)]
     pub fn decline_hub_role(&mut self) {
-        (self.role.is_declined, self.role.is_hub) = (true, Some(false));
+        self.role.is_declined = true;
+        self.role.is_hub = Some(false);
     }
 
     /// Sets the council, and the peers that have proved their membership. Only those are hubs.

@@ -234,7 +234,8 @@ impl Network {
     pub(crate) fn answer_waiting(&mut self, may_read: &MayRead<'_>) {
         for (peer, request) in std::mem::take(&mut self.serving.waiting) {
             let Some(link) = self.links.get(&peer) else { continue };
-            let (node, is_reader) = (link.node, may_read(&link.node));
+            let node = link.node;
+            let is_reader = may_read(&link.node);
             // The node of a former member never answers the greeting. It only hands over bundles.
             let is_open_to_all = matches!(&request, Incoming::Removals(_, message, _)
                 if message.bundle.is_some() || link.greeting.is_none());
@@ -290,7 +291,8 @@ mod tests {
     #[test]
     fn requests_are_counted_per_peer_and_minute() {
         let mut counts = RequestCounts::default();
-        let (peer, now) = (PeerId::random(), Instant::now());
+        let peer = PeerId::random();
+        let now = Instant::now();
         assert_eq!(counts.add(peer, now), 1);
         assert_eq!(counts.add(peer, now + RATE_WINDOW / 2), 2);
         assert_eq!(counts.add(PeerId::random(), now), 1);

@@ -192,7 +192,8 @@ mod tests {
     #[test]
     fn bytes_are_counted_by_peer_and_forgotten_with_its_last_connection() {
         let traffic = Traffic::default();
-        let (one, other) = (PeerId::random(), PeerId::random());
+        let one = PeerId::random();
+        let other = PeerId::random();
         let mut first = traffic.count(one, Cursor::new(vec![0_u8; 10]));
         let mut second = traffic.count(one, Cursor::new(vec![0_u8; 10]));
         let mut read = [0; 4];

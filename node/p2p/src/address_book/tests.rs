@@ -310,7 +310,8 @@ fn fetch(to: &mut AddressBook, from: &AddressBook, see: &str) -> usize {
 
 #[test]
 fn two_books_converge_and_then_nothing_is_sent() {
-    let (mut one, mut other) = (book(), AddressBook::new(peer(1), TransportKind::Tcp));
+    let mut one = book();
+    let mut other = AddressBook::new(peer(1), TransportKind::Tcp);
     for number in 2..600 {
         learn(&mut one, ordinary(number), 9, FAR);
     }

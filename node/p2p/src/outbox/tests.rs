@@ -171,7 +171,8 @@ async fn download(network: &mut Network, from: &mut Network) {
 
 /// Returns a node and a holder to which it has an on-demand connection.
 async fn connected_on_demand() -> (Network, Network, Multiaddr) {
-    let (mut a, (mut b, place)) = (start(config(1)), holder(2).await);
+    let mut a = start(config(1));
+    let (mut b, place) = holder(2).await;
     introduce(&mut a, peer_id(&b), &place);
     download(&mut a, &mut b).await;
     (a, b, place)
@@ -179,7 +180,8 @@ async fn connected_on_demand() -> (Network, Network, Multiaddr) {
 
 #[tokio::test]
 async fn a_node_is_dialled_for_an_audit_and_downloads_over_the_same_connection() {
-    let (mut a, (mut b, place)) = (start(config(1)), holder(2).await);
+    let mut a = start(config(1));
+    let (mut b, place) = holder(2).await;
     introduce(&mut a, peer_id(&b), &place);
     let answer = audit(&a, b.node_id(), CHALLENGES_MAX);
     let answer = run(&mut [&mut a, &mut b], answer).await.unwrap();
@@ -195,7 +197,8 @@ async fn a_node_is_dialled_for_an_audit_and_downloads_over_the_same_connection()
 async fn the_shelves_are_served_until_there_is_a_service() {
     let folder = tempfile::tempdir().unwrap();
     let shelf = Files::own(folder.path()).unwrap();
-    let (draft, tables) = (shelf.draft(), shelf.draft());
+    let draft = shelf.draft();
+    let tables = shelf.draft();
     std::fs::write(draft.path(), b"a;b\n1;2\n").unwrap();
     Contents::default().write(&[], &mut std::fs::File::create(tables.path()).unwrap()).unwrap();
     let received = Files::received(draft).unwrap();
@@ -256,7 +259,8 @@ async fn a_request_fails_at_once_without_an_address_that_may_be_dialled() {
 #[tokio::test]
 async fn a_request_expires_if_the_handshake_never_ends() {
     // The holder is never polled, so it does not accept the connection.
-    let (mut a, (b, place)) = (start(config(1)), holder(2).await);
+    let mut a = start(config(1));
+    let (b, place) = holder(2).await;
     introduce(&mut a, peer_id(&b), &place);
     let mut piece = ask(&mut a, b.node_id(), SMALL, 0);
     a.send_waiting(Instant::now());
@@ -282,7 +286,8 @@ async fn a_restarted_node_is_reached_again() {
 
 #[tokio::test]
 async fn a_node_is_not_dialled_again_right_after_a_failure() {
-    let (mut a, (b, _)) = (start(config(1)), holder(2).await);
+    let mut a = start(config(1));
+    let (b, _) = holder(2).await;
     introduce(&mut a, peer_id(&b), &"/memory/1".parse().unwrap());
     let before = Instant::now();
     let piece = ask(&mut a, b.node_id(), SMALL, 0);
@@ -378,7 +383,8 @@ fn hello() -> Response {
 
 #[tokio::test]
 async fn a_request_is_not_sent_before_the_greeting_is_answered() {
-    let (mut a, (mut b, place)) = (start(config(1)), holder(2).await);
+    let mut a = start(config(1));
+    let (mut b, place) = holder(2).await;
     introduce(&mut a, peer_id(&b), &place);
     let holder = b.node_id();
     let piece = ask(&mut a, holder, SMALL, 0);
@@ -406,8 +412,10 @@ async fn ask_before_the_proof(is_member: bool) -> (Option<Vec<u8>>, Option<Answe
         _ => None,
     })
     .await;
-    let (piece, answer) = (ask(&mut a, b.node_id(), SMALL, 0), audit(&a, b.node_id(), 1));
-    let (may_read, was_checked) = (Cell::new(false), tokio::sync::Notify::new());
+    let piece = ask(&mut a, b.node_id(), SMALL, 0);
+    let answer = audit(&a, b.node_id(), 1);
+    let may_read = Cell::new(false);
+    let was_checked = tokio::sync::Notify::new();
     let gate = |_: &NodeId| {
         was_checked.notify_one();
         may_read.get()
@@ -515,7 +523,8 @@ async fn old_node() -> (PeerId, Multiaddr) {
 
 #[tokio::test]
 async fn an_old_node_rejects_audits_stays_connected_and_gets_no_more_streams_than_it_accepts() {
-    let (mut a, (peer, place)) = (start(config(1)), old_node().await);
+    let mut a = start(config(1));
+    let (peer, place) = old_node().await;
     let node = address::node_of(&peer).unwrap();
     introduce(&mut a, peer, &place);
     let stays = |_: &mut Network, event: NetworkEvent| {
