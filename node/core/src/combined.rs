@@ -436,7 +436,8 @@ impl Services {
         goal: UpdateGoal,
     ) -> Result<Option<Arc<CombinedTable>>, CombineError> {
         let mut state = Arc::clone(&entry.state).lock_owned().await;
-        let (services, this) = (Arc::clone(self), Arc::clone(entry));
+        let services = Arc::clone(self);
+        let this = Arc::clone(entry);
         let prepare = move || this.prepare(&services, &mut state, goal).map(|step| (step, state));
         let (step, mut state) = blocking(prepare).await?;
         let chosen = match step {
@@ -445,7 +446,8 @@ impl Services {
             UpdateStep::Merge(chosen) => *chosen,
         };
         let turn = Arc::clone(&self.merging).lock_owned().await;
-        let (services, this) = (Arc::clone(self), Arc::clone(entry));
+        let services = Arc::clone(self);
+        let this = Arc::clone(entry);
         blocking(move || {
             let _turn = turn;
             this.merge(&services, &mut state, chosen)

@@ -747,7 +747,8 @@ impl Driver {
     fn with_account(&self, peer: &api::Peer) -> api::Peer {
         let mut peer = peer.clone();
         let bytes = self.network.bytes(&peer.node);
-        (peer.bytes_received, peer.bytes_sent) = (bytes.received, bytes.sent);
+        peer.bytes_received = bytes.received;
+        peer.bytes_sent = bytes.sent;
         let Some(account) = self.replica.account(&peer.node) else { return peer };
         let totals = account.totals();
         peer.records_received = totals.records_received;

@@ -225,7 +225,8 @@ fn finish_rotation(
     agency: &Agency,
     key_passphrase: Option<&Passphrase>,
 ) -> Result<(), IdentityError> {
-    let (present, next) = (folder.join(AGENCY_KEY), folder.join(NEXT_KEY));
+    let present = folder.join(AGENCY_KEY);
+    let next = folder.join(NEXT_KEY);
     let is_stated = |path: &Path| -> Result<bool, IdentityError> {
         let public = |key: SecretKey| key.public() == agency.current().key;
         Ok(path.exists() && public(key_file::read(path, key_passphrase)?))
@@ -292,7 +293,8 @@ impl Rotation {
             .follow(statement.clone())
             .map_err(|source| IdentityError::Statement { path: path.clone(), source })?;
         key_file::write(&path, &statement, 0o644)?;
-        let (folder, passphrase) = (folder.to_owned(), passphrase.cloned());
+        let folder = folder.to_owned();
+        let passphrase = passphrase.cloned();
         Ok(Self { folder, path, agency, passphrase, statement, key })
     }
 
@@ -430,7 +432,8 @@ mod tests {
 
     #[test]
     fn with_a_passphrase_all_keys_of_the_agency_are_made_encrypted() {
-        let (folder, (_outside, file)) = (tempfile::tempdir().unwrap(), passphrase_file("hemlig"));
+        let folder = tempfile::tempdir().unwrap();
+        let (_outside, file) = passphrase_file("hemlig");
         let folder = folder.path();
         let open = |file| Identity::open(folder, false, file, Timestamp::from_millis(1));
         let first = open(Some(&*file)).unwrap();

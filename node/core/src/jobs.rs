@@ -368,7 +368,8 @@ impl Jobs {
         let entries = self.0.entries.lock().clone();
         for id in entries.values().filter(|entry| entry.is_restored).map(|entry| &entry.id) {
             self.update(id, |entry| {
-                (entry.is_restored, entry.next_at) = (false, now());
+                entry.is_restored = false;
+                entry.next_at = now();
                 Ok(false)
             })?;
         }

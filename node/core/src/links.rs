@@ -130,7 +130,8 @@ impl Links {
             state.is_listing_restored = true;
             state.entries.values_mut().for_each(|entry| entry.is_restored = true);
         }
-        let (folder, state) = (folder.to_owned(), Mutex::new(state));
+        let folder = folder.to_owned();
+        let state = Mutex::new(state);
         let inner = Inner { folder, bytes_max, state, changed: Notify::new() };
         Ok(Self { inner: Arc::new(inner) })
     }

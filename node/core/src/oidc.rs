@@ -173,7 +173,8 @@ impl Provider {
         let pending = self.states.issue(browser, page, now);
         let pending = pending.map_err(|error| SignInError::Unavailable(error.to_string()))?;
         let verifier = PkceCodeVerifier::new(pending.pkce_verifier);
-        let (state, nonce) = (CsrfToken::new(pending.state), Nonce::new(pending.nonce));
+        let state = CsrfToken::new(pending.state);
+        let nonce = Nonce::new(pending.nonce);
         let scopes = self.settings.scopes.iter().flat_map(|scopes| scopes.split_whitespace());
         let scopes = scopes.filter(|scope| *scope != "openid");
         let client = self.client(&metadata);
@@ -364,7 +365,8 @@ impl Provider {
         {
             return result.clone();
         }
-        let (http, issuer) = (Arc::clone(&self.http), self.issuer.clone());
+        let http = Arc::clone(&self.http);
+        let issuer = self.issuer.clone();
         let discovery_url = self.discovery_url.clone();
         let task = spawn_blocking(move || {
             let result = discovery::discover(&http, &issuer, discovery_url).map(Arc::new);
@@ -379,7 +381,8 @@ impl Provider {
     }
 
     fn client(&self, metadata: &Metadata) -> Client {
-        let (id, secret) = (self.client_id.clone(), self.client_secret.clone());
+        let id = self.client_id.clone();
+        let secret = self.client_secret.clone();
         Client::from_provider_metadata(metadata.clone(), id, secret)
             .set_redirect_uri(self.redirect_uri.clone())
     }

@@ -11,7 +11,8 @@ use crate::reports::health::HealthReporter;
 /// Writes to the disk.
 pub fn resume(services: &HealthReporter<'_>) -> io::Result<Resumed> {
     let Some(data) = services.folder.path() else { return Ok(Resumed::default()) };
-    let (flag, mut resumed) = (WentBack::read(data)?, Resumed::default());
+    let flag = WentBack::read(data)?;
+    let mut resumed = Resumed::default();
     if let Some(jobs) = services.jobs {
         jobs.stop_waiting().map_err(io::Error::other)?;
     }

@@ -289,7 +289,8 @@ impl Site {
         self.accent =
             self.accent.or_else(|| Accent::of(Colour::parse(saved.get(Field::Accent)?)?).ok());
         if self.tiles.is_none() && !self.forbids_tiles {
-            let (tiles, attribution) = (value(Field::Tiles), value(Field::TilesCredit));
+            let tiles = value(Field::Tiles);
+            let attribution = value(Field::TilesCredit);
             let saved = MapSettings { tiles, attribution, ..MapSettings::default() };
             self.tiles = saved.validate().ok().flatten();
         }
@@ -459,7 +460,8 @@ impl Colour {
     }
 
     fn contrast(self, other: Self) -> f64 {
-        let (one, two) = (self.luminance() + 0.05, other.luminance() + 0.05);
+        let one = self.luminance() + 0.05;
+        let two = other.luminance() + 0.05;
         one.max(two) / one.min(two)
     }
 

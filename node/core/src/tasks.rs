@@ -185,7 +185,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn shutdown_waits_for_all_tasks_including_those_spawned_meanwhile() {
-        let (tasks, begun) = (Tasks::default(), Instant::now());
+        let tasks = Tasks::default();
+        let begun = Instant::now();
         let owner = tasks.clone();
         tasks.spawn("parent", async move {
             owner.token().cancelled().await;
@@ -199,7 +200,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_cancellable_task_does_not_delay_shutdown() {
-        let (tasks, begun) = (Tasks::default(), Instant::now());
+        let tasks = Tasks::default();
+        let begun = Instant::now();
         tasks.spawn_cancellable("download", sleep(1_000 * SECOND));
         sleep(SECOND).await;
         tasks.shut_down().await;
@@ -208,7 +210,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_task_that_ignores_cancellation_is_named_and_aborted() {
-        let (tasks, begun) = (Tasks::default(), Instant::now());
+        let tasks = Tasks::default();
+        let begun = Instant::now();
         let (finish, finished) = oneshot::channel();
         tasks.spawn("punctual", sleep(SECOND));
         tasks.spawn("stubborn", async move {
@@ -255,8 +258,11 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_step_is_repeated_after_its_pause_until_cancellation() {
-        let (tasks, steps) = (Tasks::default(), Arc::new(AtomicUsize::new(0)));
-        let (stop, counter, begun) = (tasks.token(), Arc::clone(&steps), Instant::now());
+        let tasks = Tasks::default();
+        let steps = Arc::new(AtomicUsize::new(0));
+        let stop = tasks.token();
+        let counter = Arc::clone(&steps);
+        let begun = Instant::now();
         let step = move || {
             counter.fetch_add(1, Ordering::Relaxed);
             io::Result::Ok(60 * SECOND)

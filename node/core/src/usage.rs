@@ -200,7 +200,8 @@ impl UsageCounter {
         }
         let mut state = self.inner.state.lock();
         let Some(today) = state.today(now) else { return false };
-        let (day, subject) = (today.day, [dataset.as_bytes(), way.name().as_bytes()].concat());
+        let day = today.day;
+        let subject = [dataset.as_bytes(), way.name().as_bytes()].concat();
         if !today.users.is_new(visitor, &subject) {
             return false;
         }
@@ -305,7 +306,8 @@ impl UsageCounter {
         stop: CancellationToken,
         now: fn() -> Timestamp,
     ) {
-        let (signing, saving) = (SIGNING.reporter(), SAVING.reporter());
+        let signing = SIGNING.reporter();
+        let saving = SAVING.reporter();
         loop {
             match self.sign_due(&publisher, now()).await {
                 Err(error) if error.is_not_ready() => {}
@@ -390,7 +392,8 @@ mod tests {
     fn dataset(number: u16) -> EntityId {
         let [high, low] = number.to_be_bytes();
         let mut bytes = [0; 16];
-        (bytes[0], bytes[1]) = (high, low);
+        bytes[0] = high;
+        bytes[1] = low;
         EntityId::from_bytes(bytes)
     }
 
@@ -460,7 +463,8 @@ mod tests {
     #[test]
     fn stored_counts_are_bounded() {
         let counting = UsageCounter::default();
-        let (first, mut number) = (Day::parse("2020-01-01").unwrap(), 0);
+        let first = Day::parse("2020-01-01").unwrap();
+        let mut number = 0;
         while number < 1_000 {
             let day = Day::of_number(first.number() + number).unwrap().to_string();
             counting.used(dataset(1), UsageKind::Opened, visitor(1), at(&day));

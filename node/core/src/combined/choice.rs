@@ -202,7 +202,8 @@ impl Choice {
     }
 
     fn add_missing(&mut self, participant: &Participant, file: Option<&str>, reason: Absence) {
-        let (participant, file) = (participant.clone(), file.map(str::to_owned));
+        let participant = participant.clone();
+        let file = file.map(str::to_owned);
         self.missing.push(MissingData { participant, file, reason });
     }
 
@@ -369,7 +370,8 @@ fn included(
         profile: Arc::clone(&table.profile),
         equal_rows: EqualRows::default(),
     };
-    let (instructions, range) = (file.instructions.clone(), table.range.clone());
+    let instructions = file.instructions.clone();
+    let range = table.range.clone();
     Included { source, instructions, file: part.file.clone(), range }
 }
 
@@ -457,7 +459,8 @@ fn mark_wholes<'a>(tables: &[Candidate<'a>], verdicts: &mut [Option<Repeated<'a>
     let mut largest: Vec<usize> = (0..tables.len()).filter(|at| verdicts[*at].is_none()).collect();
     largest.sort_by_key(|at| Reverse(tables[*at].rows));
     for at in largest.into_iter().take(WHOLES_MAX) {
-        let (whole, mut groups) = (tables[at], BTreeMap::<&str, Vec<Candidate<'a>>>::new());
+        let whole = tables[at];
+        let mut groups = BTreeMap::<&str, Vec<Candidate<'a>>>::new();
         for ((table, format), verdict) in tables.iter().zip(&formats).zip(&*verdicts) {
             let periods = table.period.zip(whole.period);
             let is_within = periods.is_none_or(|(own, whole)| whole.0 <= own.0 && own.1 <= whole.1);

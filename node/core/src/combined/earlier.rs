@@ -48,7 +48,8 @@ impl Services {
             }
 
             let (reply, result) = oneshot::channel();
-            let (services, state) = (Arc::clone(self), state.clone());
+            let services = Arc::clone(self);
+            let state = state.clone();
             let build = async move {
                 let began = Instant::now();
                 reply.send(services.add_state(state).await).ok();

@@ -195,7 +195,9 @@ impl TableEntry {
     /// Deletes and forgets everything.
     pub(super) fn clear(&self, state: &mut UpdateState) -> std::io::Result<()> {
         self.parts.retain(|_| false);
-        (*self.used_at.lock(), *self.latest.lock(), *state) = (None, None, UpdateState::default());
+        *self.used_at.lock() = None;
+        *self.latest.lock() = None;
+        *state = UpdateState::default();
         *self.plan.lock() = None;
         *self.earlier.lock() = None;
         self.standby.clear();
@@ -365,7 +367,8 @@ impl TableEntry {
             self.standby.clear();
         }
         if let Some(latest) = self.latest.lock().as_mut() {
-            (latest.generation, latest.table) = (generation, Some(Arc::clone(&table)));
+            latest.generation = generation;
+            latest.table = Some(Arc::clone(&table));
         }
         table
     }

@@ -77,7 +77,8 @@ impl Folder {
     /// system has no hard links. The part is then made again.
     pub(super) fn link_part(&self, other: &Self, key: &Hash) -> Option<PathBuf> {
         let name = format!("{key}.{PART}");
-        let (source, path) = (other.path.join(&name), self.path.join(name));
+        let source = other.path.join(&name);
+        let path = self.path.join(name);
         let bytes = source.metadata().ok()?.len();
         fs::create_dir_all(&self.path).and_then(|()| fs::hard_link(source, &path)).ok()?;
         self.bytes.fetch_add(bytes, Ordering::Relaxed);
@@ -90,7 +91,9 @@ impl Folder {
         &self,
         is_kept: impl Fn(&Hash, &str, &Path) -> bool,
     ) -> io::Result<HashMap<Hash, PathBuf>> {
-        let (mut kept, mut bytes, mut paths) = (HashMap::new(), 0, list_folder(&self.path)?);
+        let mut kept = HashMap::new();
+        let mut bytes = 0;
+        let mut paths = list_folder(&self.path)?;
         paths.sort_by_key(|path| path.extension().is_some_and(|it| it == EXPORT));
         for path in &paths {
             let Some((key, kind)) = parse(path) else { continue };
@@ -262,7 +265,8 @@ mod tests {
     fn an_export_is_deleted_with_its_table() {
         let data = tempfile::tempdir().unwrap();
         let folder = Folder::new(data.path().join("one"));
-        let (part, table) = (store(&folder, b"a", PART), store(&folder, b"b", MERGED));
+        let part = store(&folder, b"a", PART);
+        let table = store(&folder, b"b", MERGED);
         let export = || {
             let draft = folder.draft().unwrap();
             fs::write(draft.path(), "PAR1").unwrap();

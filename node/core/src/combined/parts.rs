@@ -182,7 +182,8 @@ impl Parts {
             slots.sizes = (slots.sizes.0 - old.0 + new.0, slots.sizes.1 - old.1 + new.1);
             slot.outcome = outcome;
             if was_awaited {
-                (slots.awaited, slots.progress_at) = (slots.awaited - 1, Some(Instant::now()));
+                slots.awaited = slots.awaited - 1;
+                slots.progress_at = Some(Instant::now());
             }
             slots.generation += u64::from(!is_same || was_awaited);
             true
@@ -273,7 +274,8 @@ impl PartJob {
     async fn run(self: Arc<Self>) {
         let mut peers = self.services.new_peers.subscribe();
         let mut failures = 0_u32;
-        let (mut retry_turn, mut is_asked) = (None, false);
+        let mut retry_turn = None;
+        let mut is_asked = false;
         loop {
             peers.mark_unchanged();
             is_asked |= self.entry.is_requested();
@@ -342,7 +344,8 @@ impl PartJob {
     }
 
     fn find(&self) -> Result<LocalSource, Absence> {
-        let (Services { index, files, .. }, file) = (&*self.services, &self.file);
+        let Services { index, files, .. } = &*self.services;
+        let file = &self.file;
         let stored = self.stored.as_deref().and_then(SealedFile::verify);
         if let Some(part) = stored.and_then(|stored| Part::read(stored).ok()) {
             return self.record(part).map(|()| LocalSource::Part);
@@ -391,7 +394,8 @@ impl PartJob {
             })?;
             job.entry.folder.draft().map_err(|error| job.failed(&error))
         });
-        let (draft, sandbox) = (draft.await?, self.services.files.publisher.readers());
+        let draft = draft.await?;
+        let sandbox = self.services.files.publisher.readers();
         let conformed = sandbox.conform(&self.task, tables, draft.path());
         conformed.await.map_err(|error| self.failed(&error))?;
         self.services.parts_made.fetch_add(1, Ordering::Relaxed);
@@ -412,8 +416,8 @@ impl PartJob {
     }
 
     fn record(&self, part: Part) -> Result<(), Absence> {
-        let (file, room) =
-            (part.file.clone(), self.demand_room(part.file.bytes(), part.report_bytes));
+        let file = part.file.clone();
+        let room = self.demand_room(part.file.bytes(), part.report_bytes);
         if room.is_err() || !self.entry.parts.record(&self.file.key, Ok(Arc::new(part))) {
             file.remove();
         }
@@ -439,7 +443,8 @@ impl PartJob {
     }
 
     fn failed(&self, error: &dyn std::error::Error) -> Absence {
-        let (dataset, name) = (self.file.named.dataset, self.file.name.as_str());
+        let dataset = self.file.named.dataset;
+        let name = self.file.name.as_str();
         tracing::warn!(%error, %dataset, name, "cannot add a file to a combined table");
         Absence::Unreadable
     }

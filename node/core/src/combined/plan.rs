@@ -71,7 +71,8 @@ pub(super) struct Revision {
 
 impl Revision {
     fn now(index: &Index) -> Result<Self, IndexError> {
-        let (council, policy) = (index.live_federation(), index.policy());
+        let council = index.live_federation();
+        let policy = index.policy();
         let mut gaps = index.gaps();
         // A missing file list concerns only its own dataset, which `files_of` reports.
         gaps.retain(|gap| {
@@ -234,7 +235,8 @@ impl Plan {
     }
 
     fn outdated_by(&self, index: &Index, changes: &[Change]) -> Result<Outdated, IndexError> {
-        let (mut outdated, specification) = (Outdated::default(), &self.specification);
+        let mut outdated = Outdated::default();
+        let specification = &self.specification;
         for Change { agency, entity, .. } in changes {
             // Marks, attachments and files decide which listings take part, and under which name.
             if !index.marks(agency)?.is_empty() {
@@ -266,7 +268,8 @@ impl Plan {
         specification: Arc<Specification>,
         old: Option<(&Self, &Outdated)>,
     ) -> Result<(Self, bool), IndexError> {
-        let (mut is_provisional, mut known) = (false, HashMap::new());
+        let mut is_provisional = false;
+        let mut known = HashMap::new();
         let participants = match old {
             Some((plan, outdated)) if !outdated.participants => {
                 plan.datasets.iter().map(|(participant, _)| participant.clone()).collect()
@@ -286,7 +289,8 @@ impl Plan {
         }
         let mut datasets = Vec::new();
         for participant in participants {
-            let (agency, dataset) = (participant.named.agency, participant.named.dataset);
+            let agency = participant.named.agency;
+            let dataset = participant.named.dataset;
             let files = match known.get(&dataset) {
                 Some(files) => Arc::clone(files),
                 None => Arc::new(files_of(index, &specification, DatasetRef { agency, dataset })?),
@@ -299,10 +303,12 @@ impl Plan {
 
     fn of(specification: Arc<Specification>, datasets: Vec<(Participant, PlannedFiles)>) -> Self {
         let profile = |agency: &AgencyId| EntityId::of(agency, &profile_iri(agency));
-        let (mut file_records, mut descriptions) = (HashMap::new(), HashSet::new());
+        let mut file_records = HashMap::new();
+        let mut descriptions = HashSet::new();
         descriptions.insert(profile(&specification.agency));
         for (participant, files) in &datasets {
-            let (agency, dataset) = (participant.named.agency, participant.named.dataset);
+            let agency = participant.named.agency;
+            let dataset = participant.named.dataset;
             descriptions.extend([dataset, profile(&agency)]);
             let schemas = files.iter().flatten().map(|file| FileSchemas::iri(&dataset, &file.name));
             let iris = schemas.chain([Editions::iri(&dataset)]);
@@ -347,7 +353,8 @@ fn is_awaited(files: &PlannedFiles) -> bool {
 /// Returns the keys of the files that fit [`SOURCE_BYTES_MAX`]. The agencies that share the most
 /// lose files first, so that none can displace the others.
 fn within_limit<'a>(files: impl Iterator<Item = &'a PlannedFile>) -> HashSet<Hash> {
-    let (mut totals, mut ranked) = (HashMap::<AgencyId, u64>::new(), Vec::new());
+    let mut totals = HashMap::<AgencyId, u64>::new();
+    let mut ranked = Vec::new();
     for file in files {
         let Content::Tables(tables) = file.content else { continue };
         let bytes = file.bytes.max(TABLE_BYTES_MIN.saturating_mul(tables as u64));
@@ -416,7 +423,8 @@ fn add_calendars(
 
 /// Returns whether a removal has erased a dataset's list of files, and no new one has arrived.
 fn lacks_file_list(index: &Index, named: DatasetRef) -> Result<bool, IndexError> {
-    let (reader, DatasetRef { agency, dataset }) = (index.reader(), named);
+    let reader = index.reader();
+    let DatasetRef { agency, dataset } = named;
     let removals = reader.removals().of(&agency);
     if !removals.is_some_and(|set| set.removals().any(|removal| removal.dataset == dataset)) {
         return Ok(false);
@@ -470,7 +478,8 @@ mod tests {
     use super::*;
 
     fn file(agency: u8, name: &str, bytes: u64) -> PlannedFile {
-        let (id, dataset) = (AgencyId::from_bytes([agency; 32]), EntityId::from_bytes([1; 16]));
+        let id = AgencyId::from_bytes([agency; 32]);
+        let dataset = EntityId::from_bytes([1; 16]);
         PlannedFile {
             task: None,
             calendar: None,

@@ -272,7 +272,8 @@ impl IncludedFile {
     pub fn view(&self) -> CombinedEdition {
         let origin = origin(&self.participant);
         let mut view = CombinedEdition::new(origin, &self.file, self.edition, self.issued_at);
-        (view.table, view.rows) = (self.table as u64, self.report.rows);
+        view.table = self.table as u64;
+        view.rows = self.report.rows;
         view.licences.clone_from(&self.participant.licences);
         view
     }
@@ -281,7 +282,8 @@ impl IncludedFile {
 impl MissingData {
     /// Returns it as the API lists it.
     pub fn view(&self) -> MissingRows {
-        let (origin, reason) = (origin(&self.participant), self.reason);
+        let origin = origin(&self.participant);
+        let reason = self.reason;
         let mut view = MissingRows::new(origin, reason.code(), reason.message().english);
         view.file.clone_from(&self.file);
         view.partial = reason.makes_partial();

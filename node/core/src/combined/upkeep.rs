@@ -61,7 +61,8 @@ impl Services {
                 self.entry(id);
             }
         }
-        let (mut live, mut peers) = (self.index.live(), BTreeSet::new());
+        let mut live = self.index.live();
+        let mut peers = BTreeSet::new();
         loop {
             let now: BTreeSet<_> =
                 live.borrow_and_update().peers.iter().map(|it| it.node).collect();
@@ -127,8 +128,8 @@ impl Services {
             // panic ended the process here.
             OnPanic::Unwind.scope(self.advance(&entry, goal)).await.map(drop)
         } else {
-            let (mut state, evicted) =
-                (Arc::clone(&entry.state).lock_owned().await, Arc::clone(&entry));
+            let mut state = Arc::clone(&entry.state).lock_owned().await;
+            let evicted = Arc::clone(&entry);
             let cleared = blocking(move || evicted.clear(&mut state)).await;
             cleared.map_err(CombineError::Disk).and(Err(CombineError::Gone))
         };
@@ -172,7 +173,8 @@ impl Services {
     pub(super) fn make_room(&self, wanted: &TableEntry, bytes: u64) -> Result<(), Shortage> {
         let _turn = self.evicting.lock();
 
-        let (mut others, mut shortage) = (self.by_last_use(), Shortage::Lasting);
+        let mut others = self.by_last_use();
+        let mut shortage = Shortage::Lasting;
         others.sort_by_key(|entry| entry.id.is_earlier());
         while !self.has_room(bytes) {
             let Some(entry) = others.pop() else { return Err(shortage) };

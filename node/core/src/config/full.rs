@@ -167,7 +167,8 @@ impl FullConfig {
     /// Validates the `oidc` settings, and returns the identity provider if they name one. It makes
     /// no request.
     pub fn oidc(&self) -> Result<Option<crate::oidc::Provider>, ConfigError> {
-        let (data, public_url) = (&self.base.data, self.base.public_url.as_deref());
+        let data = &self.base.data;
+        let public_url = self.base.public_url.as_deref();
         crate::oidc::Provider::new(&self.oidc, data, public_url, &self.outbound)
             .map_err(|error| invalid(error.to_string()))
     }

@@ -314,7 +314,8 @@ impl Driver {
         let erasure = self.reader.removals().begin_erasure(&self.reader);
         let rewritten = self.replica.store().rewrite()?.map_err(Box::<dyn Error>::from);
         let erased = rewritten.and_then(|()| self.erase_other_stores(&erasure));
-        (self.eraser.last, self.eraser.due) = (Some(Instant::now()), None);
+        self.eraser.last = Some(Instant::now());
+        self.eraser.due = None;
         if let Err(error) = erased {
             tracing::warn!(%error, "cannot erase the rows of removed files yet; will retry");
             self.eraser.failed_erasures.add(&*error);

@@ -49,7 +49,8 @@ impl StartupPublication {
 
     /// Queues a profile with a chosen name, in place of any that is still waiting.
     pub(super) fn replace_profile(&mut self, profile: Statement) {
-        (self.profile, self.is_named) = (Some(profile), true);
+        self.profile = Some(profile);
+        self.is_named = true;
     }
 
     /// Returns whether nothing is left to publish.

@@ -335,7 +335,8 @@ impl Council {
         let rotation =
             spawn_blocking(move || Rotation::state(&folder, passphrase.as_ref(), recovery, now))
                 .await??;
-        let (statement, key) = (rotation.statement.clone(), rotation.key.clone());
+        let statement = rotation.statement.clone();
+        let key = rotation.key.clone();
         let taken = self.request(|reply| Command::ChangeKey { statement, key, reply }).await?;
         if let Err(refused) = taken {
             spawn_blocking(move || rotation.undo()).await??;
@@ -477,7 +478,8 @@ impl Council {
     /// earlier releases can decode it.
     fn refusal(&self, federation: &Federation, text: &str) -> Result<Decision, CouncilError> {
         let card = self.card_of(federation, text, |_| true)?;
-        let (agency, name) = (card.id(), card.statement().name.clone());
+        let agency = card.id();
+        let name = card.statement().name.clone();
         if federation.member(&agency).is_some() {
             return Err(CouncilError::SoAlready(name, "a current or former member"));
         }
@@ -621,7 +623,8 @@ fn find_by_prefix<I: core::fmt::Display + Ord>(
     ids.sort();
     ids.dedup();
     ids.retain(|id| !wanted.is_empty() && id.to_string().starts_with(&wanted));
-    let (matches, found) = (ids.len(), text.to_owned());
+    let matches = ids.len();
+    let found = text.to_owned();
     match ids.pop() {
         Some(id) if matches == 1 => Ok(id),
         _ => Err(CouncilError::Ambiguous { what, found, matches }),
@@ -641,7 +644,8 @@ fn member<'a>(
 /// Adapts thresholds to a council of `after` seats instead of `before`. A custom threshold stays if
 /// it is still possible, and a default one becomes the new default.
 fn thresholds(chosen: Thresholds, before: usize, after: usize) -> Thresholds {
-    let (then, now) = (Thresholds::usual(before), Thresholds::usual(after));
+    let then = Thresholds::usual(before);
+    let now = Thresholds::usual(after);
     let pick = |chosen: u16, then: u16, now: u16, least: usize| {
         let is_possible = (least..=after).contains(&usize::from(chosen));
         if chosen != then && is_possible { chosen } else { now }

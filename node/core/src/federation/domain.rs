@@ -111,7 +111,8 @@ impl Domains {
         let host = host(domain)?;
         let address = well_known(&host);
         let deadline = Instant::now() + LIMITS.document;
-        let (networks, stop) = (self.networks.clone(), self.stop.clone());
+        let networks = self.networks.clone();
+        let stop = self.stop.clone();
         let contact = self.contact.as_deref();
         let web = Web::new(&address, networks, LIMITS, deadline, stop, contact);
         let web = web.with_outbound(&self.outbound);

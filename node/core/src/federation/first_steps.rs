@@ -39,7 +39,8 @@ impl OwnDetails {
         if is_open == Some(false) || is_incomplete {
             return None;
         }
-        let (federation, own) = (index.live_federation(), index.own());
+        let federation = index.live_federation();
+        let own = index.own();
         let has_others = federation
             .members()
             .any(|(agency, member)| *agency != own && member.standing == Standing::Member);

@@ -195,7 +195,8 @@ impl OwnDetails {
         typed: &Details,
         change: LogoChange,
     ) -> Result<(Details, Option<Logo>), SaveError> {
-        let (fixed, mut faults) = (&self.0.fixed, Vec::new());
+        let fixed = &self.0.fixed;
+        let mut faults = Vec::new();
         let (mut saved, mut logo) = {
             let state = self.0.state.lock();
             (state.saved.clone(), state.logo.clone())
@@ -236,7 +237,8 @@ impl OwnDetails {
 
     /// Presents the current details to other nodes.
     async fn introduce(&self, now: Timestamp) -> Result<(), String> {
-        let (council, current) = (&self.0.council, self.current());
+        let council = &self.0.council;
+        let current = self.current();
         let profile =
             profile::statement(&self.index().own(), &current).map_err(|it| it.to_string())?;
         let application = council.set_card(current.card(), now).map_err(|it| it.to_string())?;

@@ -60,7 +60,8 @@ impl Write for Spool {
                 .demand_room(CHECKED_BYTES)
                 .inspect_err(|it| self.refusal = Some(it.kind()))?;
         }
-        (self.bytes, self.progress.lock().bytes) = (end, end);
+        self.bytes = end;
+        self.progress.lock().bytes = end;
         self.file.write_all(bytes).map(|()| bytes.len())
     }
 

@@ -204,7 +204,9 @@ impl FileCache {
         name: &str,
         edition: &Edition,
     ) -> Result<(), CacheError> {
-        let (cache, name, wanted) = (self.clone(), name.to_owned(), edition.clone());
+        let cache = self.clone();
+        let name = name.to_owned();
+        let wanted = edition.clone();
         let job = self.parses.join_or_start(&self.tasks, named, edition, |_| async move {
             cache.store(named, &wanted).finished().await?;
             cache.parse(named, &name, &wanted).await

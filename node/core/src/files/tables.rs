@@ -132,11 +132,16 @@ impl TableReader {
         index: usize,
     ) -> io::Result<StoredTable> {
         let turn = Arc::clone(&self.turn).lock_owned().await;
-        let (sandbox, files) = (self.sandbox.clone(), files.clone());
-        let (name, media_type, file) = (name.to_owned(), edition.media_type.clone(), edition.file);
+        let sandbox = self.sandbox.clone();
+        let files = files.clone();
+        let name = name.to_owned();
+        let media_type = edition.media_type.clone();
+        let file = edition.file;
         let work = async move {
-            let (_turn, key) = (turn, how.key());
-            let (stored, wanted) = (files.clone(), key.clone());
+            let _turn = turn;
+            let key = how.key();
+            let stored = files.clone();
+            let wanted = key.clone();
             match blocking(move || stored.table(&file, &wanted, index)).await? {
                 StoredTable::Outdated => {}
                 current => return Ok(current),

@@ -562,7 +562,8 @@ fn id_of(address: &str) -> String {
 }
 
 fn every(minutes: u32) -> Result<u32, SourceFault> {
-    let (least, most) = (*EVERY_MINUTES_RANGE.start(), *EVERY_MINUTES_RANGE.end());
+    let least = *EVERY_MINUTES_RANGE.start();
+    let most = *EVERY_MINUTES_RANGE.end();
     if EVERY_MINUTES_RANGE.contains(&minutes) {
         return Ok(minutes);
     }
@@ -573,7 +574,8 @@ fn grace(hours: u32) -> Result<u32, SourceFault> {
     if hours <= GRACE_HOURS_MAX {
         return Ok(hours);
     }
-    let (least, most) = (0, GRACE_HOURS_MAX);
+    let least = 0;
+    let most = GRACE_HOURS_MAX;
     Err(SourceFault::OutOfRange { name: "grace_hours", found: hours, least, most })
 }
 

@@ -54,7 +54,8 @@ impl<'a> Actor<'a> {
 
     /// Returns whether `text` is the actor's name, stored form or subject. It may fit several.
     pub fn is_named(self, text: &str) -> bool {
-        let (stored, name) = (self.to_string(), text.to_lowercase());
+        let stored = self.to_string();
+        let name = text.to_lowercase();
         match self {
             Self::Person { name: own, subject } => {
                 text == stored || text == subject || name == own.to_lowercase()

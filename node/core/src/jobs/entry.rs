@@ -57,7 +57,8 @@ pub(super) fn schedule(job: &NewJob) -> Result<(u32, Option<u32>), JobError> {
     let every = job.every_minutes.unwrap_or(DAY_MINUTES);
     let minute = |at: &str| {
         let (hour, minute) = at.trim().split_once([':', '.'])?;
-        let (hour, minute): (u32, u32) = (hour.parse().ok()?, minute.parse().ok()?);
+        let hour: u32 = hour.parse().ok()?;
+        let minute: u32 = minute.parse().ok()?;
         (hour < 24 && minute < 60 && every.is_multiple_of(DAY_MINUTES)).then(|| hour * 60 + minute)
     };
     let at = job.at.as_deref().map(minute);

@@ -215,7 +215,8 @@ pub(super) fn is_next_year(earlier: &str, later: &str) -> bool {
         (digits.len() == 4 && (1990..2100).contains(&year)).then_some(year)
     };
 
-    let (old, new) = (pieces(earlier), pieces(later));
+    let old = pieces(earlier);
+    let new = pieces(later);
     let follows = |(old, new): (&&[u8], &&[u8])| {
         old == new || year(old).is_some_and(|old| Some(old + 1) == year(new))
     };

@@ -439,11 +439,15 @@ impl LinkChecker {
             entry.known(now, known_for).filter(|_| !is_paged(&entry.wanted.address)).cloned();
         let address = entry.wanted.address.clone();
         let LinkAccess { networks, limits, pause, contact } = &*self.access;
-        let (networks, stop, contact) = (networks.clone(), self.stop.clone(), contact.as_deref());
+        let networks = networks.clone();
+        let stop = self.stop.clone();
+        let contact = contact.as_deref();
         let deadline = Instant::now() + limits.document;
         let web = Web::new(&address, networks, *limits, deadline, stop, contact);
         let web = web.with_outbound(&self.outbound).for_link(self.robots_at(now));
-        let (entry, links, pause) = (entry.clone(), self.links.clone(), *pause);
+        let entry = entry.clone();
+        let links = self.links.clone();
+        let pause = *pause;
         let counter = Arc::clone(&downloaded);
         let visit = LinkRequest {
             web,

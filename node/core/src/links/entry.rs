@@ -240,7 +240,9 @@ impl LinkEntry {
 
     /// Puts the link before all others, for a download that is not conditional.
     pub(super) fn request(&mut self) {
-        (self.next_at, self.known, self.is_requested) = (Timestamp::default(), None, true);
+        self.next_at = Timestamp::default();
+        self.known = None;
+        self.is_requested = true;
     }
 
     /// Returns whether the link is checked. Services and held links are not.
@@ -289,7 +291,9 @@ impl LinkEntry {
 
     /// Makes it deliver its file at once, as if for the first time.
     pub(crate) fn resume(&mut self, now: Timestamp) {
-        (self.next_at, self.known, self.shared_at) = (now, None, None);
+        self.next_at = now;
+        self.known = None;
+        self.shared_at = None;
     }
 
     /// Forgets its file, which has been taken down. The link shares it anew when it returns.
@@ -311,7 +315,8 @@ impl LinkEntry {
     pub(crate) fn end_hold(&mut self) {
         if self.is_held() {
             self.state = if self.shared_at.is_some() { LinkState::Shared } else { LinkState::New };
-            (self.reason, self.known) = (None, None);
+            self.reason = None;
+            self.known = None;
         }
     }
 
@@ -339,7 +344,8 @@ impl LinkEntry {
             self.next_at = now.after(wait.max(LATER));
             return;
         }
-        (self.asked_at, self.is_requested) = (Some(now), false);
+        self.asked_at = Some(now);
+        self.is_requested = false;
         let failure = outcome.failure(self.shared_at.is_some());
         if let Some((error, is_transient, retry_after)) = failure {
             self.failures = self.failures.saturating_add(1);
@@ -353,7 +359,9 @@ impl LinkEntry {
         if !outcome.may_mean_closed() {
             self.search = None;
         }
-        (self.failures, self.failing_since, self.error) = (0, None, None);
+        self.failures = 0;
+        self.failing_since = None;
+        self.error = None;
         self.next_at = now.after(EVERY + Duration::from_millis(chance % SPREAD_MILLIS));
         let is_unchanged = matches!(
             outcome,
@@ -361,7 +369,9 @@ impl LinkEntry {
         );
         match outcome {
             CheckOutcome::Other(state, reason, validators) => {
-                (self.state, self.reason, self.known) = (state, reason, Some((validators, now)));
+                self.state = state;
+                self.reason = reason;
+                self.known = Some((validators, now));
             }
             CheckOutcome::Refused(error) => {
                 self.state = LinkState::Refused;
@@ -369,12 +379,14 @@ impl LinkEntry {
                 self.known = Some((Validators::default(), now));
             }
             CheckOutcome::NoTable(reason) => {
-                (self.state, self.reason, self.known) =
-                    (LinkState::Page, Some(reason.to_owned()), None);
+                self.state = LinkState::Page;
+                self.reason = Some(reason.to_owned());
+                self.known = None;
             }
             CheckOutcome::Shared(SharedLinkFile { is_new, bytes, validators, warning }) => {
-                (self.state, self.reason, self.known) =
-                    (LinkState::Shared, warning, Some((validators, now)));
+                self.state = LinkState::Shared;
+                self.reason = warning;
+                self.known = Some((validators, now));
                 self.shared_at = self.shared_at.filter(|_| !is_new).or(Some(now));
                 self.bytes = bytes;
                 self.is_restored = false;

@@ -399,7 +399,8 @@ mod tests {
         let path = folder.path();
         let invited_by =
             |peer: &str| CurrentFederation { peers: vec![peer.to_owned()], ..open("ett") };
-        let (one, other) = ("/ip4/192.0.2.7/tcp/4801", "/ip4/192.0.2.8/tcp/4801");
+        let one = "/ip4/192.0.2.7/tcp/4801";
+        let other = "/ip4/192.0.2.8/tcp/4801";
         ask(path, None, &invited_by(one)).unwrap();
         carry_out(path).unwrap();
         ask(path, None, &invited_by(other)).unwrap();

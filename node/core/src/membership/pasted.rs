@@ -106,7 +106,9 @@ impl Joined {
         let starts: Vec<usize> =
             lower.match_indices(SCHEME).map(|(at, _)| at).take(CANDIDATES_MAX).collect();
         let limits = starts.iter().copied().skip(1).chain([self.text.len()]);
-        let (mut certain, mut possible, mut failure) = (Vec::new(), Vec::new(), None);
+        let mut certain = Vec::new();
+        let mut possible = Vec::new();
+        let mut failure = None;
         for (start, limit) in starts.iter().copied().zip(limits) {
             // The IRIs of datasets and agencies begin with `urn:dela:`.
             if self.slice(0, start).ends_with("urn:") {
@@ -171,7 +173,8 @@ impl Joined {
     /// Returns the end of an invitation that ends in an id or a name, at `least` or later.
     fn end_without_address(&self, from: usize, least: usize, ends: &[usize]) -> usize {
         let continues = |end: usize, next: usize| {
-            let (so_far, word) = (self.slice(from, end), self.slice(end, next));
+            let so_far = self.slice(from, end);
+            let word = self.slice(end, next);
             let is_hexadecimal = |text: &str| text.bytes().all(|byte| byte.is_ascii_hexdigit());
             if is_hexadecimal(so_far) && so_far.len() == ID_DIGITS {
                 return false;

@@ -69,7 +69,8 @@ pub(super) fn verify(
         .map_err(|error| SignInError::InvalidToken(with_causes(&error)))?;
     let earliest =
         UNIX_EPOCH + Duration::from_millis(now.as_millis()).saturating_sub(CLOCK_SKEW_MAX);
-    let (issuer, keys) = (metadata.issuer().clone(), metadata.jwks().clone());
+    let issuer = metadata.issuer().clone();
+    let keys = metadata.jwks().clone();
     let verifier = CoreIdTokenVerifier::new_public_client(client_id.clone(), issuer, keys)
         // The signature covers the whole token, and was verified above.
         .insecure_disable_signature_check()

@@ -98,7 +98,8 @@ impl Mailer {
     /// Sends a test message to every recipient. Blocks, and returns all errors.
     pub fn test(&self) -> Result<(), String> {
         let sent = self.recipients.iter().map(|(to, language)| {
-            let (say, site) = (Localiser(*language), &self.site);
+            let say = Localiser(*language);
+            let site = &self.site;
             let text = say.of(
                 format!("E-posten fungerar. Du får ett meddelande när {site} behöver dig."),
                 format!("E-mail works. You will get a message when {site} needs you."),

@@ -344,7 +344,8 @@ impl Ledger {
             let rest = problems.split_off(problems.len().min(LISTED_PER_KIND_MAX));
             list.append(&mut problems);
             let Some(first) = rest.first() else { continue };
-            let (count, example) = (rest.len(), &first.cause);
+            let count = rest.len();
+            let example = &first.cause;
             let cause = say.of(
                 format!("Fler problem av samma slag: {count}. Ett av dem: {example}"),
                 format!("More problems of the same kind: {count}. One of them: {example}"),

@@ -216,12 +216,14 @@ impl Webhook {
         let message = if text.is_empty() { title.clone() } else { format!("{title}\n{text}") };
         let message = for_chat(&message);
         let body = json!({ "type": kind, "timestamp": since, "text": message, "data": data });
-        let (body, seconds) = (body.to_string(), at.as_millis() / 1_000);
+        let body = body.to_string();
+        let seconds = at.as_millis() / 1_000;
         let mut headers = vec![("webhook-id", id.to_owned())];
         headers.push(("webhook-timestamp", seconds.to_string()));
         let signed = self.secret.as_ref().map(|secret| signature(secret, id, seconds, &body));
         headers.extend(signed.map(|signed| ("webhook-signature", signed)));
-        let (networks, deadline) = (self.networks.clone(), Instant::now() + LIMITS.document);
+        let networks = self.networks.clone();
+        let deadline = Instant::now() + LIMITS.document;
         let web = Web::new(&self.address, networks, LIMITS, deadline, stop.clone(), None);
         web.with_outbound(&self.outbound).post_json(&self.address, &headers, &body)
     }
@@ -286,7 +288,8 @@ impl DeliveryState {
         } else if self.is_sent && notice.kind == HEALTH && is_urgent(&notice.data) {
             // A check that becomes urgent is announced even if its warning was.
             if self.announced.as_ref().is_some_and(|data| !is_urgent(data)) {
-                (self.at, self.is_sent) = (now, false);
+                self.at = now;
+                self.is_sent = false;
             }
         } else if self.is_sent
             && NodeProblem::deserialize(&notice.data)
@@ -373,7 +376,8 @@ impl Dispatcher {
                 break;
             }
             if let Some(known) = self.known.get_mut(id) {
-                (known.is_sent, known.is_resolved) = (true, is_end);
+                known.is_sent = true;
+                known.is_resolved = is_end;
                 let is_problem = [HEALTH, PROBLEM].contains(&notice.kind);
                 known.announced = is_problem.then(|| notice.data.clone());
             }
@@ -398,7 +402,8 @@ impl Dispatcher {
 
     /// Records which notices are pending and which are gone. Returns whether anything changed.
     fn record_pending(&mut self, pending: &Notifications, now: Timestamp) -> bool {
-        let (before, Notifications { notices, unconfirmed }) = (self.known.clone(), pending);
+        let before = self.known.clone();
+        let Notifications { notices, unconfirmed } = pending;
         for notice in notices {
             let known = self.known.entry(notice.id.clone());
             known.or_insert(DeliveryState::new(now, false)).observe(notice, now);

@@ -268,7 +268,9 @@ mod tests {
         ] {
             let mut earlier: Vec<_> =
                 times.iter().map(|it| Timestamp::default().after(hours(*it))).collect();
-            let (made_at, key, kept) = (earlier.remove(0), String::new(), Vec::new());
+            let made_at = earlier.remove(0);
+            let key = String::new();
+            let kept = Vec::new();
             let receipt = BackupReceipt {
                 made_at,
                 key,

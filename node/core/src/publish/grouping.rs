@@ -596,7 +596,8 @@ impl<'a> Editor<'a> {
         self.prune_details();
 
         let (grouping, details) = self.groups.records();
-        let (grouped, detailed) = (grouping.statement(), details.statement());
+        let grouped = grouping.statement();
+        let detailed = details.statement();
         if FileGrouping::decode(&grouped.body).is_err()
             || TableDetails::decode(&detailed.body).is_err()
         {

@@ -119,7 +119,8 @@ impl<'a> Dater<'a> {
             let file = self.evidence(name)?;
             match file.period(calendar) {
                 Some(period) => {
-                    let (name, covered) = (name.clone(), period);
+                    let name = name.clone();
+                    let covered = period;
                     calendar.parts.push(DatedPart {
                         file: name,
                         period,

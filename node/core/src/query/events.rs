@@ -156,7 +156,9 @@ impl Index {
         self.demand_ready()?;
         let through = self.last_change()?;
         let end = through.saturating_sub(SCANNED_BACK_MAX);
-        let (mut before, mut seen, mut events) = (through, BTreeSet::new(), Vec::new());
+        let mut before = through;
+        let mut seen = BTreeSet::new();
+        let mut events = Vec::new();
         while before > end && events.len() < limit {
             let after = before.saturating_sub(CHANGES_PER_STEP).max(end);
             let count = usize::try_from(before - after).unwrap_or(usize::MAX);

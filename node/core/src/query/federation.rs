@@ -41,7 +41,8 @@ impl Index {
     /// Returns the visible catalogues. This excludes agencies that this node blocks, and those that
     /// the council has revoked without keeping their records.
     pub(crate) fn catalogues(&self) -> Vec<Arc<Catalogue>> {
-        let (council, policy) = (self.live_federation(), self.policy());
+        let council = self.live_federation();
+        let policy = self.policy();
         let is_shown =
             |catalogue: &Arc<Catalogue>| self.is_shown(&catalogue.id(), &council, &policy);
         self.parts.reader.catalogues().into_iter().filter(is_shown).collect()
@@ -63,7 +64,8 @@ impl Index {
 
     /// Returns an agency's catalogue if it is visible on this node.
     pub(super) fn shown_catalogue(&self, agency: &AgencyId) -> Option<Arc<Catalogue>> {
-        let (council, policy) = (self.live_federation(), self.policy());
+        let council = self.live_federation();
+        let policy = self.policy();
         let found = self.parts.reader.catalogue(agency)?;
         self.is_shown(agency, &council, &policy).then_some(found)
     }

@@ -281,7 +281,8 @@ impl Index {
             let name = gap.agency.map(|agency| self.name_or_card(&agency)).transpose()?;
             named.insert((name, gap.reason));
         }
-        let (mut swedish, mut english) = (Vec::new(), Vec::new());
+        let mut swedish = Vec::new();
+        let mut english = Vec::new();
         for (name, reason) in &named {
             let (in_swedish, in_english) = reason.words();
             let name = name.as_deref();
@@ -360,7 +361,8 @@ mod tests {
 
     #[test]
     fn records_in_flight_are_a_gap_only_when_they_are_late() {
-        let (mut arrivals, start) = (Arrivals::default(), Instant::now());
+        let mut arrivals = Arrivals::default();
+        let start = Instant::now();
         let mut reported = |found: &[_], seconds| {
             let now = start + Duration::from_secs(seconds);
             arrivals.update(found, Comparison::Same, now).len()
@@ -377,7 +379,8 @@ mod tests {
 
     #[test]
     fn a_node_that_has_not_caught_up_reports_every_gap_at_once() {
-        let (mut arrivals, start) = (Arrivals::default(), Instant::now());
+        let mut arrivals = Arrivals::default();
+        let start = Instant::now();
         let mut reported = |reason, comparison, seconds| {
             let now = start + Duration::from_secs(seconds);
             arrivals.update(&[gap(reason, 1)], comparison, now).len()

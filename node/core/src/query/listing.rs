@@ -133,7 +133,8 @@ impl Index {
             let Some(kind) = dataset_kind(record.kind()) else { continue };
             let Some(description) = description(&record)? else { continue };
             bytes = bytes.saturating_add(record.bytes().len());
-            let (agency, signed_at) = (record.agency(), record.issued_at());
+            let agency = record.agency();
+            let signed_at = record.issued_at();
             entries.push(Listed { id, kind, agency, signed_at, description });
         }
         Ok(Listing { total: found.total, entries, next: last.filter(|_| more) })

@@ -144,7 +144,9 @@ impl Index {
             query.filters = query.filters.with(Term::Note, kinds);
         }
         let is_chosen = request.state.is_some() || request.is_unanswered;
-        let (mut notes, mut total, mut looked_at) = (Vec::new(), None, 0);
+        let mut notes = Vec::new();
+        let mut total = None;
+        let mut looked_at = 0;
         loop {
             query.limit = limit - notes.len();
             let hits = self.parts.search.query(&query).map_err(refused)?;
@@ -238,7 +240,8 @@ impl Index {
             replies.reverse();
             Ok(replies)
         };
-        let (answers, joined) = (replies(NoteKind::Answer)?, replies(NoteKind::Request)?);
+        let answers = replies(NoteKind::Answer)?;
+        let joined = replies(NoteKind::Request)?;
         Ok(NoteView { answers, joined, summary })
     }
 
@@ -348,7 +351,8 @@ impl Index {
     /// Returns a note with its status and reply counts, or `None` if the record is not a note.
     fn summary(&self, record: &Record) -> Result<Option<NoteSummary>, IndexError> {
         let Some(mut summary) = self.summary_without_replies(record)? else { return Ok(None) };
-        let (kind, iri) = (summary.note.kind, summary.note.iri.clone());
+        let kind = summary.note.kind;
+        let iri = summary.note.iri.clone();
         if matches!(kind, NoteKind::Request | NoteKind::Question) {
             summary.answer_count = self.summaries(&about(&iri, NoteKind::Answer, 0))?.0;
         }
@@ -447,7 +451,8 @@ impl Index {
                 DatasetKind::Note => SubjectKind::Note,
                 _ => SubjectKind::Dataset,
             };
-            let (id, title) = (record.entity().to_string(), Resource::of(&described).title);
+            let id = record.entity().to_string();
+            let title = Resource::of(&described).title;
             // A lister cannot answer for another organisation's data.
             let is_listed = self.marks(&record.agency())?.is_listed(&record.entity());
             return Ok(subject(kind, Some(id), title, (!is_listed).then(|| record.agency())));

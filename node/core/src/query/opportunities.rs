@@ -92,7 +92,8 @@ impl Index {
     }
 
     fn unfollowed(&self, group: Option<&PeerGroup>) -> Result<Vec<Unfollowed>, IndexError> {
-        let (mut groups, mut found) = (BTreeMap::new(), Vec::new());
+        let mut groups = BTreeMap::new();
+        let mut found = Vec::new();
         for specification in self.specifications()? {
             let mut members: BTreeSet<_> =
                 self.sharing_rows(&specification)?.into_iter().map(|it| it.0).collect();
@@ -118,7 +119,8 @@ impl Index {
         let all = NotesRequest::newest(&[NoteKind::Request], REQUESTS_PER_SEARCH)
             .about(about)
             .unanswered();
-        let (mut request, mut found) = (all.clone(), Vec::<NoteSummary>::new());
+        let mut request = all.clone();
+        let mut found = Vec::<NoteSummary>::new();
         for _ in 0..SEARCHES_MAX {
             let page = self.notes(&request)?;
             let is_last = page.next.is_none() || page.notes.is_empty();

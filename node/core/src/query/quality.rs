@@ -193,7 +193,8 @@ fn apply_link_totals(indicators: &mut [IndicatorShare], tested: CheckedCounts) {
         for one in checked {
             // `met` has so far counted the distributions that have a URL.
             one.untested = one.met.saturating_sub(met + missed);
-            (one.checked, one.met) = (true, met);
+            one.checked = true;
+            one.met = met;
             one.points = rounded(f64::from(one.points_max) * ratio(met, one.total));
         }
     }

@@ -46,7 +46,8 @@ impl Index {
 
     /// Returns the nodes that claim to be a member's, including this one, each with its name.
     pub(crate) fn member_nodes(&self) -> Vec<(NodeId, String, NodeView)> {
-        let (council, topology) = (self.live_federation(), self.topology());
+        let council = self.live_federation();
+        let topology = self.topology();
         let named = topology.nodes.iter().filter_map(|(node, view)| {
             // A node that was dialled at a forwarded port may have no record here.
             let Some(agency) = view.agency else {
@@ -68,7 +69,8 @@ impl Index {
 
     /// Returns the names of the connected or recently connected members with an earlier release.
     pub(crate) fn outdated_members(&self) -> Vec<String> {
-        let (council, topology) = (self.live_federation(), self.topology());
+        let council = self.live_federation();
+        let topology = self.topology();
         let name = |(node, view): (&NodeId, &NodeView)| match view.agency {
             Some(agency) => Some(council.member(&agency)?.card.statement().name.clone()),
             None => Some(node.short()),
@@ -79,13 +81,15 @@ impl Index {
     /// Returns this node's role, and the federation's hubs.
     #[doc(hidden)]
     pub fn roles(&self) -> NetworkRoles {
-        let (topology, mut roles) = (self.topology(), NetworkRoles::default());
+        let topology = self.topology();
+        let mut roles = NetworkRoles::default();
         let (hubs, leaves): (Vec<_>, Vec<_>) =
             self.member_nodes().into_iter().partition(|(.., view)| view.host.is_some());
         let leaves: BTreeSet<Option<AgencyId>> = leaves.iter().map(|(.., it)| it.agency).collect();
         let hosts: BTreeSet<_> =
             hubs.iter().filter(|(.., it)| !it.is_down).map(|(.., it)| &it.host).collect();
-        (roles.hub_hosts, roles.leaves) = (hosts.len(), leaves.len());
+        roles.hub_hosts = hosts.len();
+        roles.leaves = leaves.len();
         if !leaves.is_empty() {
             let wanted = leaves.len().div_ceil(LEAVES_PER_HUB).max(REPLICAS_TARGET);
             roles.hub_hosts_wanted = wanted.min(hubs.len() + leaves.len());

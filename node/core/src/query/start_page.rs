@@ -149,7 +149,8 @@ impl Index {
                     is_cut = false;
                     break 'looking;
                 }
-                let (agency, title) = (record.agency(), resource.title);
+                let agency = record.agency();
+                let title = resource.title;
                 let name = String::new();
                 scan.add(AgencyNews { agency, name, datasets: 1, latest, title, on }, is_in_order);
             }
@@ -243,8 +244,10 @@ mod tests {
             if scan.is_past_end(on) {
                 break;
             }
-            let (agency, latest) = (agency(number / 3), EntityId::from_bytes([number; 16]));
-            let (name, title) = (String::new(), Vec::new());
+            let agency = agency(number / 3);
+            let latest = EntityId::from_bytes([number; 16]);
+            let name = String::new();
+            let title = Vec::new();
             scan.add(AgencyNews { agency, name, datasets: 1, latest, title, on }, true);
         }
         let read = scan.changes.len();
@@ -267,9 +270,11 @@ mod tests {
 
     #[test]
     fn changes_of_seven_days_are_joined_by_agency() {
-        let (one, two) = (AgencyId::from_bytes([1; 32]), AgencyId::from_bytes([2; 32]));
+        let one = AgencyId::from_bytes([1; 32]);
+        let two = AgencyId::from_bytes([2; 32]);
         let changed = |agency, number, on| {
-            let (latest, on) = (EntityId::from_bytes([number; 16]), Day::parse(on).unwrap());
+            let latest = EntityId::from_bytes([number; 16]);
+            let on = Day::parse(on).unwrap();
             AgencyNews { agency, name: String::new(), datasets: 1, latest, title: Vec::new(), on }
         };
         let found = by_agency(vec![

@@ -26,7 +26,8 @@ impl<Version: PartialEq, K: Ord, V: Clone> VersionedCache<Version, K, V> {
     ) -> Result<V, E> {
         let (known, values) = &mut *self.0.lock();
         if known.as_ref() != Some(&version) {
-            (*known, *values) = (Some(version), BTreeMap::new());
+            *known = Some(version);
+            *values = BTreeMap::new();
         }
         get_or_try_insert(values, key, compute).cloned()
     }

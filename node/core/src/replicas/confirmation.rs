@@ -71,7 +71,8 @@ struct Collector {
 
 /// Collects confirmations until the driver stops.
 pub(super) async fn collect(shared: Arc<Shared>) {
-    let (mut inputs, mut live) = (shared.inputs.subscribe(), shared.index.live());
+    let mut inputs = shared.inputs.subscribe();
+    let mut live = shared.index.live();
     let mut collector = Collector {
         shared: Arc::clone(&shared),
         backoffs: BTreeMap::new(),
@@ -79,7 +80,8 @@ pub(super) async fn collect(shared: Arc<Shared>) {
         in_flight: BTreeSet::new(),
         questions: FuturesUnordered::new(),
     };
-    let (mut peers, mut expire_at) = (BTreeMap::new(), Instant::now());
+    let mut peers = BTreeMap::new();
+    let mut expire_at = Instant::now();
     loop {
         let before = core::mem::replace(&mut peers, connected(&live.borrow_and_update()));
         let has_returned =
@@ -110,7 +112,8 @@ impl Collector {
     /// Sends the questions that are due, and returns when the next one is.
     fn send_due_questions(&mut self, has_returned: impl Fn(&NodeId) -> bool) -> Option<Instant> {
         let offers = Arc::clone(&self.shared.state().offers);
-        let (ledger, mut next) = (self.shared.ledger(), None::<Instant>);
+        let ledger = self.shared.ledger();
+        let mut next = None::<Instant>;
         // A new removal may be urgent, while an earlier one waits for the holders' daily rewrite.
         if core::mem::replace(&mut self.last_number, ledger.last_number()) != self.last_number {
             self.backoffs.clear();
@@ -131,7 +134,9 @@ impl Collector {
                 let after = backoff.map_or(0, |it| it.asked_through);
                 let question = ledger.question(self.shared.own, agency, after);
                 let Some((question, numbers)) = question else { continue };
-                let (shared, agency, node) = (Arc::clone(&self.shared), *agency, offer.node);
+                let shared = Arc::clone(&self.shared);
+                let agency = *agency;
+                let node = offer.node;
                 let asked = async move { (agency, numbers, shared.ask(node, question).await) };
                 self.in_flight.insert(agency);
                 self.questions.push(asked.boxed());
@@ -150,8 +155,8 @@ impl Collector {
         let before = self.backoffs.get(&agency).filter(|it| it.was_settled == was_settled);
         let repeats = before.map_or(1, |before| before.repeats.saturating_add(1));
         let wait = Backoff::new(RETRY_MIN, RETRY_MAX).pause(repeats);
-        let (retry_at, asked_through) =
-            (Instant::now() + wait, numbers.last().copied().unwrap_or(0));
+        let retry_at = Instant::now() + wait;
+        let asked_through = numbers.last().copied().unwrap_or(0);
         self.backoffs.insert(agency, Schedule { repeats, retry_at, was_settled, asked_through });
     }
 }

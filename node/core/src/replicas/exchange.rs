@@ -81,7 +81,8 @@ impl RemovalService for Exchange {
 impl Exchange {
     /// Keeps the removals in a bundle. Returns whether they were accepted. Blocks.
     fn merge(&self, kind: Kind, agency: &AgencyId, bundle: &Bundle) -> bool {
-        let (reader, is_own) = (self.index.reader(), *agency == self.index.own());
+        let reader = self.index.reader();
+        let is_own = *agency == self.index.own();
         let Some(known) = reader.catalogue(agency) else { return false };
         if bundle.removals.is_empty() || !(is_own || reader.removals().has_room()) {
             return false;
@@ -95,8 +96,10 @@ impl Exchange {
 
     /// Runs one task for each connected peer.
     async fn follow_peers(self: Arc<Self>, tasks: Tasks) {
-        let (live, news) = (self.index.live(), watch::Sender::new(()));
-        let (mut guards, mut seen) = (BTreeMap::new(), None);
+        let live = self.index.live();
+        let news = watch::Sender::new(());
+        let mut guards = BTreeMap::new();
+        let mut seen = None;
         loop {
             let (peers, state) = {
                 let live = live.borrow();
@@ -140,7 +143,8 @@ impl Exchange {
     /// Exchanges the bundles that differ. Returns `None` if that was not completed.
     async fn compare(self: &Arc<Self>, node: NodeId, kind: Kind) -> Option<()> {
         let theirs = ask(&self.requests, node, kind, Message::default()).await?.digests;
-        let (reader, theirs) = (self.index.reader(), BTreeMap::from_iter(theirs));
+        let reader = self.index.reader();
+        let theirs = BTreeMap::from_iter(theirs);
         let ours = reader.removals().digests(kind);
         let mut agencies: BTreeSet<AgencyId> = ours.keys().chain(theirs.keys()).copied().collect();
         agencies.retain(|id| ours.get(id) != theirs.get(id) && reader.catalogue(id).is_some());

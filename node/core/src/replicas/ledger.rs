@@ -154,7 +154,8 @@ impl Ledger {
         position: Position,
         at: Timestamp,
     ) {
-        let (mut gone, mut present) = (BTreeMap::new(), BTreeSet::new());
+        let mut gone = BTreeMap::new();
+        let mut present = BTreeSet::new();
         for (dataset, editions) in datasets {
             let before = self.shared.remove(&dataset).unwrap_or_default();
             self.is_changed |= before != editions;
@@ -255,7 +256,8 @@ impl Ledger {
     ) -> bool {
         let Some(known) = self.agencies.get_mut(agency) else { return false };
         known.kept.retain(|number, _| self.removed.contains_key(number));
-        let (before, mut settled) = (known.through(), 0);
+        let before = known.through();
+        let mut settled = 0;
         let mut through = before;
         for (number, reply) in numbers.iter().copied().zip(replies) {
             match reply {
@@ -285,7 +287,8 @@ impl Ledger {
 
     /// Drops the removals that were confirmed long ago, and the very old ones.
     pub(super) fn expire(&mut self, now: Timestamp) {
-        let (before, agencies) = (self.removed.len(), &self.agencies);
+        let before = self.removed.len();
+        let agencies = &self.agencies;
         let is_old = |at: Timestamp| now.since(at) >= CONFIRMED_FOR;
         self.removed.retain(|number, removed| {
             let is_done =
@@ -381,7 +384,8 @@ mod tests {
     #[test]
     fn a_removal_just_before_a_crash_is_found_from_the_stored_editions() {
         let folder = tempfile::tempdir().unwrap();
-        let (path, mut ledger) = (folder.path().join("removals"), Ledger::default());
+        let path = folder.path().join("removals");
+        let mut ledger = Ledger::default();
         share(&mut ledger, 1, [1, 2]);
         share(&mut ledger, 1, [2]);
         assert!(reply(&mut ledger, &[Reply::Kept], START));

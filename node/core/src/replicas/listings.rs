@@ -241,7 +241,8 @@ impl Follower {
         let reader = shared.index.reader();
         let (catalogues, last) = reader.catalogues_through();
         let changes = self.changes(reader, last)?;
-        let (none, mut is_current) = (BTreeSet::new(), true);
+        let none = BTreeSet::new();
+        let mut is_current = true;
         for catalogue in &catalogues {
             let agency = catalogue.id();
             if shared.stop.is_cancelled() {
@@ -293,7 +294,8 @@ impl Follower {
         changed: Option<&BTreeSet<EntityId>>,
         is_own_whole: bool,
     ) -> Result<bool, IndexError> {
-        let (index, agency) = (&shared.index, catalogue.id());
+        let index = &shared.index;
+        let agency = catalogue.id();
         let before = self.agencies.get(&agency);
         let is_same = before.is_some_and(|it| Arc::ptr_eq(&it.catalogue, catalogue));
         let is_whole = before
@@ -352,7 +354,8 @@ impl Follower {
         if self.unrecorded.is_empty() || !shared.state().complete.contains(&shared.own) {
             return Ok(());
         }
-        let (own_files, mut datasets) = (shared.publisher.own_files(), Vec::new());
+        let own_files = shared.publisher.own_files();
+        let mut datasets = Vec::new();
         for dataset in &self.unrecorded {
             let mut editions = Vec::new();
             if matches!(own_files.standing(dataset)?, DatasetVisibility::Public) {
@@ -436,7 +439,8 @@ fn changed_datasets(
     changed: &BTreeSet<EntityId>,
 ) -> Result<Option<BTreeSet<EntityId>>, StoreError> {
     let reader = shared.index.reader();
-    let (agency, mut datasets) = (catalogue.id(), BTreeSet::new());
+    let agency = catalogue.id();
+    let mut datasets = BTreeSet::new();
     let cost = u64::try_from(changed.len()).unwrap_or(u64::MAX).saturating_mul(SCAN_SPEEDUP);
     if changed.len() > LOOKUPS_MAX && cost > catalogue.live_count {
         return Ok(None);
@@ -496,7 +500,8 @@ fn listed(files: &[DataFile]) -> Vec<ListedFile> {
 /// While the catalogue is first being filled, a dataset that drops a file proves nothing: another
 /// dataset may share it.
 fn delete_removed(shared: &Shared, catalogue: &Catalogue) {
-    let (index, agency) = (&shared.index, &catalogue.id());
+    let index = &shared.index;
+    let agency = &catalogue.id();
     let removals = index.reader().removals().of(agency);
     delete_unlisted(shared, Some(agency), |key, dataset| {
         let mut signed = removals.iter().flat_map(|set| set.removals());

@@ -53,7 +53,8 @@ impl Signed {
 
 /// Keeps the signed offer current until the driver stops.
 pub(super) async fn publish(shared: Arc<Shared>) {
-    let (mut inputs, mut live) = (shared.inputs.subscribe(), shared.index.live());
+    let mut inputs = shared.inputs.subscribe();
+    let mut live = shared.index.live();
     let mut signed: Option<Signed> = None;
     let reporter = OFFER.reporter();
     loop {
@@ -138,7 +139,8 @@ mod tests {
 
     #[test]
     fn an_offer_that_keeps_being_replaced_is_signed_about_once_a_day() {
-        let (start, offer) = (Instant::now(), Offer::new(NodeId::from_bytes([1; 32]), 1, true));
+        let start = Instant::now();
+        let offer = Offer::new(NodeId::from_bytes([1; 32]), 1, true);
         let mut signed = Signed::after(None, offer.clone(), start);
         let mut count = 1;
         while signed.retry_at < start + RETRY_MAX * 30 {

@@ -71,7 +71,8 @@ struct Runner {
 
 /// Runs the planner until the driver stops.
 pub(super) async fn run(shared: Arc<Shared>) {
-    let (mut live, mut liars) = (shared.index.live(), shared.cache.downloader().liars());
+    let mut live = shared.index.live();
+    let mut liars = shared.cache.downloader().liars();
     // Until the listings are loaded, every replica would look unlisted.
     shared.blocking(listings::refresh).await;
     let mut runner = Runner {

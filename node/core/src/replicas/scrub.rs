@@ -52,7 +52,8 @@ pub(super) fn watch_for_damage(shared: &Arc<Shared>) {
 
 /// Scrubs replicas until the runtime stops.
 pub(super) async fn run(shared: Arc<Shared>) {
-    let (mut due, mut search_at) = (Vec::new(), Instant::now());
+    let mut due = Vec::new();
+    let mut search_at = Instant::now();
     let reporter = SCRUBBER.reporter();
     loop {
         let suspect = shared.state().suspects.pop_first();
@@ -66,7 +67,8 @@ pub(super) async fn run(shared: Arc<Shared>) {
             tokio::time::sleep(pause + PAUSE_PER_FILE).await;
         } else if search_at <= Instant::now() {
             let Some((found, wait)) = shared.blocking(find_due).await else { return };
-            (due, search_at) = (found, Instant::now() + wait.max(SEARCH_EVERY));
+            due = found;
+            search_at = Instant::now() + wait.max(SEARCH_EVERY);
         } else {
             tokio::time::timeout_at(search_at, shared.suspicion.notified()).await.ok();
         }
@@ -76,7 +78,8 @@ pub(super) async fn run(shared: Arc<Shared>) {
 /// Returns the replicas that are due, the most overdue last, and the time until the next one is.
 fn find_due(shared: &Shared) -> (Vec<FileId>, Duration) {
     let held: Vec<FileId> = shared.state().planner.copies().map(|copy| copy.key.file).collect();
-    let (mut due, mut wait) = (Vec::new(), SCRUB_EVERY);
+    let mut due = Vec::new();
+    let mut wait = SCRUB_EVERY;
     for file in held {
         let age = age(shared.storage.files().verified_at(&file));
         match SCRUB_EVERY.checked_sub(age) {

@@ -344,7 +344,8 @@ mod tests {
 
     #[test]
     fn a_peer_is_delayed_and_then_refused_while_others_are_not() {
-        let (budgets, now) = (AuditBudgets::default(), Timestamp::from_millis(1_000_000));
+        let budgets = AuditBudgets::default();
+        let now = Timestamp::from_millis(1_000_000);
         let [greedy, other] = [1, 2].map(|byte| NodeId::from_bytes([byte; 32]));
         let audit = 64 * PIECE_BYTES;
         for _ in 0..4 {

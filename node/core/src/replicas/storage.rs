@@ -64,9 +64,11 @@ impl ReplicaStorage {
 
     /// Returns every replica with its size and role, and deletes files without a readable note.
     pub(super) fn load(&self) -> io::Result<Vec<(FileKey, u64, Role)>> {
-        let (mut copies, mut orphans) = (Vec::new(), BTreeSet::new());
+        let mut copies = Vec::new();
+        let mut orphans = BTreeSet::new();
         for file in self.files.all()? {
-            let (note, bytes) = (self.note(&file)?, self.files.length(&file));
+            let note = self.note(&file)?;
+            let bytes = self.files.length(&file);
             if note.is_empty() {
                 orphans.insert(file);
             }
@@ -96,7 +98,8 @@ impl ReplicaStorage {
             let agency: AgencyId = words.next()?.parse().ok()?;
             let role = Role::from_word(words.next()?)?;
             let dataset = words.next()?.parse().ok()?;
-            let (epoch, seq) = (words.next()?.parse().ok()?, words.next()?.parse().ok()?);
+            let epoch = words.next()?.parse().ok()?;
+            let seq = words.next()?.parse().ok()?;
             Some((agency, Holding { role, dataset, position: Position { epoch, seq } }))
         };
         Ok(self.files.note_of(file)?.lines().filter_map(parse).collect())
@@ -201,7 +204,8 @@ impl ReplicaStorage {
     /// Returns the unfinished downloads with their sizes, most recently written first.
     pub(super) fn partials(&self) -> io::Result<Vec<(SystemTime, FileKey, u64)>> {
         let describe = |entry: &fs::DirEntry| {
-            let (name, metadata) = (entry.file_name(), entry.metadata().ok()?);
+            let name = entry.file_name();
+            let metadata = entry.metadata().ok()?;
             let (file, agency) = name.to_str()?.split_once('-')?;
             let key = FileKey { file: file.parse().ok()?, agency: agency.parse().ok()? };
             Some((metadata.modified().ok()?, key, metadata.len()))
@@ -222,7 +226,8 @@ impl ReplicaStorage {
         room_bytes: u64,
         is_wanted: impl Fn(&FileKey) -> bool,
     ) -> io::Result<bool> {
-        let (mut count, mut left) = (0, room_bytes.min(PARTIAL_BYTES_MAX));
+        let mut count = 0;
+        let mut left = room_bytes.min(PARTIAL_BYTES_MAX);
         for (written_at, key, bytes) in self.partials()? {
             if running.contains(&key) {
                 continue;
@@ -261,7 +266,8 @@ mod tests {
     #[test]
     fn shared_bytes_stay_until_the_last_agency_releases_them() {
         let folder = tempfile::tempdir().unwrap();
-        let (storage, own) = (open(folder.path()), Files::own(folder.path()).unwrap());
+        let storage = open(folder.path());
+        let own = Files::own(folder.path()).unwrap();
         fs::write(own.folder().join(key(1).file.to_string()), "abc").unwrap();
         assert!(!storage.link(&key(1), 2, HOLDING, &own).unwrap(), "the size is understated");
         assert!(storage.link(&key(1), 3, HOLDING, &own).unwrap());
@@ -285,7 +291,8 @@ mod tests {
     #[test]
     fn a_damaged_source_is_not_linked() {
         let folder = tempfile::tempdir().unwrap();
-        let (storage, own) = (open(folder.path()), Files::own(folder.path()).unwrap());
+        let storage = open(folder.path());
+        let own = Files::own(folder.path()).unwrap();
         fs::write(own.folder().join(key(1).file.to_string()), "abx").unwrap();
         assert!(!storage.link(&key(1), 3, HOLDING, &own).unwrap());
         assert!(storage.load().unwrap().is_empty());
@@ -299,7 +306,8 @@ mod tests {
         for agency in 1..=12 {
             fs::write(storage.partial_path(&key(agency)), "ab").unwrap();
         }
-        let (storage, running) = (open(folder.path()), BTreeSet::from([key(1)]));
+        let storage = open(folder.path());
+        let running = BTreeSet::from([key(1)]);
         let count = || storage.partials().unwrap().len();
         storage.tidy_partials(&running, u64::MAX, |_| true).unwrap();
         assert_eq!(count(), PARTIALS_MAX + 1);

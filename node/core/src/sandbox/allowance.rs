@@ -35,7 +35,8 @@ impl Allowance {
 
     /// Returns the allowance for a file, and leaves the file at its start.
     pub(super) fn of(mut file: &File) -> io::Result<Self> {
-        let (file_bytes, mut beginning) = (file.metadata()?.len(), Vec::new());
+        let file_bytes = file.metadata()?.len();
+        let mut beginning = Vec::new();
         file.take(4).read_to_end(&mut beginning)?;
         file.rewind()?;
         Ok(Self { file_bytes, unpacked_bytes: unpacked_bytes_max(&beginning, file_bytes) })
@@ -125,7 +126,8 @@ mod tests {
 
     #[test]
     fn a_large_file_waits_for_another_and_a_small_one_does_not() {
-        let (turns, large) = (Turns::default(), allowance(b"Ort;", SMALL_FILE_BYTES_MAX + 1));
+        let turns = Turns::default();
+        let large = allowance(b"Ort;", SMALL_FILE_BYTES_MAX + 1);
         let first = turns.wait(large).now_or_never().unwrap();
         assert!(turns.wait(large).now_or_never().is_none());
         assert!(turns.wait(Allowance::SMALL).now_or_never().is_some());

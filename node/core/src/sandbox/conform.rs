@@ -89,11 +89,14 @@ pub(crate) fn read_outcomes(output: &Path) -> io::Result<(Vec<TableOutcome>, u64
 
 fn conform(task: &Task, stored: Vec<u8>, to: &mut impl Write) -> io::Result<()> {
     verify_checksums(&stored)?;
-    let (mut tables, mut to) = (stored.as_slice(), ChecksumWriter::new(to));
+    let mut tables = stored.as_slice();
+    let mut to = ChecksumWriter::new(to);
     let lengths = Contents::read(&mut tables)?.lengths;
-    let (mut read, mut written) = ((stored.len() - tables.len()) as u64, 0);
+    let mut read = (stored.len() - tables.len()) as u64;
+    let mut written = 0;
     let storage: Arc<dyn Storage> = Arc::new(stored);
-    let (mut outcomes, mut unread) = (Vec::new(), Vec::new());
+    let mut outcomes = Vec::new();
+    let mut unread = Vec::new();
     for &length in &lengths {
         let range = read..read.saturating_add(length);
         read = range.end;

@@ -29,7 +29,8 @@ fn refused(refusal: Refusal, name: &str, privacy: PrivacyReport, how: &Instructi
     let mut schema = EditionSchema::default();
     schema.no_table = Some(refusal.clone());
     let (key, schema) = schemas::outcome(how, schema, true);
-    let (refusal, about) = (Some(refusal), about(name, &[]));
+    let refusal = Some(refusal);
+    let about = about(name, &[]);
     Contents { findings, warnings, about, refusal, schema, key, ..Contents::default() }
 }
 
@@ -87,7 +88,8 @@ fn read(
 /// Runs the worker that parses tables.
 pub fn serve_contents(mut arguments: impl Iterator<Item = std::ffi::OsString>) -> ExitCode {
     let mut argument = || arguments.next().unwrap_or_default().to_string_lossy().into_owned();
-    let (name, media_type) = (argument(), argument());
+    let name = argument();
+    let media_type = argument();
     // Before the process is confined, after which it can open no file.
     let how = match arguments.next().map(std::fs::read) {
         None => Some(Instructions::INFER),
@@ -232,7 +234,9 @@ impl Sandbox {
         let allowance = grant(Allowance::of(&input).map_err(not_started)?);
         let _turn = self.turns.wait(allowance).await.ok_or(ReadError::Stopped)?;
         let Some(program) = self.program else {
-            let (name, media_type, how) = (name.to_owned(), media_type.to_owned(), how.clone());
+            let name = name.to_owned();
+            let media_type = media_type.to_owned();
+            let how = how.clone();
             let work = move || {
                 read(
                     (&DataFile(input), allowance.file_bytes),
@@ -299,7 +303,8 @@ fn after_death(
 /// Returns the reason that a file has no tables after its worker died.
 pub(super) fn crash_refusal(death: WorkerExit, allowance: Allowance) -> Refusal {
     let limits = allowance.limits();
-    let (memory, seconds) = (limits.memory_bytes >> 20, limits.processor_seconds);
+    let memory = limits.memory_bytes >> 20;
+    let seconds = limits.processor_seconds;
     let (swedish, english) = match death {
         WorkerExit::Memory => (
             format!("den kräver mer än {memory} MiB minne"),

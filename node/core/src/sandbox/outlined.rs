@@ -63,7 +63,8 @@ fn without_conventions(file: &Input<'_>, hint: Hint<'_>) -> Result<Vec<Table>, U
     for schema in &mut schemas {
         schema.dialect = dela_tables::schema::Dialect::default();
         for column in &mut schema.columns {
-            (column.meaning.convention, column.kind) = (None, None);
+            column.meaning.convention = None;
+            column.kind = None;
         }
     }
     read_input(file, hint, &schemas)
@@ -73,7 +74,8 @@ fn without_conventions(file: &Input<'_>, hint: Hint<'_>) -> Result<Vec<Table>, U
 /// readme file in an archive. The tables after it keep their indexes.
 fn placeholder(outline: &TableOutline) -> Result<Table, Unreadable> {
     let mut schema = TableSchema::default();
-    (schema.dialect.delimiter, schema.dialect.header_rows) = (Some(';'), Some(vec![1]));
+    schema.dialect.delimiter = Some(';');
+    schema.dialect.header_rows = Some(vec![1]);
     let names = outline.columns.iter().map(|column| column.name.replace('"', "\"\""));
     let header = format!("\"{}\"\n", names.collect::<Vec<_>>().join("\";\""));
     let read = |header: &str| read_with(header.as_bytes(), Hint::default(), &[schema.clone()]);
@@ -88,7 +90,8 @@ fn in_signed_order<'a>(
     tables: &mut [Table],
     outlines: &'a [TableOutline],
 ) -> (Vec<&'a TableOutline>, Vec<(usize, &'a TableOutline)>) {
-    let (mut found, mut missing) = (Vec::new(), Vec::new());
+    let mut found = Vec::new();
+    let mut missing = Vec::new();
     for (index, outline) in outlines.iter().enumerate() {
         let rest = tables.get_mut(found.len()..).unwrap_or_default();
         let has_title = |table: &Table| cut(table.title().unwrap_or_default()) == outline.title;
@@ -133,14 +136,16 @@ fn signed_schema(
     };
     let head = table.head();
     let place = head.iter().position(|row| {
-        let (cells, signed) = (filled(&row.cells), filled(first));
+        let cells = filled(&row.cells);
+        let signed = filled(first);
         !cells.is_empty() && is_same_row(cells.iter().map(String::as_str), &signed)
     })?;
     let above = place.checked_sub(1).and_then(|above| head.get(above)).map(|row| vec![row.number]);
     above.into_iter().chain([Vec::new()]).find_map(|header_rows| {
         let mut schema = table.schema();
         schema.columns.clear();
-        (schema.dialect.header_rows, schema.dialect.unit_row) = (Some(header_rows), None);
+        schema.dialect.header_rows = Some(header_rows);
+        schema.dialect.unit_row = None;
         schema.dialect.first_row = head.get(place).map(|row| row.number);
         let tables = read_input(file, hint, &[schema]).ok()?;
         renamed(tables.first().filter(|it| is_same_row(it.row(0), first))?, outline)

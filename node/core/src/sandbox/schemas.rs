@@ -90,7 +90,8 @@ fn carried(
             schema = TableSchema::default();
             table.source().clone_into(&mut schema.source);
         }
-        (schema.status, schema.chart) = (Status::Inferred, ChartChoice::None);
+        schema.status = Status::Inferred;
+        schema.chart = ChartChoice::None;
         schema
     });
     let revised: Vec<TableSchema> = revised.collect();
@@ -141,8 +142,10 @@ fn with_inferred_rows(
     let mut schemas = old.to_vec();
     for (schema, _) in schemas.iter_mut().zip(moved).filter(|(_, moved)| **moved) {
         let rows = &mut schema.dialect;
-        (rows.header_rows, rows.unit_row) = (None, None);
-        (rows.first_row, rows.footer_rows) = (None, None);
+        rows.header_rows = None;
+        rows.unit_row = None;
+        rows.first_row = None;
+        rows.footer_rows = None;
         rows.range = None;
     }
     let mut tables = read_input(file, hint, &schemas)?;
@@ -177,7 +180,8 @@ fn no_longer_fits() -> Warning {
 
 /// Returns the schema to sign for these tables, and whether all of them fit in it.
 pub(super) fn describe(tables: &[Table]) -> (EditionSchema, bool) {
-    let (mut schema, mut room) = (EditionSchema::default(), SCHEMA_BYTES_MAX);
+    let mut schema = EditionSchema::default();
+    let mut room = SCHEMA_BYTES_MAX;
     let chart = tables.first().and_then(Table::default_chart);
     schema.chart = chart.filter(|chart| size(chart) <= CHART_BYTES_MAX);
     for table in tables {

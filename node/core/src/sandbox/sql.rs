@@ -169,7 +169,8 @@ impl Sandbox {
             .map(|(name, table)| (name.clone(), table.place().1, table.copies_place()))
             .collect();
         let task = Task { sql: sql.to_owned(), tables: places, memory_bytes, processor_seconds };
-        let (stdout, mut output) = (child.stdout.take(), Vec::new());
+        let stdout = child.stdout.take();
+        let mut output = Vec::new();
         let exchange = async {
             tokio::net::UnixStream::from_std(ours)?.write_all(&serde_json::to_vec(&task)?).await?;
             stdout
@@ -198,7 +199,8 @@ impl Sandbox {
 }
 
 fn explain(death: WorkerExit, said: &str, limits: Limits) -> SqlFailure {
-    let (size, seconds) = (limits.memory_bytes >> 20, limits.processor_seconds);
+    let size = limits.memory_bytes >> 20;
+    let seconds = limits.processor_seconds;
     // Arrow panics if it cannot allocate a buffer.
     let death = if said.contains("alloc") { WorkerExit::Memory } else { death };
     let [swedish, english] = match death {

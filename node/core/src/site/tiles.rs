@@ -181,7 +181,8 @@ mod tests {
     use super::*;
 
     fn validate(tiles: &str, attribution: &str) -> Result<Option<Tiles>, String> {
-        let (tiles, attribution) = (Some(tiles.to_owned()), Some(attribution.to_owned()));
+        let tiles = Some(tiles.to_owned());
+        let attribution = Some(attribution.to_owned());
         MapSettings { tiles, attribution, ..MapSettings::default() }.validate()
     }
 

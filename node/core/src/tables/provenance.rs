@@ -94,7 +94,8 @@ impl Provenance {
             ("missing", json!(view.missing).to_string()),
         ];
         for missing in &combined.missing {
-            let (participant, reason) = (&missing.participant, missing.reason.message());
+            let participant = &missing.participant;
+            let reason = missing.reason.message();
             let file = missing.file.as_ref().map_or_default(|file| format!(", {file}"));
             let line = |reason: &str| {
                 format!("{}{file} ({}): {reason}", participant.publisher, participant.named.dataset)
@@ -143,7 +144,8 @@ impl Provenance {
 
     fn add_editions(&mut self, editions: Vec<CombinedEdition>) {
         for one in editions {
-            let (issued, edition) = (one.issued_at.to_string(), one.edition.to_string());
+            let issued = one.issued_at.to_string();
+            let edition = one.edition.to_string();
             let facts = [one.origin.publisher, one.file, issued, one.licences.join(" "), edition];
             let line = facts.into_iter().filter(|it| !it.is_empty()).collect::<Vec<_>>().join(", ");
             self.lines.push((EDITION_LABEL, Sentence { swedish: line.clone(), english: line }));

@@ -277,8 +277,8 @@ impl Tables {
         match table.origin() {
             Origin::Combined(combined) => {
                 source.title.clone_from(&combined.specification.title);
-                (source.specification, source.rows) =
-                    (Some(combined.specification.id), combined.sources_view());
+                source.specification = Some(combined.specification.id);
+                source.rows = combined.sources_view();
             }
             Origin::MultiFile(merged) => {
                 let titles = merged.sources.first().map(|file| &*file.participant.title);
@@ -300,14 +300,16 @@ impl Tables {
                     shared.edition.file,
                     shared.edition.issued_at,
                 );
-                (edition.table, edition.rows, edition.licences) =
-                    (*index as u64, table.rows() as u64, it.licences.clone());
+                edition.table = *index as u64;
+                edition.rows = table.rows() as u64;
+                edition.licences = it.licences.clone();
                 Text::in_languages(&it.title, &["sv", "en"])
                     .unwrap_or(&it.iri)
                     .clone_into(&mut source.title);
                 source.rows.partial = table.is_partial();
-                (source.rows.version, source.rows.editions, source.rows.licences) =
-                    (shared.edition.file.to_string(), vec![edition], it.licences);
+                source.rows.version = shared.edition.file.to_string();
+                source.rows.editions = vec![edition];
+                source.rows.licences = it.licences;
             }
             Origin::Sql(_) => {}
         }

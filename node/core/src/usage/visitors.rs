@@ -37,8 +37,8 @@ impl Visitors {
     /// today, and no limit is reached.
     pub(super) fn is_new(&mut self, visitor: IpAddr, subject: &[u8]) -> bool {
         let network = network(visitor).to_be_bytes();
-        let (visitor_id, visit) =
-            (self.keyed_hash(&network, &[]), self.keyed_hash(&network, subject));
+        let visitor_id = self.keyed_hash(&network, &[]);
+        let visit = self.keyed_hash(&network, subject);
         if self.visits.len() >= VISITS_MAX || self.visits.contains(&visit) {
             return false;
         }

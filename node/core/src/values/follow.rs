@@ -53,7 +53,8 @@ struct Follower {
 }
 
 pub(super) async fn run(shared: &Arc<Shared>) {
-    let (mut live, mut follower) = (shared.index.live(), Follower::default());
+    let mut live = shared.index.live();
+    let mut follower = Follower::default();
     let reporter = LISTING.reporter();
     loop {
         let pass = shared.blocking(move |shared| {
@@ -170,7 +171,8 @@ fn sources(index: &Index, named: DatasetRef) -> Option<Vec<Source>> {
         };
         for edition in editions {
             let how = instructions(index, named, &file.name, edition).ok()?;
-            let (name, key) = (file.name.clone(), how.key());
+            let name = file.name.clone();
+            let key = how.key();
             sources.push(Source {
                 named,
                 name,

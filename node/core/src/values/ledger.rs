@@ -225,7 +225,8 @@ impl Ledger {
         if now >= self.day_began + DAY {
             self.day_began = now;
             for account in self.accounts.values_mut() {
-                (account.downloaded_bytes, account.busy) = (0, Duration::ZERO);
+                account.downloaded_bytes = 0;
+                account.busy = Duration::ZERO;
             }
         }
         let waiting = || {
@@ -377,7 +378,8 @@ mod tests {
     }
 
     fn source(agency: u8, dataset: u8) -> Source {
-        let (agency, edition) = (AgencyId::from_bytes([agency; 32]), FileId::from_bytes([1; 32]));
+        let agency = AgencyId::from_bytes([agency; 32]);
+        let edition = FileId::from_bytes([1; 32]);
         let named = DatasetRef { agency, dataset: EntityId::from_bytes([dataset; 16]) };
         Source {
             named,
@@ -403,7 +405,8 @@ mod tests {
 
     #[test]
     fn values_survive_a_restart_but_not_their_file() {
-        let (folder, files) = (tempfile::tempdir().unwrap(), [source(1, 1), source(1, 2)]);
+        let folder = tempfile::tempdir().unwrap();
+        let files = [source(1, 1), source(1, 2)];
         let stored = || fs::read_dir(folder.path().join("values")).unwrap().count();
         let mut ledger = open(&folder, 1 << 20);
         list(&mut ledger, &files);
@@ -483,8 +486,8 @@ mod tests {
     #[test]
     fn a_failing_agency_yields_to_the_others_and_is_retried_ever_more_rarely() {
         let folder = tempfile::tempdir().unwrap();
-        let (mut ledger, files) =
-            (open(&folder, 1 << 20), [source(1, 1), source(1, 2), source(2, 3)]);
+        let mut ledger = open(&folder, 1 << 20);
+        let files = [source(1, 1), source(1, 2), source(2, 3)];
         list(&mut ledger, &files);
         let began = Instant::now();
         assert_eq!(ledger.next(began).as_ref(), Ok(&files[0]), "the smallest first");

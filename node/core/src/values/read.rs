@@ -80,7 +80,8 @@ async fn read(shared: &Arc<Shared>, source: &Source) -> io::Result<()> {
     }
     let kind = (source.name.as_str(), edition.media_type.as_str());
     let parsed = shared.sandbox.contents_unasked(&path, kind, &how, tables.path()).await;
-    let (source, parsed) = (source.clone(), parsed.map_err(|error| error.to_string()));
+    let source = source.clone();
+    let parsed = parsed.map_err(|error| error.to_string());
     let take = move |shared: &Shared| {
         drop((local, download));
         if is_remote {
@@ -101,7 +102,9 @@ async fn read(shared: &Arc<Shared>, source: &Source) -> io::Result<()> {
 
 /// Takes the values from stored values or tables, or else returns how to parse the file. Blocks.
 fn read_stored(shared: &Shared, source: &Source) -> io::Result<Option<Unparsed>> {
-    let (index, named, file) = (&shared.index, source.named, &source.edition);
+    let index = &shared.index;
+    let named = source.named;
+    let file = &source.edition;
     let stored = shared.ledger().stored(source);
     if let Some(columns) = stored {
         shared.ledger().keep(source, &columns, true);

@@ -45,9 +45,11 @@ impl Council {
         {
             self.ensure_has_acts().await?;
         }
-        let (_turn, council) = (self.acting.lock().await, self.clone());
+        let _turn = self.acting.lock().await;
+        let council = self.clone();
         let (result, acts) = spawn_blocking(move || {
-            let (federation, mut result) = (council.index.live_federation(), Admissions::default());
+            let federation = council.index.live_federation();
+            let mut result = Admissions::default();
             let cards = council.select(&federation, &new, &mut result)?;
             let (ids, acts) = council.sign_admissions(&federation, cards, &new.reason, now)?;
             let after = preview(&federation, &acts)?;
@@ -185,7 +187,8 @@ impl Council {
         now: Timestamp,
     ) -> Result<(Vec<MotionId>, Vec<Act>), CouncilError> {
         let key = self.council_key();
-        let (mut ids, mut acts) = (Vec::new(), Vec::new());
+        let mut ids = Vec::new();
+        let mut acts = Vec::new();
         for card in cards {
             let decision = Decision::Admit { card, generation: 1 };
             let (id, signed) = support(federation, &key, decision, reason.to_owned(), now)?;

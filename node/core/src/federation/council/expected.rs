@@ -154,7 +154,8 @@ impl Council {
         if list.members.is_empty() || is_restored || charter_with_seat(federation, &key).is_err() {
             return Vec::new();
         }
-        let (applicants, motions) = (self.applicants(federation), federation.motions());
+        let applicants = self.applicants(federation);
+        let motions = federation.motions();
         let opposed = self.opposed(federation);
         let supported = motions.iter().filter(|it| {
             // A motion that expired with its council is made again.
@@ -234,7 +235,8 @@ impl Council {
         });
         let proven = futures::future::try_join_all(checks.collect::<Vec<_>>()).await?;
         let _turn = self.acting.lock().await;
-        let (federation, mut list) = (self.index.live_federation(), self.expected()?);
+        let federation = self.index.live_federation();
+        let mut list = self.expected()?;
         let mut cards = self.eligible(&federation, &list);
         cards.retain(|card| proven.iter().flatten().any(|it| it.has_same_details(card)));
         cards.retain(|card| {

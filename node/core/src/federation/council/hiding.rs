@@ -41,7 +41,9 @@ impl Council {
         let campaign = || CampaignBody::of(&record).map(|it| (it.iri(), it.title));
         let notice = || NoticeBody::of(&record).map(|it| (it.iri(), it.title));
         if let Some((iri, title)) = specification.or_else(campaign).or_else(notice) {
-            let (id, agency, reason) = (record.entity(), record.agency(), reason.to_owned());
+            let id = record.entity();
+            let agency = record.agency();
+            let reason = reason.to_owned();
             return Ok(HiddenEntry { id, agency, iri, title, reason, at: now });
         }
         let described = self.index.described(name)?;
@@ -113,7 +115,8 @@ impl Council {
     /// Adds an entry to the change log, so that the search index and other followers process it
     /// again.
     async fn reindex(&self, entry: &HiddenEntry) -> Result<(), CouncilError> {
-        let (agency, entity) = (entry.agency, entry.id);
+        let agency = entry.agency;
+        let entity = entry.id;
         self.request(|reply| Command::Shown { agency, entity, reply }).await??;
         Ok(self.index.record_own_write()?)
     }

@@ -54,7 +54,8 @@ impl Council {
 
     /// Returns how many motions wait for the vote of this node's agency.
     pub fn awaiting_own(&self) -> usize {
-        let (federation, own) = (self.index.live_federation(), self.index.own());
+        let federation = self.index.live_federation();
+        let own = self.index.own();
         let waits = |state: &MotionState<'_>| state.awaited.iter().any(|seat| seat.agency == own);
         federation.motions().iter().filter(|state| waits(state)).count()
     }

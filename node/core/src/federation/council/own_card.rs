@@ -22,7 +22,8 @@ impl Council {
     pub fn has_outdated_card(&self) -> bool {
         let federation = self.index.live_federation();
         let Some(member) = federation.member(&self.index.own()) else { return false };
-        let (listed, keys) = (member.card.statement(), self.keys());
+        let listed = member.card.statement();
+        let keys = self.keys();
         member.standing == Standing::Member
             && (listed.name != keys.name()
                 || listed.council_key != keys.council.public()
@@ -73,7 +74,8 @@ impl Council {
         &self,
         now: Timestamp,
     ) -> Result<(), CouncilError> {
-        let (federation, own) = (self.index.live_federation(), self.index.own());
+        let federation = self.index.live_federation();
+        let own = self.index.own();
         let (Some(charter), Some(member)) = (federation.charter(), federation.member(&own)) else {
             return Ok(());
         };

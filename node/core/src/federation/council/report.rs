@@ -76,7 +76,8 @@ impl Council {
     /// Returns the outcomes of these motions.
     #[doc(hidden)]
     pub fn outcomes(&self, motions: &[MotionView]) -> MotionOutcomes {
-        let (federation, mut all) = (self.index.live_federation(), MotionOutcomes::default());
+        let federation = self.index.live_federation();
+        let mut all = MotionOutcomes::default();
         let named = |it: &MotionView| {
             Some((it.id.to_string(), federation.outcome(&it.id)?.name().to_owned()))
         };

@@ -54,7 +54,8 @@ impl Council {
         now: Timestamp,
     ) -> Result<(Option<MotionId>, Vec<Act>), CouncilError> {
         let federation = self.index.live_federation();
-        let (own, key) = (self.index.own(), self.council_key());
+        let own = self.index.own();
+        let key = self.council_key();
         if federation.is_open() {
             return Err(CouncilError::Open);
         }

@@ -89,7 +89,8 @@ fn addresses_to_invite_to(
 impl Council {
     /// Returns an invitation to this federation.
     pub fn invitation(&self) -> InvitationText {
-        let (mut hubs, node) = (self.index.member_nodes(), self.index.driver_status().node);
+        let mut hubs = self.index.member_nodes();
+        let node = self.index.driver_status().node;
         hubs.retain(|(id, _, view)| *id != node && view.is_proven);
         hubs.sort_by_key(|(.., view)| view.is_down);
         let hubs: Vec<String> = hubs.into_iter().filter_map(|(.., view)| view.address).collect();
@@ -165,7 +166,8 @@ impl Council {
 
     fn leave(&self, to: &CurrentFederation) -> Result<Moving, CouncilError> {
         // A name that only the published profile has would stay behind with the store.
-        let (folder, name) = (&self.place.folder, self.keys().card.name.clone());
+        let folder = &self.place.folder;
+        let name = self.keys().card.name.clone();
         let mut saved = Details::load(folder);
         if name.is_some() && !self.place.is_named && saved.get(Field::Name).is_none() {
             saved.set(Field::Name, name);

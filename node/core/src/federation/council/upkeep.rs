@@ -28,7 +28,8 @@ impl Council {
     }
 
     async fn follow_acts(self) {
-        let (mut live, mut seen) = (self.index.live(), None);
+        let mut live = self.index.live();
+        let mut seen = None;
         let reporter = ROUTINE_ACTS.reporter();
         while live
             .wait_for(|it| it.recovery.is_none() && Some(it.council.digest()) != seen)

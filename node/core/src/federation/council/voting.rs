@@ -65,7 +65,8 @@ impl Council {
     #[doc(hidden)]
     pub async fn withdraw(&self, motion: &str, now: Timestamp) -> Result<Voted, CouncilError> {
         let _turn = self.acting.lock().await;
-        let (federation, key) = (self.index.live_federation(), self.council_key());
+        let federation = self.index.live_federation();
+        let key = self.council_key();
         let id = find(&federation, motion)?.motion.id();
         ensure_open(&federation, id)?;
         if !self.has_moved(&id) {
@@ -126,7 +127,8 @@ impl Council {
         new: NewMotion,
         now: Timestamp,
     ) -> Result<(MotionId, Vec<Act>), CouncilError> {
-        let (federation, key) = (self.index.live_federation(), self.council_key());
+        let federation = self.index.live_federation();
+        let key = self.council_key();
         let charter = charter_with_seat(&federation, &key)?;
         let is_forced = matches!(new, NewMotion::Amend { anyway: true, .. });
         let (decision, reason) = self.decision(&federation, charter, new, now)?;
@@ -186,7 +188,8 @@ impl Council {
             return Ok((None, sign(MotionId::founding(&first.id()))));
         }
         let state = find(&federation, &new.motion)?;
-        let (id, next) = (state.motion.id(), proposed(state.motion));
+        let id = state.motion.id();
+        let next = proposed(state.motion);
         let seat =
             [state.council].into_iter().chain(next).find_map(|it| federation.seat_of(it, &key));
         let agency = seat.ok_or(CouncilError::NoSeat)?.agency;

@@ -24,7 +24,9 @@ use crate::files::tables::instructions;
 impl FileCache {
     /// Returns the job that stores an edition's bytes, and starts it if there is none.
     pub(super) fn store(&self, named: DatasetRef, edition: &Edition) -> Job {
-        let (cache, file, bytes) = (self.clone(), edition.file, edition.bytes);
+        let cache = self.clone();
+        let file = edition.file;
+        let bytes = edition.bytes;
         self.downloads.join_or_start(&self.tasks, named, edition, |state| async move {
             if bytes > SHARED_FILE_BYTES_MAX {
                 return Err(CacheError::Disk(io::ErrorKind::FileTooLarge.into()));
@@ -126,12 +128,15 @@ impl FileCache {
         edition: &Edition,
     ) -> Result<(), CacheError> {
         let _turn = self.limits.parses_of_agency.acquire(named.agency).await;
-        let (file, bytes) = (edition.file, edition.bytes);
+        let file = edition.file;
+        let bytes = edition.bytes;
         if self.files.table_bytes(&file).is_some() {
             return Ok(());
         }
-        let (files, index) = (self.files.clone(), self.index.clone());
-        let (wanted_name, wanted) = (name.to_owned(), edition.clone());
+        let files = self.files.clone();
+        let index = self.index.clone();
+        let wanted_name = name.to_owned();
+        let wanted = edition.clone();
         let (how, plain) = blocking(move || {
             files.mark_used(&file);
             files.make_room_for_tables(&file, bytes)?;
@@ -140,7 +145,8 @@ impl FileCache {
         })
         .await?;
         let Some(plain) = plain else { return Err(self.why_gone(named, &file)) };
-        let (kind, tables) = ((name, edition.media_type.as_str()), self.files.draft());
+        let kind = (name, edition.media_type.as_str());
+        let tables = self.files.draft();
         let read = self.readers.contents_by(plain.path(), kind, &how, tables.path()).await;
         read.map_err(|error| io::Error::other(error.to_string()))?;
         let files = self.files.clone();

@@ -62,7 +62,8 @@ impl Jobs {
             Entry::Occupied(running) => return running.get().clone(),
             Entry::Vacant(place) => place.insert(Job(job)).clone(),
         };
-        let (registration, work) = (Registration(self.clone(), key), work(state.clone()));
+        let registration = Registration(self.clone(), key);
+        let work = work(state.clone());
         tasks.spawn_cancellable("caching a file", async move {
             let outcome = work.await;
             // First, so that a visitor who tries again starts a new job.

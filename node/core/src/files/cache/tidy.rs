@@ -32,7 +32,8 @@ static TIDYING: Work = Work {
 impl FileCache {
     /// Removes copies as soon as they may no longer be served, until `stop` is cancelled.
     pub async fn tidy(self, stop: CancellationToken) {
-        let (mut live, mut since) = (self.index.live(), None);
+        let mut live = self.index.live();
+        let mut since = None;
         let reporter = TIDYING.reporter();
         loop {
             let revision = Revision::of(&live.borrow_and_update());
@@ -71,7 +72,8 @@ impl FileCache {
                 .as_ref()
                 .is_some_and(|it| !it.contains(&editions) && !it.contains(&named.dataset))
         };
-        let (mut gone, mut is_sure) = (BTreeSet::new(), true);
+        let mut gone = BTreeSet::new();
+        let mut is_sure = true;
         for (file, note) in self.files.notes()? {
             let datasets = notes::parse(&note);
             if !datasets.is_empty() && datasets.iter().all(is_unchanged) {

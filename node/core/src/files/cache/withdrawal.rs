@@ -26,7 +26,8 @@ pub(crate) struct Revision {
 
 impl Revision {
     pub(crate) fn of(live: &DriverStatus) -> Self {
-        let (council, policy) = (Arc::clone(&live.council), Arc::clone(&live.policy));
+        let council = Arc::clone(&live.council);
+        let policy = Arc::clone(&live.policy);
         Self { last_change: live.last_change, council, policy }
     }
 
@@ -62,7 +63,9 @@ impl WithdrawalWatch {
             }
             Revision::of(&live)
         };
-        let (index, named, file) = (self.index.clone(), self.named, self.file);
+        let index = self.index.clone();
+        let named = self.named;
+        let file = self.file;
         if blocking(move || Ok(is_shared(&index, named, &file))).await? == Some(false) {
             return Err(CacheError::TakenBack);
         }

@@ -57,7 +57,9 @@ mod tests {
 
     #[test]
     fn only_a_peer_that_has_just_served_much_is_waited_for() {
-        let (load, node, now) = (PeerLoad::default(), NodeId::from_bytes([1; 32]), Instant::now());
+        let load = PeerLoad::default();
+        let node = NodeId::from_bytes([1; 32]);
+        let now = Instant::now();
         for _ in 0..BUSY_FROM {
             assert!(!load.may_be_limited(&node, now));
             load.count(node, now);
@@ -72,7 +74,9 @@ mod tests {
 
     #[test]
     fn a_peer_is_busy_until_a_counted_response_is_a_minute_old() {
-        let (load, node, now) = (PeerLoad::default(), NodeId::from_bytes([1; 32]), Instant::now());
+        let load = PeerLoad::default();
+        let node = NodeId::from_bytes([1; 32]);
+        let now = Instant::now();
         let later = now + Duration::from_secs(10);
         load.count(node, now);
         assert_eq!(load.busy_until(&node, 2, later), None);

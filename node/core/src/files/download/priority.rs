@@ -83,7 +83,8 @@ mod tests {
 
     #[test]
     fn background_downloads_trickle_while_a_visitor_waits() {
-        let (throttle, now) = (Throttle::default(), Instant::now());
+        let throttle = Throttle::default();
+        let now = Instant::now();
         assert_eq!(throttle.allowance(false, 1, now), Allowance::Unlimited);
         let visit = throttle.visit();
         assert_eq!(throttle.allowance(false, 1, now), Allowance::OnePiece);
@@ -96,7 +97,8 @@ mod tests {
 
     #[test]
     fn only_catch_up_that_makes_progress_is_yielded_to() {
-        let (throttle, now) = (Throttle::default(), Instant::now());
+        let throttle = Throttle::default();
+        let now = Instant::now();
         let later = now + CATCH_UP_IDLE_AFTER;
         assert_eq!(throttle.allowance(true, 1, now), Allowance::OnePiece);
         assert_eq!(throttle.allowance(true, 1, later), Allowance::Unlimited);

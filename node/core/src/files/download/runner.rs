@@ -94,7 +94,8 @@ impl<'a> Runner<'a> {
         };
         let mut left = within + Duration::from_secs(self.bytes / BYTES_PER_SECOND);
         loop {
-            let (allowance, began) = (self.allowance(), Instant::now());
+            let allowance = self.allowance();
+            let began = Instant::now();
             self.send_requests(allowance);
             match self.transfer.progress() {
                 Progress::Complete => break,
@@ -148,8 +149,10 @@ impl<'a> Runner<'a> {
             if let (Allowance::OnePiece, PieceQuestion::Piece(_, number)) = (allowance, question) {
                 self.downloader.0.throttle.charge(self.piece_bytes(number), Instant::now());
             }
-            let (downloader, priority) = (self.downloader.clone(), self.priority);
-            let (verifier, part) = (self.transfer.verifier(), Arc::clone(&self.part));
+            let downloader = self.downloader.clone();
+            let priority = self.priority;
+            let verifier = self.transfer.verifier();
+            let part = Arc::clone(&self.part);
             self.requests.spawn(async move {
                 let answer = downloader.request(node, question, priority).await?;
                 let store = move || {
@@ -205,10 +208,13 @@ impl<'a> Runner<'a> {
     /// Verifies the pieces of an earlier attempt, and counts those that are right.
     async fn resume(&mut self) -> io::Result<()> {
         self.must_resume = false;
-        let (verifier, part) = (self.transfer.verifier(), Arc::clone(&self.part));
-        let (file, bytes) = (self.file, self.bytes);
+        let verifier = self.transfer.verifier();
+        let part = Arc::clone(&self.part);
+        let file = self.file;
+        let bytes = self.bytes;
         let scan = move || {
-            let (mut found, mut piece) = (Vec::new(), Vec::new());
+            let mut found = Vec::new();
+            let mut piece = Vec::new();
             for number in 0..u32::try_from(pieces::count(bytes)).unwrap_or_default() {
                 piece.resize(usize::try_from(piece_bytes(bytes, number)).unwrap_or_default(), 0);
                 match part.read_exact_at(&mut piece, u64::from(number) * PIECE_BYTES) {

@@ -40,7 +40,8 @@ pub(super) fn refused<'a>(
 ) -> Vec<EntityId> {
     let ask = |site: &str, action: &str| {
         let address = format!("{site}/api/3/action/{action}");
-        let (accept, bytes_max) = ("application/json", RESPONSE_BYTES_MAX);
+        let accept = "application/json";
+        let bytes_max = RESPONSE_BYTES_MAX;
         web.get(&Request { address: &address, accept, bytes_max, known: None })
     };
     let show = |(site, id): (&str, &str)| ask(site, &format!("package_show?id={id}"));

@@ -185,8 +185,10 @@ impl Attempt<'_> {
         if self.dry_run {
             return Ok(()); // A dry run is never retried automatically.
         }
-        let (sources, id) = (self.begun.sources.clone(), self.begun.entry.id.clone());
-        let (started_at, chance) = (self.begun.started_at, self.chance);
+        let sources = self.begun.sources.clone();
+        let id = self.begun.entry.id.clone();
+        let started_at = self.begun.started_at;
+        let chance = self.chance;
         blocking(move || sources.record_start(&id, started_at, chance)).await
     }
 
@@ -197,7 +199,8 @@ impl Attempt<'_> {
         }
         let before = &self.begun.entry;
         let undone = self.begun.sources.update(&before.id, |entry| {
-            (entry.unended, entry.next_run_at) = (before.unended, before.next_run_at);
+            entry.unended = before.unended;
+            entry.next_run_at = before.next_run_at;
         });
         if let Err(error) = undone {
             tracing::debug!(
@@ -255,7 +258,8 @@ impl Attempt<'_> {
         // Entries that have just gone missing come first, since they have not been checked yet.
         missing.sort_by_key(|id| entry.memory.missing.contains_key(id));
         missing.truncate(private::CHECKED_MAX);
-        let (source, publisher) = (entry.address.clone(), self.publisher.clone());
+        let source = entry.address.clone();
+        let publisher = self.publisher.clone();
         let stop = self.begun.stop.clone();
         let web = self.access.web(&source, self.outbound, private::TIMEOUT, stop);
         let checked = on_thread(move || {
@@ -274,7 +278,8 @@ impl Attempt<'_> {
 
     /// Returns the entries of this source alone that it now marks as not public.
     fn private(&self, reading: &Reading) -> BTreeSet<EntityId> {
-        let (entry, entries) = (&self.begun.entry, self.entries(reading));
+        let entry = &self.begun.entry;
+        let entries = self.entries(reading);
         let beside = self.publisher.shares().beside(&entry.id);
         let own = reading.account.private().filter(|id| entry.share.contains(id));
         own.filter(|id| !beside.contains(id) && !entries.contains_key(id)).collect()
@@ -425,7 +430,8 @@ impl Attempt<'_> {
         if is_incomplete {
             share.extend(&self.begun.entry.share);
         }
-        let (left, held_back) = (planned.left, planned.held_back);
+        let left = planned.left;
+        let held_back = planned.held_back;
         if !self.dry_run {
             self.write_ahead(&share).await?;
         }
@@ -638,7 +644,8 @@ impl Attempt<'_> {
                 .map(|failure| failure.error.clone())
                 .or(applied.over_quota.clone()),
         };
-        let (report, more) = (applied.report.clone(), applied.files.clone());
+        let report = applied.report.clone();
+        let more = applied.files.clone();
         let id = self.begun.entry.id.clone();
         let sources = self.begun.sources.clone();
         if self.dry_run {
@@ -675,7 +682,8 @@ fn save_result(
         let ended = if let Some(failure) = failure {
             entry.failures = entry.failures.saturating_add(1);
             entry.error = Some(failure.error);
-            let (is_transient, retry_after) = (failure.is_transient, failure.retry_after);
+            let is_transient = failure.is_transient;
+            let retry_after = failure.retry_after;
             RunResult::Failure { failures: entry.failures, is_transient, retry_after }
         } else {
             entry.failures = 0;

@@ -80,7 +80,8 @@ impl SourceAccess {
         time: Duration,
         stop: CancellationToken,
     ) -> Web {
-        let (networks, contact) = (self.networks.clone(), self.contact.as_deref());
+        let networks = self.networks.clone();
+        let contact = self.contact.as_deref();
         let web = Web::new(address, networks, self.limits, Instant::now() + time, stop, contact);
         web.with_outbound(outbound).for_source()
     }
@@ -134,7 +135,8 @@ impl Scheduler {
         access: SourceAccess,
         stop: CancellationToken,
     ) -> Self {
-        let (access, slots) = (Arc::new(access), Arc::new(Semaphore::new(RUNS_MAX)));
+        let access = Arc::new(access);
+        let slots = Arc::new(Semaphore::new(RUNS_MAX));
         Self { sources, publisher, own, access, outbound: Outbound::default(), slots, stop }
     }
 
@@ -165,7 +167,8 @@ impl Scheduler {
         // The link checker may have listed the links before it knew the sources.
         self.publisher.index().links().refresh();
 
-        let (scheduler, owner) = (self.clone(), tasks.clone());
+        let scheduler = self.clone();
+        let owner = tasks.clone();
         tasks.spawn("harvest scheduler", async move {
             while !scheduler.stop.is_cancelled() {
                 let wait = scheduler.start_due_harvests(&owner, now());
@@ -264,7 +267,8 @@ impl Scheduler {
         uploads: UploadPolicy,
     ) -> Result<RunOutcome, SourceFault> {
         self.sources.refuse_if_restored(name)?;
-        let (sources, agreed) = (self.sources.clone(), name.to_owned());
+        let sources = self.sources.clone();
+        let agreed = name.to_owned();
         // This comes first, so that it applies to the entries that the user saw, and not to those
         // that a current run finds missing.
         blocking(move || sources.agree(&agreed)).await?;

@@ -55,7 +55,8 @@ impl FileSet {
     pub fn keeping_what_they_replace(mut self, folder: &Path) -> Result<Self, KeyFileError> {
         let mut kept = Vec::new();
         for (name, content, _) in &self.files {
-            let (path, copy) = (folder.join(name), format!("{name}.{REPLACED}"));
+            let path = folder.join(name);
+            let copy = format!("{name}.{REPLACED}");
             if is_replaced_key(&copy) {
                 continue;
             }
@@ -77,7 +78,8 @@ impl FileSet {
     /// replacement.
     pub fn put(&self, folder: &Path) -> Result<(), KeyFileError> {
         finish(folder)?;
-        let (partial, coming) = (folder.join(PARTIAL), folder.join(COMING));
+        let partial = folder.join(PARTIAL);
+        let coming = folder.join(COMING);
         let write = || -> io::Result<()> {
             fs::create_dir_all(&partial)?;
             for (name, content, mode) in &self.files {
@@ -124,7 +126,8 @@ fn refuse_damaged_keys(coming: &Path, folder: &Path) -> Result<(), KeyFileError>
 }
 
 fn move_into_place(folder: &Path) -> Result<(), KeyFileError> {
-    let (partial, coming) = (folder.join(PARTIAL), folder.join(COMING));
+    let partial = folder.join(PARTIAL);
+    let coming = folder.join(COMING);
     if partial.exists() {
         fs::remove_dir_all(&partial).map_err(at(&partial))?;
     }

@@ -100,7 +100,8 @@ impl LinkRequest {
             }
             return Ok(content);
         }
-        let (address, name) = (&visit.address, &visit.entry.wanted.file_name);
+        let address = &visit.address;
+        let name = &visit.entry.wanted.file_name;
         let mut failure = None;
         if let Some((api, format)) = joinable(address, name) {
             match visit.collect(Task::Pages(api, address.clone(), format), readers).await? {

@@ -53,7 +53,8 @@ impl LeftFederation {
     pub(crate) fn all(data: &Path) -> Vec<Self> {
         let entries = fs::read_dir(data.join(data_folder::ELSEWHERE)).into_iter().flatten();
         let left = entries.flatten().filter_map(|entry| {
-            let (id, folder) = (entry.file_name().to_str()?.parse().ok()?, entry.path());
+            let id = entry.file_name().to_str()?.parse().ok()?;
+            let folder = entry.path();
             let departure = DEPARTURE.load(&folder.join(FILE_NAME));
             // A restored folder has no store. One that is prepared for a founding has none of these.
             let was_left = departure.is_some()
@@ -76,7 +77,8 @@ impl LeftFederation {
 
     /// Returns the removals of editions from before the move, if the federation had other nodes.
     fn may_hold<'a>(&self, set: &'a RemovalSet) -> impl Iterator<Item = &'a Removal> + use<'a> {
-        let (had_peers, left_at) = (self.network([0; 32]).knows_others(), self.departure.left_at);
+        let had_peers = self.network([0; 32]).knows_others();
+        let left_at = self.departure.left_at;
         set.removals().filter(move |it| had_peers && left_at.is_none_or(|at| it.through <= at))
     }
 

@@ -37,7 +37,9 @@ pub(crate) fn observe(
 }
 
 fn files(check: &FileCheck, is_recovering: bool, say: Localiser) -> Observation {
-    let (all, unchecked, bad) = (check.editions, check.unchecked, check.bad.len());
+    let all = check.editions;
+    let unchecked = check.unchecked;
+    let bad = check.bad.len();
     if bad > 0 {
         let names: Vec<String> = check.bad.iter().take(NAMED_MAX).map(|it| name(it, say)).collect();
         let names = names.join("; ") + if bad > NAMED_MAX { "; …" } else { "" };
@@ -141,7 +143,9 @@ fn name(bad: &BadFile, say: Localiser) -> String {
         Condition::Missing => say.of("saknas", "missing"),
         _ => say.of("skadad", "damaged"),
     };
-    let (name, dataset, hash) = (&bad.name, bad.dataset.short(), bad.edition.file);
+    let name = &bad.name;
+    let dataset = bad.dataset.short();
+    let hash = bad.edition.file;
     let edition = if bad.is_newest {
         String::new()
     } else {
@@ -165,7 +169,8 @@ fn trash(check: &FileCheck, say: Localiser) -> Observation {
     if check.trashed == 0 {
         return say.good("Papperskorgen är tom.", "The trash is empty.");
     }
-    let (count, kilobytes) = (check.trashed, check.trashed_bytes.div_ceil(1_000));
+    let count = check.trashed;
+    let kilobytes = check.trashed_bytes.div_ceil(1_000);
     let text = say.of(
         format!("Filer i papperskorgen, som inte är publicerade: {count} ({kilobytes} kB)."),
         format!("Files in the trash, which are not served: {count} ({kilobytes} kB)."),

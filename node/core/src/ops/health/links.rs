@@ -9,7 +9,8 @@ use crate::ops::problems::Survey;
 pub(crate) fn observe(survey: &mut Survey, links: &Links, say: Localiser) {
     let mut closed = links.closed();
     closed.retain(|link| link.is_gone || link.successor.is_some());
-    let (all, found) = (closed.len(), closed.iter().filter(|it| it.successor.is_some()).count());
+    let all = closed.len();
+    let found = closed.iter().filter(|it| it.successor.is_some()).count();
     let text = say.of(
         format!(
             "Länkar till PxWeb version 1 som inte fungerar: {all}. Det finns förslag på en länk i \

@@ -357,8 +357,8 @@ impl Examined<'_> {
     }
 
     fn keys(&self, say: Localiser) -> Observation {
-        let (are_encrypted, have_recovery) =
-            (self.folder.has_encrypted_keys(), self.folder.has_recovery_keys());
+        let are_encrypted = self.folder.has_encrypted_keys();
+        let have_recovery = self.folder.has_recovery_keys();
         let encrypted = if are_encrypted {
             say.of("Nycklarna är krypterade.", "The keys are encrypted.")
         } else {
@@ -432,7 +432,8 @@ impl Examined<'_> {
         let Some(first) = self.asked.first() else {
             return say.good("Ingen väntar på svar.", "No questions are waiting for a reply.");
         };
-        let (asked, days) = (self.asked.len(), now.since(*first).as_secs() / DAY);
+        let asked = self.asked.len();
+        let days = now.since(*first).as_secs() / DAY;
         let text = say.of(
             format!(
                 "{asked} väntar på organisationens svar; den äldsta har väntat i {days} dagar."
@@ -454,7 +455,8 @@ impl Examined<'_> {
     }
 
     fn council(&self, say: Localiser) -> Observation {
-        let (awaiting, applications) = (self.awaiting, self.applications);
+        let awaiting = self.awaiting;
+        let applications = self.applications;
         if awaiting == 0 {
             return say.good(
                 "Inget väntar på organisationens röst.",

@@ -94,7 +94,9 @@ pub(crate) fn observe(
 }
 
 fn own_files(figures: &ReplicaFigures, is_listed: bool, say: Localiser) -> Observation {
-    let (all, short, none) = (figures.own_files, figures.below_target(), figures.without_replica);
+    let all = figures.own_files;
+    let short = figures.below_target();
+    let none = figures.without_replica;
     if !is_listed {
         return say.unknown(
             "Kopiorna av organisationens filer är inte kontrollerade än.",
@@ -161,7 +163,8 @@ pub(super) fn size(bytes: u64) -> String {
 
 fn holding(figures: &ReplicaFigures, say: Localiser) -> Observation {
     let ReplicaFigures { held, waiting, leaving, .. } = *figures;
-    let (used, room) = (size(figures.used_bytes), size(figures.room_bytes));
+    let used = size(figures.used_bytes);
+    let room = size(figures.room_bytes);
     let mut sentences = vec![if held == 0 {
         say.of(
             "Webbplatsen förvarar inga kopior åt andra.",
@@ -211,7 +214,8 @@ fn holding(figures: &ReplicaFigures, say: Localiser) -> Observation {
 }
 
 fn removals(figures: &ReplicaFigures, say: Localiser) -> Observation {
-    let (unconfirmed, overdue) = (figures.unconfirmed_removals, figures.overdue_removals);
+    let unconfirmed = figures.unconfirmed_removals;
+    let overdue = figures.overdue_removals;
     if let Some(failure) = &figures.erasure_failure {
         let text = say.of(
             format!("Webbplatsen kan inte slutföra raderingen av borttagna filer: {failure}"),
@@ -275,7 +279,8 @@ mod tests {
     #[test]
     fn a_shortfall_is_a_warning_only_if_the_target_could_be_met() {
         for shortfall in Shortfall::ALL {
-            let (small, large) = (own(2, &[(shortfall, 4)]), own(3, &[(shortfall, 4)]));
+            let small = own(2, &[(shortfall, 4)]);
+            let large = own(3, &[(shortfall, 4)]);
             assert!(small.state < HealthState::Warning, "{small:?}");
             let is_expected = matches!(shortfall, Shortfall::InProgress | Shortfall::TooFewOffers);
             assert_eq!(large.state == HealthState::Warning, !is_expected, "{large:?}");

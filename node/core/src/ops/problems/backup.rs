@@ -226,7 +226,8 @@ mod tests {
 
     #[test]
     fn a_scheduled_backup_is_missed_within_two_intervals() {
-        let (data, made_at) = (tempfile::tempdir().unwrap(), now());
+        let data = tempfile::tempdir().unwrap();
+        let made_at = now();
         let own = identity::Identity::open(data.path(), false, None, made_at).unwrap();
         let receipt = BackupReceipt::new(data.path(), &own.agency, made_at).every(Some(24));
         receipt.save(data.path()).unwrap();

@@ -134,7 +134,8 @@ pub(crate) fn find(index: &Index, has_seat_key: bool, say: Localiser) -> Vec<Pro
         Problem::new(KIND, subject, cause, say.of(remedy[0], remedy[1]))
     };
     let when = |holds: bool, texts| holds.then(|| naming(texts, &[]));
-    let (terms, outdated) = (charter.statement(), index.outdated_members());
+    let terms = charter.statement();
+    let outdated = index.outdated_members();
     let differs = !outdated.is_empty() && federation.differs_from_earlier_rules();
     // A later charter shows that the council has settled on one of the rivals.
     let mut rivals = federation.rivals().iter().filter_map(|id| federation.motion(id));

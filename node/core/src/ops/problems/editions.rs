@@ -15,7 +15,8 @@ pub(crate) fn find(publisher: &Publisher, say: Localiser) -> Result<Vec<Problem>
     let pending = publisher.review().pending_editions()?;
     let mut found: Vec<_> = pending.iter().map(|one| waiting(publisher, one, say)).collect();
     for link in publisher.paused_links().links {
-        let (name, title) = (quoted(&link.name), quoted(&publisher.dataset_title(link.dataset)));
+        let name = quoted(&link.name);
+        let title = quoted(&publisher.dataset_title(link.dataset));
         let cause = say.of(
             format!("{name} i ”{title}” hämtas inte, eftersom filen har tagits bort."),
             format!("{name} in \"{title}\" is not being fetched, because the file was removed."),
@@ -72,8 +73,10 @@ fn waiting(publisher: &Publisher, pending: &PendingEdition, say: Localiser) -> P
     {
         return closed_period(publisher, held, say);
     }
-    let ((dataset, file), is_held) = (pending.file(), matches!(pending, PendingEdition::Held(_)));
-    let (name, title) = (quoted(file), quoted(&publisher.dataset_title(dataset)));
+    let (dataset, file) = pending.file();
+    let is_held = matches!(pending, PendingEdition::Held(_));
+    let name = quoted(file);
+    let title = quoted(&publisher.dataset_title(dataset));
     let cause = if is_held {
         say.of(
             format!("En ny utgåva av {name} i ”{title}” har stoppats och väntar på granskning."),

@@ -70,7 +70,9 @@ pub(crate) fn find(
         );
         return Ok(Some(Problem::new(KIND, SETUP, cause, remedy)));
     }
-    let (mut last, position, begun) = (last.lock(), index.own_position()?, Instant::now());
+    let mut last = last.lock();
+    let position = index.own_position()?;
+    let begun = Instant::now();
     if !last
         .as_ref()
         .is_some_and(|it| it.export == export && (it.position == position || begun < it.kept_until))

@@ -49,7 +49,8 @@ pub(crate) fn find(
     unplaced: u64,
     say: Localiser,
 ) -> Vec<Problem> {
-    let (has, wanted) = (roles.hub_hosts, roles.hub_hosts_wanted);
+    let has = roles.hub_hosts;
+    let wanted = roles.hub_hosts_wanted;
     let too_few = (roles.lacks_hubs() && can_add_hubs(index)).then(|| {
         let count = say.of(
             format!("Igång: {has} av {wanted} som behövs."),

@@ -108,7 +108,8 @@ fn faulty_periods(calendar: &Calendar, today: i64) -> Vec<(Option<PeriodState>, 
 
 impl Fault {
     fn problem(&self, title: &str, say: Localiser) -> Problem {
-        let (dataset, title) = (self.dataset, quoted(title));
+        let dataset = self.dataset;
+        let title = quoted(title);
         let mut names = quoted(&self.names[..self.names.len().min(NAMED_MAX)].join(", "));
         if self.names.len() > NAMED_MAX {
             names = format!("{names} … ({})", self.names.len());

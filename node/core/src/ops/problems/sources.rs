@@ -53,7 +53,8 @@ pub(crate) fn cut_off(sources: &Sources, say: Localiser) -> Vec<Problem> {
 }
 
 fn failing(source: &Source, error: &SourceError, now: Timestamp, say: Localiser) -> Problem {
-    let (id, name) = (&source.id, name(source));
+    let id = &source.id;
+    let name = name(source);
     let is_refused = !error.findings.is_empty();
     let cause = if is_refused {
         say.of(
@@ -88,7 +89,9 @@ fn failing(source: &Source, error: &SourceError, now: Timestamp, say: Localiser)
 
 fn suspicious(source: &Source, say: Localiser) -> Option<Problem> {
     let waiting = source.waiting.as_ref().filter(|waiting| waiting.suspicion.is_some())?;
-    let (id, name, count) = (&source.id, name(source), waiting.datasets);
+    let id = &source.id;
+    let name = name(source);
+    let count = waiting.datasets;
     let cause = say.of(
         format!("Ovanligt många datamängder har försvunnit från källan {name}: {count}."),
         format!("Unusually many datasets have disappeared from the source {name}: {count}."),

@@ -215,7 +215,8 @@ impl Fault {
                 ("unreadable".to_owned(), cause, remedy)
             }
             Self::SplitColumn { table, earlier, later } => {
-                let (earlier, later) = (quoted(earlier), quoted(later));
+                let earlier = quoted(earlier);
+                let later = quoted(later);
                 let cause = say.of(
                     format!("I ”{title}” har vissa filer kolumnen {earlier} och de andra {later}, så en summa får inte med alla."),
                     format!("In \"{title}\", some files have the column {earlier} and the others {later}, so a sum leaves some out."),

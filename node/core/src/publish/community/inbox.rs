@@ -602,7 +602,8 @@ mod tests {
 
     #[test]
     fn a_wrong_clock_deletes_no_submission() {
-        let (system, from) = (clock::now(), IpAddr::from([192, 0, 2, 1]));
+        let system = clock::now();
+        let from = IpAddr::from([192, 0, 2, 1]);
         let days = Duration::from_secs(400 * DAY);
         let long_ago = Timestamp::from_millis(system.as_millis() - 400 * DAY * 1_000);
         let receive = |inbox: &Inbox, title, now| {

@@ -51,7 +51,8 @@ pub(super) fn follow(column: &mut ColumnSchema, before: &ColumnSchema, after: &C
     follow!(meaning.role, meaning.summing, meaning.forbids_sums, meaning.never_added);
     follow!(meaning.units, meaning.period, meaning.convention, meaning.crs);
     follow_list(&mut column.meaning.totals, &before.meaning.totals, &after.meaning.totals);
-    let (old, new) = (&before.meaning.not_totals, &after.meaning.not_totals);
+    let old = &before.meaning.not_totals;
+    let new = &after.meaning.not_totals;
     follow_list(&mut column.meaning.not_totals, old, new);
 }
 

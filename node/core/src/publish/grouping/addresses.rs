@@ -27,7 +27,8 @@ impl Editor<'_> {
             self.assign(name, self.index_of_file(former));
         }
 
-        let (old, new) = (name_hash(former), name_hash(name));
+        let old = name_hash(former);
+        let new = name_hash(name);
         let address = self.groups.own_address(old);
         let details = &mut self.groups.details;
         details.moved.retain(|(_, present)| *present != old && *present != new);

@@ -73,7 +73,8 @@ fn to_stated(part: &DatedPart) -> StatedPart {
 
 impl Editor<'_> {
     fn dater(&self) -> Dater<'_> {
-        let (review, dataset) = (self.review, self.signed.dataset);
+        let review = self.review;
+        let dataset = self.signed.dataset;
         Dater { review, dataset, files: self.groups.files(), arriving: &self.arriving }
     }
 

@@ -75,7 +75,8 @@ impl DatesCache {
         let (cached, days) = &mut *self.0.lock();
         *days += dates.days();
         if *days > CACHED_DAYS_MAX {
-            (*cached, *days) = (BTreeMap::new(), dates.days());
+            *cached = BTreeMap::new();
+            *days = dates.days();
         }
         cached.insert(edition, dates);
     }

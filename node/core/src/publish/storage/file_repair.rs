@@ -173,7 +173,8 @@ impl PublishGuard {
         if !is_plain_upload {
             return Ok(None);
         }
-        let (name, hash) = (plan.file.name.clone(), plan.file.edition.file);
+        let name = plan.file.name.clone();
+        let hash = plan.file.edition.file;
         self.blocking(move |this| {
             let file = this.own_files.signed(&dataset)?.into_iter().find(|file| file.name == name);
             let editions = file.map_or_default(|file| file.editions);
@@ -192,7 +193,8 @@ impl PublishGuard {
         edition: Edition,
         plan: EditionPlan,
     ) -> Result<UploadReport, PublishError> {
-        let (name, mut more) = (plan.file.name.clone(), UploadNotices::default());
+        let name = plan.file.name.clone();
+        let mut more = UploadNotices::default();
         more.warnings.push(file_warnings::only_repaired(&name, plan.options.language));
         if !plan.options.dry_run {
             let publisher = &self.publisher;

@@ -114,7 +114,8 @@ fn select(
 
 /// Decodes a record, or logs why it is left out.
 fn decode(record: &Record) -> Option<Arc<Specification>> {
-    let (agency, id) = (record.agency(), record.entity());
+    let agency = record.agency();
+    let id = record.entity();
     let Some(body) = record.specification() else {
         tracing::warn!(%agency, %id, "ignoring a specification whose record is invalid");
         return None;

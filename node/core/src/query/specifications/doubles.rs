@@ -86,7 +86,8 @@ impl Index {
         let mut joined_to: Vec<usize> = positions.to_vec();
         let all: Vec<_> = all.iter().map(|(agency, keys)| (agency, keys)).collect();
         for pair in pairs(&all) {
-            let (first, second) = (joined_to[pair.first], joined_to[pair.second]);
+            let first = joined_to[pair.first];
+            let second = joined_to[pair.second];
             let (Some(listing), Some(other)) = (groups[first].first(), groups[second].first())
             else {
                 continue;

@@ -362,8 +362,10 @@ mod tests {
 
     /// Returns a day on which `created` records were new.
     fn created(date: &str, records: u64, created: u64) -> HistoryPoint {
-        let (records, created) = (Some(records), Some(created));
-        let (changed, withdrawn) = (Some(0), Some(0));
+        let records = Some(records);
+        let created = Some(created);
+        let changed = Some(0);
+        let withdrawn = Some(0);
         HistoryPoint { records, created, changed, withdrawn, ..point(date, 1) }
     }
 

@@ -30,7 +30,8 @@ impl Month {
     /// Parses `2026-12`. Only this century is accepted, which limits the summaries in memory.
     pub(crate) fn parse(text: &str) -> Option<Self> {
         let (year, month) = text.trim().split_once(['-', '/'])?;
-        let (year, month): (u32, u32) = (year.parse().ok()?, month.parse().ok()?);
+        let year: u32 = year.parse().ok()?;
+        let month: u32 = month.parse().ok()?;
         ((2000..2100).contains(&year) && (1..=12).contains(&month))
             .then(|| Self(year * 12 + month - 1))
     }

@@ -96,7 +96,8 @@ impl Index {
 
     /// Returns the few figures that this node's own history has for the end of a day.
     pub(crate) fn local_totals(&self, agency: AgencyId, date: &str) -> Option<Totals> {
-        let (day, mut totals) = (self.parts.history.at(agency, date)?, Totals::default());
+        let day = self.parts.history.at(agency, date)?;
+        let mut totals = Totals::default();
         for (figure, count) in [
             (Figure::Datasets, Some(day.datasets)),
             (Figure::Open, Some(day.open_licence)),

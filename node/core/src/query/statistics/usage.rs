@@ -161,7 +161,8 @@ impl Index {
     /// Returns the usage report of one dataset, with the counts from each agency.
     pub fn uses_of(&self, name: &DatasetName, today: Day) -> Result<CountReport, IndexError> {
         let Described { record, .. } = self.described(name)?;
-        let (agency, dataset) = (record.agency(), record.entity());
+        let agency = record.agency();
+        let dataset = record.entity();
         let months = self.months(today)?;
         let mut counted = Vec::new();
         for (name, _) in months
@@ -220,7 +221,8 @@ impl Index {
         sought.truncate(SEARCHES_RERUN_MAX);
         let mut still = Vec::new();
         for one in sought {
-            let (words, matching) = (one.words.clone(), Matching::Most);
+            let words = one.words.clone();
+            let matching = Matching::Most;
             let request = SearchRequest { words, matching, limit: 1, ..SearchRequest::default() };
             let found = self.search(&request)?;
             if found.total == 0 || found.corrected.is_some() {
@@ -268,7 +270,8 @@ impl Index {
         let (through, changed) = self.changed_months(cached.through, &names)?;
         cached.through = through;
         cached.months.retain(|name, _| names.contains(name) && !changed.contains(name));
-        let (mut months, mut publishers) = (Vec::with_capacity(MONTHS), BTreeMap::new());
+        let mut months = Vec::with_capacity(MONTHS);
+        let mut publishers = BTreeMap::new();
         for name in names {
             let sum = || self.sum_month(&name, &mut publishers).map(Arc::new);
             let month = Arc::clone(get_or_try_insert(&mut cached.months, name.clone(), sum)?);
@@ -288,7 +291,8 @@ impl Index {
         if after == 0 || after.saturating_add(1) < reader.first_change()? {
             return Ok((reader.last_change()?, names.iter().cloned().collect()));
         }
-        let (mut through, mut changed) = (after, BTreeSet::new());
+        let mut through = after;
+        let mut changed = BTreeSet::new();
         let mut entities: BTreeMap<AgencyId, Vec<EntityId>> = BTreeMap::new();
         loop {
             let changes = reader.changes_after(through, CHANGES_PER_STEP)?;

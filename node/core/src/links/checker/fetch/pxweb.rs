@@ -277,7 +277,8 @@ impl<'a> PxWebClient<'a> {
             tokio::time::sleep(self.visit.pause.max(self.interval.min(PAUSE_MAX))).await;
         }
         self.requests += 1;
-        let (visit, address) = (Arc::clone(&self.visit), address.to_owned());
+        let visit = Arc::clone(&self.visit);
+        let address = address.to_owned();
         on_detached_thread(move || {
             let (accept, bytes_max) = if query.is_some() {
                 ("*/*", ANSWER_BYTES_MAX)
@@ -304,7 +305,8 @@ impl<'a> PxWebClient<'a> {
     }
 
     async fn run(&self, task: StatisticsTask, documents: &[&Path]) -> io::Result<Option<Draft>> {
-        let (input, output) = (self.visit.files.draft(), self.visit.files.draft());
+        let input = self.visit.files.draft();
+        let output = self.visit.files.draft();
         let paths: Vec<_> = documents.iter().copied().map(Path::to_path_buf).collect();
         let mut joined = File::create(input.path())?;
         let first_bytes = on_detached_thread(move || {

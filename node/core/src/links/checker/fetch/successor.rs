@@ -67,7 +67,9 @@ pub(super) async fn record_if_closed(
         search.on_server(&root).await?;
     }
     let Search { best, is_incomplete, .. } = search;
-    let (links, id, now) = (visit.links.clone(), visit.entry.id.clone(), visit.now);
+    let links = visit.links.clone();
+    let id = visit.entry.id.clone();
+    let now = visit.now;
     on_detached_thread(move || {
         links.update(&id, |entry| entry.record_search(best, is_incomplete, now))
     })
@@ -93,7 +95,8 @@ impl Search<'_, '_> {
 
     /// Tries the table's possible identifiers on one server, and then its search.
     async fn on_server(&mut self, root: &str) -> io::Result<()> {
-        let (visit, config) = (Arc::clone(&self.client.visit), format!("{root}/config"));
+        let visit = Arc::clone(&self.client.visit);
+        let config = format!("{root}/config");
         let is_absent = visit.links.server(&config, visit.now).is_some_and(|it| it.is_absent);
         if self.is_over() || is_absent {
             return Ok(());
@@ -140,7 +143,8 @@ impl Search<'_, '_> {
         ids: Vec<String>,
         compared: &mut BTreeSet<String>,
     ) -> io::Result<bool> {
-        let (language, mut exists) = (self.language, false);
+        let language = self.language;
+        let mut exists = false;
         for id in ids {
             if self.is_over()
                 || compared.len() >= COMPARED_MAX

@@ -136,7 +136,9 @@ impl Publisher {
         self.commit(plan).await?;
 
         // Only the hold of a new file has moved with its bytes.
-        let (dataset, name, hash) = (held.dataset, held.name.clone(), held.edition);
+        let dataset = held.dataset;
+        let name = held.name.clone();
+        let hash = held.edition;
         let is_left = self.blocking(move |this| {
             Ok(this
                 .own_files
