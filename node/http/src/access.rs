@@ -69,7 +69,8 @@ impl Access {
     #[must_use]
     pub fn shared_by(mut self, tokens: Tokens, audit_log: AuditLog) -> Self {
         let inner = Arc::make_mut(&mut self.inner);
-        (inner.tokens, inner.audit_log) = (tokens, audit_log);
+        inner.tokens = tokens;
+        inner.audit_log = audit_log;
         self
     }
 

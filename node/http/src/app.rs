@@ -131,8 +131,8 @@ impl App {
         metrics: Metrics,
         stop: CancellationToken,
     ) -> Self {
-        let (files, settings) =
-            (EditionFiles::new(publisher.clone(), None), CombinedSettings::default());
+        let files = EditionFiles::new(publisher.clone(), None);
+        let settings = CombinedSettings::default();
         Self(Erased::new(AppState {
             tables: Tables::new(index.clone(), files, settings, stop.clone()),
             index,
@@ -221,7 +221,8 @@ impl App {
     #[must_use]
     pub fn with_data_folder(self, folder: DataFolder) -> Self {
         self.changed(|state| {
-            (state.problems, state.folder) = (ProblemTracker::open(&folder), folder);
+            state.problems = ProblemTracker::open(&folder);
+            state.folder = folder;
         })
     }
 
@@ -259,7 +260,8 @@ impl App {
     /// Sets the disk space for combined tables. Call it after [`Self::with_file_cache`].
     #[must_use]
     pub fn with_combined_settings(self, settings: CombinedSettings) -> Self {
-        let (index, stop) = (self.index.clone(), self.stop.clone());
+        let index = self.index.clone();
+        let stop = self.stop.clone();
         let files = EditionFiles::new(self.publisher.clone(), self.file_cache.clone());
         self.changed(|state| state.tables = Tables::new(index, files, settings, stop))
     }

@@ -190,8 +190,8 @@ impl Activity {
     /// Returns the time since which the connection has been idle, or `None` while the node is
     /// working on a request.
     fn idle_since(&self) -> Option<Instant> {
-        let (working, waiting) =
-            (self.working.load(Ordering::Relaxed), self.waiting.load(Ordering::Relaxed));
+        let working = self.working.load(Ordering::Relaxed);
+        let waiting = self.waiting.load(Ordering::Relaxed);
         let served_at = Duration::from_millis(self.served_at.load(Ordering::Relaxed));
         (working <= waiting).then(|| self.begun + served_at)
     }
@@ -445,7 +445,8 @@ mod tests {
     fn a_client_below_the_minimum_rate_falls_behind_even_after_a_fast_start() {
         // The client reads `bytes` every 30 seconds, and the node needs 50 seconds to produce more.
         let rounds_until_closed = |bytes: usize| {
-            let (mut lag, mut now) = (Lag::default(), Instant::now());
+            let mut lag = Lag::default();
+            let mut now = Instant::now();
             lag.advance(1 << 30, now);
             (0..100).position(|_| {
                 let is_closed = lag.block(now);

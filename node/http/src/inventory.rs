@@ -87,8 +87,10 @@ fn text_format() -> Format {
 
 fn workbook(rows: &[Vec<String>], language: Language) -> Result<Vec<u8>, XlsxError> {
     let columns = inventory::template(language);
-    let (text, bold) = (text_format(), text_format().set_bold());
-    let (mut datasets, mut lists) = (Worksheet::new(), Worksheet::new());
+    let text = text_format();
+    let bold = text_format().set_bold();
+    let mut datasets = Worksheet::new();
+    let mut lists = Worksheet::new();
     let lists_name = LISTS_SHEET.text(language);
     datasets.set_name(DATASETS_SHEET.text(language))?.set_freeze_panes(1, 1)?;
     lists.set_name(lists_name)?;
@@ -103,7 +105,8 @@ fn workbook(rows: &[Vec<String>], language: Language) -> Result<Vec<u8>, XlsxErr
         for (row, choice) in (1_u32..).zip(&column.choices) {
             lists.write_string_with_format(row, list, choice, &text)?;
         }
-        let (letter, last) = (column_number_to_name(list), column.choices.len() + 1);
+        let letter = column_number_to_name(list);
+        let last = column.choices.len() + 1;
         let range = Formula::new(format!("={lists_name}!${letter}$2:${letter}${last}"));
         // The list only suggests: a cell may have several values, or a URL.
         let suggestions = DataValidation::new().allow_list_formula(range).show_error_message(false);
@@ -124,7 +127,8 @@ fn workbook(rows: &[Vec<String>], language: Language) -> Result<Vec<u8>, XlsxErr
 }
 
 fn instructions(columns: &[TemplateColumn], language: Language) -> Result<Worksheet, XlsxError> {
-    let (text, bold) = (text_format(), text_format().set_bold());
+    let text = text_format();
+    let bold = text_format().set_bold();
     let mut sheet = Worksheet::new();
     sheet.set_name(INSTRUCTIONS_SHEET.text(language))?;
     sheet.set_column_width(0, 28)?.set_column_width(1, 100)?;

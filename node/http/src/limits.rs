@@ -272,7 +272,8 @@ mod tests {
     #[tokio::test]
     async fn a_client_that_uses_its_share_leaves_the_others_theirs() {
         let limit = ConcurrencyLimit::new(4, 2);
-        let (greedy, other) = (client("192.0.2.1"), client("192.0.2.2"));
+        let greedy = client("192.0.2.1");
+        let other = client("192.0.2.2");
         let held = [limit.take(greedy, 1).unwrap(), limit.take(greedy, 1).unwrap()];
         assert!(limit.take(greedy, 1).is_none());
         // A request above the client's limit takes the whole limit. Otherwise a very large response
@@ -287,7 +288,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_client_gets_two_pictures_a_second_and_delays_nobody_else() {
-        let (limits, start) = (Arc::new(Limits::default()), tokio::time::Instant::now());
+        let limits = Arc::new(Limits::default());
+        let start = tokio::time::Instant::now();
         for (address, millis) in
             [("192.0.2.1", 0), ("192.0.2.2", 0), ("192.0.2.1", 500), ("192.0.2.1", 1_000)]
         {

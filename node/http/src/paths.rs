@@ -118,7 +118,8 @@ mod tests {
 
     #[test]
     fn an_unlisted_path_needs_the_highest_role() {
-        let (get, post) = (Method::GET, Method::POST);
+        let get = Method::GET;
+        let post = Method::POST;
         for (method, path, role) in [
             (&get, "/share", Role::Read),
             (&get, "/share/sources", Role::Read),

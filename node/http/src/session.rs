@@ -208,7 +208,8 @@ impl<Workspace: Default> Sessions<Workspace> {
         credential: Credential,
         now: Timestamp,
     ) -> Result<Secret, getrandom::Error> {
-        let (secret, csrf_token) = (Secret::new()?, Secret::new()?);
+        let secret = Secret::new()?;
+        let csrf_token = Secret::new()?;
         let mut state = self.lock_at(now);
         if state.open.len() >= SESSIONS_MAX {
             let idlest = state.open.iter().min_by_key(|(_, session)| {

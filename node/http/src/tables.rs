@@ -63,13 +63,15 @@ impl App {
         question: &TableRequest,
     ) -> ApiResult<SharedEdition> {
         let app = self.clone();
-        let (name, edition) = (question.file.clone(), question.edition()?);
+        let name = question.file.clone();
+        let edition = question.edition()?;
         blocking(move || app.tables.edition(&dataset, name.as_deref(), edition.as_ref())).await
     }
 
     /// Opens a table of an edition. The file is fetched or parsed first if necessary.
     pub async fn table(&self, shared: &SharedEdition, index: usize) -> ApiResult<OpenTable> {
-        let (app, wanted) = (self.clone(), shared.clone());
+        let app = self.clone();
+        let wanted = shared.clone();
         match blocking(move || app.tables.open_local(&wanted, index)).await? {
             Some(table) => Ok(table),
             None => Ok(Box::pin(self.tables.open(shared, index)).await?),
@@ -163,13 +165,15 @@ impl App {
 
     /// Returns the specification with this id, id prefix or IRI.
     pub async fn specification(&self, name: &str) -> ApiResult<Arc<Specification>> {
-        let (index, name) = (self.index.clone(), name.to_owned());
+        let index = self.index.clone();
+        let name = name.to_owned();
         blocking(move || index.specification(&name)).await
     }
 
     /// Loads the main table of an edition if it is small, and is either local or quickly fetched.
     pub async fn small_table(&self, shared: SharedEdition) -> Option<Arc<Table>> {
-        let (app, wanted) = (self.clone(), shared.clone());
+        let app = self.clone();
+        let wanted = shared.clone();
         let bytes = blocking(move || {
             let cache = app.file_cache.as_ref().map(FileCache::files);
             Ok::<_, ApiError>(app.tables.stored_bytes(&wanted, cache))
@@ -207,7 +211,8 @@ impl App {
     /// Returns the folder that holds an intact copy of a file, with its tables. A missing or
     /// damaged file is repaired from this disk or fetched from other nodes first.
     pub(crate) async fn shelf(&self, shared: &SharedEdition) -> ApiResult<Files> {
-        let (files, wanted) = (self.tables.files().clone(), shared.clone());
+        let files = self.tables.files().clone();
+        let wanted = shared.clone();
         match blocking(move || files.local_folder(&wanted)).await? {
             Some(folder) => Ok(folder),
             None => Ok(Box::pin(self.tables.files().obtain(shared)).await?),
@@ -228,7 +233,8 @@ pub fn citation(
     edition: &Edition,
     language: Language,
 ) -> String {
-    let (here, dataset) = (here.trim_end_matches('/'), view.summary.id);
+    let here = here.trim_end_matches('/');
+    let dataset = view.summary.id;
     let name = url::segment(&file.name);
     let link = format!("{here}/dataset/{dataset}/file/{name}?edition={}", edition.file);
     citation_text(view, &file.name, edition.issued_at, &link, language)
@@ -245,7 +251,8 @@ pub fn citation_text(
     let summary = &view.summary;
     let title = Text::in_languages(&summary.title, &[language.tag()]).unwrap_or(&summary.iri);
     let issued = issued_at.to_string();
-    let (year, day) = (issued.get(..4).unwrap_or_default(), issued.get(..10).unwrap_or_default());
+    let year = issued.get(..4).unwrap_or_default();
+    let day = issued.get(..10).unwrap_or_default();
     let (kind, version) = match language {
         Language::Swedish => ("Datamängd", "utgåva"),
         Language::English => ("Data set", "edition of"),

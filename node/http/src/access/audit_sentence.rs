@@ -119,7 +119,8 @@ pub fn sentence(entry: &AuditEntry, language: Language) -> String {
     let (past, infinitive) = verbs.split_once('|').unwrap_or((verbs, verbs));
     // Each word is replaced once, so braces in a title stay text.
     let object: Vec<String> = rest.split(' ').map(|word| fill(word, entry, id, language)).collect();
-    let (who, object) = (actor(&entry.who, language), object.join(" "));
+    let who = actor(&entry.who, language);
+    let object = object.join(" ");
     let tried = |result: Words| {
         let tried = words("försökte", "tried to").text(language);
         format!("{who} {tried} {infinitive} {object}, {}.", result.text(language))

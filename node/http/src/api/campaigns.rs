@@ -19,7 +19,8 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
 impl App {
     /// Returns the campaign with this id or prefix.
     pub async fn campaign(&self, name: &str) -> ApiResult<CampaignSummary> {
-        let (index, wanted) = (self.index.clone(), name.to_owned());
+        let index = self.index.clone();
+        let wanted = name.to_owned();
         blocking(move || index.campaign(&wanted)).await?.ok_or_else(|| {
             ApiError::new(
                 Kind::NotFound,

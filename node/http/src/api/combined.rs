@@ -86,7 +86,8 @@ fn describe(combined: &CombinedTable, here: &PublicAddress, headers: &mut Header
 
 /// Lists the licences that fit a header, percent-encoded, and ends with `...` if there are more.
 fn licence_list(licences: &[String]) -> String {
-    let (mut listed, mut bytes) = (Vec::new(), 0);
+    let mut listed = Vec::new();
+    let mut bytes = 0;
     for licence in licences.iter().map(|licence| url::segment(licence)) {
         bytes += licence.len() + 2;
         if bytes > LICENCES_BYTES_MAX {

@@ -116,7 +116,8 @@ pub(crate) async fn list(
 ) -> ApiResult<Json<FileList>> {
     let language = parameters.language()?;
     parameters.finish()?;
-    let (finder, dataset) = (app.clone(), id.parse::<DatasetName>()?);
+    let finder = app.clone();
+    let dataset = id.parse::<DatasetName>()?;
     let (view, mut files) = blocking(move || {
         let view = finder.index.dataset(&dataset)?;
         let groups = finder.index.file_groups(&view)?;

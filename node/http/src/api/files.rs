@@ -109,7 +109,8 @@ pub(crate) async fn put(
     mut parameters: Parameters,
     stream: Body,
 ) -> ApiResult<Response> {
-    let (name, dataset) = (named(&mut parameters)?, id.parse::<DatasetName>()?);
+    let name = named(&mut parameters)?;
+    let dataset = id.parse::<DatasetName>()?;
     let submitter = match (parameters.flag("guard")?, parameters.flag("ask")?) {
         (false, true) => Submitter::Person,
         (is_guarded, _) => Submitter::Program { is_guarded },
@@ -123,7 +124,8 @@ pub(crate) async fn put(
     options.precondition = preconditions::read(&headers);
     options.file.replaces = parameters.one("replaces")?;
     options.conforms_to = parameters.many("conforms_to");
-    let (upload, schema) = (uploads::named(&mut parameters)?, Supplied::named(&mut parameters)?);
+    let upload = uploads::named(&mut parameters)?;
+    let schema = Supplied::named(&mut parameters)?;
     parameters.finish()?;
     let is_dry_run = options.dry_run;
     let tag = |edition: FileId| (!is_dry_run).then(|| [(ETAG, format!("\"{edition}\""))]);
@@ -231,7 +233,8 @@ pub(crate) async fn file(
     }
 
     let name = followed.unwrap_or(name);
-    let (finder, dataset) = (app.clone(), id.parse()?);
+    let finder = app.clone();
+    let dataset = id.parse()?;
     let find = move || finder.tables.edition(&dataset, Some(&name), wanted.as_ref());
     let shared = blocking(find).await?;
     let tag = format!("\"{}\"", shared.edition.file);

@@ -332,7 +332,8 @@ async fn make_current(
     Segment(id): Segment,
     mut parameters: Parameters,
 ) -> ApiResult<Json<UploadReport>> {
-    let (name, language) = (files::named(&mut parameters)?, parameters.language()?);
+    let name = files::named(&mut parameters)?;
+    let language = parameters.language()?;
     let edition = super::kept_editions::named_edition(&mut parameters)?;
     let anyway = parameters.flag("anyway")?;
     parameters.finish()?;

@@ -45,7 +45,8 @@ pub(crate) async fn hide(
     Segment(id): Segment,
     JsonBody(new): JsonBody<NewHidden>,
 ) -> ApiResult<Json<HiddenEntry>> {
-    let (name, council) = (id.parse::<DatasetName>()?, app.council()?);
+    let name = id.parse::<DatasetName>()?;
+    let council = app.council()?;
     let finder = council.clone();
     let find = move || finder.to_hide(&name, &new.reason, now());
     let entry = blocking(find).await?;

@@ -179,7 +179,9 @@ async fn add_job(
         app.publisher.redact_future_file(dataset, options, true).await?;
     }
     let mut table = dela_protocol::api::TableChange::default();
-    (table.table, table.periods, table.snapshots) = (part_of, periods, snapshots);
+    table.table = part_of;
+    table.periods = periods;
+    table.snapshots = snapshots;
     if table.table.is_some() || table.periods.is_some() || table.snapshots.is_some() {
         // The table comes first, because a stored job runs at once. Signing it again changes nothing,
         // so the request can be repeated. A job that would be refused must not leave a table behind.

@@ -39,7 +39,8 @@ pub(crate) async fn export_records(app: App, _: NoParameters) -> ApiResult<Respo
     let export = move || {
         // A catalogue may be larger than the memory that a request is allowed.
         let folders = backup::scratch_folders([app.publisher.files().folder()]);
-        let (reader, federation) = (app.index.reader(), live.council.id());
+        let reader = app.index.reader();
+        let federation = live.council.id();
         let mut file = backup::spool(&folders, |file| {
             own_records::export(reader, app.index.own(), federation, BufWriter::new(file))
         })?;

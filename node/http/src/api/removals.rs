@@ -115,7 +115,8 @@ async fn resume_links(
     Segment(id): Segment,
     mut parameters: Parameters,
 ) -> ApiResult<Json<PausedLinkList>> {
-    let (dataset, name) = (id.parse::<DatasetName>()?, parameters.one("name")?);
+    let dataset = id.parse::<DatasetName>()?;
+    let name = parameters.one("name")?;
     parameters.finish()?;
     run_to_completion(async move { app.publisher.resume_links(dataset, name).await })
         .await

@@ -158,8 +158,8 @@ impl Supplied {
         mut options: EditionOptions,
     ) -> ApiResult<(EditionPlan, TableNotices)> {
         let language = options.language;
-        (options.must_fit, options.file.schemas) =
-            (self.tables.as_ref().map(Vec::len), self.tables);
+        options.must_fit = self.tables.as_ref().map(Vec::len);
+        options.file.schemas = self.tables;
         let mut plan =
             Box::pin(app.publisher.prepare(EditionSource::New(received), options)).await?;
         plan.verdict()?;
@@ -228,7 +228,8 @@ pub(crate) async fn set(
 ) -> ApiResult<Json<FileReport>> {
     let question = TableRequest { file: parameters.one("_file")?, ..TableRequest::default() };
     let place: Option<usize> = parameters.parsed("_table", "the index of a table, such as 0")?;
-    let (dry_run, language) = (parameters.flag("dry_run")?, parameters.language()?);
+    let dry_run = parameters.flag("dry_run")?;
+    let language = parameters.language()?;
     parameters.finish()?;
     let bytes = body(&headers, stream, SCHEMA_BYTES_MAX).await?;
     let supplied = blocking(move || Supplied::read(&bytes, language)).await?;
@@ -290,7 +291,8 @@ fn merge(
     mut supplied: Vec<TableSchema>,
     place: Option<usize>,
 ) -> ApiResult<Vec<TableSchema>> {
-    let (count, place) = (current.len(), place.unwrap_or_default());
+    let count = current.len();
+    let place = place.unwrap_or_default();
     if place > 0 && place >= count {
         let hint = format!("the file has {count} tables, and the first is _table=0");
         return Err(ApiError::bad_request("the file has no such table", hint));
@@ -330,7 +332,8 @@ impl FilePreview {
     }
 
     pub(crate) fn new(plan: EditionPlan, tables: TableNotices, language: Language) -> Self {
-        let (warnings, name) = (plan.warnings(), plan.file.name().to_owned());
+        let warnings = plan.warnings();
+        let name = plan.file.name().to_owned();
         let no_table = plan.file.contents.refusal.map(|it| in_language(&it.message, language));
         Self { name, edition: plan.file.edition, no_table, warnings, tables }
     }
@@ -368,11 +371,14 @@ pub(crate) async fn preview(
     mut parameters: Parameters,
     stream: Body,
 ) -> ApiResult<Json<FilePreview>> {
-    let (name, upload) = (files::named(&mut parameters)?, uploads::named(&mut parameters)?);
-    let (schema, anyway) = (Supplied::named(&mut parameters)?, parameters.flag("anyway")?);
+    let name = files::named(&mut parameters)?;
+    let upload = uploads::named(&mut parameters)?;
+    let schema = Supplied::named(&mut parameters)?;
+    let anyway = parameters.flag("anyway")?;
     let language = parameters.language()?;
     let mut options = EditionOptions::new(None, &name, PROGRAM, language);
-    (options.anyway, options.conforms_to) = (anyway, parameters.many("conforms_to"));
+    options.anyway = anyway;
+    options.conforms_to = parameters.many("conforms_to");
     options.redaction = RedactParameter::read(&mut parameters)?;
     parameters.finish()?;
     let work = async {

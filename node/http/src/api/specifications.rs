@@ -88,7 +88,8 @@ pub(crate) struct SourceTable {
 }
 
 async fn view(app: &App, name: &str) -> ApiResult<SpecificationView> {
-    let (specification, index) = (app.specification(name).await?, app.index.clone());
+    let specification = app.specification(name).await?;
+    let index = app.index.clone();
     blocking(move || {
         let mut view = SpecificationView::from(index.specification_summary(&specification)?);
         view.columns = specification.definition.columns.iter().map(column).collect();

@@ -202,7 +202,8 @@ pub(crate) async fn append_upload(
     responses((status = 204, description = "The upload was deleted"))
 )]
 pub(crate) async fn abort_upload(app: App, Segment(id): Segment) -> ApiResult<StatusCode> {
-    let (id, uploads): (UploadId, _) = (id.parse()?, app.publisher.uploads().clone());
+    let id: UploadId = id.parse()?;
+    let uploads = app.publisher.uploads().clone();
     blocking(move || uploads.arrived(&id).map(|_| uploads.forget(&id))).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -37,7 +37,8 @@ const LIMIT: usize = 20;
     responses((status = 200, body = CountReport, description = "The usage counts"))
 )]
 pub(crate) async fn counts(app: App, mut parameters: Parameters) -> ApiResult<Json<CountReport>> {
-    let (agency, dataset) = (parameters.one("agency")?, parameters.one("dataset")?);
+    let agency = parameters.one("agency")?;
+    let dataset = parameters.one("dataset")?;
     let limit = parameters.limit(LIMIT, LIMIT_MAX)?;
     parameters.finish()?;
     let dataset = dataset.map(|name| name.parse::<DatasetName>()).transpose()?;

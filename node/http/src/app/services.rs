@@ -90,7 +90,8 @@ impl App {
         coverage: Coverage,
         wait: Duration,
     ) -> ApiResult<()> {
-        let (replicas, index) = (self.replica_service()?, self.index.clone());
+        let replicas = self.replica_service()?;
+        let index = self.index.clone();
         let keys = blocking(move || {
             let record = index.record(&dataset)?;
             let files = index.public_files(&record.agency(), &record.entity())?;
@@ -110,7 +111,8 @@ impl App {
         change: RuleChange,
         language: Language,
     ) -> ApiResult<ReplicaRuleReport> {
-        let (app, replicas) = (self.clone(), self.replica_service()?.clone());
+        let app = self.clone();
+        let replicas = self.replica_service()?.clone();
         let plan = blocking(move || {
             Ok::<_, ApiError>(app.replica_reporter(language)?.plan(&subject, change)?)
         });

@@ -382,7 +382,8 @@ pub(crate) fn order(text: &str) -> Result<Vec<(SortKey, bool)>, Failure> {
     let mut order = Vec::new();
     for part in text.split(',').map(str::trim).filter(|part| !part.is_empty()) {
         let mut words = part.split_whitespace();
-        let (name, direction) = (words.next().unwrap_or_default(), words.next());
+        let name = words.next().unwrap_or_default();
+        let direction = words.next();
         let key = match name {
             "score" => SortKey::Basic(Key::Score),
             "metadata_modified" => SortKey::Basic(Key::Signed),

@@ -126,7 +126,8 @@ impl Export {
         if let Some(body) = blocking_query(move || attempt.write_if_small()).await? {
             return Ok(Response::new(Body::from(body)));
         }
-        let (permit, rows) = (wait_for_download().await?, self.reader.clone());
+        let permit = wait_for_download().await?;
+        let rows = self.reader.clone();
         let name_bytes = self.layout.as_ref().map_or(0, |layout| layout.name_bytes);
         let check = move || answer.check_text_size(rows, name_bytes).map(|()| permit);
         let permit = spawn_blocking(check).await??;

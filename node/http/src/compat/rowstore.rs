@@ -61,7 +61,8 @@ impl RowStoreQuery {
     fn read(query: &str) -> ApiResult<Self> {
         let mut parameters = Self::default();
         for (name, value) in form_urlencoded::parse(query.as_bytes()) {
-            let (name, value) = (name.trim(), value.trim());
+            let name = name.trim();
+            let value = value.trim();
             match name {
                 "" => {}
                 // HTML forms also submit their empty fields.
@@ -251,7 +252,9 @@ async fn answer(
     version: Version,
 ) -> ApiResult<Response> {
     let mut parameters = RowStoreQuery::read(&request.query)?;
-    let (index, wanted, named) = (app.index.clone(), id.clone(), parameters.file.clone());
+    let index = app.index.clone();
+    let wanted = id.clone();
+    let named = parameters.file.clone();
     let (dataset, file) = blocking(move || {
         resolve(&index, &wanted, named).map_err(|error| unresolved(error, &wanted))
     })
@@ -323,7 +326,8 @@ fn json(
     let answer = table.answer(&request, conditions)?;
     let headers = answer_headers(table, &answer);
     let cursor = answer.cursor;
-    let (limit, offset) = (request.query.limit, request.query.after);
+    let limit = request.query.limit;
+    let offset = request.query.after;
     let mut head = json!({
         "limit": limit,
         "offset": offset,
@@ -338,7 +342,8 @@ fn json(
     if let Some(next) = cursor.next_after() {
         head["next"] = at(next);
     }
-    let (mut body, head) = (ResponseBuffer::default(), head.to_string());
+    let mut body = ResponseBuffer::default();
+    let head = head.to_string();
     let full = |_: io::Error| too_long("_limit");
     write!(body, "{},\"results\":", head.strip_suffix('}').unwrap_or(&head)).map_err(full)?;
     Export::new(cursor, json_objects(&names)).write_to(&mut body)?.map_err(full)?;

@@ -256,7 +256,8 @@ impl Feed {
 
     /// Adds the feed's description, which every node must have.
     fn describe_stream(&mut self) {
-        let (root, stream) = (self.root.clone(), self.stream.clone());
+        let root = self.root.clone();
+        let stream = self.stream.clone();
         let iri = |namespace: &str, name: &str| Object::Iri(format!("{namespace}{name}"));
         self.add(&stream, term::RDF_TYPE, iri(LDES, "EventStream"));
         self.add(&stream, term::DCTERMS_TITLE, Object::in_language("Ändringar i Dela", "sv"));

@@ -76,7 +76,8 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
     if has_table || location.names_a_table() {
         let selection = location.find(&server.app, &view).await?;
         let table = describe_table(server, &selection, location.index(), column_offset).await?;
-        let (tables, selected) = (server.app.tables.clone(), selection.clone());
+        let tables = server.app.tables.clone();
+        let selected = selection.clone();
         let cited = blocking(move || tables.cite(&selected)).await?;
         let cited = cited.map(|cited| location.with_index(cited.parameters().into()));
         let facts = source::of_table(&server.here, &view, &selection.target, cited.as_deref());
@@ -143,7 +144,8 @@ async fn describe_table(
         Ok(file) => blocking_query(move || table::describe(&file, index, column_offset)).await,
         Err(error) if table::is_temporary(&error) => {
             let Target::File(shared, _) = &selection.target else { return Err(error) };
-            let (app, shared) = (server.app.clone(), shared.clone());
+            let app = server.app.clone();
+            let shared = shared.clone();
             let outline = blocking(move || table::outline(&app, &shared, index, column_offset));
             outline.await?.ok_or(error)
         }
@@ -156,7 +158,8 @@ fn words(texts: &[String]) -> Value {
 }
 
 fn metadata(view: &DatasetView) -> Value {
-    let (summary, resource) = (&view.summary, &view.resource);
+    let summary = &view.summary;
+    let resource = &view.resource;
     let keywords = summary.keyword.iter().map(|keyword| keyword.text.as_str());
     let periods = resource.temporal.iter().map(|it| json!({ "from": it.start, "to": it.end }));
     let related = view.related.iter().map(|other| {

@@ -93,7 +93,8 @@ pub(super) struct ToolError(Value);
 impl ToolError {
     /// Rejects the caller's arguments. Neither text may quote a publisher.
     pub(super) fn invalid(message: impl Into<String>, hint: impl Into<String>) -> Self {
-        let (message, hint): (String, String) = (message.into(), hint.into());
+        let message: String = message.into();
+        let hint: String = hint.into();
         Self(json!({ "type": "/problems/bad-request", "error": message, "hint": hint }))
     }
 
@@ -221,7 +222,8 @@ fn tidy(value: &mut Value, chars_max: usize) -> bool {
 
 /// Takes the first items that fit in `bytes_max`, and at least one, so that paging advances.
 pub(super) fn fit(items: impl IntoIterator<Item = Value>, bytes_max: usize) -> Vec<Value> {
-    let (mut taken, mut bytes) = (Vec::new(), 0);
+    let mut taken = Vec::new();
+    let mut bytes = 0;
     for mut item in items {
         tidy(&mut item, TEXT_CHARS_MAX);
         bytes += escaped_json(&item).len() + 1;

@@ -385,7 +385,8 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
     selector.retain(|(name, _)| name != VERSION);
     selector.extend_from_slice(&parameters);
     let source = source::of_table(&server.here, &view, &target, is_cited.then_some(&selector));
-    let (page, api) = (format!("/dataset/{id}/table"), format!("/api/v1/datasets/{id}/rows"));
+    let page = format!("/dataset/{id}/table");
+    let api = format!("/api/v1/datasets/{id}/rows");
     let urls = query.urls(server, &file, (&page, &api), &selector);
     let (request, conditions) = query.request(&file, parameters, version)?;
     let page = blocking_query(move || read(&file, &request, &conditions)).await?;
@@ -464,7 +465,8 @@ pub(super) fn read(
     let fields = cursor.fields();
     let rows = batch.map(|batch| fit(table::cells(&batch, fields), LIST_BYTES_MAX));
     let rows = rows.unwrap_or_default();
-    let (matching_rows, left_out) = (cursor.matching_rows(), cursor.left_out());
+    let matching_rows = cursor.matching_rows();
+    let left_out = cursor.left_out();
     // Warnings about the aggregates come first, because the list may be shortened.
     let warnings = [cursor.result_warnings(), &basis.warnings, cursor.table_warnings()].concat();
     let totals: serde_json::Map<_, _> = cursor

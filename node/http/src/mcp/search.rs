@@ -108,7 +108,9 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
     let Extended { base: page, mut more } =
         crate::search::search(server.app.clone(), Parameters::read(&query)?).await?;
     more.more.map_urls(|path| server.here.of(path));
-    let (index, here, summaries) = (server.app.index.clone(), server.here.clone(), page.datasets);
+    let index = server.app.index.clone();
+    let here = server.here.clone();
+    let summaries = page.datasets;
     let hits = blocking(move || {
         let hits = summaries.iter().map(|summary| -> ApiResult<Value> {
             let files = index.public_files(&summary.agency, &summary.id)?;

@@ -168,7 +168,8 @@ impl ServerHandler for Server {
     ) -> Result<CallToolResponse, ErrorData> {
         let Some(tool) = TOOLS.iter().find(|tool| tool.name == request.name) else {
             let names: Vec<&str> = TOOLS.iter().map(|tool| &*tool.name).collect();
-            let (name, names) = (shown(&request.name), names.join(", "));
+            let name = shown(&request.name);
+            let names = names.join(", ");
             let message = format!("there is no tool {name}; the tools are {names}");
             return Err(ErrorData::invalid_params(message, None));
         };

@@ -99,7 +99,8 @@ pub(super) async fn search(
     server: &Server,
     arguments: SearchArguments,
 ) -> Result<Reply, ToolError> {
-    let (SearchArguments { query, offset }, finder) = (arguments, server.clone());
+    let SearchArguments { query, offset } = arguments;
+    let finder = server.clone();
     let (total, hits) = blocking(move || {
         let index = &finder.app.index;
         let is_all = query.trim().is_empty();
@@ -195,9 +196,11 @@ pub(super) fn source(server: &Server, found: &CombinedTable) -> Value {
     let mut missing = Vec::from_iter(&found.missing);
     missing.sort_by_key(|missing| !missing.reason.makes_partial());
     let missing = missing.into_iter().map(|missing| {
-        let (participant, file) = (&missing.participant, &missing.file);
+        let participant = &missing.participant;
+        let file = &missing.file;
         let reason = missing.reason.message().english;
-        let (publisher, dataset) = (&participant.publisher, participant.named.dataset);
+        let publisher = &participant.publisher;
+        let dataset = participant.named.dataset;
         json!({ "publisher": publisher, "dataset": dataset, "file": file, "reason": reason })
     });
     let more = json!({

@@ -37,8 +37,8 @@ pub(super) fn tool() -> Tool {
         "specification": string_schema("In place of dataset: the id of a specification."),
         "version": string_schema("The version that the specification's table must have."),
     });
-    let (table, paging) =
-        (object_schema(&["name"], merge(Location::properties(), table)), rows::query_properties());
+    let table = object_schema(&["name"], merge(Location::properties(), table));
+    let paging = rows::query_properties();
     let properties = json!({
         "sql": string_schema("One SELECT statement."),
         "tables": {

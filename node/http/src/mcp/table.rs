@@ -88,7 +88,8 @@ impl Location {
         let name = self.dataset.trim().parse::<DatasetName>().map_err(|_| {
             ToolError::invalid("dataset is not an id or an IRI", "use an id from search_datasets")
         })?;
-        let (index, page_id) = (app.index.clone(), id_in_page_url(&self.dataset));
+        let index = app.index.clone();
+        let page_id = id_in_page_url(&self.dataset);
         let find = move || match (index.dataset(&name), page_id) {
             (Err(IndexError::NotFound(_)), Some(id)) => index.dataset(&DatasetName::Id(id)),
             (found, _) => found,
@@ -160,8 +161,10 @@ pub(super) fn is_temporary(error: &ApiError) -> bool {
 
 /// Describes a stored table, from the column at `offset`. It reads the disk.
 pub(super) fn describe(table: &OpenTable, index: usize, offset: usize) -> ApiResult<Description> {
-    let (outline, fields) = (table.outline(), table.fields());
-    let (mut columns, mut ranges) = (Vec::new(), 0);
+    let outline = table.outline();
+    let fields = table.fields();
+    let mut columns = Vec::new();
+    let mut ranges = 0;
     let page = fields.iter().zip(&table.schema().columns).skip(offset).take(COLUMNS_MAX);
     for (field, schema) in page {
         let mut described = column(field, schema, outline.status());
@@ -243,7 +246,8 @@ pub(super) fn heading(field: &Field) -> Value {
 }
 
 fn column(field: &Field, schema: &ColumnSchema, status: Status) -> Value {
-    let (column, meaning) = (field.column(), &schema.meaning);
+    let column = field.column();
+    let meaning = &schema.meaning;
     let may_be_summed = match meaning.stated_summing(status) {
         Some(Summing::Always) => "yes",
         Some(Summing::WithinPeriods) => "only within one period",

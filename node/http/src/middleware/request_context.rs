@@ -91,7 +91,8 @@ pub(crate) async fn limit_per_client(
     let request = if request.body().is_end_stream() {
         request
     } else {
-        let (context, activity) = (context.clone(), activity.clone());
+        let context = context.clone();
+        let activity = activity.clone();
         // An uploaded file is streamed to the disk, so it reserves no memory.
         let held = (!is_file).then(|| Arc::clone(&held));
         request.map(|body| metered_body(body, context, held, activity))
@@ -138,7 +139,9 @@ fn metered_body(
 ) -> Body {
     let pieces = body.into_data_stream().map_err(BodyError::from);
     let taken = futures::stream::try_unfold(Box::pin(pieces), move |mut pieces| {
-        let (context, held, activity) = (context.clone(), held.clone(), activity.clone());
+        let context = context.clone();
+        let held = held.clone();
+        let activity = activity.clone();
         async move {
             let waiting = activity.as_ref().map(Activity::wait);
             let next = tokio::time::timeout(CHUNK_TIMEOUT, pieces.next()).await;

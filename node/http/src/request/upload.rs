@@ -57,7 +57,8 @@ pub(crate) async fn write_chunks<E: std::error::Error + 'static>(
     bytes_max: u64,
     too_many: impl Fn() -> ApiError,
 ) -> ApiResult<u64> {
-    let (mut pieces, mut bytes) = (core::pin::pin!(pieces), 0_u64);
+    let mut pieces = core::pin::pin!(pieces);
+    let mut bytes = 0_u64;
     while let Some(piece) = pieces.next().await {
         let piece = piece.map_err(|error| body_error(&error))?;
         bytes += u64::try_from(piece.len()).unwrap_or(u64::MAX);

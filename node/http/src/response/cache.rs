@@ -112,8 +112,10 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_response_is_built_once_and_its_memory_is_released() {
-        let (cache, limits) = (ResponseCache::default(), Arc::new(Limits::default()));
-        let (first, other) = (context(&limits, "192.0.2.1"), context(&limits, "192.0.2.2"));
+        let cache = ResponseCache::default();
+        let limits = Arc::new(Limits::default());
+        let first = context(&limits, "192.0.2.1");
+        let other = context(&limits, "192.0.2.2");
         let long = || Ok(vec![1; 50 * 1024 * 1024]);
         let unwanted = || -> ApiResult<Vec<u8>> { unreachable!("it is cached") };
         let read = cache.shared("a", Some(&first), long).unwrap();

@@ -106,8 +106,11 @@ mod tests {
 
     /// Parses CSV according to RFC 4180.
     fn read(text: &str) -> Vec<Vec<String>> {
-        let (mut rows, mut row, mut cell) = (Vec::new(), Vec::new(), String::new());
-        let (mut quoted, mut chars) = (false, text.chars().peekable());
+        let mut rows = Vec::new();
+        let mut row = Vec::new();
+        let mut cell = String::new();
+        let mut quoted = false;
+        let mut chars = text.chars().peekable();
         while let Some(c) = chars.next() {
             match (quoted, c) {
                 (true, '"') if chars.peek() == Some(&'"') => {

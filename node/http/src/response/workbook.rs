@@ -63,7 +63,8 @@ const COLUMN: Words = words("Kolumn", "Column");
 
 /// Refuses a result with more rows or columns than a sheet has.
 pub(crate) fn check_fit(cursor: &Cursor) -> ApiResult<()> {
-    let (rows, columns) = (cursor.remaining(), cursor.fields().len());
+    let rows = cursor.remaining();
+    let columns = cursor.fields().len();
     if rows > ROWS_MAX as usize {
         let detail = format!("the result has {rows} rows, and a sheet holds {ROWS_MAX}");
         return Err(does_not_fit(detail, "filter or group the rows, or request fewer with _limit"));
@@ -140,7 +141,8 @@ impl<'w> WorkbookWriter<'w> {
 
     /// Appends rows.
     pub(crate) fn push(&mut self, batch: &Batch) -> ApiResult<()> {
-        let (table, watchdog) = (batch.table(), self.watchdog);
+        let table = batch.table();
+        let watchdog = self.watchdog;
         let failed = |error: XlsxError| explain(watchdog, &error);
         let sheet = self.workbook.worksheet_from_index(0).map_err(failed)?;
         for (column, width) in table.columns().iter().zip(&mut self.widths) {

@@ -60,7 +60,8 @@ impl MatchingValues {
             let ValueHit { found, combined, may_have_more_rows, .. } = hit;
             let dataset = found.dataset;
             let combined = combined.iter().map(|filter| {
-                let (query, id) = (combined_query(filter), filter.specification.id);
+                let query = combined_query(filter);
+                let id = filter.specification.id;
                 CombinedValue {
                     specification: id,
                     rows_url: format!("/api/v1/specifications/{id}/rows?{query}"),
@@ -97,7 +98,8 @@ impl MatchingValues {
 
 /// Returns the query string that selects a value's rows in its dataset.
 pub fn rows_query(ValueHit { found, link_name, .. }: &ValueHit) -> String {
-    let (table, name) = (found.table.to_string(), parameter(&found.column));
+    let table = found.table.to_string();
+    let name = parameter(&found.column);
     let table = (found.table > 0).then_some(("_table", table.as_str()));
     let file = [("_file", link_name.as_str())].into_iter().chain(table);
     url::query(file.chain([(name.as_str(), found.value.as_str())]))

@@ -52,8 +52,11 @@ impl App {
         cache: &FileCache,
         shared: &SharedEdition,
     ) -> ApiResult<Option<PathBuf>> {
-        let (own, cache) = (self.publisher.files().clone(), cache.clone());
-        let (named, file, bytes) = (shared.named, shared.edition.file, shared.edition.bytes);
+        let own = self.publisher.files().clone();
+        let cache = cache.clone();
+        let named = shared.named;
+        let file = shared.edition.file;
+        let bytes = shared.edition.bytes;
         blocking(move || {
             Ok::<_, CacheError>(if own.condition(&file) == Condition::Intact {
                 own.find(&file)

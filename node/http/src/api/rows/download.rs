@@ -96,7 +96,8 @@ impl Download {
 
     /// Sets the media type and the file name.
     pub(super) fn describe(&self, response: &mut Response) {
-        let ((media_type, extension), stem) = (self.format.names(), self.table.download_stem());
+        let (media_type, extension) = self.format.names();
+        let stem = self.table.download_stem();
         // JSON Lines are normally shown in place. A partial table gets a file name, because the
         // name marks it as partial.
         let extension = extension.or(self.table.is_partial().then_some("jsonl"));
@@ -137,7 +138,8 @@ impl Download {
 
     async fn respond_large(self: Arc<Self>, version: Version) -> ApiResult<Response> {
         let permit = wait_for_download().await?;
-        let (files, stop) = (self.app.publisher.files().clone(), self.app.stop.clone());
+        let files = self.app.publisher.files().clone();
+        let stop = self.app.stop.clone();
         let Format::Rows(format) = self.format else {
             let write = move |watchdog: &Watchdog, file: &File| {
                 self.write_to(watchdog, watchdog.watch(file))
@@ -164,7 +166,8 @@ impl Download {
 
     /// Writes the whole result to a file that `watchdog` watches.
     pub(super) fn write_to(&self, watchdog: &Watchdog, file: impl Write + Send) -> ApiResult<()> {
-        let (mut cursor, mut out) = (self.open()?, BufWriter::new(file));
+        let mut cursor = self.open()?;
+        let mut out = BufWriter::new(file);
         if let Format::Rows(format) = self.format {
             let mut export = Export::new(cursor, format, &self.source.metadata())?;
             while let Some(chunk) = export.next_chunk()? {

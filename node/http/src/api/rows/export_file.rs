@@ -75,7 +75,8 @@ async fn find_or_write(
         return Ok(file);
     }
     // A small table does not wait for other clients' large downloads.
-    let (this, download) = (Arc::clone(download), Arc::clone(download));
+    let this = Arc::clone(download);
+    let download = Arc::clone(download);
     let small = blocking_query(move || this.write_if_small()).await?;
     let permit = if small.is_some() { None } else { wait_for_download().await? };
     // The work continues if the client disconnects, so that its next attempt finds the file.

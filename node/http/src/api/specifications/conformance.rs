@@ -30,7 +30,8 @@ pub(crate) async fn describe(
     language: Language,
 ) -> ApiResult<(EditionPlan, TableNotices)> {
     let (mut plan, mut notices) = schemas::describe(plan).await?;
-    let (file, joining) = (&plan.file, &mut plan.joining);
+    let file = &plan.file;
+    let joining = &mut plan.joining;
     let mut warnings: Vec<Warning> = Vec::new();
     for (index, specification) in joining.specifications.iter().enumerate() {
         if index == SPECIFICATIONS_MAX {

@@ -41,7 +41,8 @@ pub(super) fn workbook(
     about: &str,
     language: Language,
 ) -> Result<Workbook, XlsxError> {
-    let (mut data, mut lists) = (Worksheet::new(), Worksheet::new());
+    let mut data = Worksheet::new();
+    let mut lists = Worksheet::new();
     let lists_name = LISTS_SHEET.text(language);
     data.set_name("Data")?.set_freeze_panes(1, 0)?;
     lists.set_name(lists_name)?.set_column_width(0, 32)?.set_column_width(1, 60)?;

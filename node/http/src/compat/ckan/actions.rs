@@ -339,7 +339,8 @@ impl Context<'_> {
     pub(super) fn resource(&self, id: &str) -> Result<(Entry, PackageResource), Failure> {
         let nothing = || Failure::NotFound("Resource was not found.".to_owned());
         let entry = self.entry(&package_of(id).ok_or_else(nothing)?)?;
-        let (id, files) = (id.to_ascii_lowercase(), self.files(&entry)?);
+        let id = id.to_ascii_lowercase();
+        let files = self.files(&entry)?;
         let by_url = self.files_by_url(&entry, &files);
         // Release 0.1.0 listed the copy of a link as a resource of its own. Its id still resolves.
         let is_of_copy = |url: &str| {
@@ -585,7 +586,8 @@ fn sort<T>(
 ) -> Result<(), Failure> {
     let Some(order) = arguments.either("sort", "order_by")? else { return Ok(()) };
     let mut words = order.split_whitespace();
-    let (name, direction) = (words.next().unwrap_or("title"), words.next());
+    let name = words.next().unwrap_or("title");
+    let direction = words.next();
     if words.next().is_some() {
         return Err(Failure::Validation("sort", "Only one field can be sorted by".to_owned()));
     }

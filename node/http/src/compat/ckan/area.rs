@@ -58,7 +58,8 @@ fn parse(value: &Value) -> Option<Vec<Bounds>> {
     if east - west >= 360.0 {
         return Some(vec![between(-180.0, 180.0)]);
     }
-    let (west, east) = (wrap(west), wrap(east));
+    let west = wrap(west);
+    let east = wrap(east);
     Some(if west <= east {
         vec![between(west, east)]
     } else {

@@ -51,7 +51,8 @@ pub(super) async fn table(
     id: String,
     arguments: &Arguments,
 ) -> Result<OpenTable, Failure> {
-    let (index, here) = (app.index.clone(), address.clone());
+    let index = app.index.clone();
+    let here = address.clone();
     let find = move || {
         let context = Context { index: &index, address: &here, table: None };
         let found = context.resource(&id).and_then(|(entry, resource)| {
@@ -112,8 +113,8 @@ fn search(table: &OpenTable, pins: &[(String, String)], arguments: &Arguments) -
         RecordsFormat::Lists => records::lists(&selection.fields),
         RecordsFormat::Text(delimiter) => records::lines(&selection.fields, delimiter, csv_field),
     };
-    let (mut export, mut body) =
-        (Export::new(selection.page(offset, limit)?, layout), ResponseBuffer::default());
+    let mut export = Export::new(selection.page(offset, limit)?, layout);
+    let mut body = ResponseBuffer::default();
     let too_long = || Failure::Server(409, too_long("limit").problem.detail);
     export.write_to(&mut body)?.map_err(|_| too_long())?;
     if matches!(format, RecordsFormat::Text(_)) {

@@ -46,15 +46,17 @@ fn subject(index: &Index, name: &str, language: &str) -> ApiResult<Subject> {
 
 pub(super) async fn feed(Segment(name): Segment, (app, address, request): FeedRequest) -> Answer {
     blocking(move || {
-        let (index, language) = (&app.index, language(&request.query));
+        let index = &app.index;
+        let language = language(&request.query);
         let Subject { title, page, datasets } =
             subject(index, without_extension(&name)?, language.tag())?;
         let mut entries = Vec::new();
         for (agency, id, publisher) in datasets.iter().filter(|it| is_served(index, &it.0)) {
             for file in index.public_files(agency, id)? {
                 entries.extend(file.editions.iter().map(|edition| {
-                    let (name, hash, at) =
-                        (&*file.name, edition.file.to_string(), edition.issued_at);
+                    let name = &*file.name;
+                    let hash = edition.file.to_string();
+                    let at = edition.issued_at;
                     let link = if edition.tables.is_empty() {
                         format!("/dataset/{id}")
                     } else {

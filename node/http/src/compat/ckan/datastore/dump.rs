@@ -100,7 +100,8 @@ fn select(
     arguments: &Arguments,
     format: Format,
 ) -> Result<(Export, AnswerReader, HeaderMap), Failure> {
-    let (offset, limit) = (arguments.natural("offset")?, arguments.natural("limit")?);
+    let offset = arguments.natural("offset")?;
+    let limit = arguments.natural("limit")?;
     if limit.is_none() && !table.outline().is_whole() {
         let why = "the file is too large or too irregular to be read in full; download the \
                    resource's url instead";

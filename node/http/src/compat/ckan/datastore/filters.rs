@@ -125,7 +125,8 @@ impl<'t> Condition<'t> {
             }
             Self::Ids(ids) => table.numbered_rows(ids.iter().map(row_numbers)),
             Self::Column(column, comparison, value) => {
-                let (column, comparison) = (column.key(), *comparison);
+                let column = column.key();
+                let comparison = *comparison;
                 let filter = Filter { column: column.to_owned(), comparison, value: value.clone() };
                 let mut rows =
                     table.matching_rows(&Query { filters: vec![filter], ..Query::default() })?;

@@ -67,7 +67,8 @@ fn json_array(
     (open, close): (&'static str, &'static str),
     keys: Vec<String>,
 ) -> Layout {
-    let (are_ids, name_bytes) = (are_ids(fields), keys.iter().map(String::len).sum());
+    let are_ids = are_ids(fields);
+    let name_bytes = keys.iter().map(String::len).sum();
     let row = move |batch: &Batch, row: usize, out: &mut Vec<u8>| -> io::Result<()> {
         out.write_all(open.as_bytes())?;
         for (index, (cell, key)) in cells(&are_ids, batch, row).zip(&keys).enumerate() {
@@ -114,7 +115,8 @@ pub(super) fn xml(fields: &[Field<'_>]) -> Layout {
         [Field::Id, rest @ ..] => (true, rest),
         all => (false, all),
     };
-    let (are_ids, names) = (are_ids(fields), element_names(fields));
+    let are_ids = are_ids(fields);
+    let names = element_names(fields);
     let name_bytes = names.iter().map(|name| 2 * name.len()).sum();
     let row = move |batch: &Batch, row: usize, out: &mut Vec<u8>| -> io::Result<()> {
         if has_id {
@@ -159,7 +161,8 @@ fn element_names(fields: &[Field<'_>]) -> Vec<String> {
             c.is_alphabetic() && matches!(c, '\u{c0}'..='\u{1fff}' | '\u{3041}'..='\u{d7a3}');
         is_letter || c.is_ascii_alphanumeric() || "_.-".contains(*c)
     };
-    let (mut taken, mut suffixes) = (HashSet::new(), HashMap::<String, usize>::new());
+    let mut taken = HashSet::new();
+    let mut suffixes = HashMap::<String, usize>::new();
     let names = fields.iter().map(|field| {
         let allowed: String = field.name().replace(' ', "_").chars().filter(is_allowed).collect();
         let is_no_start = |c: char| c.is_ascii_digit() || matches!(c, '.' | '-');

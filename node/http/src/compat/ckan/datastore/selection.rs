@@ -158,7 +158,8 @@ fn word_query(arguments: &Arguments) -> Result<Query, Failure> {
         // One more than the table accepts, so that it rejects the query.
         let room = (dela_tables::limits::FILTERS_MAX + 1).saturating_sub(filters.len());
         for word in as_text(&value).split_whitespace().take(room) {
-            let (column, value) = (column.clone(), word.to_owned());
+            let column = column.clone();
+            let value = word.to_owned();
             filters.push(Filter { column, comparison: Comparison::Contains, value });
         }
     }
