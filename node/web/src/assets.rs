@@ -75,7 +75,8 @@ pub(crate) fn icon_path(site: &Site) -> String {
 pub(crate) async fn style(app: App) -> Response {
     let site = app.current_site();
     let own = site.accent.map(|accent| {
-        let (colours, icon) = (accent.style(), icon_path(&site));
+        let colours = accent.style();
+        let icon = icon_path(&site);
         format!("{colours}:root {{ --chart-1: var(--link); }}\n.mark {{ background-image: url(\"{icon}\"); }}\n")
     });
     cacheable("text/css; charset=utf-8", format!("{STYLE}{}", own.unwrap_or_default()))

@@ -97,7 +97,8 @@ pub(crate) async fn render(State(app): State<App>, http_request: Request, next: 
 
 /// Explains an error above the form that caused it.
 pub(crate) fn above_form(language: Language, error: &ApiError) -> Html {
-    let (error, uri) = (error.clone(), Uri::default());
+    let error = error.clone();
+    let uri = Uri::default();
     Failure { error, language, uri, can_repeat: false, request_id: None }.in_short()
 }
 
@@ -124,7 +125,8 @@ async fn page(app: App, request: &PageRequest, failure: Failure, is_staff: bool)
         // This layer is outside the rate limits, so all error pages count as one client.
         let client = Client::at(Ipv4Addr::UNSPECIFIED.into());
         let context = RequestContext { client, limits: Arc::clone(&app.limits) };
-        let (masthead, failure) = (masthead.clone(), failure.clone());
+        let masthead = masthead.clone();
+        let failure = failure.clone();
         let framed = context.serve(blocking(move || framed(&app, masthead, &failure, is_staff)));
         if let Ok(page) = framed.await {
             return page;

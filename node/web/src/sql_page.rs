@@ -43,11 +43,11 @@ pub(crate) async fn page(app: App, request: PageRequest) -> PageResult {
             Redirect::to(&link(PATH, &query, &[("lang", request.language.tag())])).into_response()
         );
     }
-    let (tables, frame) = (
-        Box::pin(app.sql_tables(&query, parameters.conditions()?.needs_all_rows())).await?,
-        frame_of(&app, &request).await?,
-    );
-    let (mut result, mut error) = (None, None);
+    let tables =
+        Box::pin(app.sql_tables(&query, parameters.conditions()?.needs_all_rows())).await?;
+    let frame = frame_of(&app, &request).await?;
+    let mut result = None;
+    let mut error = None;
     if !query.sql.trim().is_empty() {
         match Box::pin(app.run_sql(query.clone(), tables.clone())).await? {
             Ok(table) => {
@@ -107,7 +107,8 @@ fn candidates(
     let search =
         url::query([("q", words), ("has_table", "true"), ("limit", &FOUND_MAX.to_string())]);
     for hit in index.search(&search_request(&mut Parameters::read(&search)?)?)?.datasets {
-        let (files, id) = (index.dataset(&DatasetName::Id(hit.id))?.files, hit.id.to_string());
+        let files = index.dataset(&DatasetName::Id(hit.id))?.files;
+        let id = hit.id.to_string();
         let tables = files.iter().flat_map(|file| {
             file.editions
                 .iter()

@@ -122,8 +122,10 @@ impl Opened {
         tab: Option<Tab>,
         request: &mut PageRequest,
     ) -> Result<Self, ApiError> {
-        let (mut question, language) = (request.table_request()?, request.language);
-        let (choice, picked) = (Choice::take(&mut question), Picked::take(&mut question));
+        let mut question = request.table_request()?;
+        let language = request.language;
+        let choice = Choice::take(&mut question);
+        let picked = Picked::take(&mut question);
         let state = MapState::take(&mut question)?;
         let mut sheet = if let Some(tab) = tab {
             let source = app.combined_if(id, &question.conditions()?).await?;
@@ -155,7 +157,8 @@ impl Opened {
 
 /// Looks up the frame of a page.
 pub(super) async fn frame_of(app: &App, request: &PageRequest) -> Result<Frame, ApiError> {
-    let (app, masthead) = (app.clone(), Masthead::from(request));
+    let app = app.clone();
+    let masthead = Masthead::from(request);
     let look_up = move || {
         let mut frame = Frame::new(&app.index, masthead)?;
         frame.sql = Some(app.sql);
@@ -177,7 +180,8 @@ pub(super) async fn contents(
         && sheet.table.dataset().is_some()
         && contents.listing.as_ref().is_ok_and(|listing| !listing.request.is_grouped());
 
-    let (tables, sheet) = (app.tables.clone(), Arc::clone(sheet));
+    let tables = app.tables.clone();
+    let sheet = Arc::clone(sheet);
     let is_newest = !sheet.question.is_fixed();
     let draw = move || {
         if let Ok(listing) = &contents.listing {

@@ -69,8 +69,11 @@ async fn send(app: App, request: PageRequest, headers: HeaderMap, stream: Body) 
     if let Some(fault) = validate(&submission) {
         return Ok(show(app, request, submission, Some(fault)).await);
     }
-    let (inbox, index, from) = (app.inbox.clone(), app.index.clone(), client_ip());
-    let (sent, form) = (submission.clone(), fields.one("form").to_owned());
+    let inbox = app.inbox.clone();
+    let index = app.index.clone();
+    let from = client_ip();
+    let sent = submission.clone();
+    let form = fields.one("form").to_owned();
     let received = run_blocking(move || {
         let inbox = inbox.ok_or_else(inbox_closed)?;
         // Subjects that are not in the index are dropped.

@@ -184,7 +184,8 @@ pub(super) fn read_answer(fields: &Fields, change: &mut TableChange) -> bool {
             change.snapshots = Some(action == "snapshots" || fields.sent("alone").is_some());
         }
         "period" => {
-            let (file, period) = (fields.one("part").to_owned(), fields.one("period").trim());
+            let file = fields.one("part").to_owned();
+            let period = fields.one("period").trim();
             if fields.sent("whole").is_some() {
                 change.whole.push(file.clone());
             }

@@ -167,7 +167,8 @@ impl Impact {
 /// Shows an action's impact, and asks for confirmation.
 pub(super) async fn ask(app: App, id: PathId, signed: SignedIn) -> PageResult {
     let fields = Fields::from_query(&signed.request.query);
-    let (Segment(name), council) = (id?, app.council()?);
+    let Segment(name) = id?;
+    let council = app.council()?;
     let action = Action::read(&name, &fields, signed.language())?;
     let signed = match &action {
         Action::Join(text) => join::accept(&app, signed, text).await?.0,
@@ -215,12 +216,14 @@ pub(super) async fn execute(
     Submitted { signed, fields }: Submitted,
 ) -> PageResult {
     let language = signed.language();
-    let (Segment(name), council) = (id?, app.council()?);
+    let Segment(name) = id?;
+    let council = app.council()?;
     let action = Action::read(&name, &fields, language)?;
     if let Action::Join(text) = &action {
         return join::execute(app, signed, text).await;
     }
-    let (wanted, of) = (action.clone(), council.clone());
+    let wanted = action.clone();
+    let of = council.clone();
     let impact = run_blocking(move || Ok(wanted.predict(&of)?)).await?;
     if impact.typed().is_some_and(|name| !is_typed(name, fields.one("typed"))) {
         let parameters = fields.pairs().filter(|(name, _)| !PAGE_FIELDS.contains(name));

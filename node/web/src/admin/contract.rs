@@ -89,7 +89,9 @@ async fn show(app: App, signed: SignedIn) -> PageResult {
 }
 
 async fn save(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
-    let (language, dataset, name) = (signed.language(), fields.one("dataset"), fields.one("name"));
+    let language = signed.language();
+    let dataset = fields.one("dataset");
+    let name = fields.one("name");
     let id = own_dataset(&app, dataset, language).await?;
     let rules = Rule::ALL.iter().map(|rule| rule.name().to_owned());
     let (enforce, relax): (Vec<_>, Vec<_>) = rules.partition(|rule| fields.one(rule) == "yes");

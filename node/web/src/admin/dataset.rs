@@ -107,7 +107,8 @@ impl SavedDraft {
 /// Shows the form: empty, of a published dataset (`of`), or as it was left (`draft`). `check` shows
 /// its faults, and `open` unfolds the section that has a field.
 pub(super) async fn form(app: App, signed: SignedIn) -> PageResult {
-    let (draft, of) = (signed.param("draft"), signed.param("of"));
+    let draft = signed.param("draft");
+    let of = signed.param("of");
     let is_checked = !signed.param("check").is_empty();
     let kept = find_draft(&app, &signed, &draft);
     match &kept {
@@ -295,8 +296,10 @@ pub(super) async fn preview(app: App, signed: SignedIn) -> PageResult {
 /// Publishes a draft, with the file under review if it has one.
 pub(super) async fn publish(app: App, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = &submitted;
-    let (language, draft) = (signed.language(), fields.one("draft").to_owned());
-    let (target, wants_file) = (Chosen::Draft(&draft), fields.one("without_file") != "yes");
+    let language = signed.language();
+    let draft = fields.one("draft").to_owned();
+    let target = Chosen::Draft(&draft);
+    let wants_file = fields.one("without_file") != "yes";
     let mut file = None;
     if wants_file && review::find(&app, signed, target).is_some() {
         file = Some(Box::pin(review::save_to_publish(&app, &submitted, target)).await?);

@@ -68,7 +68,8 @@ impl<'a> FormView<'a> {
 
 /// Returns the page that edits a description without a file under review.
 pub(super) fn page(ui: &AdminUi<'_>, shown: &FormView<'_>) -> Html {
-    let (saved, fields) = (shown.saved, shown.fields(ui));
+    let saved = shown.saved;
+    let fields = shown.fields(ui);
     let heading = ui.text(if saved.of.is_some() { msg::EDIT_TITLE } else { files::DESCRIBE_ONLY });
     let buttons = html! {
         p.buttons {
@@ -120,7 +121,8 @@ pub(super) fn page(ui: &AdminUi<'_>, shown: &FormView<'_>) -> Html {
 
 /// Shows the title, the description and the licence.
 pub(super) fn essentials(ui: &AdminUi<'_>, shown: &FormView<'_>) -> Html {
-    let (fields, language) = (shown.fields(ui), shown.saved.main_language(ui.language()));
+    let fields = shown.fields(ui);
+    let language = shown.saved.main_language(ui.language());
     html! {
         div.essentials {
             div #what { (texts(&fields, shown, language, true)) }
@@ -164,8 +166,10 @@ fn section_of(field: &str, main: Language) -> &str {
 
 /// Shows the optional fields. Each section's heading repeats its main values, defaults included.
 fn folded_sections(fields: &Fields<'_>, shown: &FormView<'_>, main: Language) -> Html {
-    let (draft, tag) = (&shown.saved.draft, fields.language.tag());
-    let (is_new, has_files) = (shown.saved.of.is_none(), !shown.files.is_empty());
+    let draft = &shown.saved.draft;
+    let tag = fields.language.tag();
+    let is_new = shown.saved.of.is_none();
+    let has_files = !shown.files.is_empty();
     let mut wanted: Vec<&str> = fields.faults.iter().map(|fault| fault.field.as_str()).collect();
     wanted.push(shown.linked);
     wanted.extend((is_new && draft.publisher_name.trim().is_empty()).then_some("issuer"));
@@ -252,7 +256,8 @@ fn name_of(fields: &Fields<'_>, draft: &Draft, fault: &FieldFault) -> String {
 }
 
 fn distribution_name(fields: &Fields<'_>, draft: &Draft, number: usize) -> String {
-    let (own, other) = (fields.language, fields.language.other());
+    let own = fields.language;
+    let other = fields.language.other();
     let one = draft.distributions.get(number);
     let titles = one.map(|one| [own, other].map(|language| distribution_texts(one, language)[0]));
     let title = titles.into_iter().flatten().map(str::trim).find(|title| !title.is_empty());

@@ -56,7 +56,8 @@ pub(crate) fn offer(frame: &Frame, secret: &Secret, view: &DatasetView) -> Html 
 }
 
 pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
-    let (dataset, done) = (signed.param("dataset"), signed.param("done"));
+    let dataset = signed.param("dataset");
+    let done = signed.param("done");
     let name = dataset.parse::<DatasetName>()?;
     let files_from = signed.param(file_pages::FROM);
     let waiting = review::find(&app, &signed, Chosen::Dataset(&dataset));
@@ -66,7 +67,8 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
     let all_jobs = app.jobs().map_or_default(|jobs| jobs.list().jobs);
     let make = move |index: &Index, ui: &AdminUi<'_>| {
         let view = index.dataset(&name)?;
-        let (id, publisher) = (view.summary.id, &node.publisher);
+        let id = view.summary.id;
+        let publisher = &node.publisher;
         if ui.frame.is_listed(&view.summary.agency, &id) {
             return super::organisations::dataset_page(index, ui, &view, &done);
         }

@@ -39,8 +39,10 @@ pub(super) async fn list(app: App, signed: SignedIn) -> Response {
     if let Some((field, label)) = field_for(signed.language(), &signed.param("lacks")) {
         return lacking(app, signed, field, label).await;
     }
-    let (words, after) = (signed.param("q"), signed.param("after"));
-    let (done, id) = (signed.param("done"), signed.param("id"));
+    let words = signed.param("q");
+    let after = signed.param("after");
+    let done = signed.param("done");
+    let id = signed.param("id");
     let waiting = app.withdrawals.as_ref().map_or_default(Withdrawals::list);
     signed
         .show(app, move |index, ui| {
@@ -222,7 +224,8 @@ fn pending(ui: &AdminUi<'_>, one: &Postponed) -> Html {
 /// Asks for confirmation of a withdrawal.
 pub(super) async fn confirm(app: App, signed: SignedIn) -> Response {
     let name = signed.param("id");
-    let (shares, own_files) = (app.publisher.shares().clone(), app.publisher.own_files().clone());
+    let shares = app.publisher.shares().clone();
+    let own_files = app.publisher.own_files().clone();
     signed
         .show(app, move |index, ui| {
             let (id, title) = own_entry(index, &name)?;
@@ -268,7 +271,8 @@ fn own_entry(index: &dela_core::query::Index, name: &str) -> Result<(EntityId, S
 
 /// Withdraws a dataset.
 pub(super) async fn withdraw(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
-    let (index, name) = (app.index.clone(), fields.one("id").to_owned());
+    let index = app.index.clone();
+    let name = fields.one("id").to_owned();
     let (id, _) = run_blocking(move || own_entry(&index, &name)).await?;
     withdraw_now(app, id, fields.trimmed("reason", REASON_CHARS_MAX), signed.language()).await
 }

@@ -171,7 +171,8 @@ impl SavedDraft {
         language: Language,
     ) -> Result<Self, ApiError> {
         let mut saved = Self::blank(index, site)?;
-        let (draft, about) = (&mut saved.draft, &file.read.contents.about);
+        let draft = &mut saved.draft;
+        let about = &file.read.contents.about;
         // The file takes the place of the empty distribution.
         draft.distributions.clear();
         if about.is_swedish {
@@ -181,7 +182,8 @@ impl SavedDraft {
         let title = if is_swedish { &mut draft.title_sv } else { &mut draft.title_en };
         title.clone_from(&about.title);
         if let Some((first, last)) = &about.period {
-            (draft.period_start, draft.period_end) = (first.clone(), last.clone());
+            draft.period_start = first.clone();
+            draft.period_end = last.clone();
         }
         saved.file = Some(file);
         Ok(saved)
@@ -213,8 +215,10 @@ impl SavedDraft {
     /// Validates the draft and builds its description. Errors refer to the fields of a form in
     /// `language`. Reads the disk.
     pub(super) fn outcome(&self, index: &Index, language: Language) -> Result<Outcome, ApiError> {
-        let (own, language) = (index.own(), self.main_language(language));
-        let (draft, mut read_only) = (&self.completed(index)?, ReadOnlyFields::default());
+        let own = index.own();
+        let language = self.main_language(language);
+        let draft = &self.completed(index)?;
+        let mut read_only = ReadOnlyFields::default();
         let made = if let Some(of) = self.of {
             let (described, existing) = own_dataset(index, of.id)?;
             if described.record.id() != of.record {
@@ -253,7 +257,8 @@ impl SavedDraft {
 
     /// Composes a new dataset with the agency's usual publisher. Reads the disk.
     fn composed(index: &Index, draft: &Draft) -> Result<Result<Description, EditError>, ApiError> {
-        let (own, issuer) = (index.own(), defaults::issuer(index, draft)?);
+        let own = index.own();
+        let issuer = defaults::issuer(index, draft)?;
         let is_unknown = matches!(&issuer, Issuer::Known { triples, .. } if triples.is_empty());
         let (made, mut faults) = match composed(draft, &issuer, &own) {
             Err(EditError::Fields(faults)) => (None, faults),

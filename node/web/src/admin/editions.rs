@@ -47,7 +47,8 @@ const MAKE_CURRENT: Words = words("Gå tillbaka till den här", "Go back to this
 
 /// Lists the earlier editions of a file, each once.
 pub(super) fn earlier(ui: &AdminUi<'_>, view: &DatasetView, file: &DataFile) -> Html {
-    let (dataset, mut seen) = (view.summary.id, BTreeSet::new());
+    let dataset = view.summary.id;
+    let mut seen = BTreeSet::new();
     let distinct = file.editions.iter().filter(|edition| seen.insert(edition.file));
     let earlier: Vec<_> = distinct.skip(1).collect();
     let address = address(view, file);
@@ -75,8 +76,9 @@ pub(super) fn earlier(ui: &AdminUi<'_>, view: &DatasetView, file: &DataFile) -> 
 
 /// The page on which staff choose the editions of a file that do not expire.
 pub(super) async fn kept_page(app: App, signed: SignedIn) -> PageResult {
-    let (dataset, name, done) =
-        (signed.param("dataset"), signed.param("name"), signed.param("done"));
+    let dataset = signed.param("dataset");
+    let name = signed.param("name");
+    let done = signed.param("done");
     let id = own_dataset(&app, &dataset, signed.language()).await?;
     let publisher = app.publisher.clone();
     let make = move |index: &Index, ui: &AdminUi<'_>| {
@@ -113,11 +115,14 @@ pub(super) async fn kept_page(app: App, signed: SignedIn) -> PageResult {
 
 /// Keeps an edition from expiring, or stops keeping it.
 pub(super) async fn keep(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
-    let (language, dataset, name) = (signed.language(), fields.one("dataset"), fields.one("name"));
+    let language = signed.language();
+    let dataset = fields.one("dataset");
+    let name = fields.one("name");
     let edition = fields.one("edition").parse::<FileId>().map_err(|_| csrf_failure(language))?;
     let id = own_dataset(&app, dataset, language).await?;
 
-    let (file, is_kept) = (name.to_owned(), fields.one("is_kept") == "yes");
+    let file = name.to_owned();
+    let is_kept = fields.one("is_kept") == "yes";
     let work = async move { app.publisher.keep_edition(id, file, edition, is_kept).await };
     run_to_completion(Box::pin(work)).await?;
     redirect(language, KEPT_PATH, [("dataset", dataset), ("name", name), ("done", "yes")], "")
@@ -125,7 +130,8 @@ pub(super) async fn keep(app: App, Submitted { signed, fields }: Submitted) -> P
 
 /// Makes an earlier edition current.
 pub(super) async fn make_current(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
-    let (language, dataset) = (signed.language(), fields.one("dataset"));
+    let language = signed.language();
+    let dataset = fields.one("dataset");
     let edition = fields.one("edition").parse::<FileId>().map_err(|_| csrf_failure(language))?;
     let id = own_dataset(&app, dataset, language).await?;
     let name = fields.one("name").to_owned();

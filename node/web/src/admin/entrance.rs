@@ -17,7 +17,8 @@ use crate::i18n::{admin, files as msg, general};
 pub(super) const PATH: &str = "/share/dataset/new";
 
 pub(super) async fn page(app: App, signed: SignedIn) -> Response {
-    let (draft, lacks_file) = (signed.param("draft"), signed.param("done") == "none");
+    let draft = signed.param("draft");
+    let lacks_file = signed.param("done") == "none";
     let make = move |_: &_, ui: &AdminUi<'_>| {
         let title =
             ui.text(if draft.is_empty() { general::NEW_DATASET } else { msg::CHOOSE_OTHER });

@@ -259,7 +259,8 @@ pub(super) async fn destination(
     language: Language,
 ) -> PageResult<(Option<EntityId>, Placement)> {
     let Chosen::Dataset(dataset) = target else { return Ok((None, Placement::Adds(None))) };
-    let (id, index) = (own_dataset(app, dataset, language).await?, app.index.clone());
+    let id = own_dataset(app, dataset, language).await?;
+    let index = app.index.clone();
     let files = run_blocking(move || Ok(index.public_files(&index.own(), &id)?)).await?;
     Ok((Some(id), Placement::of_upload(name, &files)))
 }
@@ -306,7 +307,8 @@ async fn begin_with(
         file.joins = file.joins.or_else(|| saved.file.as_ref()?.joins.clone());
         SavedDraft { file: Some(file), ..saved }
     } else {
-        let (index, site) = (app.index.clone(), app.current_site());
+        let index = app.index.clone();
+        let site = app.current_site();
         run_blocking(move || SavedDraft::from_file(&index, &site, file, language)).await?
     };
     save_draft(app, signed, saved)?.ok_or_else(|| gone(language))
@@ -320,7 +322,8 @@ pub(super) fn gone(language: Language) -> Rejection {
 /// Publishes the file under review in its dataset, or discards it.
 pub(super) async fn share(app: App, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = &submitted;
-    let (language, dataset) = (signed.language(), fields.one("dataset"));
+    let language = signed.language();
+    let dataset = fields.one("dataset");
     let target = Chosen::Dataset(dataset);
     let waiting = review::find(&app, signed, target);
     signed.about.file(waiting.as_ref().map_or("", WaitingFile::name));

@@ -91,7 +91,8 @@ fn listed_by_severity(language: Language, findings: &[Finding], form: Option<&Fo
         found.sort_by_key(|found| rank(&found.rule));
         found
     };
-    let (errors, warnings) = (of(Severity::Error), of(Severity::Warning));
+    let errors = of(Severity::Error);
+    let warnings = of(Severity::Warning);
     html! {
         @if findings.is_empty() { p.done { "✓ " (msg::NO_FINDINGS.text(language)) } }
         @if !errors.is_empty() {

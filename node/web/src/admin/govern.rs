@@ -37,7 +37,8 @@ pub(super) const PATH: &str = "/share/federation";
 /// Shows the governance page.
 pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
     let council = app.council()?;
-    let (done, fault) = (signed.param("done"), signed.param("fault"));
+    let done = signed.param("done");
+    let fault = signed.param("fault");
     if done == "moved" && app.stop.is_cancelled() {
         // The browser still had another connection to the node that is stopping.
         return join::redirect_to_restarted(signed.language());
@@ -90,11 +91,15 @@ fn entered<'a>(typed: Option<&'a Fields>, name: &str, usual: &'a str) -> &'a str
 }
 
 fn all(ui: &AdminUi<'_>, index: &Index, council: &Council, state: &State) -> Html {
-    let (done, fault, opened) = (&*state.done, &*state.fault, &*state.opened);
-    let (text, report) = (|words| ui.text(words), &council.report());
+    let done = &*state.done;
+    let fault = &*state.fault;
+    let opened = &*state.opened;
+    let text = |words| ui.text(words);
+    let report = &council.report();
     let open = report.motions.iter().filter(|one| one.progress == MotionProgress::Open);
     let mut open: Vec<&MotionView> = open.collect();
-    let (count, amendments) = (open.len(), open.iter().filter(|it| it.charter.is_some()).count());
+    let count = open.len();
+    let amendments = open.iter().filter(|it| it.charter.is_some()).count();
     // The table of applicants shows the votes on them, and links to each motion.
     open.retain(|one| {
         let is_listed =

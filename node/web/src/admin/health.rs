@@ -34,8 +34,8 @@ const CHECKS: Words = words("Kontroller", "Checks");
 const SEE: Words = words("Läs mer och åtgärda under", "For details and actions, see");
 
 pub(super) async fn page(app: App, signed: SignedIn) -> Response {
-    let (recipients, is_sent) =
-        (app.mailer.as_ref().map(|it| it.recipients().join(", ")), signed.param("done") == "mail");
+    let recipients = app.mailer.as_ref().map(|it| it.recipients().join(", "));
+    let is_sent = signed.param("done") == "mail";
     let examined = app.clone();
     let report =
         move |ui: &AdminUi<'_>| examined.reporter().health_for(ui.holder.role, ui.language());

@@ -109,7 +109,8 @@ pub(super) fn routes() -> Router<App> {
 }
 
 async fn list(app: App, signed: SignedIn) -> Response {
-    let (done, publisher) = (signed.param("done"), app.publisher.clone());
+    let done = signed.param("done");
+    let publisher = app.publisher.clone();
     let page = move |ui: &AdminUi<'_>| -> Result<Html, ApiError> {
         let pending = publisher.review().pending_editions()?;
         let result = match done.as_str() {
@@ -135,7 +136,8 @@ async fn list(app: App, signed: SignedIn) -> Response {
 }
 
 fn entry(ui: &AdminUi<'_>, pending: &PendingEdition, title: Option<&str>) -> Html {
-    let (id, (dataset, name)) = (pending.id(), pending.file());
+    let id = pending.id();
+    let (dataset, name) = pending.file();
     let held = match pending {
         PendingEdition::Held(held) => Some(held),
         PendingEdition::Published(_) => None,
@@ -206,7 +208,8 @@ pub(super) fn of_dataset(
     publisher: &Publisher,
     view: &DatasetView,
 ) -> Result<Sections, ApiError> {
-    let (dataset, all) = (view.summary.id, publisher.review().pending_editions()?);
+    let dataset = view.summary.id;
+    let all = publisher.review().pending_editions()?;
     let settings = publisher.guard_settings(&dataset)?;
     let choices = [
         ("hold", HOLD_UPLOADS, settings.holds_uploads),
@@ -240,7 +243,8 @@ pub(super) fn of_dataset(
 }
 
 async fn set_guard(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
-    let (language, dataset) = (signed.language(), fields.one("dataset"));
+    let language = signed.language();
+    let dataset = fields.one("dataset");
     let id = own_dataset(&app, dataset, language).await?;
     let [hold, shrink] = ["hold", "shrink"].map(|name| Some(fields.one(name) == "yes"));
     app.publisher.set_guard(id, hold, shrink).await?;
@@ -257,7 +261,8 @@ async fn download(app: App, signed: SignedIn, request: Request) -> PageResult {
 
 /// Opens a held edition in the review that uploads get.
 async fn review(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
-    let (language, publisher) = (signed.language(), &app.publisher);
+    let language = signed.language();
+    let publisher = &app.publisher;
     let open = async {
         let (received, held) = publisher.reopen_held(fields.one("id"), language).await?;
         let placement = match held.file.replaces {
@@ -291,7 +296,8 @@ async fn review(app: App, Submitted { signed, fields }: Submitted) -> PageResult
 }
 
 async fn accept(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
-    let (id, language) = (fields.one("id").to_owned(), signed.language());
+    let id = fields.one("id").to_owned();
+    let language = signed.language();
     let answers = answers::read(&fields)?;
     let work = async move {
         let outcome = app.publisher.accept_answered(&id, answers, language).await;

@@ -196,7 +196,8 @@ fn inventory_links(ui: &AdminUi<'_>) -> Html {
 
 /// Downloads the template, or the agency's datasets as a spreadsheet.
 pub(super) async fn download_inventory(app: App, signed: SignedIn) -> PageResult {
-    let (file, language) = (signed.param("file"), signed.language());
+    let file = signed.param("file");
+    let language = signed.language();
     let wanted = Download { is_csv: file == "csv", is_template: file == "template", language };
     Ok(download(&app, wanted).await?)
 }

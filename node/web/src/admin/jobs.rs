@@ -52,7 +52,8 @@ pub(super) fn routes() -> Router<App> {
 }
 
 async fn page(app: App, signed: SignedIn) -> PageResult {
-    let (jobs, id) = (app.jobs()?, signed.param("id"));
+    let jobs = app.jobs()?;
+    let id = signed.param("id");
     let first: usize = signed.param("from").parse().unwrap_or_default();
     let make = move |_: &_, ui: &AdminUi<'_>| {
         Ok(if id.is_empty() {
@@ -184,8 +185,8 @@ fn controls(ui: &AdminUi<'_>) -> Fields<'static> {
 }
 
 fn schedule_fields(ui: &AdminUi<'_>, job: &NewJob) -> Html {
-    let (every, current) =
-        (job.every_minutes.unwrap_or(1_440).to_string(), interval(ui.frame, job));
+    let every = job.every_minutes.unwrap_or(1_440).to_string();
+    let current = interval(ui.frame, job);
     let mut options = msg::INTERVALS.map(|(value, name)| (value, ui.text(name))).to_vec();
     if options.iter().all(|(value, _)| *value != every) {
         options.push((&every, &current));
@@ -205,9 +206,11 @@ fn typed(fields: &auth::Fields) -> NewJob {
     let text =
         |name| Some(fields.one(name).trim().replace("\r\n", "\n")).filter(|it| !it.is_empty());
     let mut job = NewJob::default();
-    (job.from, job.file) = (text("from").unwrap_or_default(), text("file").unwrap_or_default());
-    (job.query, job.at, job.every_minutes) =
-        (text("query"), text("at"), fields.one("every").parse().ok());
+    job.from = text("from").unwrap_or_default();
+    job.file = text("file").unwrap_or_default();
+    job.query = text("query");
+    job.at = text("at");
+    job.every_minutes = fields.one("every").parse().ok();
     job
 }
 
@@ -268,13 +271,17 @@ async fn run(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
 }
 
 async fn change(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
-    let (jobs, id, typed) = (app.jobs()?, fields.one("id").to_owned(), typed(&fields));
+    let jobs = app.jobs()?;
+    let id = fields.one("id").to_owned();
+    let typed = typed(&fields);
     let mut change = JobChange::default();
     change.is_paused = fields.one("paused").parse().ok();
     if change.is_paused.is_none() {
         let NewJob { from, query, every_minutes, at, .. } = typed.clone();
-        (change.from, change.every_minutes) = (Some(from), every_minutes);
-        (change.query, change.at) = (Some(query.unwrap_or_default()), Some(at.unwrap_or_default()));
+        change.from = Some(from);
+        change.every_minutes = every_minutes;
+        change.query = Some(query.unwrap_or_default());
+        change.at = Some(at.unwrap_or_default());
     }
     let changed =
         run_blocking(move || Ok((jobs.change(&id, change), jobs.get(&id)?, jobs.log(&id)?)));

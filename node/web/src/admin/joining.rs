@@ -137,7 +137,8 @@ impl Following {
             return Ok(Self::default());
         };
         let mut specifications = stated(app, signed, target).await?;
-        let (index, joins) = (app.index.clone(), Vec::from_iter(file.joins.clone()));
+        let index = app.index.clone();
+        let joins = Vec::from_iter(file.joins.clone());
         let find = move || {
             for one in index.specifications_claiming(&joins)? {
                 if specifications.iter().all(|known| known.id != one.id) {
@@ -228,7 +229,8 @@ fn label(specification: &Specification) -> String {
 
 /// States how many of a specification's columns a file has.
 fn matched_columns(ui: &AdminUi<'_>, matched: usize, specification: &Specification) -> String {
-    let (all, text) = (specification.definition.columns.len(), |words| ui.text(words));
+    let all = specification.definition.columns.len();
+    let text = |words| ui.text(words);
     format!("{} {matched} {} {all}.", text(msg::MATCHED_COLUMNS), text(general::OF))
 }
 

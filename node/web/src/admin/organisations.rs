@@ -112,8 +112,8 @@ async fn confirm(app: App, submitted: Submitted) -> PageResult {
 }
 
 async fn exclude(app: App, submitted: Submitted) -> PageResult {
-    let (scheduler, name) =
-        (app.scheduler()?.clone(), submitted.fields.one("organisation").to_owned());
+    let scheduler = app.scheduler()?.clone();
+    let name = submitted.fields.one("organisation").to_owned();
     let result = run_to_completion(async move { scheduler.exclude::<ApiError>(&name).await }).await;
     finish(app, submitted, result.map(|_| "saved")).await
 }

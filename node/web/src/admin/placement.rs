@@ -133,7 +133,8 @@ fn choices(ui: &AdminUi<'_>, upload: &DataFile, others: &[DataFile], is_unanswer
 
 /// Returns how many characters two names have in common at their beginnings and their ends.
 fn similarity(one: &str, other: &str) -> usize {
-    let (one, other) = (one.to_lowercase(), other.to_lowercase());
+    let one = one.to_lowercase();
+    let other = other.to_lowercase();
     let is_equal = |(one, other): &(char, char)| one == other;
     let prefix = one.chars().zip(other.chars()).take_while(is_equal).count();
     prefix + one.chars().rev().zip(other.chars().rev()).take_while(is_equal).count()

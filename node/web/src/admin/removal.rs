@@ -255,13 +255,15 @@ pub(super) async fn remove(app: App, Submitted { signed, fields }: Submitted) ->
         return Ok(twin::ask(app, signed, PATH, fields).await);
     }
 
-    let (language, dataset) = (signed.language(), fields.one("dataset"));
+    let language = signed.language();
+    let dataset = fields.one("dataset");
     let id = dataset.parse::<DatasetName>()?;
     let hashes = fields.pairs().filter(|(field, hash)| *field == "edition" && !hash.is_empty());
     let editions: Result<Vec<FileId>, _> = hashes.map(|(_, hash)| hash.parse()).collect();
     let mut others = editions.map_err(|_| csrf_failure(language))?;
     let edition = others.pop();
-    let (name, is_personal_data) = (fields.one("name"), fields.one("personal_data") == "yes");
+    let name = fields.one("name");
+    let is_personal_data = fields.one("personal_data") == "yes";
     // A review of the shared file holds a copy of it.
     app.for_each_workspace(|workspace| {
         workspace
@@ -273,7 +275,8 @@ pub(super) async fn remove(app: App, Submitted { signed, fields }: Submitted) ->
     let disposal = if fields.one("erase") == "yes" { Disposal::Erase } else { Disposal::Trash };
 
     let remove = async move {
-        let (publisher, always) = (&app.publisher, Precondition::default());
+        let publisher = &app.publisher;
+        let always = Precondition::default();
         for other in others {
             let one = RemovalRequest { edition: Some(other), ..request.clone() };
             publisher.remove_if(&always, one, disposal).await?;
@@ -297,7 +300,8 @@ pub(super) async fn remove(app: App, Submitted { signed, fields }: Submitted) ->
 
 /// Resumes the link that delivered a removed file.
 pub(super) async fn resume(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
-    let (language, dataset) = (signed.language(), fields.one("dataset"));
+    let language = signed.language();
+    let dataset = fields.one("dataset");
     let id = dataset.parse::<DatasetName>()?;
     app.publisher.resume_links(id, Some(fields.one("name").to_owned())).await?;
     redirect(language, files::PATH, [("dataset", dataset), ("done", "link-resumed")], "")

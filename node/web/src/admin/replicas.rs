@@ -37,11 +37,12 @@ const COPIES_SHOWN: usize = 50;
 
 /// Shows the overview.
 pub(super) async fn page(app: App, signed: SignedIn) -> Response {
-    let (services, outcome) = (app.clone(), rules::Outcome::of(&app, &signed));
+    let services = app.clone();
+    let outcome = rules::Outcome::of(&app, &signed);
     let make = move |ui: &AdminUi<'_>| {
         let mut reporter = services.replica_reporter(ui.language())?;
-        let (overview, short) =
-            (reporter.overview(now())?, reporter.worst_shortfalls(FILES_SHOWN)?);
+        let overview = reporter.overview(now())?;
+        let short = reporter.worst_shortfalls(FILES_SHOWN)?;
         let request = PageRequest { after: None, limit: FILES_SHOWN };
         let filter = RemovalFilter { dataset: None, is_unconfirmed: true };
         // Unconfirmed removals are listed even if newer, confirmed ones would fill the list.
@@ -213,7 +214,8 @@ fn parties(ui: &AdminUi<'_>, agencies: &[RemovalParty]) -> Html {
 }
 
 fn held(ui: &AdminUi<'_>, overview: &ReplicaOverview) -> Html {
-    let (language, shown) = (ui.language(), overview.agencies.iter().take(COPIES_SHOWN));
+    let language = ui.language();
+    let shown = overview.agencies.iter().take(COPIES_SHOWN);
     let agencies = u64::try_from(overview.agencies.len()).unwrap_or(u64::MAX);
     html! {
         section #theirs {
@@ -259,7 +261,9 @@ fn held(ui: &AdminUi<'_>, overview: &ReplicaOverview) -> Html {
 
 /// Lists the copies that this node holds, for one agency or for all.
 pub(super) async fn copies(app: App, signed: SignedIn) -> Response {
-    let (services, agency, after) = (app.clone(), signed.param("agency"), signed.param("after"));
+    let services = app.clone();
+    let agency = signed.param("agency");
+    let after = signed.param("after");
     let shown = signed.show(app, move |index, ui| {
         let id = (!agency.is_empty()).then(|| index.agency_named(&agency)).transpose()?;
         let after = (!after.is_empty()).then(|| after.parse::<Cursor>()).transpose()?;

@@ -102,7 +102,8 @@ pub(super) async fn change(app: App, submitted: Submitted) -> PageResult {
 
 async fn begin(app: &App, submitted: &Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
-    let (language, dataset) = (signed.language(), fields.one("dataset"));
+    let language = signed.language();
+    let dataset = fields.one("dataset");
     let id = own_dataset(app, dataset, language).await?;
     let file = WaitingFile::from_shared(&app.publisher, id, fields.one("name")).await;
     let file = file.map_err(|error| review_failed(error, language))?;

@@ -50,7 +50,8 @@ fn own_details(app: &App) -> Result<OwnDetails, ApiError> {
 
 /// Shows the form with the details in effect.
 pub(super) async fn page(app: App, signed: SignedIn) -> Response {
-    let (is_saved, shown) = (signed.param("done") == DONE, app.clone());
+    let is_saved = signed.param("done") == DONE;
+    let shown = app.clone();
     let make = move |_: &_, ui: &AdminUi<'_>| {
         let details = &own_details(&shown)?;
         let values = &details.current();
@@ -149,7 +150,8 @@ impl Submission {
     async fn read(&mut self, mut parts: Multipart) -> Result<(), MultipartError> {
         for _ in 0..PARTS_MAX {
             let Some(mut part) = parts.next_field().await? else { break };
-            let (name, mut bytes) = (part.name().unwrap_or_default().to_owned(), Vec::new());
+            let name = part.name().unwrap_or_default().to_owned();
+            let mut bytes = Vec::new();
             if name == Field::Logo.key() {
                 let is_chosen = part.file_name().is_some_and(|name| !name.is_empty());
                 let read =

@@ -50,7 +50,8 @@ struct SourcePage {
 pub(super) async fn list(app: App, signed: SignedIn) -> Response {
     let mut listed = SourcePage { shown: Vec::new(), after: 0, total: 0 };
     if let Some(all) = app.scheduler.as_ref().map(Scheduler::sources) {
-        let (sources, wanted) = (all.list(), signed.param("id"));
+        let sources = all.list();
+        let wanted = signed.param("id");
         let place = sources.iter().position(|source| source.id == wanted);
         let after = place.map(|place| place - place % PAGE_SOURCES);
         listed.after = after.unwrap_or_else(|| signed.param("after").parse().unwrap_or_default());
@@ -63,7 +64,8 @@ pub(super) async fn list(app: App, signed: SignedIn) -> Response {
             });
         }
     }
-    let (done, fault) = (signed.param("done"), signed.param("fault"));
+    let done = signed.param("done");
+    let fault = signed.param("fault");
     let typed = app.with_workspace(&signed.key, |workspace| workspace.typed.clone());
     let typed = typed.filter(|_| !fault.is_empty()).unwrap_or_default();
     signed.show(app, move |_, ui| Ok(page(ui, &listed, &done, &fault, &typed))).await
@@ -231,7 +233,8 @@ fn buttons(ui: &AdminUi<'_>, source: &Source) -> Html {
 
 fn settings(ui: &AdminUi<'_>, source: &Source, listing: &ListingSettings) -> Html {
     let text = |words| ui.text(words);
-    let (paused, sure) = (format!("{}-paused", source.id), format!("{}-sure", source.id));
+    let paused = format!("{}-paused", source.id);
+    let sure = format!("{}-sure", source.id);
     html! {
         details {
             summary { (text(msg::SOURCE_SETTINGS)) span.hidden { ": " (source.address) } }
@@ -331,7 +334,8 @@ fn redirect_to_list(
 
 /// Changes a source's interval and grace period, and pauses or resumes it.
 pub(super) async fn change(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
-    let (every, grace) = (number(&fields, "every"), number(&fields, "grace"));
+    let every = number(&fields, "every");
+    let grace = number(&fields, "grace");
     if every.is_none() || grace.is_none() {
         return redirect(signed.language(), PATH, [("fault", "number")], "");
     }

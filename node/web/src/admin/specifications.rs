@@ -71,7 +71,8 @@ struct Listed {
 
 /// Returns the specifications that the agency has published or follows. Reads the disk.
 fn listed(index: &Index) -> Result<Vec<Listed>, ApiError> {
-    let (own, mut listed) = (index.own(), Vec::new());
+    let own = index.own();
+    let mut listed = Vec::new();
     for specification in index.specifications()? {
         let keys: Vec<String> = specification.iris.iter().map(|iri| iri_key(iri)).collect();
         if specification.agency == own
@@ -87,7 +88,8 @@ fn listed(index: &Index) -> Result<Vec<Listed>, ApiError> {
 }
 
 async fn list(app: App, signed: SignedIn) -> Response {
-    let (done, id) = (signed.param("done"), signed.param("id").parse::<EntityId>().ok());
+    let done = signed.param("done");
+    let id = signed.param("id").parse::<EntityId>().ok();
     let make = move |index: &Index, ui: &AdminUi<'_>| {
         let listed = listed(index)?;
         let published = listed.iter().find(|one| Some(one.specification.id) == id);
@@ -164,7 +166,8 @@ fn followed_row(ui: &AdminUi<'_>, listed: &Listed) -> Html {
 }
 
 fn authored_row(ui: &AdminUi<'_>, listed: &Listed) -> Html {
-    let (id, title) = (listed.specification.id.to_string(), &listed.specification.title);
+    let id = listed.specification.id.to_string();
+    let title = &listed.specification.title;
     let action =
         |path, key, label| ui.link_button(&ui.path_with(path, [(key, id.as_str())]), label, &title);
     html! {

@@ -200,8 +200,8 @@ async fn start(app: App, signed: SignedIn) -> PageResult {
 }
 
 async fn set_dismissed(app: App, submitted: Submitted, is_dismissed: bool) -> PageResult {
-    let (language, id) =
-        (submitted.signed.language(), submitted.fields.one("suggestion").to_owned());
+    let language = submitted.signed.language();
+    let id = submitted.fields.one("suggestion").to_owned();
     let saved = run_blocking(move || {
         // It may have ended since the page was shown.
         let Some(found) = all(&app, language)?.into_iter().find(|it| it.id == id) else {

@@ -60,10 +60,12 @@ struct AccessView<'a> {
 
 /// Shows the tokens and the audit log.
 pub(super) async fn page(app: App, signed: SignedIn) -> Response {
-    let (fault, after) = (signed.param("fault"), signed.param("after").parse().ok());
+    let fault = signed.param("fault");
+    let after = signed.param("after").parse().ok();
     let has_ended = signed.param("done") == "ended";
     let made = app.with_workspace(&signed.key, |workspace| workspace.made.take()).flatten();
-    let (reader, who) = (Box::new(app.clone()), signed.who.clone());
+    let reader = Box::new(app.clone());
+    let who = signed.who.clone();
     let make = move |_: &_, ui: &AdminUi<'_>| {
         let (entries, next) = read_log(&reader, after, ENTRIES_SHOWN)?;
         let tokens = reader.access.tokens();
@@ -90,7 +92,8 @@ pub(super) async fn add(app: App, Submitted { signed, fields }: Submitted) -> Pa
     let new = NewToken { name: fields.one("name").to_owned(), role, until };
     signed.about.set_target(format_args!("{}: {role}", new.name));
     let is_own = fields.one("own") == "yes" && matches!(Actor::parse(&signed.who), Actor::Link(_));
-    let (tokens, who) = (app.access.tokens().clone(), signed.who.clone());
+    let tokens = app.access.tokens().clone();
+    let who = signed.who.clone();
     let create = move || Ok(tokens.add_by(new, Actor::parse(&who), now()));
     let fault = match run_blocking(create).await? {
         Ok(MadeToken { token, named }) => {
@@ -118,7 +121,8 @@ pub(super) async fn add(app: App, Submitted { signed, fields }: Submitted) -> Pa
 
 /// Revokes all unused one-time links.
 pub(super) async fn revoke_links(app: App, submitted: Submitted) -> PageResult {
-    let (language, links) = (submitted.signed.language(), app.access.tokens().sign_in_links());
+    let language = submitted.signed.language();
+    let links = app.access.tokens().sign_in_links();
     let revoke = move || {
         links.map_or(Ok(()), |links| links.revoke_all()).map_err(|error| ApiError::internal(&error))
     };

@@ -67,7 +67,8 @@ const NAME_TAKEN: Words = words(
 
 /// Lists the trash.
 pub(super) async fn list(app: App, signed: SignedIn) -> Response {
-    let (done, id) = (signed.param("done"), signed.param("id"));
+    let done = signed.param("done");
+    let id = signed.param("id");
     let publisher = app.publisher.clone();
     let show = move |_: &_, ui: &AdminUi<'_>| {
         let mut groups = publisher.trashed_datasets()?;
@@ -223,7 +224,8 @@ pub(super) async fn download(app: App, signed: SignedIn, request: Request) -> Pa
 
 /// Shares a file again, or all that left with a dataset.
 pub(super) async fn restore(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
-    let (language, id) = (signed.language(), fields.one("id").to_owned());
+    let language = signed.language();
+    let id = fields.one("id").to_owned();
     let anyway = fields.one("anyway") == "yes";
     let request = RecoverRequest { dataset: None, name: None, anyway, language };
     let entry = id.clone();

@@ -158,7 +158,8 @@ impl WaitingFile {
     ) -> Result<Self, PublishError> {
         let replaced_edition = plan.replaced_edition();
         let period = plan.period();
-        let (concerns, read) = (plan.concerns(), plan.file);
+        let concerns = plan.concerns();
+        let read = plan.file;
         let chart = match &read.contents.schema {
             Some(signed) => signed.chart.clone(),
             None => read.table(0).ok().flatten().and_then(|table| table.default_chart()),
@@ -511,7 +512,8 @@ impl WaitingFile {
         read: EditionPlan,
         corrections: Option<Vec<TableSchema>>,
     ) -> Result<Self, PublishError> {
-        let (origin, placement) = (self.origin.clone(), self.placement.clone());
+        let origin = self.origin.clone();
+        let placement = self.placement.clone();
         let file = blocking(move || Self::new(origin, placement, corrections, read)).await?;
         let rules = file.rules().to_vec();
         let redaction = self.redaction.as_ref().map(|_| file.read.reviewed_under(rules));
@@ -574,7 +576,8 @@ impl WaitingFile {
             let converted =
                 self.prepare(publisher, EditionOptions { name, ..options.clone() }).await?;
             if converted.replaced_edition() == plan.replaced_edition() {
-                (plan, unconverted_name) = (converted, Some(options.name));
+                plan = converted;
+                unconverted_name = Some(options.name);
             }
         }
         Ok(Self { unconverted_name, ..self.reviewing(plan, schemas).await? })
@@ -623,7 +626,8 @@ fn converted_name(name: &str, tables: usize) -> String {
 /// Returns a schema that leaves the columns and the chart to inference.
 pub(super) fn layout_only(source: &str, dialect: Dialect) -> TableSchema {
     let mut schema = TableSchema::default();
-    (schema.source, schema.dialect) = (source.to_owned(), dialect);
+    schema.source = source.to_owned();
+    schema.dialect = dialect;
     schema
 }
 

@@ -46,7 +46,8 @@ pub(crate) fn name(language: Language, table: &OpenTable, aggregate: &Aggregate)
         Function::Count | Function::Distinct => msg::IN,
         _ => general::OF,
     };
-    let (function, link) = (function_name(aggregate.function).text(language), link.text(language));
+    let function = function_name(aggregate.function).text(language);
+    let link = link.text(language);
     format!("{function} {link} {}", title(&aggregate.column))
 }
 

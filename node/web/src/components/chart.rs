@@ -254,9 +254,10 @@ impl Chart<'_> {
                 let Some(value) = value(series, place) else { continue };
                 let from = if series == 1 { top(place) - value } else { 0.0 };
                 let to = if series == 2 { -value } else { from + value };
-                let (x, y) =
-                    (WIDTH * (part(place, places) + 0.12 * part(1, places)), ticks.height(from));
-                let (wide, high) = (WIDTH * 0.76 * part(1, places), ticks.height(to) - y);
+                let x = WIDTH * (part(place, places) + 0.12 * part(1, places));
+                let y = ticks.height(from);
+                let wide = WIDTH * 0.76 * part(1, places);
+                let high = ticks.height(to) - y;
                 write!(path, "M{x:.0} {y:.0}v{high:.0}h{wide:.0}v{:.0}z", -high).ok();
             }
             Paths { line: path, dots: String::new() }
@@ -388,7 +389,8 @@ pub(crate) fn marks(labels: &[String]) -> Vec<Mark> {
 
 /// Keeps the last mark, and as many before it as fit, evenly apart.
 pub(crate) fn thinned(marks: Vec<Mark>) -> Vec<Mark> {
-    let (count, apart) = (marks.len(), marks.len().div_ceil(LABELS_MAX).max(1));
+    let count = marks.len();
+    let apart = marks.len().div_ceil(LABELS_MAX).max(1);
     let marks = marks.into_iter().enumerate();
     let kept = marks.filter(|(index, _)| (count - 1 - index).is_multiple_of(apart));
     kept.map(|(_, mark)| mark).collect()

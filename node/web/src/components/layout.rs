@@ -113,7 +113,8 @@ pub(crate) struct Frame {
 impl Frame {
     /// Reads the agency's name and the node's status from the index.
     pub(crate) fn new(index: &Index, masthead: Masthead) -> Result<Self, IndexError> {
-        let (language, mut overview) = (masthead.language, index.overview()?);
+        let language = masthead.language;
+        let mut overview = index.overview()?;
         // The placeholder is for other nodes. This site is "Open data" until its agency has a name.
         let placeholder = placeholder_name(&index.own());
         overview.agency.retain(|name| name.text != placeholder);

@@ -37,7 +37,8 @@ pub(crate) struct Ranking {
 impl Ranking {
     /// Keeps as many of the largest bars as fit a picture, and the site's own, and says so.
     pub(crate) fn largest(&self, language: Language) -> Self {
-        let (mut kept, count) = (self.clone(), self.bars.len());
+        let mut kept = self.clone();
+        let count = self.bars.len();
         let shown = bars_shown(count);
         if count > shown {
             let size = |bar: &Bar| bar.value.unwrap_or(f64::NEG_INFINITY);
@@ -59,7 +60,8 @@ impl Ranking {
     /// Returns each bar with its beginning and its end, from 0 to 1. A gap has no length.
     pub(crate) fn ends(&self) -> impl Iterator<Item = (&Bar, f64, f64)> {
         let values = || self.bars.iter().filter_map(|it| it.value);
-        let (least, greatest) = (values().fold(0.0, f64::min), values().fold(0.0, f64::max));
+        let least = values().fold(0.0, f64::min);
+        let greatest = values().fold(0.0, f64::max);
         let part = move |value: f64| (value - least) / (greatest - least).max(f64::MIN_POSITIVE);
         self.bars.iter().map(move |it| (it, part(0.0), part(it.value.unwrap_or_default())))
     }

@@ -156,7 +156,8 @@ fn line_chart<'a>(
     let chart = &caption.chart;
     let described = chart.series.iter().zip(names).filter_map(|(line, name)| {
         let points = || chart.labels.iter().zip(&line.values).filter(|(_, value)| value.is_some());
-        let ((first, from), (last, to)) = (points().next()?, points().next_back()?);
+        let (first, from) = points().next()?;
+        let (last, to) = points().next_back()?;
         let ends = chart::from_to(
             (&caption.label(first), caption.value(*from)),
             (&caption.label(last), caption.value(*to)),
@@ -198,7 +199,8 @@ fn last_value(caption: &Caption) -> Html {
 }
 
 fn lines(frame: &Frame, caption: &Caption) -> Html {
-    let (title, details) = (&caption.title(), caption.details());
+    let title = &caption.title();
+    let details = caption.details();
     // A page may have several charts.
     let mut hasher = DefaultHasher::new();
     (title, &details, &caption.chart.labels).hash(&mut hasher);
@@ -215,7 +217,8 @@ fn lines(frame: &Frame, caption: &Caption) -> Html {
 
 /// Lists the latest values of a line chart, folded.
 fn listed_values(frame: &Frame, caption: &Caption) -> Html {
-    let (chart, title) = (&caption.chart, caption.title());
+    let chart = &caption.chart;
+    let title = caption.title();
     let names: Vec<String> = chart.series.iter().map(|line| caption.series_name(line)).collect();
     let listed = NUMBERS_MAX / names.len().max(1);
     let spacing = spacing(caption);

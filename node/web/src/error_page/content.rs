@@ -198,7 +198,8 @@ impl Failure {
         cause: Option<&Cause>,
         withdrawn: Option<&WithdrawnEntry>,
     ) -> Vec<(String, Words)> {
-        let (kind, mut links) = (self.error.kind, Vec::new());
+        let kind = self.error.kind;
+        let mut links = Vec::new();
         if kind == Kind::WrongHost {
             return links;
         }
@@ -290,7 +291,8 @@ mod tests {
 
     /// Returns the Swedish page as its part before the technical details, and the rest.
     fn page(error: ApiError, uri: &'static str, can_repeat: bool) -> (String, String) {
-        let (language, uri) = (Language::Swedish, Uri::from_static(uri));
+        let language = Language::Swedish;
+        let uri = Uri::from_static(uri);
         let failure = Failure { error, language, uri, can_repeat, request_id: None };
         let page = failure.content(None).1.into_string();
         let (open, folded) = page.split_once("<details").unwrap_or((&page, ""));

@@ -151,7 +151,8 @@ const DESCRIPTION_BYTES_MAX: usize = 1_500;
 
 /// States when the catalogue was last confirmed, and when the next confirmation is due.
 fn freshness(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Html {
-    let (language, agency) = (frame.language, &shown.year.agency);
+    let language = frame.language;
+    let agency = &shown.year.agency;
     html! {
         section {
             h2 { (frame.text(msg::FRESHNESS)) }

@@ -64,8 +64,10 @@ pub(crate) fn picture(year: &AnnualReport, language: Language) -> Option<Html> {
     let highest = columns.iter().filter_map(|(_, value)| *value).max().unwrap_or(0).max(1);
     let count = u64::try_from(columns.len()).unwrap_or(1).max(1);
     let wide = WIDTH / count;
-    let (room, ground) = (HEIGHT - 2 * LINE, HEIGHT - LINE);
-    let (mut drawn, mut alt_text) = (String::new(), String::new());
+    let room = HEIGHT - 2 * LINE;
+    let ground = HEIGHT - LINE;
+    let mut drawn = String::new();
+    let mut alt_text = String::new();
     let mut texts = Vec::new();
     for (place, (name, value)) in (0..).zip(&columns) {
         let middle = place * wide + wide / 2;
@@ -149,11 +151,13 @@ fn tools(frame: &Frame, year: &AnnualReport, id: &str, has_picture: bool) -> Htm
 fn head(frame: &Frame, year: &AnnualReport) -> Html {
     let language = frame.language;
     let (name, lang) = name(frame, year);
-    let (datasets, uses) = (year.insight.datasets, year.uses.uses.total());
+    let datasets = year.insight.datasets;
+    let uses = year.uses.uses.total();
     let month = |place: Option<&dela_protocol::api::MonthUses>| {
         place.map_or_default(|one| month(language, &one.month))
     };
-    let (first, last) = (month(year.uses.months.first()), month(year.uses.months.last()));
+    let first = month(year.uses.months.first());
+    let last = month(year.uses.months.last());
     let (shared, used) = match datasets {
         1 => (msg::DATASET, msg::USED_ONE),
         _ => (msg::DATASETS, msg::USED),
@@ -179,7 +183,8 @@ fn head(frame: &Frame, year: &AnnualReport) -> Html {
 }
 
 fn figures(frame: &Frame, year: &AnnualReport) -> Html {
-    let (language, report) = (frame.language, &year.insight);
+    let language = frame.language;
+    let report = &year.insight;
     let share = |name: Words, part| {
         figure(frame.text(name), &percent(language, part, report.datasets), &html! {})
     };

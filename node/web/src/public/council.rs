@@ -30,7 +30,8 @@ pub(crate) fn page(
     outcomes: &MotionOutcomes,
     invitation: &InvitationText,
 ) -> Html {
-    let (title, feed) = (frame.text(msg::TITLE), frame.path("/feeds/council.atom"));
+    let title = frame.text(msg::TITLE);
+    let feed = frame.path("/feeds/council.atom");
     let main = html! {
         div.wide {
             h1 { (title) }

@@ -115,7 +115,8 @@ pub(crate) async fn dataset_or_graph(
 async fn dataset_page(app: App, name: DatasetName, request: PageRequest) -> Response {
     let secret = admin::csrf_token_of(&app, &request.headers);
     let is_private = secret.is_some();
-    let (loader, usage) = (app.clone(), UsageRecorder::here());
+    let loader = app.clone();
+    let usage = UsageRecorder::here();
     let table = async {
         match app.select(name.clone(), &TableRequest::default(), Tables::select).await.ok()?.target
         {
@@ -131,7 +132,8 @@ async fn dataset_page(app: App, name: DatasetName, request: PageRequest) -> Resp
         if view.summary.kind == DatasetKind::Note {
             return Ok(notes::page(frame, &index.note(&name)?, secret.map(|_| index.own())));
         }
-        let (iri, id) = (view.summary.iri.as_str(), view.summary.id);
+        let iri = view.summary.iri.as_str();
+        let id = view.summary.id;
         let known = index.notes_at_hand(&NotesRequest::about_it(iri, NOTES_SHOWN))?;
         let known = notes::on_dataset(frame, iri, &id.to_string(), &known);
         usage.put(Use::Of(id, UsageKind::Opened));
@@ -246,7 +248,8 @@ pub(crate) async fn agency(app: App, id: PathId, request: PageRequest) -> Respon
             let id = index.agency_named(&id)?;
 
             let nodes = index.nodes().nodes.into_iter();
-            let (open_kinds, experience) = ([NoteKind::Request, NoteKind::Question], notes::KNOWN);
+            let open_kinds = [NoteKind::Request, NoteKind::Question];
+            let experience = notes::KNOWN;
             let requests = NotesRequest::newest(&open_kinds, NOTES_SHOWN).about([profile_iri(&id)]);
             let published = NotesRequest::newest(&experience, NOTES_SHOWN).signed_by(&id);
             let shown = agency::AgencyView {

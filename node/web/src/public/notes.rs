@@ -265,7 +265,8 @@ fn sender(frame: &Frame, summary: &NoteSummary) -> Html {
 
 /// Shows the state of a request or a question, and how many have answered or joined it.
 pub(crate) fn standing(frame: &Frame, summary: &NoteSummary) -> Html {
-    let (kind, answers) = (summary.note.kind, summary.answer_count);
+    let kind = summary.note.kind;
+    let answers = summary.answer_count;
     let expects_answer = matches!(kind, NoteKind::Request | NoteKind::Question);
     html! {
         @if let Some(state) = summary.state.or(summary.note.state) { (state_tag(frame, state)) }
@@ -392,7 +393,8 @@ pub(crate) fn page(frame: &Frame, view: &NoteView, staff_of: Option<AgencyId>) -
 
 /// Shows the buttons for answering a note and for joining a request.
 fn note_actions(frame: &Frame, summary: &NoteSummary, may_answer: bool) -> Html {
-    let (id, lang) = (summary.id.to_string(), ("lang", frame.language.tag()));
+    let id = summary.id.to_string();
+    let lang = ("lang", frame.language.tag());
     let ask = [lang, ("kind", "request"), ("about", &id)];
     let is_settled =
         matches!(summary.state, Some(RequestState::Published | RequestState::Declined));

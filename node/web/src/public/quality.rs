@@ -289,6 +289,7 @@ pub(crate) fn decimal(language: Language, number: f64) -> String {
         reason = "points and counts, neither negative nor above 2^52"
     )]
     let tenths = (number.max(0.0) * 10.0).round() as u64;
-    let (whole, tenth) = (language.number(tenths / 10), tenths % 10);
+    let whole = language.number(tenths / 10);
+    let tenth = tenths % 10;
     if tenth == 0 { whole } else { format!("{whole}{}{tenth}", language.decimal_mark()) }
 }

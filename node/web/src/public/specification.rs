@@ -87,7 +87,8 @@ impl Layout<'_> {
 
     fn around(&self, frame: &Frame, content: &Html) -> Html {
         let specification = self.specification;
-        let (title, description) = (&specification.title, specification.description.as_deref());
+        let title = &specification.title;
+        let description = specification.description.as_deref();
         let main = html! {
             div.wide.sheet.specification {
                 p.by {

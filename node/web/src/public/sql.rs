@@ -153,7 +153,8 @@ fn place(frame: &Frame, sql: &str, error: &SqlError) -> Html {
 
 /// Shows the source and the columns of a table.
 fn described(frame: &Frame, source: &SqlSource, table: &OpenTable, is_open: bool) -> Html {
-    let (all, columns) = (&source.rows, typed_columns(table.fields()));
+    let all = &source.rows;
+    let columns = typed_columns(table.fields());
     let file = all.editions.first().filter(|_| source.specification.is_none());
     let path = source
         .specification

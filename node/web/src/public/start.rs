@@ -78,7 +78,8 @@ pub(crate) fn page(
 /// Returns the heading. The default name of a site credits one agency, so it is adjusted if the
 /// data is from others. A name that the agency chose is kept.
 fn heading(frame: &Frame, front: &StartPage) -> String {
-    let (name, from) = (frame.site_name(), frame.text(msg::OPEN_DATA_FROM));
+    let name = frame.site_name();
+    let from = frame.text(msg::OPEN_DATA_FROM);
     let others = front.agencies.saturating_sub(u64::from(front.own > 0));
     let is_default = frame.agency().is_some_and(|agency| name == format!("{from} {agency}"));
     if others == 0 || !is_default {
@@ -188,7 +189,8 @@ fn description(frame: &Frame, front: &StartPage) -> String {
     let from = match front.agencies {
         0 | 1 => String::new(),
         many => {
-            let (from, agencies) = (text(general::FROM), text(msg::AGENCIES));
+            let from = text(general::FROM);
+            let agencies = text(msg::AGENCIES);
             format!(" {from} {} {agencies}", frame.language.number(many))
         }
     };

@@ -103,7 +103,8 @@ pub(crate) fn page(
     files: &Html,
     related: &Html,
 ) -> Html {
-    let (outline, file) = (sheet.table.outline(), sheet.name());
+    let outline = sheet.table.outline();
+    let file = sheet.name();
     let (title, lang) = frame.title(&view.summary.title);
     let subtitle = subtitle(view, sheet, title);
     let main = html! {

@@ -54,8 +54,9 @@ impl Source {
         cautions: Vec<String>,
         cited: Option<String>,
     ) -> Result<Self, ApiError> {
-        let (language, outline, mut source) =
-            (frame.language, sheet.table.outline(), Self::default());
+        let language = frame.language;
+        let outline = sheet.table.outline();
+        let mut source = Self::default();
         let rows = app.tables.source("", &sheet.table)?.rows;
         source.datasets =
             rows.editions.into_iter().map(|it| (it.origin.publisher, it.origin.dataset)).collect();
@@ -78,8 +79,8 @@ impl Source {
                     frame.text(msg::AS_OF),
                     Day::of(combined.as_of.unwrap_or_else(now)).long(language)
                 );
-                (source.id, source.heading) =
-                    (combined.specification.id.to_string(), cut(&combined.specification.title));
+                source.id = combined.specification.id.to_string();
+                source.heading = cut(&combined.specification.title);
                 source.citation = format!("{publishers}. {}{dated}. {page}", source.heading);
                 source.warnings = gaps(frame, combined);
                 warnings.extend(
@@ -129,8 +130,8 @@ impl Source {
         publishers: &str,
     ) -> Result<(String, Vec<String>), ApiError> {
         let language = frame.language;
-        let (view, edition) =
-            (app.index.dataset(&DatasetName::Id(shared.dataset()))?, &shared.edition);
+        let view = app.index.dataset(&DatasetName::Id(shared.dataset()))?;
+        let edition = &shared.edition;
         let file =
             view.files.iter().find(|it| it.name == shared.name).ok_or_else(page_not_found)?;
         let mut title = cut(frame.title(&view.summary.title).0);

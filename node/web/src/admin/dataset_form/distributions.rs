@@ -127,7 +127,8 @@ fn more_of_distribution(
         ("TEMPORARY", fields.text(msg::TEMPORARY)),
         ("EXPERIMENTAL", fields.text(msg::EXPERIMENTAL)),
     ];
-    let (own, other) = (fields.language, fields.language.other());
+    let own = fields.language;
+    let other = fields.language.other();
     let [_, description] = distribution_texts(one, own);
     let [other_title, other_description] = distribution_texts(one, other);
     let parts = [

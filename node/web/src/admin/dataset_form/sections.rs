@@ -27,7 +27,8 @@ pub(super) fn about(fields: &Fields<'_>, draft: &Draft) -> Html {
         |code: &str| code != "OP_DATPRO" || draft.themes.iter().any(|chosen| chosen == code);
     let themes = vocabulary::THEMES.iter().filter(|theme| is_offered(theme.code));
     let themes: Vec<_> = themes.copied().collect();
-    let (own, other) = (fields.language, fields.language.other());
+    let own = fields.language;
+    let other = fields.language.other();
     let keywords = |language| match language {
         Language::Swedish => Line::new("keywords_sv", msg::KEYWORDS_SV, &draft.keywords_sv),
         Language::English => Line::new("keywords_en", msg::KEYWORDS_EN, &draft.keywords_en),

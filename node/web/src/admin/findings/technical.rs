@@ -80,7 +80,8 @@ mod tests {
 
     #[test]
     fn every_kind_of_fetch_error_has_its_own_explanation() {
-        let (address, reason) = (|| "https://a.example/".to_owned(), || "why".to_owned());
+        let address = || "https://a.example/".to_owned();
+        let reason = || "why".to_owned();
         let status = |status| FetchError::Status { address: address(), status, retry_after: None };
         let errors = [
             FetchError::Refused { address: address(), reason: reason() },

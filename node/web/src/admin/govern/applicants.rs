@@ -154,7 +154,8 @@ pub(in crate::admin) async fn review(
     app: App,
     Submitted { signed, fields }: Submitted,
 ) -> PageResult {
-    let (council, mut new) = (app.council()?, selection(&fields));
+    let council = app.council()?;
+    let mut new = selection(&fields);
     let mut report = council.report();
     if fields.one("check") == "yes" {
         report.applications.sort_by_key(|one| one.domain_check.as_ref().map(|check| check.at));

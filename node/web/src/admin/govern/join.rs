@@ -37,7 +37,8 @@ pub(in crate::admin) async fn page(app: App, signed: SignedIn) -> Response {
 pub(in crate::admin) async fn check(app: App, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let (signed, invitation) = accept(&app, signed, fields.one("invitation")).await?;
-    let (path, text) = (format!("{}/join", super::PATH), invitation.to_string());
+    let path = format!("{}/join", super::PATH);
+    let text = invitation.to_string();
     redirect(signed.language(), &path, [("invitation", text.as_str())], "")
 }
 
@@ -47,7 +48,8 @@ pub(in crate::admin) async fn accept(
     signed: SignedIn,
     text: &str,
 ) -> PageResult<(SignedIn, Invitation)> {
-    let (of, pasted) = (app.clone(), text.to_owned());
+    let of = app.clone();
+    let pasted = text.to_owned();
     let examined = run_blocking(move || Ok(examine(&of.council()?, &pasted)?));
     match examined.await? {
         Ok(invitation) => Ok((signed, invitation)),

@@ -55,7 +55,8 @@ async fn show_form(
 }
 
 fn form(ui: &AdminUi<'_>, sources: &[String], fields: &Fields, error: Option<&JobError>) -> Html {
-    let (job, (field, id)) = (typed(fields), target(fields).pair());
+    let job = typed(fields);
+    let (field, id) = target(fields).pair();
     let chosen = fields.sent("source").or(sources.first().map(String::as_str)).unwrap_or_default();
     let specification = fields.one("specification");
     let name = |source: &str| match source.split_once(':') {
@@ -110,7 +111,9 @@ fn which_files(ui: &AdminUi<'_>, fields: &Fields) -> Html {
 
 /// Starts the first run.
 pub(super) async fn begin(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
-    let (jobs, publisher, mut job) = (app.jobs()?, app.publisher.clone(), typed(&fields));
+    let jobs = app.jobs()?;
+    let publisher = app.publisher.clone();
+    let mut job = typed(&fields);
     job.from = match fields.one("source") {
         "" => job.from,
         folder if folder.starts_with("folder:") => format!("{folder}/{}", job.from),
@@ -128,9 +131,10 @@ pub(super) async fn begin(app: App, Submitted { signed, fields }: Submitted) -> 
     if let Err(error) = jobs.check_in_place_of(&job, dataset, placement.replaced().as_deref()) {
         return show_form(app, signed, fields, Some(error)).await;
     }
-    let ((sender, result), handle) = (watch::channel(None), jobs.handle());
-    let (run, stop) =
-        (FirstRun { form: fields, handle: handle.clone(), result }, handle.stop.clone());
+    let (sender, result) = watch::channel(None);
+    let handle = jobs.handle();
+    let run = FirstRun { form: fields, handle: handle.clone(), result };
+    let stop = handle.stop.clone();
     app.with_workspace(&signed.key, |workspace| workspace.first_run = Some(run));
     let index = app.index.clone();
     let read = async move {

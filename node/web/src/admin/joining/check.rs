@@ -46,7 +46,9 @@ pub(super) enum Check {
 /// Checks the main table of a file.
 pub(super) async fn run(app: &App, file: &WaitingFile, specification: &Specification) -> Check {
     let slot = file.reports.slot(specification.digest);
-    let (app, file, definition) = (app.clone(), file.clone(), specification.definition.clone());
+    let app = app.clone();
+    let file = file.clone();
+    let definition = specification.definition.clone();
     let conform = async move {
         let reports = Box::pin(app.combiner().conformance(&definition, &file.read)).await.map_err(|error| {
             let error = dela_http::error::ApiError::from(error);

@@ -34,7 +34,9 @@ impl Choices {
         table: &TableSchema,
     ) -> Option<Self> {
         let current = definition.mapping(table);
-        let (mut chosen, mut taken, mut kept) = (BTreeMap::new(), BTreeSet::new(), Vec::new());
+        let mut chosen = BTreeMap::new();
+        let mut taken = BTreeSet::new();
+        let mut kept = Vec::new();
         for (place, term) in definition.columns.iter().enumerate() {
             let before = current.column(&term.name);
             let column = fields.sent(&field(place)).map_or(before, |index| {
@@ -77,7 +79,8 @@ impl Choices {
                 if matched.map(|one| one.term.as_str()) != term
                     && column.maps_to.as_deref() != Some(choice)
                 {
-                    (column.maps_to, is_settled) = (Some(choice.to_owned()), false);
+                    column.maps_to = Some(choice.to_owned());
+                    is_settled = false;
                 }
             }
             if is_settled {
@@ -129,7 +132,8 @@ fn list(
     mapping: &Mapping,
     offered: usize,
 ) -> Html {
-    let (name, chosen) = (field(place), mapping.column(&term.name));
+    let name = field(place);
+    let chosen = mapping.column(&term.name);
     let unmatched: BTreeSet<&str> = mapping.unmatched.iter().map(String::as_str).collect();
     let columns = table.columns.iter().map(|column| column.name.as_str()).enumerate();
     let (free, taken): (Vec<_>, Vec<_>) = columns

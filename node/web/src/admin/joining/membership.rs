@@ -42,7 +42,8 @@ async fn subjects(
 /// Joins a dataset that has no table to map.
 pub(in crate::admin) async fn join(app: App, submitted: Submitted) -> PageResult {
     let (id, specification) = subjects(&app, &submitted).await?;
-    let (language, iris) = (submitted.signed.language(), vec![specification.iri().to_owned()]);
+    let language = submitted.signed.language();
+    let iris = vec![specification.iri().to_owned()];
     let joining = async move { app.publisher.join(id, iris).await };
     run_to_completion(joining).await?;
     redirect(language, files::PATH, [("dataset", &*id.to_string()), ("done", "joined")], "")

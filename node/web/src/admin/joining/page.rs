@@ -45,8 +45,9 @@ struct MappingView {
 
 /// Shows the mapping of the file under review.
 pub(in crate::admin) async fn show(app: App, signed: SignedIn) -> PageResult {
-    let (dataset, draft, language) =
-        (signed.param("dataset"), signed.param("draft"), signed.language());
+    let dataset = signed.param("dataset");
+    let draft = signed.param("draft");
+    let language = signed.language();
     let target = Chosen::from_fields(&dataset, &draft);
     let file = review::find(&app, &signed, target).ok_or_else(|| gone(language))?;
     if !is_mappable(&file) {
@@ -149,7 +150,9 @@ async fn similar_files(
     if !file.is_shared_as_shown() {
         return Ok(Vec::new());
     }
-    let (index, dataset, listed) = (app.index.clone(), dataset.to_owned(), file.listed());
+    let index = app.index.clone();
+    let dataset = dataset.to_owned();
+    let listed = file.listed();
     run_blocking(move || {
         let columns = membership::column_names(&listed);
         let files = index.dataset(&dataset.parse::<DatasetName>()?)?.files.into_iter();
@@ -171,7 +174,8 @@ impl Mapped {
     /// Applies the form to the file under review, or returns the response that explains why not.
     async fn read(app: &App, submitted: &Submitted, target: Chosen<'_>) -> PageResult<Self> {
         let Submitted { signed, fields } = submitted;
-        let (language, name) = (signed.language(), fields.one("specification"));
+        let language = signed.language();
+        let name = fields.one("specification");
         let file = review::find(app, signed, target).ok_or_else(|| gone(language))?;
         let specification = app.specification(name).await?;
         let again = |done| {
@@ -195,7 +199,8 @@ impl Mapped {
 /// Opens a shared file for mapping, applies a mapping, or records the decision to follow.
 pub(in crate::admin) async fn change(app: App, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = &submitted;
-    let (language, dataset) = (signed.language(), fields.one("dataset"));
+    let language = signed.language();
+    let dataset = fields.one("dataset");
     let target = Chosen::from_fields(dataset, fields.one("draft"));
     let pairs = [target.pair(), ("specification", fields.one("specification"))];
     match fields.one("do") {
@@ -252,7 +257,8 @@ async fn decline(app: &App, signed: &SignedIn, target: Chosen<'_>) -> PageResult
 /// Signs the mapping of a shared file, and makes its dataset follow the specification.
 pub(in crate::admin) async fn save(app: App, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = &submitted;
-    let (language, dataset) = (signed.language(), fields.one("dataset"));
+    let language = signed.language();
+    let dataset = fields.one("dataset");
     let target = Chosen::Dataset(dataset);
     let id = own_dataset(&app, dataset, language).await?;
     let mapped = Box::pin(Mapped::read(&app, &submitted, target)).await?;
@@ -281,7 +287,8 @@ async fn sign(
     others: Vec<String>,
     language: Language,
 ) -> Result<(), PublishError> {
-    let (publisher, definition) = (&app.publisher, &specification.definition);
+    let publisher = &app.publisher;
+    let definition = &specification.definition;
     Box::pin(file.sign_mapping(publisher, language)).await?;
     for name in others {
         let other = Box::pin(WaitingFile::from_shared(publisher, dataset, &name)).await?;

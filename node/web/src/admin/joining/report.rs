@@ -28,7 +28,8 @@ pub(super) fn show(ui: &AdminUi<'_>, specification: &Specification, check: &Chec
 }
 
 fn details(ui: &AdminUi<'_>, specification: &Specification, report: &Report) -> Html {
-    let (mapping, number) = (&report.mapping, |count| ui.language().number(count));
+    let mapping = &report.mapping;
+    let number = |count| ui.language().number(count);
     if !mapping.is_usable(&specification.definition) {
         return html! {
             p { (matched_columns(ui, mapping.matched.len(), specification)) }

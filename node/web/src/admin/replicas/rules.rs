@@ -165,7 +165,9 @@ fn without_page_url(text: &str) -> &str {
 /// Sets or removes a rule.
 pub(in crate::admin) async fn change(app: App, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
-    let (language, scope, rule) = (signed.language(), fields.one("scope"), fields.one("rule"));
+    let language = signed.language();
+    let scope = fields.one("scope");
+    let rule = fields.one("rule");
     let subject = fields.trimmed("subject", TYPED_CHARS_MAX);
     let is_undo = fields.one("do") == "undo";
     let known = word("rule", rule, &RULES)?;

@@ -51,7 +51,8 @@ fn current(file: &WaitingFile) -> Option<ChartSpec> {
 /// Shows the chart and the map of the main table, with the fields that change the chart. Reads the
 /// disk.
 pub(super) fn section(form: &Form<'_>) -> Html {
-    let (frame, file) = (form.ui.frame, form.file);
+    let frame = form.ui.frame;
+    let file = form.file;
     let Some(read) = file.schemas.first() else { return html! {} };
     let loaded = form.main.filter(|table| is_small(table)).and_then(|table| table.load().ok());
     let title = read.chart_title.as_deref().unwrap_or_default();
@@ -173,7 +174,8 @@ pub(super) fn apply(
     {
         schema.chart_title = Some(title).filter(|title| !title.is_empty());
     }
-    let (spec, picked) = (current(file).unwrap_or_default(), fields.one("candidate"));
+    let spec = current(file).unwrap_or_default();
+    let picked = fields.one("candidate");
     let has_new_settings = fields
         .sent("chart_shown")
         .is_some_and(|shown| shown != answers(|name| fields.one(name), spec.only.len()));
@@ -201,7 +203,8 @@ fn choose(schema: &mut TableSchema, before: &ChartSpec, fields: &Fields) -> Char
             .filter(|it| (1..=CHART_TEXT_BYTES_MAX).contains(&it.len()))
     };
     let mut spec = ChartSpec::default();
-    (spec.along, spec.measure) = (named("along").unwrap_or_default(), named("measure"));
+    spec.along = named("along").unwrap_or_default();
+    spec.measure = named("measure");
     spec.by = named("by").filter(|by| *by != spec.along);
     let operation = OPERATIONS.iter().find(|(value, ..)| *value == fields.one("operation"));
     spec.operation = match operation {
@@ -245,7 +248,8 @@ fn offered(file: &WaitingFile, main: Option<&TableFile>) -> Vec<Chart> {
 
 /// Shows those charts as choices. The one in advance changes nothing.
 fn candidates(form: &Form<'_>) -> Html {
-    let (charts, has_chart) = (offered(form.file, form.main), form.file.chart.is_some());
+    let charts = offered(form.file, form.main);
+    let has_chart = form.file.chart.is_some();
     let choice = |value: &str, label: &Html| {
         html! { label { input type="radio" name="candidate" value=(value) checked[value.is_empty()]; (label) } }
     };

@@ -352,7 +352,8 @@ pub(super) fn apply(
     fields: &Fields,
     effect: &mut Effect,
 ) {
-    let (mut places, mut with_panel) = (BTreeSet::new(), BTreeSet::new());
+    let mut places = BTreeSet::new();
+    let mut with_panel = BTreeSet::new();
     for (name, _) in fields.pairs() {
         let Some((place, part)) = name.strip_prefix('c').and_then(|it| it.split_once('-')) else {
             continue;
@@ -441,8 +442,9 @@ fn set_kind(column: &mut ColumnSchema, shown: &ColumnView<'_>, chosen: &str) {
     if shown.schema.kind != Some(kind) {
         column.meaning.role = None;
     }
-    (column.kind, column.decimal_comma, column.month_first) =
-        (Some(kind), decimal_comma, month_first);
+    column.kind = Some(kind);
+    column.decimal_comma = decimal_comma;
+    column.month_first = month_first;
 }
 
 /// Sets whether the column may be summed.
@@ -459,10 +461,12 @@ fn set_summing(
     let chosen = SUMMINGS.iter().find(|(value, ..)| *value == sent);
     let meaning = &mut column.meaning;
     if column.kind != Some(Kind::Number) {
-        (meaning.summing, meaning.forbids_sums) = (Summing::Never, None);
+        meaning.summing = Summing::Never;
+        meaning.forbids_sums = None;
     } else if let Some((_, Some(summing @ (Summing::Always | Summing::WithinPeriods)), ..)) = chosen
     {
-        (meaning.summing, meaning.forbids_sums) = (*summing, None);
+        meaning.summing = *summing;
+        meaning.forbids_sums = None;
         meaning.role = Some(ColumnRole::Measure);
     } else {
         meaning.summing = Summing::Never;
@@ -476,7 +480,8 @@ fn set_totals(
     fields: &Fields,
     effect: &mut Effect,
 ) {
-    let (totals, offered) = (&mut column.meaning.totals, shown.possible_totals());
+    let totals = &mut column.meaning.totals;
+    let offered = shown.possible_totals();
     totals.retain(|total| !offered.contains(&total.as_str()));
     let ticked = |list: &str| -> Vec<String> {
         let is_ticked =
@@ -505,7 +510,8 @@ fn rename(schema: &mut TableSchema, place: usize, name: &str) {
     let Some(column) = schema.columns.get_mut(place) else { return };
     let old = core::mem::replace(&mut column.name, name.to_owned());
     let header = column.header.take().unwrap_or_else(|| old.clone());
-    (column.header, column.title) = (Some(header).filter(|header| header != name), None);
+    column.header = Some(header).filter(|header| header != name);
+    column.title = None;
     let mut uses: Vec<&mut String> = schema.primary_key.iter_mut().collect();
     if let ChartChoice::Chosen(spec) = &mut schema.chart {
         if let Some(value) = spec.only.remove(&old) {

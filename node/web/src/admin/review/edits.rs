@@ -48,7 +48,8 @@ pub(super) struct Edits {
 impl Edits {
     /// Reads the form. It reads the disk.
     pub(super) fn read(file: &WaitingFile, view: View, fields: &Fields) -> Self {
-        let (mut edits, sheets) = (Self::default(), sheets::all(file));
+        let mut edits = Self::default();
+        let sheets = sheets::all(file);
         let mut rules = file.rules().to_vec();
         redaction::remove(&mut rules, fields);
         edits.left_out = sheets::apply(&mut rules, &sheets, view, fields);
@@ -176,7 +177,8 @@ fn with_settings(file: &WaitingFile, stated: &TableSchema) -> Option<Vec<TableSc
             column.clone_from(settings);
         }
     }
-    (schema.chart, schema.chart_title) = (stated.chart.clone(), stated.chart_title.clone());
+    schema.chart = stated.chart.clone();
+    schema.chart_title = stated.chart_title.clone();
     if schema == before {
         return None;
     }

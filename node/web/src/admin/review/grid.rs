@@ -39,7 +39,8 @@ fn may_be_identity_number(value: &str) -> bool {
 /// Returns the view that begins with the first row of a privacy finding. Reads the disk.
 pub(super) fn locate(file: &WaitingFile, finding: usize) -> Option<View> {
     let finding = file.read.contents.findings.get(finding)?;
-    let (key, sheets) = (finding.column.as_ref()?, sheets::all(file));
+    let key = finding.column.as_ref()?;
+    let sheets = sheets::all(file);
     let position = sheets.iter().position(|sheet| sheet.table == Some(finding.table))?;
     let table = file.read.table_file(finding.table).ok()??;
     let place = table.fields().iter().position(|field| field.key() == key);
@@ -122,7 +123,8 @@ fn public_columns(form: &Form<'_>, position: usize, sheet: &Sheet) -> String {
 
 /// Leads to the other columns of a sheet that is too wide for one page.
 fn column_pages(form: &Form<'_>, sheet: &Sheet) -> Html {
-    let (count, shown) = (sheet.columns.len(), sheet.shown(form.view));
+    let count = sheet.columns.len();
+    let shown = sheet.shown(form.view);
     html! {
         @if count > COLUMNS_PER_PAGE {
             p.warning.tags {
@@ -162,7 +164,8 @@ fn grid(form: &Form<'_>, sheet: &Sheet) -> Result<Html, QueryError> {
     let after = form.view.after.min(stored.rows());
     let mut cursor = stored.run(&Request::from(Query { after, limit, ..query }))?;
     let batch = cursor.next_batch()?;
-    let (end, total) = (after + batch.as_ref().map_or(0, |it| it.places().len()), cursor.total());
+    let end = after + batch.as_ref().map_or(0, |it| it.places().len());
+    let total = cursor.total();
     let body = batch.map(|batch| rows(form, sheet, stored, batch.table(), batch.places()));
     let body = body.unwrap_or_default();
     let frame = form.ui.frame;

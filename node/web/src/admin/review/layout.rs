@@ -127,7 +127,8 @@ fn set_letters(schema: &mut TableSchema, read: &Dialect, fields: &Fields) {
     } else {
         return;
     }
-    (schema.dialect.encoding, schema.dialect.delimiter) = (encoding, delimiter);
+    schema.dialect.encoding = encoding;
+    schema.dialect.delimiter = delimiter;
 }
 
 /// The answers in the form for the header and the notes. `None` is the first choice of each list.
@@ -227,7 +228,8 @@ fn set_rows(schema: &mut TableSchema, read: &Dialect, table: Option<&TableFile>,
     let is_same_header = (chosen.header, chosen.header_end) == (before.header, before.header_end);
     let same = read.header_rows.clone().filter(|_| is_same_header);
     dialect.header_rows = Some(same.unwrap_or_else(|| chosen.header_rows(head)));
-    (dialect.unit_row, dialect.first_row) = (chosen.units, chosen.first);
+    dialect.unit_row = chosen.units;
+    dialect.first_row = chosen.first;
     dialect.footer_rows = chosen.footer;
     dialect.footer_label = None;
 }

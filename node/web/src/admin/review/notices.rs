@@ -42,7 +42,8 @@ pub(super) fn outcome(form: &Form<'_>, done: &str) -> Html {
 
 /// Lists the identity numbers, the hidden content and the sharp changes of an upload.
 pub(super) fn findings(form: &Form<'_>) -> Html {
-    let (file, language) = (form.file, form.ui.language());
+    let file = form.file;
+    let language = form.ui.language();
     html! {
         @if file.has_findings() && !file.is_unredactable() {
             div.errors #findings {
@@ -87,7 +88,8 @@ pub(super) fn misfit(form: &Form<'_>) -> Html {
 /// Lists the doubts about the file and about the sheet in view, and leads to the other sheets that
 /// do not fit their schemas.
 pub(super) fn warnings(form: &Form<'_>) -> Html {
-    let (frame, contents) = (form.ui.frame, &form.file.read.contents);
+    let frame = form.ui.frame;
+    let contents = &form.file.read.contents;
     let signed = form.schema().map(|schema| schema.warnings.as_slice());
     let warnings = form.table.map(|table| table.outline().warnings()).or(signed);
     let others =
@@ -115,7 +117,8 @@ pub(super) fn warnings(form: &Form<'_>) -> Html {
 
 /// States how many rows differ from the previous edition.
 pub(super) fn difference(form: &Form<'_>) -> Html {
-    let (frame, read) = (form.ui.frame, &form.file.read);
+    let frame = form.ui.frame;
+    let read = &form.file.read;
     html! {
         @if read.is_too_large_to_compare { p.quiet { (frame.text(msg::NOT_COMPARED)) } }
         @if let Some(difference) = &read.difference {

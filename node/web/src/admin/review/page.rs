@@ -53,7 +53,8 @@ struct Parts {
 
 /// Shows the review of the file that waits for a dataset or a draft.
 pub(in crate::admin) async fn show(app: App, signed: SignedIn) -> PageResult {
-    let (dataset, draft) = (signed.param("dataset"), signed.param("draft"));
+    let dataset = signed.param("dataset");
+    let draft = signed.param("draft");
     let target = Chosen::from_fields(&dataset, &draft);
     let file = find(&app, &signed, target).ok_or_else(|| ended(&app, &signed, target))?;
     let following = Following::load(&app, &signed, target, &file).await?;
@@ -73,8 +74,10 @@ pub(in crate::admin) async fn show(app: App, signed: SignedIn) -> PageResult {
         let sheets = sheets::all(&file);
         let view = if asked.view.sheet < sheets.len() { asked.view } else { View::default() };
         let open = |table| file.read.table_file(table).ok().flatten();
-        let (table, main) = (sheets.get(view.sheet).and_then(|it| open(it.table?)), open(0));
-        let (table, main) = (table.as_ref(), main.as_ref());
+        let table = sheets.get(view.sheet).and_then(|it| open(it.table?));
+        let main = open(0);
+        let table = table.as_ref();
+        let main = main.as_ref();
         let form = Form { ui, file: &file, view, sheets: &sheets, table, main };
         Ok(page(&form, Chosen::from_fields(&dataset, &draft), &parts, &following, &asked.done))
     };
@@ -209,7 +212,8 @@ fn lead(form: &Form<'_>) -> Words {
 }
 
 fn facts(form: &Form<'_>) -> Html {
-    let (frame, edition) = (form.ui.frame, &form.file.read.edition);
+    let frame = form.ui.frame;
+    let edition = &form.file.read.edition;
     html! {
         @if !form.file.is_unredactable() { p.tags {
             span.tag { (shared_files::format(form.file.name(), &edition.media_type).label) }

@@ -67,7 +67,8 @@ fn column_names(file: &WaitingFile) -> Vec<String> {
 
 /// Lists the rules under which the file was read, each with the number of rows that it selects.
 pub(super) fn rules(form: &Form<'_>) -> Html {
-    let (frame, file) = (form.ui.frame, form.file);
+    let frame = form.ui.frame;
+    let file = form.file;
     let redacted = file.read.redacted();
     html! {
         @if !file.rules().is_empty() { section #rules tabindex="-1" {
@@ -196,7 +197,8 @@ fn checkboxes(form: &Form<'_>, field: &str, legend: Words, chosen: &[String]) ->
 
 /// Shows the fields for a rule that masks or leaves out some rows.
 pub(super) fn panel(form: &Form<'_>) -> Html {
-    let (file, fields) = (form.file, form.fields());
+    let file = form.file;
+    let fields = form.fields();
     let names = column_names(file);
     let columns: Vec<_> = names.iter().map(|name| (name.clone(), cut(name))).collect();
     let comparisons = COMPARISONS.map(|(suffix, comparison)| {

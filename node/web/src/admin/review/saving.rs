@@ -68,7 +68,8 @@ pub(super) async fn save(
     if before.placement == Placement::Undecided || fields.one("do") == "ask-again" {
         Box::pin(saved.place(app, submitted, target)).await?;
     } else {
-        let (file, form) = (before.clone(), fields.clone());
+        let file = before.clone();
+        let form = fields.clone();
         let edits = blocking(move || Ok(Edits::read(&file, view, &form))).await?;
         let applied = Box::pin(edits.apply(&app.publisher, &before)).await;
         (saved.file, saved.effect) = applied.map_err(|error| failed(signed, target, error))?;
@@ -85,7 +86,8 @@ pub(super) async fn save(
     if let Chosen::Dataset(dataset) = target
         && saved.file.rules() != before.rules()
     {
-        let (id, index) = (own_dataset(app, dataset, signed.language()).await?, app.index.clone());
+        let id = own_dataset(app, dataset, signed.language()).await?;
+        let index = app.index.clone();
         let files = blocking(move || Ok(index.public_files(&index.own(), &id)?)).await?;
         let count = |file| notices::still_public(file, &files).len();
         saved.effect.needs_look |= count(&saved.file) > count(&before);

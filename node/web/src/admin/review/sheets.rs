@@ -92,7 +92,8 @@ pub(super) fn all(file: &WaitingFile) -> Vec<Sheet> {
         sheets.push(Sheet { name: source.name.clone(), table, is_ticked, columns });
     }
     for (table, schema) in unpaired.into_iter().filter_map(|at| Some((at, file.schemas.get(at)?))) {
-        let (name, columns) = (schema.source.clone(), merged(&[], schema));
+        let name = schema.source.clone();
+        let columns = merged(&[], schema);
         sheets.push(Sheet { name, table: Some(table), is_ticked: true, columns });
     }
     sheets

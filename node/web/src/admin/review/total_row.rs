@@ -44,7 +44,8 @@ fn with_shorter_table(file: &WaitingFile, source: &str) -> Option<Vec<TableSchem
     let notes = file.schemas.get(index)?.dialect.footer_rows.unwrap_or_default();
     let mut schema = file.editable_schema(index)?;
     infer_texts_again(&mut schema);
-    (schema.dialect.footer_rows, schema.dialect.footer_label) = (Some(notes + 1), None);
+    schema.dialect.footer_rows = Some(notes + 1);
+    schema.dialect.footer_label = None;
     let mut schemas = file.with_main(file.editable_schema(0)?);
     *schemas.get_mut(index)? = schema;
     Some(schemas)

@@ -31,7 +31,8 @@ struct Notable<'a> {
 
 /// Returns the query for the rows that have a value in a column.
 pub(super) fn filled(field: &Field) -> Query {
-    let (column, comparison) = (field.key().to_owned(), Comparison::IsNotNull);
+    let column = field.key().to_owned();
+    let comparison = Comparison::IsNotNull;
     Query { filters: vec![Filter { column, comparison, value: String::new() }], ..Query::default() }
 }
 
@@ -73,8 +74,10 @@ pub(super) fn list(form: &Form<'_>) -> Html {
 
 /// Returns the lists of the first columns, and the number of further columns.
 fn columns(form: &Form<'_>) -> Result<(Vec<Html>, usize), QueryError> {
-    let (frame, file) = (form.ui.frame, form.file);
-    let (mut shown, mut more) = (Vec::new(), 0);
+    let frame = form.ui.frame;
+    let file = form.file;
+    let mut shown = Vec::new();
+    let mut more = 0;
     for (position, sheet) in form.sheets.iter().enumerate() {
         let Some(index) = sheet.table else { continue };
         let Some(table) = file.read.table_file(index)? else { continue };

@@ -58,12 +58,15 @@ impl DetailsForm<'_> {
         if let Some(value) = self.details.fixed().get(field) {
             return self.fixed(field, value);
         }
-        let (ui, id) = (self.ui, id(field));
+        let ui = self.ui;
+        let id = id(field);
         let fault = self.faults.iter().find(|(of, _)| *of == field).map(|(_, fault)| *fault);
-        let (hint_id, error_id) = (format!("{id}-hint"), format!("{id}-error"));
+        let hint_id = format!("{id}-hint");
+        let error_id = format!("{id}-error");
         let described_by =
             if fault.is_some() { format!("{hint_id} {error_id}") } else { hint_id.clone() };
-        let (invalid, value) = (fault.map(|_| "true"), self.values.get(field).unwrap_or_default());
+        let invalid = fault.map(|_| "true");
+        let value = self.values.get(field).unwrap_or_default();
         let (mode, autocomplete) = match field {
             Field::Name => ("text", "organization"),
             Field::Email => ("email", "off"),

@@ -56,7 +56,8 @@ pub(super) async fn begin(app: App, place: ClientInfo, request: PageRequest) -> 
         known.map_or_else(Secret::new, |value| Ok(Secret::of(value))).map_err(no_randomness)?;
     match provider.begin(browser.reveal(), &to, now()).await {
         Ok(url) => {
-            let (value, seconds) = (browser.reveal(), STATE_LIFETIME.as_secs());
+            let value = browser.reveal();
+            let seconds = STATE_LIFETIME.as_secs();
             let secure = if place.is_secure { "; Secure" } else { "" };
             let cookie = format!(
                 "{name}={value}; HttpOnly; SameSite=Lax; Path=/; Max-Age={seconds}{secure}"

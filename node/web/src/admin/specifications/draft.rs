@@ -149,7 +149,8 @@ struct Upload {
 impl Upload {
     /// Returns `None` if the body is not a form. Files beyond the limits are dropped.
     async fn read(form: &mut Multipart) -> Option<Self> {
-        let (mut upload, mut room) = (Self::default(), 2 * SCHEMA_BYTES_MAX);
+        let mut upload = Self::default();
+        let mut room = 2 * SCHEMA_BYTES_MAX;
         for count in 0.. {
             let mut part = match form.next_field().await {
                 Ok(Some(part)) if count < PARTS_MAX => part,
@@ -190,7 +191,8 @@ impl Upload {
     /// Reads the columns from the chosen source. Without one, the draft keeps those that it has.
     async fn read_columns(&mut self, app: &App, language: Language) -> Result<(), String> {
         let text = |words: Words| words.text(language).to_owned();
-        let (schema, aliases) = (self.schema.take(), core::mem::take(&mut self.aliases));
+        let schema = self.schema.take();
+        let aliases = core::mem::take(&mut self.aliases);
         if self.is_too_large {
             return Err(format!("{} {} MiB.", text(msg::TOO_LARGE), SCHEMA_BYTES_MAX >> 20));
         }
@@ -207,7 +209,8 @@ impl Upload {
             }
             (None, _) => None,
         };
-        let (kept, warnings) = (self.staged.definition.clone(), self.staged.warnings.clone());
+        let kept = self.staged.definition.clone();
+        let warnings = self.staged.warnings.clone();
         let read = move || -> Result<Option<(Definition, Vec<Warning>)>, Refusal> {
             let aliases: Vec<&[u8]> = aliases.iter().map(Vec::as_slice).collect();
             let (definition, warnings) = match (schema, table, kept) {
@@ -229,7 +232,8 @@ impl Upload {
             sentences.map(|one| in_language(one, language)).collect::<Vec<_>>().join(" ")
         })?;
         let (definition, warnings) = read.ok_or_else(|| text(msg::NO_SOURCE))?;
-        (self.staged.definition, self.staged.warnings) = (Some(Arc::new(definition)), warnings);
+        self.staged.definition = Some(Arc::new(definition));
+        self.staged.warnings = warnings;
         Ok(())
     }
 }
@@ -241,11 +245,13 @@ pub(super) async fn submit(app: App, request: Request) -> PageResult {
     let mut upload = Upload::read(&mut form).await.ok_or_else(|| csrf_failure(language))?;
     if !upload.of.is_empty() {
         let of = find_own(&app, &upload.of).await?;
-        (upload.staged.definition, upload.staged.of) = (Some(Arc::clone(&of.definition)), Some(of));
+        upload.staged.definition = Some(Arc::clone(&of.definition));
+        upload.staged.of = Some(of);
     }
     let before = app.with_workspace(&signed.key, |workspace| workspace.specification.clone());
     if let Some(before) = before.flatten().filter(|it| it.fingerprint() == upload.shown) {
-        (upload.staged.definition, upload.staged.warnings) = (before.definition, before.warnings);
+        upload.staged.definition = before.definition;
+        upload.staged.warnings = before.warnings;
     }
     upload.staged.check_texts(language);
     let has_schema = upload.schema.is_some();

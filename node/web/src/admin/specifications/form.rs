@@ -27,7 +27,8 @@ const FILES_OFFERED: usize = 5;
 
 /// Shows the form: empty, for a new version (`of`), or as it was left (`again`).
 pub(super) async fn show(app: App, signed: SignedIn) -> PageResult {
-    let (of, is_again) = (signed.param("of"), !signed.param("again").is_empty());
+    let of = signed.param("of");
+    let is_again = !signed.param("again").is_empty();
     let staged = app.with_workspace(&signed.key, |workspace| workspace.specification.clone());
     let staged = match staged.flatten().filter(|_| is_again) {
         Some(staged) => staged,
@@ -172,7 +173,8 @@ impl Form<'_> {
 
     /// A field for one line of text, or for several `rows`.
     fn text(&self, name: &str, texts: (Words, Words), value: &str, rows: Option<u8>) -> Html {
-        let (invalid, described) = (self.fault(name).map(|_| "true"), self.described_by(name));
+        let invalid = self.fault(name).map(|_| "true");
+        let described = self.described_by(name);
         html! {
             div.field {
                 (self.label(name, texts))

@@ -35,7 +35,8 @@ fn staged(app: &App, signed: &SignedIn) -> Option<StagedSpecification> {
 }
 
 pub(super) async fn show(app: App, signed: SignedIn) -> PageResult {
-    let (language, is_changed) = (signed.language(), signed.param("done") == "look-again");
+    let language = signed.language();
+    let is_changed = signed.param("done") == "look-again";
     let back = || redirect(language, draft::PATH, [("again", "1")], "errors");
     let Some((draft, mut staged)) = staged(&app, &signed).and_then(|it| Some((it.draft()?, it)))
     else {

@@ -20,7 +20,8 @@ pub(in crate::admin) const END_PATH: &str = "/share/access/end";
 
 /// Ends a user's sessions and revokes their tokens.
 pub(in crate::admin) async fn end(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
-    let (language, user) = (signed.language(), fields.one("user").to_owned());
+    let language = signed.language();
+    let user = fields.one("user").to_owned();
     match run_blocking(move || Ok(end_access(&app, &user, &signed.about))).await? {
         Ok(_) => redirect(language, PATH, [("done", "ended")], "users"),
         Err(error) if error.status() == StatusCode::INTERNAL_SERVER_ERROR => {

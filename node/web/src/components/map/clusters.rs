@@ -39,7 +39,8 @@ pub(super) fn spots(points: &mut [(u32, Point)]) -> impl Iterator<Item = Spot> {
         a.0.total_cmp(&b.0).then(a.1.total_cmp(&b.1)).then(row.cmp(other))
     });
     points.chunk_by(|one, next| one.1 == next.1).filter_map(|same| {
-        let (first, last) = (same.first()?, same.last()?);
+        let first = same.first()?;
+        let last = same.last()?;
         Some(Spot { at: first.1, ends: [first.0, last.0], rows: same.len() })
     })
 }
@@ -57,7 +58,8 @@ pub(super) fn bulk(points: &[Point]) -> Option<Area> {
         let tenth = (values.len() / 10).max(1);
         Some((*values.get(tenth)?, *values.iter().nth_back(tenth)?))
     };
-    let ((left, right), (top, bottom)) = (middle(&mut xs)?, middle(&mut ys)?);
+    let (left, right) = middle(&mut xs)?;
+    let (top, bottom) = middle(&mut ys)?;
     // The bulk grows until it meets a gap of half its size, so Sweden's sparse north is part of it.
     let reach = |area: Area| area.widened(area.side() / 2.0 + BULK_MARGIN);
     let mut bulk = reach(Area { least: (left, top), greatest: (right, bottom) });
@@ -92,9 +94,11 @@ impl Cluster {
 
 /// Counts the places in view by small squares, the fullest first.
 pub(super) fn cells(view: &View, spots: impl Iterator<Item = Spot>) -> Vec<Cluster> {
-    let (mut cells, area) = (BTreeMap::new(), view.area());
+    let mut cells = BTreeMap::new();
+    let area = view.area();
     for spot in spots.filter(|spot| area.contains(spot.at)) {
-        let (pixel, area) = (view.pixel(spot.at), Area::at(spot.at));
+        let pixel = view.pixel(spot.at);
+        let area = Area::at(spot.at);
         let cell = cells.entry((whole(pixel.1 / CELL), whole(pixel.0 / CELL)));
         let empty = || Cluster { pixel, area, places: 0, members: Vec::new() };
         cell.or_insert_with(empty).absorb(area, 1, &[spot]);

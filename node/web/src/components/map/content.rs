@@ -155,7 +155,8 @@ impl MapData {
         state: &MapState,
     ) -> Result<Self, QueryError> {
         let plot = locator.plot(query)?;
-        let (mut points, shapes) = (plot.points, Shape::all(plot.outlines));
+        let mut points = plot.points;
+        let shapes = Shape::all(plot.outlines);
         for (_, position) in &mut points {
             *position = project(*position);
         }

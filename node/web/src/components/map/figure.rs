@@ -125,8 +125,8 @@ fn controls(frame: &Frame, data: &MapData, view: &View, links: &Links) -> Html {
         (msg::PAN_EAST, "M7 4l6 6-6 6", Some(view.panned((PAN, 0.0)))),
     ];
     let control = |name: Words, icon: &str, href: Option<String>| {
-        let (name, icon) =
-            (frame.text(name), html! { svg aria-hidden="true" { path d=(icon) {} } });
+        let name = frame.text(name);
+        let icon = html! { svg aria-hidden="true" { path d=(icon) {} } };
         html! {
             @if let Some(href) = href {
                 a href=(href) rel="nofollow" aria-label=(name) title=(name) { (icon) }
@@ -234,7 +234,8 @@ fn marker(
     marker: &Marker,
     links: Option<&Links>,
 ) -> Html {
-    let ((x, y), name) = (percentages(marker.pixel, view.size), notes::name(frame, marker));
+    let (x, y) = percentages(marker.pixel, view.size);
+    let name = notes::name(frame, marker);
     let shape = html! {
         title { (name) }
         @if marker.places > 1 {
@@ -277,10 +278,12 @@ fn scale(view: &View, labels: &mut Labels) -> Html {
     } else {
         format!("{length:.0} km")
     };
-    let ((width, height), bar) = (view.size, length / view.pixel_kilometres());
+    let (width, height) = view.size;
+    let bar = length / view.pixel_kilometres();
     let side = bar.max(56.0);
     let room = |(x, y): (f64, f64)| Area { least: (x, y - 20.0), greatest: (x + side, y + 2.0) };
-    let (right, bottom) = (width - side - 8.0, height - 8.0);
+    let right = width - side - 8.0;
+    let bottom = height - 8.0;
     let corners = [(8.0, bottom), (right, bottom), (8.0, 24.0), (right, 24.0)];
     let start = corners.into_iter().find(|corner| !labels.meets_marker(room(*corner)));
     let start = start.unwrap_or((8.0, bottom));
@@ -312,7 +315,8 @@ fn overview(frame: &Frame, view: &View) -> Html {
 
 /// Draws the box around an area, at least so large that it can be seen.
 pub(super) fn outline_box(view: &View, area: Area) -> Html {
-    let ((x, y), (width, height)) = (view.pixel(area.centre()), area.size());
+    let (x, y) = view.pixel(area.centre());
+    let (width, height) = area.size();
     let [width, height] = [width, height].map(|side| (side * view.scale).max(BOX_PIXELS_MIN));
     html! {
         rect.area x=(whole(x - width / 2.0)) y=(whole(y - height / 2.0))

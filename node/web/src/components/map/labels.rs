@@ -103,7 +103,8 @@ impl Labels {
         };
         let half = (width(&text, style) / 2.0, LINE_HEIGHT / 2.0);
         let area = |side: &(f64, f64)| {
-            let (x, y) = (at.0 + side.0 * (gap + half.0), at.1 + side.1 * (gap + half.1));
+            let x = at.0 + side.0 * (gap + half.0);
+            let y = at.1 + side.1 * (gap + half.1);
             Area { least: (x - half.0, y - half.1), greatest: (x + half.0, y + half.1) }
         };
         if let Some(side) = sides.iter().find(|side| self.is_free(area(side))) {

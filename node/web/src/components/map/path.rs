@@ -43,7 +43,8 @@ impl Path {
         lines: impl IntoIterator<Item = &'a Line>,
         vertices_max: usize,
     ) -> Self {
-        let (seen, bounds) = (view.area(), view.area().widened(MARGIN / view.scale));
+        let seen = view.area();
+        let bounds = view.area().widened(MARGIN / view.scale);
         let visible = lines.into_iter().filter(|line| line.area.meets(seen));
         let in_pixels = |line: &Line| -> (Vec<Point>, bool) {
             (

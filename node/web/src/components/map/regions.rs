@@ -44,7 +44,8 @@ pub(crate) fn are_municipalities<'a>(
 ) -> bool {
     /// This many are enough to decide, and each takes a search.
     const SAMPLE: usize = 40;
-    let (count, heading) = (labels.len(), heading.to_lowercase());
+    let count = labels.len();
+    let heading = heading.to_lowercase();
     let sample: Vec<_> = labels.step_by(count.div_ceil(SAMPLE).max(1)).collect();
     let found = sample.iter().filter(|it| municipalities::of_label(it).is_some()).count();
     let is_stated = heading.contains("kommun") || heading.contains("municip");
@@ -96,7 +97,8 @@ impl MapData {
         for bar in ranking.bars.iter().filter(|it| it.value.is_some()) {
             by_code.entry(locate(&bar.label).map(|it| it.code)).or_default().push(bar);
         }
-        let (mut placed, mut unplaced) = (BTreeMap::new(), Vec::new());
+        let mut placed = BTreeMap::new();
+        let mut unplaced = Vec::new();
         for (code, bars) in by_code {
             match (code, bars.as_slice()) {
                 (Some(code), [bar]) => placed.extend([(code, (*bar).clone())]),
@@ -174,7 +176,8 @@ fn classes(mut bars: Vec<&Bar>) -> Vec<(Bar, Bar)> {
     if bars.chunk_by(|one, next| one.value == next.value).count() <= COLOURS.len() {
         bars.dedup_by_key(|it| it.value);
     }
-    let (mut rest, mut classes) = (bars.as_slice(), Vec::new());
+    let mut rest = bars.as_slice();
+    let mut classes = Vec::new();
     for left in (1..=COLOURS.len()).rev() {
         let Some((low, high)) = rest.first().zip(rest.get(rest.len().saturating_sub(1) / left))
         else {

@@ -30,8 +30,10 @@ fn follow(table: &OpenTable, link: &str) -> (MapData, Links) {
 fn country() -> OpenTable {
     let mut text = "Namn;Typ;Lat;Lon\n".to_owned();
     for index in 0..3_000 {
-        let (north, east) = (index * 7_919 % 40_000, index * 104_729 % 30_000);
-        let (latitude, longitude) = (56.5 + f64::from(north) / 1e4, 13.0 + f64::from(east) / 1e4);
+        let north = index * 7_919 % 40_000;
+        let east = index * 104_729 % 30_000;
+        let latitude = 56.5 + f64::from(north) / 1e4;
+        let longitude = 13.0 + f64::from(east) / 1e4;
         writeln!(text, "Bad {index};sjö;{latitude:.4};{longitude:.4}").unwrap();
     }
     table(&(text + "Madrid;sjö;40.41;-3.70\nRom;sjö;41.90;12.49\nAten;sjö;37.98;23.72\n"))
@@ -124,7 +126,8 @@ fn the_background_is_small_and_its_coast_fades_as_the_view_closes_in() {
 
 #[test]
 fn names_do_not_overlap() {
-    let (view, mut labels) = (View::parse("8,59.33,18.07").unwrap(), Labels::new(SIZE));
+    let view = View::parse("8,59.33,18.07").unwrap();
+    let mut labels = Labels::new(SIZE);
     basemap::add_names(&view, &mut labels, 12);
     assert!(labels.has("Stockholm") && labels.taken.len() > 12);
     // The boxes have a margin of three pixels, and the dots are smaller than that.

@@ -159,8 +159,10 @@ impl View {
 
     /// Returns the part of the world that it shows.
     pub(super) fn area(&self) -> Area {
-        let ((x, y), (width, height)) = (self.centre, self.size);
-        let (across, down) = (width / 2.0 / self.scale, height / 2.0 / self.scale);
+        let (x, y) = self.centre;
+        let (width, height) = self.size;
+        let across = width / 2.0 / self.scale;
+        let down = height / 2.0 / self.scale;
         Area { least: (x - across, y - down), greatest: (x + across, y + down) }
     }
 

@@ -255,7 +255,8 @@ impl Caption {
             sentences.push(format!("{} {periods}.", self.text(multi_file::PERIODS)));
         } else {
             for (column, first, last) in joined.chain(mixed) {
-                let (label, column) = (self.text(msg::DATES_IN), column_name(column));
+                let label = self.text(msg::DATES_IN);
+                let column = column_name(column);
                 sentences.push(format!("{label} {column}: {} – {}.", name(first), name(last)));
             }
         }
@@ -310,7 +311,8 @@ impl Caption {
             None => (msg::LARGEST, chart.labels.len()),
         };
         if shown < chart.found {
-            let (shown, found) = (self.count(shown), self.count(chart.found));
+            let shown = self.count(shown);
+            let found = self.count(chart.found);
             sentences.push(format!(
                 "{} {shown} {} {found}.",
                 self.text(label),
@@ -378,7 +380,8 @@ impl Caption {
     /// Chooses the labels below a line chart: the beginnings of years, months or days, if the chart
     /// spans several.
     pub(super) fn marks(&self) -> Vec<Mark> {
-        let (language, labels) = (self.language, &self.chart.labels);
+        let language = self.language;
+        let labels = &self.chart.labels;
         // With irregular dates, the first date of a year may be far from its beginning.
         let has_periods = matches!(self.chart.step, Some(Step::Month | Step::Day | Step::Hour))
             && self.chart.positions.is_empty()

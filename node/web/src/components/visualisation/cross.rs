@@ -203,7 +203,8 @@ impl CrossTable {
         };
 
         // Time runs across, if it fits.
-        let (mut down, mut across) = (first, second);
+        let mut down = first;
+        let mut across = second;
         let prefers_turned = source.is_time(first) && !source.is_time(second);
         if columns.len() > COLUMNS_MAX || (prefers_turned && rows.len() <= COLUMNS_MAX) {
             core::mem::swap(&mut rows, &mut columns);
@@ -355,7 +356,8 @@ fn place(
     let positions = |headings: &[Heading]| -> HashMap<String, usize> {
         headings.iter().enumerate().map(|(at, heading)| (heading.value.clone(), at)).collect()
     };
-    let (rows, columns) = (positions(rows), positions(columns));
+    let rows = positions(rows);
+    let columns = positions(columns);
     let placed = answered.groups.into_iter().filter_map(|(values, amount)| {
         Some(((*rows.get(values.first()?)?, *columns.get(values.get(1)?)?), amount?))
     });

@@ -68,7 +68,8 @@ impl GroupChart {
     /// Returns the chart with a mark for each group, and the aggregate that it draws.
     fn of_cells<'a>(sheet: &TableView, groups: &Groups<'a>) -> Option<(Self, &'a Aggregate)> {
         let Groups { request, fields, matching_rows: rows, .. } = *groups;
-        let (language, table) = (sheet.language, &sheet.table);
+        let language = sheet.language;
+        let table = &sheet.table;
         let is_amount =
             |field: &&Field| field.aggregate().is_some() && field.column().kind() == Kind::Number;
         let sorted_by = request.query.sort.as_ref().map(|(column, _)| column.as_str());

@@ -116,12 +116,14 @@ impl Canvas {
         if caption.chart.by.is_some() {
             self.legend(&names);
         }
-        let (chart, spacing) = (line_chart(caption, "", "", &names), spacing(caption));
+        let chart = line_chart(caption, "", "", &names);
+        let spacing = spacing(caption);
         let ticks = chart.near_ticks();
         let rules: Vec<(f64, String)> =
             ticks.places().map(|value| (value, ticks.label(caption.language, value))).collect();
         let widest = rules.iter().map(|(_, label)| ems(label)).fold(0.0, f64::max);
-        let (left, top) = (MARGIN + widest * SMALL + 8.0, self.bottom);
+        let left = MARGIN + widest * SMALL + 8.0;
+        let top = self.bottom;
         let width = WIDTH - MARGIN - left;
         let down = |value: f64| top + LINES_HEIGHT * ticks.depth(value);
         let paths = chart.paths(&spacing, |at, value| (left + width * at, down(value)));
@@ -152,7 +154,8 @@ impl Canvas {
     fn map(&mut self, frame: &Frame, data: &MapData) {
         const SIZE: (f64, f64) = (525.0, 600.0);
         self.parts.push(map::picture(frame, data, (MARGIN, self.bottom.round()), SIZE));
-        let (x, mut y) = (2.0 * MARGIN + SIZE.0, self.bottom.round());
+        let x = 2.0 * MARGIN + SIZE.0;
+        let mut y = self.bottom.round();
         for (colour, text) in data.legend(frame) {
             self.parts.push(html! {
                 rect x=(x) y=(y) width="28" height="18" fill=(colour) stroke=(QUIET) stroke-width="0.5" {}
@@ -170,7 +173,8 @@ impl Canvas {
         let left = MARGIN + NAMES_WIDTH + 12.0;
         let width = WIDTH - MARGIN - left - widest * SMALL - 8.0;
         for (bar, from, to) in ranking.ends() {
-            let (start, end) = (left + width * from.min(to), left + width * from.max(to));
+            let start = left + width * from.min(to);
+            let end = left + width * from.max(to);
             self.parts.push(html! {
                 rect x=(pixels(start)) y=(pixels(self.bottom)) width=(pixels(end - start)) height="16" fill=(STROKES[0].0) {}
                 text x=(pixels(end + 8.0)) y=(pixels(self.bottom + SMALL)) { (bar.text) }

@@ -109,7 +109,8 @@ pub(crate) fn rows(frame: &Frame, difference: &Difference, limit: usize) -> Html
     );
     let counts = difference.counts;
     let part = |label, shown: usize, all: usize| {
-        let (label, of) = (frame.text(label), frame.text(general::OF));
+        let label = frame.text(label);
+        let of = frame.text(general::OF);
         html! { @if shown < all { " " (label) " " (shown) " " (of) " " (number(frame, all)) "." } }
     };
     html! {
@@ -165,7 +166,8 @@ fn row(frame: &Frame, change: &RowChange, columns: &[(usize, &str)]) -> Vec<Cell
         let Some((old, new)) = changed_cell(change, place) else {
             return Cell::new(values.get(place).map_or_default(|value| cut(value)));
         };
-        let (old, new) = (shown(old), shown(new));
+        let old = shown(old);
+        let new = shown(new);
         let content = html! {
             span.hidden { (frame.text(msg::BEFORE)) " " } del { (old) }
             span aria-hidden="true" { " → " }

@@ -164,7 +164,8 @@ impl Decimals {
         if words.len() > SEARCH_WORDS_MAX {
             return Ok(search.to_owned());
         }
-        let (mut rest, mut found) = (words.as_slice(), Vec::new());
+        let mut rest = words.as_slice();
+        let mut found = Vec::new();
         while let [first, others @ ..] = rest {
             let (run, after) = rest.split_at(grouped_words(rest));
             if run.len() > 1

@@ -84,7 +84,8 @@ fn in_order<'v>(frame: &Frame, view: &'v DatasetView) -> Vec<&'v Distribution> {
 
 /// Shows code that reads the data of the endpoints and of the first distributions.
 pub(super) fn code(frame: &Frame, view: &DatasetView) -> Html {
-    let (resource, origins) = (&view.resource, Origins::of(view));
+    let resource = &view.resource;
+    let origins = Origins::of(view);
     let format = resource.conforms_to.iter().map(|one| vocabulary::format(one).key);
     let format = format.into_iter().find(|key| !key.is_empty() && key != vocabulary::OTHER);
     let of_endpoint =
@@ -227,7 +228,8 @@ fn name(frame: &Frame, one: &Distribution) -> String {
 
 fn distribution(frame: &Frame, one: &Distribution) -> Html {
     let preferred = frame.language.preferred();
-    let (name, formats) = (name(frame, one), formats(one));
+    let name = name(frame, one);
+    let formats = formats(one);
     let title = Text::in_languages(&one.title, &preferred);
     html! {
             div.distribution {

@@ -104,8 +104,9 @@ impl Tables {
         tables.group_files(app, view, frame)?;
         tables.choose_page(view, files_from);
 
-        let (agency, dataset, mut schemas) =
-            (view.summary.agency, view.summary.id, BTreeMap::new());
+        let agency = view.summary.agency;
+        let dataset = view.summary.id;
+        let mut schemas = BTreeMap::new();
         for (file, edition, has_rows) in tables.listed(view) {
             // A table with a title may be one of many sheets.
             if has_rows
@@ -151,7 +152,8 @@ impl Tables {
             *technical = html! { (technical) h3 { (table.name) } (shown.technical) };
             if index == 0 {
                 self.merged.lead = html! { div.files { (shown.lead) } };
-                (self.merged.actions, self.merged.image) = (shown.actions, shown.image);
+                self.merged.actions = shown.actions;
+                self.merged.image = shown.image;
             } else {
                 *list = html! { (list) article.file { h3 { (table.name) } (shown.lead) (shown.actions) } };
             }
@@ -351,7 +353,8 @@ pub(super) fn files(frame: &Frame, view: &DatasetView, tables: &Tables) -> Shown
     let mut parts = Vec::new();
     let computed = tables.main.as_deref().map(Table::default_chart);
     for (file, edition, has_rows) in tables.listed(view) {
-        let (schema, origin) = (tables.schemas.get(&file.name), origins.of_file(&file.name));
+        let schema = tables.schemas.get(&file.name);
+        let origin = origins.of_file(&file.name);
         let leading = tables.leading(file);
         let is_part = tables.parts.contains(&file.name);
         let link_name = tables.addresses.get(&file.name).unwrap_or(&file.name);
@@ -607,7 +610,8 @@ fn for_programs(
 
 /// Lists the editions of a file, each with its citation and links.
 fn citations(frame: &Frame, view: &DatasetView, file: &DataFile) -> Html {
-    let (here, address) = (frame.absolute("/").unwrap_or_default(), address(view, file));
+    let here = frame.absolute("/").unwrap_or_default();
+    let address = address(view, file);
     let has_table = file.newest().is_some_and(|edition| !edition.tables.is_empty());
     let heading = if file.editions.len() > 1 { msg::EDITIONS } else { msg::CITE };
     html! {

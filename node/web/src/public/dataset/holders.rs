@@ -96,8 +96,9 @@ mod tests {
     fn file(replicas: u64, checked_on: u8, shortfall: Option<Shortfall>) -> FileReplicas {
         let dataset = EntityId::from_bytes([1; EntityId::BYTES]);
         let mut file = FileReplicas::new(dataset, FileId::from_bytes([2; 32]), 9);
-        (file.replicas, file.checked_at, file.is_exhaustive) =
-            (replicas, Some(at(checked_on)), true);
+        file.replicas = replicas;
+        file.checked_at = Some(at(checked_on));
+        file.is_exhaustive = true;
         file.shortfall = shortfall.map(|it| it.word().to_owned());
         file.reason = shortfall.map(|it| reason(it).english.to_owned());
         file

@@ -57,7 +57,8 @@ pub(super) fn show(
     let merged = if is_leading { at_hand(app, table) } else { None };
     let drawn = merged.as_ref().map(|merged| figures(frame, merged, &link("table")));
     let (figures, warnings) = drawn.transpose()?.unwrap_or_default();
-    let (has_figures, warnings) = (!figures.is_empty(), [notices, warnings].concat());
+    let has_figures = !figures.is_empty();
+    let warnings = [notices, warnings].concat();
 
     let first = view.files.iter().find(|file| table.has(&file.name) && file.has_table());
     let outline = first.and_then(|file| file.newest()?.tables.first());

@@ -70,7 +70,8 @@ impl Leads {
 
     /// Shows the matching values of a hit, each as a link to its rows.
     pub(super) fn values(&self, frame: &Frame, hit: &DatasetSummary) -> Html {
-        let (values, lang) = (self.of(hit).collect::<Vec<_>>(), frame.language.tag());
+        let values = self.of(hit).collect::<Vec<_>>();
+        let lang = frame.language.tag();
         let first_file = values.first().map(|value| &value.found.file);
         let has_many_files = values.iter().any(|value| Some(&value.found.file) != first_file);
         html! {

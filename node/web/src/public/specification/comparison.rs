@@ -67,7 +67,8 @@ pub(crate) struct Comparison {
 fn amounts(sheet: &TableView) -> impl Iterator<Item = &Field> {
     let position = sheet.combined().and_then(|it| it.specification.definition.coordinates());
     grouping::operands(sheet).into_iter().filter(move |field| {
-        let (column, key) = (field.column(), field.key());
+        let column = field.column();
+        let key = field.key();
         column.kind() == Kind::Number
             && matches!(column.meaning().role, None | Some(ColumnRole::Measure))
             && !matches!(field.role(), Role::Time | Role::Scale)
@@ -114,12 +115,13 @@ impl Comparison {
         state: MapState,
     ) -> Result<(TableView, Self), ApiError> {
         let source = sheet.table.combined().cloned().ok_or_else(page_not_found)?;
-        let (relation, frame) =
-            (Box::pin(Relation::take(app, &source, &mut sheet)).await?, frame.clone());
+        let relation = Box::pin(Relation::take(app, &source, &mut sheet)).await?;
+        let frame = frame.clone();
         blocking_query(move || {
             let mut compared = Self::new(&mut sheet, &source, relation)?;
             if let Some(view) = compared.view(&frame, &source, &sheet) {
-                (compared.picture, compared.cautions) = (view.picture(state)?, view.cautions());
+                compared.picture = view.picture(state)?;
+                compared.cautions = view.cautions();
             }
             Ok::<_, TableError>((sheet, compared))
         })
@@ -187,8 +189,10 @@ pub(crate) fn page(
     sheet: &TableView,
     comparison: &Comparison,
 ) -> Html {
-    let (specification, relation) = (&*source.specification, &comparison.relation);
-    let (view, picture) = (comparison.view(frame, source, sheet), &comparison.picture);
+    let specification = &*source.specification;
+    let relation = &comparison.relation;
+    let view = comparison.view(frame, source, sheet);
+    let picture = &comparison.picture;
     let measures = form(frame, sheet, comparison.measure.as_ref(), &relation.fields(frame, source));
     let actions = picture.actions(frame, sheet, &html! {
         (folded("extras", frame.text(msg::MEASURES), view.is_none(), &measures))
@@ -267,8 +271,8 @@ impl View<'_> {
                 (table::basis::show(frame, &figures.basis.publishers, &figures.basis.notes))
             };
         }
-        let (title, is_plain) =
-            (self.title(), self.relation.method.compared_as == ComparedAs::Total);
+        let title = self.title();
+        let is_plain = self.relation.method.compared_as == ComparedAs::Total;
         let total = figures.all.len();
         let after = sheet.given("_after").parse::<usize>().unwrap_or(0).min(total);
         let end = total.min(after + BARS);
@@ -300,7 +304,8 @@ impl View<'_> {
     fn period_warning(&self) -> Html {
         let Self { frame, sheet, figures, .. } = *self;
         let link = |(column, days): (&str, DayRange)| {
-            let (from, to) = (format!("{column}__greater"), format!("{column}__less"));
+            let from = format!("{column}__greater");
+            let to = format!("{column}__less");
             let has_years = sheet
                 .table
                 .field(column)
@@ -343,10 +348,11 @@ impl View<'_> {
     fn bars(&self, title: &str, shown: core::ops::Range<usize>) -> Html {
         let Self { frame, sheet, figures, .. } = *self;
         let values = || figures.all.iter().filter_map(|bar| bar.value);
-        let (least, greatest) = (values().fold(0.0, f64::min), values().fold(0.0, f64::max));
+        let least = values().fold(0.0, f64::min);
+        let greatest = values().fold(0.0, f64::max);
         let part = |value: f64| (value - least) / (greatest - least).max(f64::MIN_POSITIVE);
-        let (path, has_periods) =
-            (Tab::Rows.path(&self.source.specification), figures.basis.periods.differ());
+        let path = Tab::Rows.path(&self.source.specification);
+        let has_periods = figures.basis.periods.differ();
         let link = |bar: &Figure| {
             let is_kept = |name: &str, _: &str| sheet.selects_rows(name) && name != PUBLISHER;
             let link = sheet.link_to(&path, frame, is_kept, [(PUBLISHER, bar.publisher.as_str())]);
@@ -412,7 +418,8 @@ impl View<'_> {
     }
 
     fn text(&self, bar: &Figure) -> String {
-        let (language, basis) = (self.frame.language, self.relation.method.compared_as);
+        let language = self.frame.language;
+        let basis = self.relation.method.compared_as;
         let text = bar.value.and_then(|value| match basis {
             ComparedAs::Total => {
                 aggregate_text(self.sheet, self.figures.field.as_ref()?, &bar.cell)
@@ -428,8 +435,8 @@ impl View<'_> {
 
     fn sql_link(&self) -> Html {
         let mut request = self.sheet.request().unwrap_or_default();
-        (request.groups, request.aggregates) =
-            (vec![GroupBy::new(PUBLISHER, None)], vec![self.measure.clone()]);
+        request.groups = vec![GroupBy::new(PUBLISHER, None)];
+        request.aggregates = vec![self.measure.clone()];
         request.query.sort.get_or_insert_with(|| (self.measure.key(), true));
         crate::public::sql::edit_link(self.frame, self.sheet, &request)
     }
@@ -450,7 +457,8 @@ impl View<'_> {
 
     /// Names the publishers that take part, but have no matching rows.
     fn unmatched(&self) -> Html {
-        let (frame, mut others) = (self.frame, publishers(self.source));
+        let frame = self.frame;
+        let mut others = publishers(self.source);
         for bar in &self.figures.all {
             others.remove(bar.publisher.as_str());
         }
@@ -465,8 +473,9 @@ impl View<'_> {
     }
 
     fn downloads(&self, picture: &Picture) -> Html {
-        let (group, key, count) =
-            (format!("{PUBLISHER}__groupby"), self.measure.key(), row_count().key());
+        let group = format!("{PUBLISHER}__groupby");
+        let key = self.measure.key();
+        let count = row_count().key();
         let mut options = vec![(group.as_str(), ""), (key.as_str(), "")];
         options.extend(self.has_column().then_some((count.as_str(), "")));
         options.extend((!is_by_name(self.sheet)).then_some(("_sort_desc", key.as_str())));

@@ -45,7 +45,8 @@ pub(crate) fn page(
     let participant = participant.or_else(|| missing.first().map(|it| &it.participant));
     let participant = participant.or_else(|| unneeded.first().map(|it| &it.participant))?;
     let specification = &*source.specification;
-    let (coverage, after) = (Tab::Coverage.path(specification), after.min(files.len()));
+    let coverage = Tab::Coverage.path(specification);
+    let after = after.min(files.len());
     let link = |after: usize| {
         frame.url(&format!("{coverage}/{dataset}"), [("after", after.to_string().as_str())])
     };
@@ -93,7 +94,8 @@ fn column_title<'a>(definition: &'a Definition, name: &'a str) -> &'a str {
 
 /// Shows how one file follows the specification.
 fn report(frame: &Frame, source: &CombinedTable, file: &IncludedFile) -> Html {
-    let (specification, report) = (&*source.specification, &*file.report);
+    let specification = &*source.specification;
+    let report = &*file.report;
     let dataset = file.participant.named.dataset.to_string();
     let link = |text: Words, filter: Option<(&str, &str)>| {
         let mut filters =
@@ -168,7 +170,8 @@ fn deviation(
 
 /// Lists the columns that are missing, renamed or left out.
 fn mapping(frame: &Frame, definition: &Definition, file: &IncludedFile) -> Html {
-    let (mapping, required) = (&file.report.mapping, &file.report.missing_required);
+    let mapping = &file.report.mapping;
+    let required = &file.report.missing_required;
     let title = |name: &String| column_title(definition, name).to_owned();
     let renamed = mapping.matched.iter().filter(|it| it.by != MatchedBy::Name);
     let renamed = renamed.filter(|it| it.column != title(&it.term));

@@ -39,7 +39,8 @@ fn links(
     view: &DatasetView,
     table: Option<&TableSchema>,
 ) -> Result<Html, IndexError> {
-    let (agency, dataset) = (view.summary.agency, view.summary.id);
+    let agency = view.summary.agency;
+    let dataset = view.summary.id;
     let joined = index.specifications_of(&agency, &dataset)?;
     if let Some(table) = table.filter(|_| joined.is_empty()) {
         return similar(frame, index, table);

@@ -91,7 +91,8 @@ impl Previews {
         has_own: bool,
     ) -> Result<Self, IndexError> {
         let search = |filters: Filters| {
-            let (sort, limit) = (Sort::Modified, CANDIDATES_MAX);
+            let sort = Sort::Modified;
+            let limit = CANDIDATES_MAX;
             let filters = filters.with_table(true);
             index.search(&SearchRequest { filters, sort, limit, ..SearchRequest::default() })
         };
@@ -132,18 +133,22 @@ impl CardMaker<'_> {
             let groups = index
                 .groups_among(DatasetKey { agency: dataset.agency, dataset: dataset.id }, &files)?;
             let newest = files.iter().filter(|file| file.has_table()).filter_map(|file| {
-                let (name, edition) = (file.name.clone(), file.newest()?.clone());
+                let name = file.name.clone();
+                let edition = file.newest()?.clone();
                 Some(Candidate { dataset, is_part: groups.is_one_of_several(&name), name, edition })
             });
             candidates.extend(newest.max_by_key(|candidate| candidate.edition.issued_at));
         }
         candidates.sort_by_key(|candidate| Reverse(candidate.edition.issued_at));
-        let (mut cards, mut agencies, mut plain) = (Vec::new(), Vec::new(), Vec::new());
+        let mut cards = Vec::new();
+        let mut agencies = Vec::new();
+        let mut plain = Vec::new();
         let mut combined = BTreeSet::new();
         while cards.len() < count && !candidates.is_empty() {
             let other = candidates.iter().position(|one| !agencies.contains(&one.dataset.agency));
             let candidate = candidates.remove(other.unwrap_or_default());
-            let (agency, id) = (candidate.dataset.agency, candidate.dataset.id);
+            let agency = candidate.dataset.agency;
+            let id = candidate.dataset.id;
             if combines && let Some(joined) = index.specifications_of(&agency, &id)?.first() {
                 if !combined.insert(joined.id) {
                     continue;
@@ -211,7 +216,8 @@ fn combined_card(frame: &Frame, tables: &Tables, specification: &Specification) 
     let picture =
         Picture::new(&sheet, &listing, MapState::default(), DefaultChart::Unknown, Purpose::Quote)
             .ok()?;
-    let (page, title) = (frame.path(sheet.path()), cut(&specification.title));
+    let page = frame.path(sheet.path());
+    let title = cut(&specification.title);
     let warnings = [listing.all_warnings(), picture.warnings.clone()].concat();
     let notes: BTreeSet<_> = warnings
         .iter()
@@ -284,7 +290,8 @@ impl Candidate<'_> {
         let (title, lang) = frame.title(&dataset.title);
         let description =
             frame.language.choose_text(&dataset.description).filter(|(text, _)| *text != title);
-        let (page, day) = (format!("/dataset/{}", dataset.id), Day::of(edition.issued_at));
+        let page = format!("/dataset/{}", dataset.id);
+        let day = Day::of(edition.issued_at);
         let file = (!is_part).then_some(("_file", name.as_str()));
         let table = url::with_query(&format!("{page}/table"), file);
         html! {

@@ -28,7 +28,8 @@ fn counted_by(frame: &Frame, count: u64) -> String {
     if count == 1 {
         return frame.text(msg::COUNTED_BY_ONE).to_owned();
     }
-    let (by, agencies) = (frame.text(msg::COUNTED_BY), frame.text(msg::AGENCIES));
+    let by = frame.text(msg::COUNTED_BY);
+    let agencies = frame.text(msg::AGENCIES);
     format!("{by} {} {agencies}", frame.language.number(count))
 }
 

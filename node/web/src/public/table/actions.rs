@@ -52,7 +52,8 @@ impl Picture {
         form: &str,
         without: &str,
     ) -> Option<String> {
-        let (view, place) = (self.figures.first()?.view(), self.state.parameter());
+        let view = self.figures.first()?.view();
+        let place = self.state.parameter();
         let place = place.as_deref().filter(|_| view == View::Map && without != map::PARAMETER);
         let added = [(VIEW, view.word())].into_iter().chain(place.map(|it| (map::PARAMETER, it)));
         Some(sheet.link_to(

@@ -157,7 +157,8 @@ pub(crate) fn aggregate_text(sheet: &TableView, field: &Field, cell: &str) -> Op
     if is_quotient(sheet, field) {
         return Some(rounded(language, &plain_number(field, cell)?));
     }
-    let (aggregate, number) = (field.aggregate()?, plain_number(field, cell)?);
+    let aggregate = field.aggregate()?;
+    let number = plain_number(field, cell)?;
     let is_measure =
         || sheet.table.field(&aggregate.column).is_some_and(|it| it.role() == Role::Measure);
     Some(match aggregate.function {

@@ -60,7 +60,8 @@ fn value(field: &Field) -> String {
 
 /// States how many of the columns are shown, if some are not, and links to all of them.
 pub(super) fn shown(frame: &Frame, sheet: &TableView, listing: &Listing) -> Html {
-    let (shown, all) = (listing.fields.len(), sheet.fields().count());
+    let shown = listing.fields.len();
+    let all = sheet.fields().count();
     html! {
         @if !listing.request.is_grouped() && shown < all {
             p.quiet.rests {
@@ -92,6 +93,7 @@ pub(super) fn fitted(frame: &Frame, sheet: &TableView, screens: &[Option<Screen>
 
 /// Returns the sentence that counts the columns.
 pub(crate) fn count(frame: &Frame, shown: usize, all: usize) -> String {
-    let (shown, all) = (number(frame, shown), number(frame, all));
+    let shown = number(frame, shown);
+    let all = number(frame, all);
     format!("{} {shown} {} {all}.", frame.text(msg::COLUMNS_SHOWN), frame.text(general::OF))
 }

@@ -115,7 +115,8 @@ pub(super) fn add_origin(table: &OpenTable, selected: &mut Vec<String>) -> usize
 
 /// Returns the URL of an included table on its dataset's page, from a row that is counted from 1.
 pub(crate) fn source_link(frame: &Frame, file: &IncludedFile, row: u64) -> String {
-    let (table, edition) = (file.table.to_string(), file.edition.to_string());
+    let table = file.table.to_string();
+    let edition = file.edition.to_string();
     let after = row.saturating_sub(1).to_string();
     let mut pairs = vec![("lang", frame.language.tag()), ("_file", file.file.as_str())];
     pairs.extend((file.table > 0).then_some(("_table", table.as_str())));
@@ -139,7 +140,8 @@ impl Origin {
     pub(super) fn read(source: &CombinedTable, batch: &Batch, row: usize) -> Self {
         let cell = |name: &str| batch.table().column(name).map_or("", |column| column.value(row));
         // A file may have several tables, so its name does not identify the one that a row is from.
-        let (place, mut end) = (batch.places().get(row).map_or(u64::MAX, |it| u64::from(*it)), 0);
+        let place = batch.places().get(row).map_or(u64::MAX, |it| u64::from(*it));
+        let mut end = 0;
         let file = source.sources.iter().find(|file| {
             end += file.report.rows;
             place < end

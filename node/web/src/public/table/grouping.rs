@@ -158,7 +158,8 @@ pub(crate) fn select(
 
 /// Shows the form, filled in with the grouping of the page.
 pub(super) fn form(frame: &Frame, sheet: &TableView) -> Html {
-    let (table, request) = (&sheet.table, sheet.request().unwrap_or_default());
+    let table = &sheet.table;
+    let request = sheet.request().unwrap_or_default();
     let option = |value: &str, text: Words| (value.to_owned(), frame.text(text).to_owned());
     let group = |index: usize, field: (&str, Words), nothing: Words| {
         let ways = sheet.fields().take(COLUMNS_SHOWN).flat_map(|it| ways_to_group(sheet, it));

@@ -99,7 +99,8 @@ impl Listing {
         let mut needs_all = !request.groups.is_empty();
         let mut first = request.clone();
         if needs_all {
-            (first.query.after, first.query.limit) = (0, usize::MAX);
+            first.query.after = 0;
+            first.query.limit = usize::MAX;
         }
         let combined = sheet.combined().filter(|_| !request.is_grouped());
         let added = combined.map_or(0, |_| combined::add_origin(table, &mut first.query.columns));

@@ -49,7 +49,8 @@ impl Picker {
     }
 
     pub(super) fn form(&self, frame: &Frame, sheet: &TableView) -> Html {
-        let (one, several) = (equal_to(&self.field), format!("{}__in", self.field.key()));
+        let one = equal_to(&self.field);
+        let several = format!("{}__in", self.field.key());
         let list = sheet.given(&several);
         let chosen: Vec<&str> = list
             .split(if list.contains(BETWEEN) { BETWEEN } else { ',' })

@@ -250,7 +250,8 @@ impl Picture {
         default: DefaultChart,
         purpose: Purpose,
     ) -> Result<(), QueryError> {
-        let (table, wish) = (&sheet.table, sheet.chart.wish());
+        let table = &sheet.table;
+        let wish = sheet.chart.wish();
         let choice = &table.schema().chart;
         let is_wanted = match sheet.chart.view() {
             Some(View::Chart) => true,
@@ -408,7 +409,8 @@ impl Picture {
         query: &Query,
         rows: &RowSet,
     ) -> Result<(), TableError> {
-        let (table, wish) = (&sheet.table, sheet.chart.wish());
+        let table = &sheet.table;
+        let wish = sheet.chart.wish();
         let mut has_home_line = false;
         if sheet.chart.view() != Some(View::Table)
             && let Some(mut chart) = self.chart.take()
@@ -450,7 +452,8 @@ impl Picture {
         self.views.push(View::Map);
         if sheet.chart.view() == Some(View::Map) {
             let mut spec = chart.spec();
-            (spec.along, spec.by) = (key.to_owned(), None);
+            spec.along = key.to_owned();
+            spec.by = None;
             // A column that only repeats the municipalities, as their codes do, is not fixed either.
             let count = |name: &str| table.field(name).map(Field::distinct);
             spec.only.retain(|name, _| count(name) != count(key));

@@ -360,7 +360,8 @@ impl TableView {
         let identity = self.identity();
         let mut pairs = vec![("lang", frame.language.tag())];
         pairs.extend(identity.iter().map(|(name, value)| (name.as_str(), value.as_str())));
-        let (page, rest) = (url::with_query(path, pairs), url::query(kept.chain(added)));
+        let page = url::with_query(path, pairs);
+        let rest = url::query(kept.chain(added));
         if rest.is_empty() { page } else { format!("{page}&{rest}") }
     }
 
