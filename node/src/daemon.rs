@@ -479,7 +479,8 @@ async fn run_with_restarts(
     stop: &CancellationToken,
 ) -> Result<(), StartError> {
     let mut stopping = core::pin::pin!(stop_signal());
-    let (supervisor, mut hangup) = (Supervisor::from_environment(), signal(RELOAD_SIGNAL).ok());
+    let supervisor = Supervisor::from_environment();
+    let mut hangup = signal(RELOAD_SIGNAL).ok();
     supervisor.report_status("opening the store");
     dela_store::compact_grown(program, &config.base.data.join(data_folder::STORE));
     let mut node = Node::start_with(program, config.clone(), beginning)?;
@@ -491,8 +492,10 @@ async fn run_with_restarts(
     loop {
         let mut handover = None;
         supervisor.ready(&node);
-        let (moving, following) = (node.moves(), supervisor.follow(&node));
-        let (mut moving, mut following) = (core::pin::pin!(moving), core::pin::pin!(following));
+        let moving = node.moves();
+        let following = supervisor.follow(&node);
+        let mut moving = core::pin::pin!(moving);
+        let mut following = core::pin::pin!(following);
         let begins_anew = loop {
             tokio::select! {
                 () = &mut stopping => {

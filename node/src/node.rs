@@ -135,13 +135,16 @@ impl Node {
         beginning: Beginning,
         before: Option<&Handover>,
     ) -> Result<Self, StartError> {
-        let (outbound, room) = (full.outbound()?, full.replicas()?);
-        let (site, oidc) = (full.site()?, full.oidc()?);
+        let outbound = full.outbound()?;
+        let room = full.replicas()?;
+        let site = full.site()?;
+        let oidc = full.oidc()?;
         // Bind first: this fails most often, and a failed start should not create an agency.
         let listener = before.map_or_else(|| Listener::bind(full.endpoint()), Handover::resume)?;
         let endpoint = listener.endpoint()?;
         let address = endpoint.tcp_address().unwrap_or(full.base.http);
-        let (jobs, mailer) = (full.job_access()?, full.mailer(address)?);
+        let jobs = full.job_access()?;
+        let mailer = full.mailer(address)?;
         let FullConfig { hub, listing, base: config, .. } = full.clone();
         let starting = begin(&config)?;
         let mut store = open_store(program, &config, starting.home.federation.id())?;
@@ -160,9 +163,11 @@ impl Node {
         let (status, live) = watch::channel(initial_status(&replica, &reader, &network, &opening)?);
         let ReadSide { index, indexer, history, links } =
             ReadSide::open(&config, listing, &home, agency, &reader, &network, &live)?;
-        let ((commands, inbox), tasks) = (mpsc::channel(COMMANDS_MAX), Tasks::default());
+        let (commands, inbox) = mpsc::channel(COMMANDS_MAX);
+        let tasks = Tasks::default();
         // If the start fails from here on, its tasks must end, because they hold the store.
-        let (stop, on_failure) = (tasks.token(), tasks.token().drop_guard());
+        let stop = tasks.token();
+        let on_failure = tasks.token().drop_guard();
         let wiring = Wiring { config: &config, outbound: &outbound, tasks: &tasks };
         let place = SwitchSettings::new(&config, &home);
         tasks.spawn("daily statistics", daily::follow(index.clone(), history, stop.clone()));
@@ -182,9 +187,11 @@ impl Node {
         let app = app.with_links(links).with_usage_counter(counting.clone()).with_site(site);
         let app = wiring.complete(with_settings(app, full, mailer), &details, (jobs, program))?;
         let (server, handover) = handover::serve(listener, app, before, live.clone(), &stop)?;
-        let (search, disk) = (indexer.notifier(), Disk::of(&config.data));
+        let search = indexer.notifier();
+        let disk = Disk::of(&config.data);
         let driver = start_driver(&details, &tasks, |stop| {
-            let (commands, live) = (inbox, status);
+            let commands = inbox;
+            let live = status;
             DriverParts { replica, reader, network, commands, live, search, opening, disk, stop }
         })?;
         on_failure.disarm();

@@ -358,7 +358,8 @@ async fn import_warnings_are_in_the_requested_language() {
         let found = report.warnings.into_iter().find(|found| found.rule == "iri-characters");
         found.expect("an IRI has a space in it")
     };
-    let (english, swedish) = (noticed("").await, noticed("&language=sv").await);
+    let english = noticed("").await;
+    let swedish = noticed("&language=sv").await;
     assert!(english.message.contains("is not a valid IRI"), "{english:?}");
     assert!(swedish.message.contains("är ingen giltig IRI"), "{swedish:?}");
     assert!(!english.why.is_empty() && !swedish.why.is_empty());

@@ -88,7 +88,8 @@ async fn round_trip(
     request: Request,
     response: Response,
 ) {
-    let (from_a, to_b) = (a.node_id(), b.node_id());
+    let from_a = a.node_id();
+    let to_b = b.node_id();
     a.request(to_b, id, request.clone());
     let token = run(&mut [a, b], |index, event| match event {
         NetworkEvent::Requested { from, token, request: came } => {
@@ -189,7 +190,8 @@ async fn nodes_that_dial_each_other_are_connected_once() {
     let (mut b, at_b) = start(config(2)).await;
     a.dial(&at_b).unwrap();
     b.dial(&at_a).unwrap();
-    let (mut connected, mut identified) = ([0, 0], [0, 0]);
+    let mut connected = [0, 0];
+    let mut identified = [0, 0];
     run(&mut [&mut a, &mut b], |index, event| {
         match event {
             NetworkEvent::Connected { .. } => connected[index] += 1,
@@ -323,7 +325,9 @@ async fn nodes_of_different_federations_disconnect_with_a_reason() {
     let (mut b, address) = start(other).await;
     connect(&mut a, &mut b, &address).await;
     a.request(b.node_id(), 1, status());
-    let (mut foreign, mut failed, mut disconnected) = (false, false, false);
+    let mut foreign = false;
+    let mut failed = false;
+    let mut disconnected = false;
     run(&mut [&mut a, &mut b], |index, event| {
         match event {
             NetworkEvent::Foreign { reason, .. } => {
@@ -360,7 +364,8 @@ async fn a_request_to_a_node_that_disconnects_fails() {
     .await;
     let gone = b.node_id();
     drop(b);
-    let (mut failed, mut disconnected) = (false, false);
+    let mut failed = false;
+    let mut disconnected = false;
     run(&mut [&mut a], |_, event| {
         match event {
             NetworkEvent::Failed { id, malformed, .. } => {
@@ -573,7 +578,8 @@ async fn bytes_are_counted_on_both_sides_and_by_peer() {
     let (mut a, _) = start(config(1)).await;
     let (mut b, address) = start(config(2)).await;
     connect(&mut a, &mut b, &address).await;
-    let (from_a, to_b) = (a.bytes(&b.node_id()), b.bytes(&a.node_id()));
+    let from_a = a.bytes(&b.node_id());
+    let to_b = b.bytes(&a.node_id());
     let page = |record: Vec<u8>| {
         Response::Page(Page { head: vec![9; 300], records: vec![record], more: false })
     };

@@ -57,7 +57,8 @@ fn removal(number: usize) -> Removal {
 
 fn sign(set: &mut RemovalSet, agency: &Agency, number: u8) {
     let own = Some((agency.clone(), Signer::new(agency, key(number)).unwrap()));
-    let (federation, now) = (Federation::open(FederationId::open("x")), Timestamp::from_millis(1));
+    let federation = Federation::open(FederationId::open("x"));
+    let now = Timestamp::from_millis(1);
     Replica::open(MemoryStore::default(), federation, own, 0, now).unwrap().sign_removals(set);
 }
 
@@ -71,7 +72,9 @@ fn signed(agency: &Agency, number: u8) -> RemovalSet {
 #[test]
 fn a_removal_has_a_fixed_encoding_and_covers_no_later_upload() {
     let own = signed(&agency(1), 1);
-    let (id, name, file) = (agency(1).id(), blake3::hash(b"a.csv"), blake3::hash(b"0"));
+    let id = agency(1).id();
+    let name = blake3::hash(b"a.csv");
+    let file = blake3::hash(b"0");
     let payload = [
         &[0x8a, 1, 0x58, 0x20][..],
         id.as_bytes(),
@@ -85,7 +88,8 @@ fn a_removal_has_a_fixed_encoding_and_covers_no_later_upload() {
         &1_790_000_000_000_u64.to_be_bytes(),
         &[0, 0],
     ];
-    let (payload, bundle) = (payload.concat(), own.bundle());
+    let payload = payload.concat();
+    let bundle = own.bundle();
     assert!(bundle.removals[0].windows(payload.len()).any(|it| it == payload));
 
     let mut held = RemovalSet::new(agency(1));
@@ -98,9 +102,11 @@ fn a_removal_has_a_fixed_encoding_and_covers_no_later_upload() {
 
 #[test]
 fn only_the_agencys_newest_key_signs_a_removal() {
-    let (before, mut after) = (agency(1), agency(1));
+    let before = agency(1);
+    let mut after = agency(1);
     after.follow(before.sign_rotation(&keys(2), &key(1), &key(2))).unwrap();
-    let (mut own, mut held) = (signed(&before, 1), RemovalSet::new(after.clone()));
+    let mut own = signed(&before, 1);
+    let mut held = RemovalSet::new(after.clone());
     let mut stale = own.bundle();
     assert_eq!(held.merge(&stale, false), Err(RemovalError::ReplacedKey));
     stale.statements = after.statements().to_vec();
@@ -121,7 +127,8 @@ fn only_the_agencys_newest_key_signs_a_removal() {
 
 #[test]
 fn ordinary_removals_do_not_push_out_one_of_personal_data_and_a_full_set_fits_a_message() {
-    let (mut set, mut personal) = (RemovalSet::new(agency(1)), removal(0));
+    let mut set = RemovalSet::new(agency(1));
+    let mut personal = removal(0);
     personal.is_personal_data = true;
     set.add_own(personal);
     for number in 1..=REMOVALS_PER_AGENCY_MAX {
@@ -172,7 +179,8 @@ fn a_retraction_covers_unknown_editions_but_no_later_upload_or_list() {
 
 #[test]
 fn retractions_change_nothing_that_release_0_3_0_receives_or_reads() {
-    let (with, without) = (retracted(), signed(&agency(1), 1));
+    let with = retracted();
+    let without = signed(&agency(1), 1);
     assert_eq!(with.bundle(), without.bundle());
     assert_eq!(with.digest(), without.digest());
     assert_eq!(with.encode(), without.encode());
@@ -192,7 +200,8 @@ fn stored_retractions_keep_their_encoding() {
 
 #[test]
 fn only_the_agencys_newest_key_signs_a_retraction() {
-    let (before, mut after) = (agency(1), agency(1));
+    let before = agency(1);
+    let mut after = agency(1);
     after.follow(before.sign_rotation(&keys(2), &key(1), &key(2))).unwrap();
     let mut own = retracted();
     let mut held = RemovalSet::new(after.clone());

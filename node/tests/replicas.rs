@@ -104,7 +104,8 @@ fn an_exclusion_deletes_the_replica_and_survives_a_restart() {
 fn a_removal_is_confirmed_also_by_a_holder_that_was_stopped() {
     let [first, second, third] = chartered();
     let publisher = first.start(&[]);
-    let (present, absent) = (second.start(&[&publisher]), third.start(&[&publisher]));
+    let present = second.start(&[&publisher]);
+    let absent = third.start(&[&publisher]);
     let (dataset, key) = publisher.share("a.bin", &content(1));
     publisher.until(|replicas| holders(replicas, &key) == 2);
     absent.stop();

@@ -308,7 +308,8 @@ impl DatasetDraft {
     fn describe(&mut self) {
         let DatasetDraft { subject, place, .. } = *self;
         self.is(RDF_TYPE, Object::Iri(format!("{DCAT}Dataset")));
-        let (of, title) = (self.year, format!("{} i {}", subject.0, place.0));
+        let of = self.year;
+        let title = format!("{} i {}", subject.0, place.0);
         let title = if self.dice.chance(40) { format!("{title} {of}") } else { title };
         self.is(term::DCTERMS_TITLE, Object::in_language(title, "sv"));
         let prose = self.prose(SENTENCES, false);

@@ -470,7 +470,8 @@ impl Source for Log {
 #[test]
 fn the_changes_of_a_failed_commit_are_indexed_when_the_disk_works_again() {
     let dir = tempfile::tempdir().unwrap();
-    let (folder, away) = (dir.path().join("search"), dir.path().join("away"));
+    let folder = dir.path().join("search");
+    let away = dir.path().join("away");
     let search = Search::open(&folder).unwrap();
     let log = Log::default();
     let mut follower = Follower::new(log.clone(), &search).unwrap();
@@ -734,7 +735,8 @@ fn thousands_of_datasets_are_searched_in_milliseconds() {
             times.sort();
             if measure.is_some() {
                 let total = search.query(&query).unwrap().total;
-                let (median, worst) = (times[times.len() / 2], times[times.len() - 1]);
+                let median = times[times.len() / 2];
+                let worst = times[times.len() - 1];
                 println!("{words:?} facets {facets}: {total} hits, {median:?}, worst {worst:?}");
             }
         }

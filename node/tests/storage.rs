@@ -86,15 +86,19 @@ fn held(store: &SledStore, publisher: &Publisher) -> Vec<Record> {
 #[test]
 fn records_come_and_go_anywhere_as_in_memory() {
     let dir = tempfile::tempdir().unwrap();
-    let (mut store, mut model) = (open(dir.path()), MemoryStore::default());
+    let mut store = open(dir.path());
+    let mut model = MemoryStore::default();
     let mut dice = sample::Dice::numbered(18);
     for round in 0..60 {
         let publisher = Publisher::numbered(round % 2);
         let agency = publisher.id();
         let all = |model: &MemoryStore| model.records_after(&agency, Position::START, usize::MAX);
-        let (Ok(before), reader) = (all(&model), store.reader());
-        let (mut remove, mut put) = (Vec::new(), Vec::new());
-        let (first, sparse) = (1 + dice.below(200), 1 + dice.below(8));
+        let Ok(before) = all(&model);
+        let reader = store.reader();
+        let mut remove = Vec::new();
+        let mut put = Vec::new();
+        let first = 1 + dice.below(200);
+        let sparse = 1 + dice.below(8);
         for seq in first..first + dice.below(100) {
             if dice.below(sparse) == 0 {
                 remove.extend(model.record(&agency, at(seq)).unwrap());
@@ -122,7 +126,8 @@ fn records_come_and_go_anywhere_as_in_memory() {
         }
         assert_eq!(Ok(held(&store, &publisher)), all(&model));
         for record in before.iter().chain(&put) {
-            let (entity, position) = (record.entity(), record.position());
+            let entity = record.entity();
+            let position = record.position();
             assert_eq!(
                 Ok(store.position(&agency, &entity).unwrap()),
                 model.position(&agency, &entity)
@@ -147,7 +152,8 @@ fn a_compacted_store_is_smaller_and_has_the_same_content() {
         fill(&mut store, &publisher, 60);
     }
     store.flush().unwrap();
-    let (records, origin) = (held(&store, &publisher), store.reader().origin());
+    let records = held(&store, &publisher);
+    let origin = store.reader().origin();
     let changes = store.reader().last_change().unwrap();
     assert!(matches!(storage::compact(&path), Err(StoreError::InUse { .. })));
     drop(store);
@@ -197,8 +203,10 @@ fn a_rewrite_leaves_the_folder_in_place() {
 #[cfg(unix)]
 #[test]
 fn a_store_on_another_disk_is_compacted_there() {
-    let (dir, disk) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-    let (link, place) = (dir.path().join("store"), disk.path().join("moved"));
+    let dir = tempfile::tempdir().unwrap();
+    let disk = tempfile::tempdir().unwrap();
+    let link = dir.path().join("store");
+    let place = disk.path().join("moved");
     fs::create_dir(&place).unwrap();
     std::os::unix::fs::symlink(&place, &link).unwrap();
     let publisher = Publisher::numbered(1);
@@ -316,12 +324,14 @@ fn the_change_log_continues_after_a_restart_and_has_an_id() {
 fn the_change_log_is_bounded_and_reports_its_first_entry() {
     let dir = tempfile::tempdir().unwrap();
     let options = Options { changes_max: 10, ..Options::default() };
-    let (folder, high_water) = (dir.path().join("store"), dir.path().join("high-water"));
+    let folder = dir.path().join("store");
+    let high_water = dir.path().join("high-water");
     let opened = SledStore::open_with(&folder, &high_water, federation(), options).unwrap();
     let mut store = opened.store;
     fill(&mut store, &Publisher::numbered(1), 30);
     let reader = store.reader();
-    let (first, last) = (reader.first_change().unwrap(), reader.last_change().unwrap());
+    let first = reader.first_change().unwrap();
+    let last = reader.last_change().unwrap();
     assert_eq!(last, 40);
     assert!(
         (30..=32).contains(&first),
@@ -361,7 +371,8 @@ fn changes_since_a_time_are_found_even_if_the_clock_goes_back() {
 fn an_agency_that_takes_the_id_of_a_foreign_entity_hides_nothing() {
     let dir = tempfile::tempdir().unwrap();
     let mut store = open(dir.path());
-    let (owner, thief) = (Publisher::numbered(1), Publisher::numbered(2));
+    let owner = Publisher::numbered(1);
+    let thief = Publisher::numbered(2);
     let iri = "https://data.norrvik.example/luft";
     let record = owner.dataset(at(1), iri, "Luftkvalitet");
     let empty = |publisher: &Publisher| Catalogue::new(publisher.agency.clone());

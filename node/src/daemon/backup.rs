@@ -226,7 +226,8 @@ fn make(
 ) -> Result<String, BackupError> {
     let data = &config.data;
     let keys = read_keys(config, args)?;
-    let (agency, label) = (&keys.agency, BackupMetadata::new(keys.agency.id(), surroundings));
+    let agency = &keys.agency;
+    let label = BackupMetadata::new(keys.agency.id(), surroundings);
     let settings = surroundings.settings.as_deref();
     let mut folder = Generations::open(args, &label)?;
     let target = target_of(folder.as_ref(), args)?;
@@ -468,7 +469,8 @@ impl Keys {
         current: Option<&Passphrase>,
         new: Option<&Passphrase>,
     ) -> Result<Self, BackupError> {
-        let (mut are_plain, of_agency) = (false, key_check::key_files(data)?);
+        let mut are_plain = false;
+        let of_agency = key_check::key_files(data)?;
         for (name, content) in files.iter_mut().filter(|(name, _)| of_agency.contains(name)) {
             let path = data.join(&*name);
             match (key_file::read_plain(&path), new) {
@@ -507,7 +509,8 @@ fn is_identity_file(name: &str) -> bool {
 
 /// Reads the keys and the key statements, followed by any further copies of keys.
 fn read_identity(data: &Path) -> Result<Files, BackupError> {
-    let (mut all, mut files) = (names(data).map_err(at(data))?, Vec::new());
+    let mut all = names(data).map_err(at(data))?;
+    let mut files = Vec::new();
     all.retain(|name| is_identity_file(name));
     let mut copies = key_check::key_files(data)?;
     copies.retain(|name| !all.contains(name) && !is_left_out(Path::new(name)));

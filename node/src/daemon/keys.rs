@@ -147,7 +147,8 @@ fn rewrite(
     before: Option<&Passphrase>,
     after: Option<&Passphrase>,
 ) -> Result<usize, CommandError> {
-    let (mut sets, mut count) = (BTreeMap::<&str, FileSet>::new(), 0);
+    let mut sets = BTreeMap::<&str, FileSet>::new();
+    let mut count = 0;
     for name in names {
         let path = folder.join(name);
         let is_copy = path.extension().is_none_or(|extension| extension != "key");

@@ -342,7 +342,8 @@ fn install(config: &Config, draft: &RecoveryDraft, agency: &Agency) -> Result<()
     }
     let passphrase = Passphrase::of_folder(&coming, config.passphrase_file.as_deref())?;
     let read = |name| key_file::read(&coming.join(name), passphrase.as_ref());
-    let (key, next) = (read(AGENCY_KEY)?, read(NEXT_KEY)?);
+    let key = read(AGENCY_KEY)?;
+    let next = read(NEXT_KEY)?;
     let is_drafted = key.public() == draft.keys().key
         && next.public().commitment() == draft.keys().next_key_commitment;
     if !is_drafted {
@@ -370,7 +371,8 @@ fn install(config: &Config, draft: &RecoveryDraft, agency: &Agency) -> Result<()
 
 /// Describes a draft for the key holders who are to sign it.
 fn describe_draft(draft: &RecoveryDraft) -> String {
-    let (agency, keys) = (draft.agency(), draft.keys());
+    let agency = draft.agency();
+    let keys = draft.keys();
     let mut text = format!("Recovery of agency {}\n", agency.id());
     if !draft.name().is_empty() {
         // The name is untrusted, and is printed to a terminal.
@@ -423,7 +425,8 @@ fn stated(folder: &Path, files: &[PathBuf]) -> Result<(Agency, Option<String>), 
         }
         return Ok((identity::stated(folder)?, None));
     }
-    let (mut all, mut name) = (Vec::new(), None);
+    let mut all = Vec::new();
+    let mut name = None;
     for path in files {
         let bytes = read(path)?;
         if let Ok(agency) = serde_json::from_slice::<AgencyResponse>(&bytes) {

@@ -62,7 +62,8 @@ impl Wiring<'_> {
         publisher: &Publisher,
     ) -> Result<(), StartError> {
         let Self { config, outbound, tasks } = self;
-        let (networks, contact) = (config.link_networks()?, config.public_url.clone());
+        let networks = config.link_networks()?;
+        let contact = config.public_url.clone();
         let access = LinkAccess { networks, contact, ..LinkAccess::default() };
         LinkChecker::new(links.clone(), index.clone(), publisher.clone(), access, tasks.token())
             .with_outbound(outbound.clone())
@@ -88,7 +89,8 @@ impl Wiring<'_> {
         let sources =
             Sources::open(&config.data.join(data_folder::SOURCES), publisher.shares().clone())
                 .map_err(system("opening the sources"))?;
-        let (networks, contact) = (config.source_networks()?, config.public_url.clone());
+        let networks = config.source_networks()?;
+        let contact = config.public_url.clone();
         let access = SourceAccess { networks, contact, ..SourceAccess::default() };
         let scheduler = Scheduler::new(sources, publisher, agency, access, tasks.token())
             .with_outbound(outbound.clone());
@@ -142,7 +144,8 @@ impl Wiring<'_> {
             );
         }
         if let Some(webhook) = config.webhook()? {
-            let (language, webhook) = (webhook.language(), webhook.with_outbound(outbound.clone()));
+            let language = webhook.language();
+            let webhook = webhook.with_outbound(outbound.clone());
             let dispatcher = Dispatcher::open(webhook, &config.data, tasks.token());
             let pending = move || app.notifications(language).ok();
             tasks.spawn("webhook", follow_notifications(dispatcher, pending));

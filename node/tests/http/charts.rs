@@ -36,7 +36,8 @@ fn districts(base: u32) -> String {
 /// Parses an image as XML, and returns the names of its elements and its visible text.
 pub(super) fn parse(svg: &str) -> (Vec<String>, String) {
     let mut reader = quick_xml::Reader::from_str(svg);
-    let (mut elements, mut texts) = (Vec::new(), Vec::new());
+    let mut elements = Vec::new();
+    let mut texts = Vec::new();
     loop {
         match reader.read_event().unwrap() {
             Event::Start(tag) => elements.push(String::from_utf8_lossy(tag.name().0).into_owned()),

@@ -201,7 +201,8 @@ async fn withdrawn_restricted_and_hidden_rows_are_gone_at_once() {
     let ledgers = Ledgers::with_files().await;
     assert_eq!(ledgers.get("rows.parquet").await.status, StatusCode::OK);
     assert_eq!(ledgers.stored("export").len(), 1);
-    let (south, north) = (ledgers.dataset("south"), ledgers.dataset("north"));
+    let south = ledgers.dataset("south");
+    let north = ledgers.dataset("north");
     ledgers.delete(&format!("/api/v1/datasets/{south}/files?name=2025-02.csv")).await;
     assert_eq!(ledgers.ids().await, ["N1", "A1", "A2"]);
     let counts = || ["part", "table", "export"].map(|kind| ledgers.stored(kind).len());
@@ -290,7 +291,8 @@ async fn a_page_of_an_api_makes_the_table_partial_unless_a_whole_file_replaces_i
 async fn rows_that_were_withdrawn_while_the_node_was_down_are_deleted_at_the_start() {
     let mut ledgers = Ledgers::with_files().await;
     ledgers.ids().await;
-    let (folder, saved) = (ledgers.node.dir.path().join("combined"), tempfile::tempdir().unwrap());
+    let folder = ledgers.node.dir.path().join("combined");
+    let saved = tempfile::tempdir().unwrap();
     let files = [ledgers.stored("part"), ledgers.stored("table")].concat();
     for file in &files {
         std::fs::copy(file, saved.path().join(file.file_name().unwrap())).unwrap();
@@ -343,20 +345,25 @@ async fn one_representation_counts_with_all_its_parts() {
 pub(super) fn zip(members: &[(&str, &[u8])]) -> Vec<u8> {
     let short = |number: usize| u16::try_from(number).unwrap().to_le_bytes();
     let long = |number: usize| u32::try_from(number).unwrap().to_le_bytes();
-    let (mut file, mut directory) = (Vec::<u8>::new(), Vec::<u8>::new());
+    let mut file = Vec::<u8>::new();
+    let mut directory = Vec::<u8>::new();
     for &(name, content) in members {
         let mut crc = flate2::Crc::new();
         crc.update(content);
-        let (sum, size) = (crc.sum().to_le_bytes(), long(content.len()));
+        let sum = crc.sum().to_le_bytes();
+        let size = long(content.len());
         let fields: [&[u8]; 7] =
             [&[20, 0], &[0; 8], &sum, &size, &size, &short(name.len()), &[0; 2]];
-        let (fields, name) = (fields.concat(), name.as_bytes());
+        let fields = fields.concat();
+        let name = name.as_bytes();
         let entry: [&[u8]; 5] = [b"PK\x01\x02\x14\0", &fields, &[0; 10], &long(file.len()), name];
         directory.extend(entry.concat());
         let member: [&[u8]; 4] = [b"PK\x03\x04", &fields, name, content];
         file.extend(member.concat());
     }
-    let (count, size, start) = (short(members.len()), long(directory.len()), long(file.len()));
+    let count = short(members.len());
+    let size = long(directory.len());
+    let start = long(file.len());
     let all: [&[u8]; 8] =
         [&file, &directory, b"PK\x05\x06\0\0\0\0", &count, &count, &size, &start, &[0; 2]];
     all.concat()
@@ -417,7 +424,8 @@ pub(super) fn with_peer(node: &mut Node, content: &'static str) -> watch::Sender
 #[tokio::test]
 async fn an_unreachable_file_makes_every_format_partial_until_it_arrives() {
     const FAR: &str = "id;datum;leverantör;belopp\nF1;2025-01-09;Taxi AB;9,00\n";
-    let (mut ledgers, elsewhere) = (Ledgers::with_files().await, Ledgers::with_files().await);
+    let mut ledgers = Ledgers::with_files().await;
+    let elsewhere = Ledgers::with_files().await;
     let has_file = with_peer(&mut ledgers.node, FAR);
     elsewhere.put("north", "ledger.csv", FAR).await;
     let path = format!("/api/v1/datasets/{}", elsewhere.dataset("north"));
@@ -455,14 +463,16 @@ async fn an_unreachable_file_makes_every_format_partial_until_it_arrives() {
 
 #[tokio::test]
 async fn the_bytes_do_not_depend_on_the_node_or_on_its_state() {
-    let (one, other) = (Ledgers::with_files().await, Ledgers::new().await);
+    let one = Ledgers::with_files().await;
+    let other = Ledgers::new().await;
     other.describe("north", "Norrby", &format!("{JOINS} {CC0}")).await;
     other.put("north", "ledger.csv", NORTH).await;
     other.ids().await;
     other.describe("south", "Sydby", &format!("{JOINS} {CC0}")).await;
     other.put("south", "2025-02.csv", FEBRUARY).await;
     other.put("south", "2025-01.csv", JANUARY).await;
-    let (first, second) = (one.get("rows?_format=csv").await, other.get("rows?_format=csv").await);
+    let first = one.get("rows?_format=csv").await;
+    let second = other.get("rows?_format=csv").await;
     assert_eq!(first.text(), second.text());
     assert_eq!(first.header("x-table-version"), second.header("x-table-version"));
     for query in ["_limit=1", "_format=parquet", "_format=xlsx"] {
@@ -479,7 +489,8 @@ async fn the_bytes_do_not_depend_on_the_node_or_on_its_state() {
 
 #[tokio::test]
 async fn files_without_room_make_the_table_partial() {
-    let (mut ledgers, mut settings) = (Ledgers::with_files().await, CombinedSettings::default());
+    let mut ledgers = Ledgers::with_files().await;
+    let mut settings = CombinedSettings::default();
     settings.room_bytes = 0;
     ledgers.restart(settings);
     let page = ok(&ledgers.get("rows").await);
@@ -495,10 +506,12 @@ async fn a_full_room_evicts_the_other_table_which_is_rebuilt_on_request() {
     let bytes = |kind: &str| -> u64 {
         measured.stored(kind).iter().map(|path| path.metadata().unwrap().len()).sum()
     };
-    let (mut ledgers, mut settings) = (Ledgers::with_files().await, CombinedSettings::default());
+    let mut ledgers = Ledgers::with_files().await;
+    let mut settings = CombinedSettings::default();
     // This holds one table and the parts of another, but not the merge of those.
     settings.room_bytes = 2 * bytes("part") + bytes("table");
-    let (first, second) = (ledgers.id.clone(), add_specification(&ledgers.node, OTHER).await);
+    let first = ledgers.id.clone();
+    let second = add_specification(&ledgers.node, OTHER).await;
     for (name, publisher) in [("south", "Sydby"), ("north", "Norrby")] {
         ledgers.describe(name, publisher, &format!("{JOINS}, <{OTHER}> {CC0}")).await;
     }

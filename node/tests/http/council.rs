@@ -148,7 +148,8 @@ async fn motions_are_counted_and_reported() {
 
 /// Returns a node whose agency has one of two council seats, and the key of the other seat.
 pub(super) fn governed_by_two() -> (Node, FederationId, SecretKey) {
-    let (node, other) = (node(), SecretKey::from_bytes(&[9; 32]));
+    let node = node();
+    let other = SecretKey::from_bytes(&[9; 32]);
     let founding = Founding {
         name: "Provet".to_owned(),
         purpose: String::new(),
@@ -181,7 +182,8 @@ async fn a_doubtful_vote_needs_confirmation() {
     let (node, _, other) = governed_by_two();
     let terms = node.index.live().borrow().council.charter().unwrap().statement().clone();
     let first = Charter::write(&CharterStatement { review_by: NOW, ..terms }).unwrap();
-    let (id, founding) = (first.federation(), MotionId::founding(&first.id()));
+    let id = first.federation();
+    let founding = MotionId::founding(&first.id());
     node.govern(Federation::chartered(id));
     deliver_act(&node, &Act::Charter(first.clone()));
     for key in [&council_key(), &other] {
@@ -195,7 +197,8 @@ async fn a_doubtful_vote_needs_confirmation() {
         ..first.statement().clone()
     };
     let decision = Decision::Amend(Charter::write(&said).unwrap());
-    let (charter, reason) = (first.id(), String::new());
+    let charter = first.id();
+    let reason = String::new();
     let statement = MotionStatement { charter, decision, reason, issued_at: NOW };
     let amendment = Motion::sign(&other, &id, &statement).unwrap();
     let amended = amendment.id();

@@ -47,7 +47,8 @@ async fn counts_match_the_visits() {
     let sent = write(&node, "POST", &path, "text/csv", "Plats;Antal\nÅviken;1\n").await;
     assert_eq!(sent.status, StatusCode::OK, "{}", sent.text());
     let page = format!("/dataset/{id}");
-    let (file, rows) = (format!("{page}/file/prover.csv"), format!("/api/v1/datasets/{id}/rows"));
+    let file = format!("{page}/file/prover.csv");
+    let rows = format!("/api/v1/datasets/{id}/rows");
     let none = ("x-nothing", "");
 
     // Two visitors open the page, one of them twice. One also downloads the file and queries the

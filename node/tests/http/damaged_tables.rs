@@ -24,7 +24,8 @@ const SUM: &str = "belopp__sum\r\n1358143\r\n";
 /// Replaces a text in place and keeps the time of modification, as a failing disk does. Returns
 /// whether the file had the text.
 pub(super) fn replace_silently(path: &Path, old: &str, new: &str) -> bool {
-    let (bytes, file) = (fs::read(path).unwrap(), File::options().write(true).open(path).unwrap());
+    let bytes = fs::read(path).unwrap();
+    let file = File::options().write(true).open(path).unwrap();
     let modified = file.metadata().unwrap().modified().unwrap();
     let mut is_found = false;
     for (at, _) in (0..).zip(bytes.windows(old.len())).filter(|(_, it)| *it == old.as_bytes()) {

@@ -104,7 +104,8 @@ async fn earlier_versions_of_an_entry_are_listed() {
     let (before, rest) = page.split_once(" id=\"technical\">").unwrap();
     let (folded, after) = rest.split_once("</article>").unwrap();
     assert!(folded.contains("Myndigheten för älvar") && !page.contains("erifierad"), "{folded}");
-    let (old, new) = (&first.summary.provenance, &second.summary.provenance);
+    let old = &first.summary.provenance;
+    let new = &second.summary.provenance;
     for technical in [old.record.short(), new.record.short(), new.key.clone(), "epok".to_owned()] {
         assert!(folded.contains(&technical), "{technical}: {folded}");
         assert!(!before.contains(&technical) && !after.contains(&technical), "{technical}: {page}");

@@ -141,7 +141,8 @@ async fn fields_keep_their_order_and_distinct_removes_duplicates() {
 async fn next_page_is_a_filter_for_the_following_rows() {
     let store = Datastore::with(LAKES).await;
     for (sort, expected) in [("_id", [1, 2, 3, 4, 5]), ("_id desc", [5, 4, 3, 2, 1])] {
-        let (mut filters, mut seen) = (json!({}), Vec::new());
+        let mut filters = json!({});
+        let mut seen = Vec::new();
         while !filters.is_null() {
             let arguments =
                 json!({ "filters": filters, "sort": sort, "limit": 2, "include_next_page": true });
@@ -230,7 +231,9 @@ async fn an_export_out_of_proportion_to_its_file_is_refused_before_it_starts() {
         let labels = (0..200).map(|number| format!("\"{number}{}\"", mark.repeat(1_000)));
         labels.collect::<Vec<_>>().join(",")
     };
-    let (first, second, data) = (labels("a"), labels("b"), "1 ".repeat(40_000));
+    let first = labels("a");
+    let second = labels("b");
+    let data = "1 ".repeat(40_000);
     let file = format!(
         "MATRIX=\"X\";\nTITLE=\"X\";\nCONTENTS=\"Antal\";\nSTUB=\"A\",\"B\";\n\
          VALUES(\"A\")={first};\nVALUES(\"B\")={second};\nDATA=\n{data};\n"

@@ -100,7 +100,8 @@ async fn the_form_of_a_dataset_with_a_file_does_not_ask_for_a_download_address()
 #[tokio::test]
 async fn the_api_description_defines_every_schema_and_lets_files_have_any_media_type() {
     let described = get(&node(), "/api/v1/openapi.json").await;
-    let (text, api) = (described.text(), described.json::<Value>());
+    let text = described.text();
+    let api = described.json::<Value>();
     let names = text.split("#/components/schemas/").skip(1);
     let names: Vec<&str> = names.filter_map(|rest| rest.split('"').next()).collect();
     assert!(names.contains(&"AgencySort"));

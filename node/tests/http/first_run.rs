@@ -48,7 +48,8 @@ async fn the_guide_follows_the_node_until_all_steps_are_done() {
     assert_eq!(agency.name, "Havsviks kommun");
     assert_eq!(agency.profile.unwrap().organisation_number.as_deref(), Some("9999999999"));
     let report = council_report(&node).await;
-    let (member, charter) = (&report.members[0], report.charter.as_ref().unwrap());
+    let member = &report.members[0];
+    let charter = report.charter.as_ref().unwrap();
     assert_eq!([&member.name, &charter.name, &charter.seats[0].name], ["Havsviks kommun"; 3]);
     assert_eq!(member.organisation_number, "999999-9999");
 
@@ -117,7 +118,8 @@ async fn a_node_in_use_has_no_guide_and_joins_by_a_pasted_email() {
         (own.invitation.as_str(), "already belongs to"),
     ] {
         let refused = browser.post(PASTE, &[("invitation", text)]).await;
-        let (page, kept) = (refused.text(), text.replace('&', "&amp;").replace('<', "&lt;"));
+        let page = refused.text();
+        let kept = text.replace('&', "&amp;").replace('<', "&lt;");
         assert_eq!(refused.status, StatusCode::UNPROCESSABLE_ENTITY, "{page}");
         assert!(page.contains(message) && page.contains(kept.trim_end_matches('>')), "{page}");
     }
@@ -140,7 +142,8 @@ async fn staff_set_a_welcome_a_legible_colour_and_the_map_tiles() {
     let node = node();
     let browser = Browser::sign_in(&node).await;
     let tiles = ("tiles", "https://tiles.havsvik.example/{z}/{x}/{y}.png");
-    let (name, credit) = (("name", "Havsvik"), ("attribution", "© Havsvik"));
+    let name = ("name", "Havsvik");
+    let credit = ("attribution", "© Havsvik");
     for fields in [[name, ("accent", "#ffff99")], [name, ("accent", "red; }")], [name, tiles]] {
         let refused = browser.send_files(SETUP, &fields, &[]).await;
         assert_eq!(refused.status, StatusCode::UNPROCESSABLE_ENTITY, "{fields:?}");

@@ -166,7 +166,8 @@ impl Node {
     /// Reopens the link reader with this size limit, as after a restart.
     pub(crate) fn links_again(&self, bytes_max: u64) -> LinkReader {
         let links = Links::open(&self.dir.path().join("links"), bytes_max).unwrap();
-        let (index, publisher) = (self.index.clone(), self.publisher.clone());
+        let index = self.index.clone();
+        let publisher = self.publisher.clone();
         LinkReader::new(links, index, publisher, self.link_reach.clone(), self.stop.clone())
     }
 
@@ -243,7 +244,8 @@ impl World {
             heartbeat_by: agency.confirm_by,
         };
         catalogue.head = Some(Head::sign(&agency.signer, &federation(), &commitment));
-        (catalogue.cursor, catalogue.checked) = (position, position);
+        catalogue.cursor = position;
+        catalogue.checked = position;
         agency.catalogue = batch.catalogue.clone();
         self.store.commit(batch).unwrap();
         self.notify_indexer();
@@ -546,7 +548,8 @@ pub(crate) fn node_with(change: impl FnOnce(&mut FullConfig)) -> Node {
 
 /// Returns a new data folder, and the settings for it.
 fn settings(change: impl FnOnce(&mut FullConfig)) -> (TempDir, FullConfig) {
-    let (dir, mut config) = (tempfile::tempdir().unwrap(), FullConfig::default());
+    let dir = tempfile::tempdir().unwrap();
+    let mut config = FullConfig::default();
     dir.path().clone_into(&mut config.base.data);
     change(&mut config);
     (dir, config)
@@ -592,7 +595,9 @@ fn link_reader(
     reach: &LinkReach,
     stop: &CancellationToken,
 ) -> LinkReader {
-    let (links, index, publisher) = (links.clone(), index.clone(), publisher.clone());
+    let links = links.clone();
+    let index = index.clone();
+    let publisher = publisher.clone();
     LinkReader::new(links, index, publisher, reach.clone(), stop.clone())
 }
 
@@ -604,7 +609,8 @@ fn start_at(
     site: Option<Site>,
 ) -> Node {
     let (dir, config) = settings(change);
-    let (store, high_water) = (dir.path().join("store"), dir.path().join("high-water"));
+    let store = dir.path().join("store");
+    let high_water = dir.path().join("high-water");
     let opened = SledStore::open_with(&store, &high_water, federation(), options);
     let store = opened.unwrap().store;
     let search = Search::open(&dir.path().join("search")).unwrap();
@@ -616,9 +622,11 @@ fn start_at(
     };
     let own = TestAgency::new(1, "2100-01-01T00:00:00Z");
     let other = TestAgency::new(3, "2026-01-02T00:00:00Z");
-    let (own_id, other_id) = (own.id(), other.id());
+    let own_id = own.id();
+    let other_id = other.id();
     let (live, watched) = watch::channel(live());
-    let (history, counting) = (History::default(), Counting::default());
+    let history = History::default();
+    let counting = Counting::default();
     let links = Links::open(&dir.path().join("links"), LINKED_BYTES_MAX).unwrap();
     let index = Index::new(IndexParts {
         own: own_id,

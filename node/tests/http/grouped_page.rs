@@ -174,12 +174,11 @@ async fn a_warning_about_a_total_links_to_the_right_sums() {
 const LARGE_ROWS: usize = 4_000;
 
 fn large_table() -> String {
-    let (mut file, filler) = (
-        "Ort;Antal;lat;lon;Text\n".to_owned(),
-        "ord ".repeat(usize::try_from(LOADED_BYTES_MAX).unwrap() / LARGE_ROWS / 4 + 1),
-    );
+    let mut file = "Ort;Antal;lat;lon;Text\n".to_owned();
+    let filler = "ord ".repeat(usize::try_from(LOADED_BYTES_MAX).unwrap() / LARGE_ROWS / 4 + 1);
     for row in 0..LARGE_ROWS {
-        let (place, count) = (["Åby", "Berga"][row % 2], row % 100);
+        let place = ["Åby", "Berga"][row % 2];
+        let count = row % 100;
         writeln!(file, "{place};{count};57,{};12,{count};{filler}rad {row}", row % 7 + 1).unwrap();
     }
     file
@@ -223,7 +222,8 @@ async fn a_table_that_does_not_fit_in_memory_has_a_page_and_the_compatible_apis(
         (json!({ "fields": "Ort", "distinct": true }), 2, json!([["Åby"], ["Berga"]])),
     ] {
         arguments["resource_id"] = resource.clone();
-        (arguments["limit"], arguments["records_format"]) = (json!(2), json!("lists"));
+        arguments["limit"] = json!(2);
+        arguments["records_format"] = json!("lists");
         let found: Value = post(&node, "/api/3/action/datastore_search", &arguments).await.json();
         let found = (&found["result"]["total"], &found["result"]["records"]);
         assert_eq!(found, (&json!(total), &records), "{arguments}");

@@ -47,7 +47,8 @@ impl Nightly {
         let new = r#"{"title":[{"text":"Bad"}],"description":[{"text":"Besök."}]}"#;
         let report: PublishReport =
             write(&node, "POST", "/api/v1/datasets", JSON, new).await.json();
-        let (path, id) = (format!("/api/v1/datasets/{}", report.id), report.id.to_string());
+        let path = format!("/api/v1/datasets/{}", report.id);
+        let id = report.id.to_string();
         let this = Self { node, path, id };
         assert_eq!(this.put(&table(50, 0), "").await.status, 200);
         let schema = get(&this.node, &format!("{}/schema", this.path)).await.text();
@@ -215,7 +216,8 @@ async fn a_file_that_no_longer_fits_its_specification_is_held() {
 #[tokio::test]
 async fn a_clerk_reviews_a_held_edition_and_goes_back_to_an_earlier_one() {
     let nightly = Nightly::new().await;
-    let (browser, dataset) = (Browser::sign_in(&nightly.node).await, ("dataset", &*nightly.id));
+    let browser = Browser::sign_in(&nightly.node).await;
+    let dataset = ("dataset", &*nightly.id);
     nightly.put(&table(5, 0), "&guard=true").await;
     let list = browser.get("/share/held?lang=en").await.text();
     assert!(list.contains("dropped from 50 to 5") && list.contains("natt.csv"), "{list}");

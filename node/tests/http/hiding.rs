@@ -22,7 +22,8 @@ async fn a_hidden_dataset_is_in_no_response_and_its_url_gives_the_reason() {
     let before = found(&node).await;
     // Skip the dataset that another agency also describes.
     let one = before.datasets.iter().find(|one| one.iri.contains("alvar")).unwrap();
-    let (path, iri) = (format!("/api/v1/hidden/{}", one.id), one.iri.as_str());
+    let path = format!("/api/v1/hidden/{}", one.id);
+    let iri = one.iri.as_str();
     let exports = [
         "/catalog.ttl".to_owned(),
         format!("/api/v1/agencies/{}/catalogue", node.other),

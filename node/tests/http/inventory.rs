@@ -84,7 +84,8 @@ async fn errors_name_the_cell_and_change_nothing() {
 
 #[tokio::test]
 async fn an_inventory_is_checked_and_fetched_from_a_url() {
-    let (node, site) = (empty_node(), Site::start());
+    let node = empty_node();
+    let site = Site::start();
     let report: CheckReport =
         write(&node, "POST", "/api/v1/check", "text/csv", INVENTORY).await.json();
     assert_eq!((report.format.as_str(), report.datasets, report.errors), ("inventory", 2, 0));

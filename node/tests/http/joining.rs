@@ -123,8 +123,8 @@ async fn a_new_dataset_follows_a_suggested_specification_despite_its_deviations(
     let clerk = Clerk::new(&node).await;
     let form = clerk.page(&clerk.browser.begin_with_file("", "beaches.csv", BEACHES).await).await;
     assert_has(&form, &["Filen liknar specifikationen Beaches", "Kopplade kolumner: 4 av 5."]);
-    let (draft, choice) =
-        (hidden_field(&form, "draft"), format!("specification:{}", clerk.specification));
+    let draft = hidden_field(&form, "draft");
+    let choice = format!("specification:{}", clerk.specification);
     let target = ("draft", draft.as_str());
     let mut typed = cycles();
     typed.retain(|(name, _)| *name != "do");
@@ -199,7 +199,8 @@ async fn a_published_dataset_joins_remaps_and_leaves_without_confirming_its_sche
     let node = node();
     let clerk = Clerk::new(&node).await;
     let id = clerk.dataset(&[("a.csv", BEACHES), ("b.csv", MORE)]).await;
-    let (target, begin) = (("dataset", id.as_str()), [("name", "a.csv"), ("do", "begin")]);
+    let target = ("dataset", id.as_str());
+    let begin = [("name", "a.csv"), ("do", "begin")];
     assert_has(&clerk.open(&format!("/share/files?lang=en&dataset={id}")).await, &[SUGGESTED]);
     assert_has(&clerk.submit(MAPPING, target, &begin).await, &["with the same columns (1)"]);
     let twice = clerk.submit(SAVE, target, &[("t1", "4"), ("t4", "4")]).await;
@@ -289,7 +290,8 @@ async fn a_specification_is_made_from_a_table_and_a_wrong_source_is_explained() 
     let node = node();
     let clerk = Clerk::new(&node).await;
     let id = clerk.dataset(&[("a.csv", "Street;Lamps\nHigh Street;4\nMill Lane;9\n")]).await;
-    let (table, title) = (format!("{id}:a.csv"), ("title", "Lamps"));
+    let table = format!("{id}:a.csv");
+    let title = ("title", "Lamps");
     assert_has(&clerk.draft(&[title], &[]).await, &["Choose a table or a schema file"]);
     assert_has(&clerk.draft(&[title], &[("schema", BEACHES)]).await, &["id=\"schema-error\""]);
     let both = clerk.draft(&[title, ("table", &table)], &[("schema", SCHEMA)]).await;

@@ -67,7 +67,8 @@ fn begin() -> Timestamp {
 
 #[tokio::test]
 async fn a_linked_file_is_shared_once_link_fetching_is_on() {
-    let (node, site) = (empty_node(), Site::start());
+    let node = empty_node();
+    let site = Site::start();
     site.serve("/prover.csv", CSV, PROVER);
     let report = publish(&node, &[site.address("/prover.csv")]).await;
     assert_eq!(report.unread_links, 1);
@@ -118,7 +119,8 @@ async fn a_linked_file_is_shared_once_link_fetching_is_on() {
 
 #[tokio::test]
 async fn robots_txt_is_obeyed_and_a_bad_link_does_not_hold_up_its_host() {
-    let (node, site) = (empty_node(), Site::start());
+    let node = empty_node();
+    let site = Site::start();
     site.serve("/robots.txt", "text/plain", "User-agent: *\nDisallow: /closed");
     site.serve("/closed.csv", CSV, PROVER);
     site.serve("/open.csv", CSV, PROVER);
@@ -146,7 +148,8 @@ async fn robots_txt_is_obeyed_and_a_bad_link_does_not_hold_up_its_host() {
 
 #[tokio::test]
 async fn a_link_is_not_broken_because_robots_txt_gives_no_response() {
-    let (node, site) = (empty_node(), Site::start());
+    let node = empty_node();
+    let site = Site::start();
     site.raw("/robots.txt", "", false);
     site.serve("/a.csv", CSV, PROVER);
     site.serve("/b.csv", CSV, PROVER);
@@ -162,7 +165,8 @@ async fn a_link_is_not_broken_because_robots_txt_gives_no_response() {
 
 #[tokio::test]
 async fn turning_it_off_removes_only_the_fetched_files() {
-    let (node, site) = (empty_node(), Site::start());
+    let node = empty_node();
+    let site = Site::start();
     site.serve("/a.csv", CSV, PROVER);
     site.serve("/b.csv", CSV, PROVER.replace("15", "16"));
     publish(&node, &[site.address("/a.csv"), site.address("/b.csv")]).await;
@@ -200,7 +204,8 @@ async fn turning_it_off_removes_only_the_fetched_files() {
 
 #[tokio::test]
 async fn a_file_that_cannot_be_shared_is_reported_only_to_its_publisher() {
-    let (node, site) = (impatient_node(), Site::start());
+    let node = impatient_node();
+    let site = Site::start();
     site.serve("/sida", "application/json", "<!DOCTYPE html>\n<title>Bad</title>");
     site.serve("/personer.csv", CSV, "Namn;Nummer\nAnna Ek;19121212-1212\n");
     let large = "HTTP/1.1 200 OK\r\nContent-Length: 1073741825\r\nConnection: close\r\n\r\n";
@@ -238,7 +243,8 @@ async fn a_file_that_cannot_be_shared_is_reported_only_to_its_publisher() {
 
 #[tokio::test]
 async fn a_link_is_gone_after_days_and_counts_in_the_quality_of_its_agency() {
-    let (node, site) = (empty_node(), Site::start());
+    let node = empty_node();
+    let site = Site::start();
     site.serve("/prover.csv", CSV, PROVER);
     let addresses = ["/prover.csv", "/borta.csv"].map(|path| site.address(path));
     publish(&node, &[&addresses[..], &["ftp://a.example/x.csv".to_owned()]].concat()).await;
@@ -271,7 +277,8 @@ async fn a_link_is_gone_after_days_and_counts_in_the_quality_of_its_agency() {
 
 #[tokio::test]
 async fn files_stay_within_their_room() {
-    let (node, site) = (empty_node(), Site::start());
+    let node = empty_node();
+    let site = Site::start();
     let table = |seed: u32| {
         let rows = (0..4_000).map(|n| format!("{n};{}\n", n * seed));
         format!("a;b\n{}", rows.collect::<String>())
@@ -291,7 +298,8 @@ async fn files_stay_within_their_room() {
 
 #[tokio::test]
 async fn a_table_is_read_from_a_server_of_version_2() {
-    let (node, server) = (empty_node(), PxWeb::start(500, 1_000));
+    let node = empty_node();
+    let server = PxWeb::start(500, 1_000);
     publish(&node, &[format!("{}{TABLE_2}?lang=sv", server.url)]).await;
     turn(&node, true).await;
     read(&node.link_reader, begin()).await;
@@ -308,7 +316,8 @@ async fn a_table_is_read_from_a_server_of_version_2() {
 
 #[tokio::test]
 async fn a_statistics_table_is_read_up_to_the_limit_of_its_server() {
-    let (node, server) = (empty_node(), PxWeb::start(500, 64));
+    let node = empty_node();
+    let server = PxWeb::start(500, 64);
     publish(&node, &[format!("{}{TABLE}", server.url)]).await;
     turn(&node, true).await;
     read(&node.link_reader, begin()).await;

@@ -159,7 +159,8 @@ impl Lister {
 #[tokio::test]
 async fn a_listed_dataset_belongs_to_its_publisher_in_every_interface() {
     let (lister, _) = Lister::with_ledger().await;
-    let (node, id) = (&lister.node, lister.id("grannby"));
+    let node = &lister.node;
+    let id = lister.id("grannby");
 
     let dataset = lister.read(&format!("datasets/{id}")).await;
     let hit = lister.hits("q=reskontra").await.remove(0);

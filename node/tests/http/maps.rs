@@ -66,8 +66,10 @@ async fn a_map_accounts_for_every_row_and_its_links_keep_the_filters() {
 async fn the_page_of_many_places_stays_small() {
     let mut file = "Namn;Lat;Lon\n".to_owned();
     for row in 0..5_000 {
-        let (north, east) = (row * 7_919 % 30_000, row * 104_729 % 30_011);
-        let (latitude, longitude) = (57.0 + f64::from(north) / 1e4, 13.0 + f64::from(east) / 1e4);
+        let north = row * 7_919 % 30_000;
+        let east = row * 104_729 % 30_011;
+        let latitude = 57.0 + f64::from(north) / 1e4;
+        let longitude = 13.0 + f64::from(east) / 1e4;
         writeln!(file, "Badplats nummer {row};{latitude:.4};{longitude:.4}").unwrap();
     }
     let node = empty_node();

@@ -21,7 +21,8 @@ async fn check_links(node: &Node) -> LinkList {
 
 #[tokio::test]
 async fn a_marked_link_is_not_fetched_and_a_new_mark_takes_its_file_back() {
-    let (node, site) = (empty_node(), Site::start());
+    let node = empty_node();
+    let site = Site::start();
     let publish = async |marks: [&str; 4]| -> ImportReport {
         let each = ["/a.csv", "/b.csv", "/c.csv"].iter().zip(marks).map(|(path, mark)| {
             site.serve(path, "text/csv", format!("{TABLE}{path};1\n"));
@@ -68,7 +69,8 @@ struct Harvested {
 
 impl Harvested {
     async fn new(address: &str) -> Self {
-        let (node, body) = (empty_node(), json!({ "address": address }).to_string());
+        let node = empty_node();
+        let body = json!({ "address": address }).to_string();
         let source = write(&node, "POST", "/api/v1/sources", JSON, &body).await.json::<Source>().id;
         let mut harvested = Self { node, source, file: String::new() };
         assert_eq!(harvested.run().await.run.outcome, Outcome::TakenIn);

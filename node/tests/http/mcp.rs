@@ -404,7 +404,8 @@ async fn a_long_result_is_bounded_and_its_pages_have_every_row_once() {
     let lines: Vec<String> =
         (0..300).map(|row| format!("{row};{}\n", "ord ".repeat(200))).collect();
     let id = share(&node, "protokoll", CC0, &format!("Nr;Text\n{}", lines.concat())).await;
-    let (mut arguments, mut numbers) = (json!({ "dataset": id, "limit": 1_000 }), Vec::new());
+    let mut arguments = json!({ "dataset": id, "limit": 1_000 });
+    let mut numbers = Vec::new();
     loop {
         let result = call(&node, "query_rows", arguments.clone()).await;
         assert!(result.to_string().len() < 40 * 1024 && has_note(&result, "shortened"));
@@ -507,7 +508,8 @@ async fn a_dataset_whose_file_is_unavailable_still_has_its_outline() {
 #[tokio::test]
 async fn only_a_successful_query_counts_as_a_use() {
     let (node, id) = with_ledger().await;
-    let (plain, wrong) = (json!({ "dataset": id }), json!({ "dataset": id, "columns": ["Okänd"] }));
+    let plain = json!({ "dataset": id });
+    let wrong = json!({ "dataset": id, "columns": ["Okänd"] });
     for (visitor, tool, arguments) in [
         (1, "query_rows", &plain),
         (1, "query_rows", &plain),
@@ -543,8 +545,8 @@ fn tools_run_within_the_limits_of_their_client() {
         let [greedy, other] = [1, 2].map(|visitor| {
             let request =
                 from_address(post(), visitor).header("authorization", format!("Bearer {TOKEN}"));
-            let (router, request) =
-                (node.router.clone(), tool_call(request, "get_overview", &json!({})));
+            let router = node.router.clone();
+            let request = tool_call(request, "get_overview", &json!({}));
             tokio::spawn(async move { send(&router, request).await })
         });
         // A request waits 20 seconds for its turn, and a tool may take 50.

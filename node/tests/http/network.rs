@@ -74,7 +74,8 @@ async fn a_month_is_signed_once_and_a_missing_summary_is_no_loss() {
     sign_summary(&node, "2026-03-20").await;
     other_signs(&node, &[summary("2026-01", 50, 5)]);
 
-    let (january, february) = (report(&node, "2026-01").await, report(&node, "2026-2").await);
+    let january = report(&node, "2026-01").await;
+    let february = report(&node, "2026-2").await;
     assert_eq!((figure(&january, "open").value, figure(&january, "open").of), (Some(6), Some(51)));
     let datasets = figure(&february, "datasets");
     assert_eq!((datasets.value, datasets.change), (Some(52), Some(1)));
@@ -198,7 +199,8 @@ async fn current_figures_match_the_statistics_and_link_to_their_entries() {
     let node = node();
     sign(&node, false, &[note("a", NoteKind::Request, "A"), note("b", NoteKind::Use, "B")]);
     other_signs(&node, &[profile(&node.other, "=1+1;x")]);
-    let (report, insight) = (report(&node, "").await, ok(&get(&node, "/api/v1/insight").await));
+    let report = report(&node, "").await;
+    let insight = ok(&get(&node, "/api/v1/insight").await);
     for (name, field) in [
         ("datasets", "datasets"),
         ("open", "open_licence"),

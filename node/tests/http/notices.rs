@@ -52,11 +52,13 @@ impl Program {
         let address = format!("http://{}/hooks/hemlig", listener.local_addr().unwrap());
         let answers = Arc::new(Mutex::new(answers.iter().copied().collect::<VecDeque<u16>>()));
         let taken = Arc::new(Mutex::new(Vec::new()));
-        let (told, log) = (Arc::clone(&answers), Arc::clone(&taken));
+        let told = Arc::clone(&answers);
+        let log = Arc::clone(&taken);
         thread::spawn(move || {
             for stream in listener.incoming().map_while(Result::ok) {
                 let mut lines = BufReader::new(&stream);
-                let (mut head, mut line) = (String::new(), String::new());
+                let mut head = String::new();
+                let mut line = String::new();
                 while lines.read_line(&mut line).unwrap_or(0) > 2 {
                     head.push_str(&line.to_lowercase());
                     line.clear();
@@ -184,7 +186,8 @@ fn a_flood_of_applications_is_limited_per_hour() {
 
 #[test]
 fn a_problem_is_announced_at_its_start_when_it_worsens_and_at_its_end_but_not_while_it_flaps() {
-    let (folder, program) = (tempfile::tempdir().unwrap(), Program::start(&[204, 204, 500]));
+    let folder = tempfile::tempdir().unwrap();
+    let program = Program::start(&[204, 204, 500]);
     for (minute, state, sent) in [
         (0, Some("warning"), Some("health")),
         (1, Some("warning"), None),

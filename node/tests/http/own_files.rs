@@ -133,7 +133,8 @@ async fn an_add_only_import_withdraws_nothing() {
 
 #[tokio::test]
 async fn a_source_keeps_a_dataset_with_uploaded_files_until_its_withdrawal_is_confirmed() {
-    let (node, site) = (empty_node(), Site::start());
+    let node = empty_node();
+    let site = Site::start();
     site.serve("/dcat", "text/turtle", turtle("bad", "") + &turtle("skolor", ""));
     let body = format!(r#"{{"address": "{}", "grace_hours": 0}}"#, site.address("/dcat"));
     let source: Source =
@@ -405,7 +406,8 @@ async fn files_that_an_older_node_signed_for_a_restricted_dataset_are_not_shown(
 
 #[tokio::test]
 async fn files_from_links_follow_their_dataset_at_once_and_skip_the_trash() {
-    let (node, site) = (empty_node(), Site::start());
+    let node = empty_node();
+    let site = Site::start();
     site.serve("/prover.csv", "text/csv", FIRST);
     let link = format!(
         "; <http://www.w3.org/ns/dcat#distribution> [ <http://www.w3.org/ns/dcat#accessURL> <{}> ]",
@@ -441,7 +443,8 @@ async fn replacing_a_file_with_findings_offers_to_delete_the_old_edition() {
     assert_eq!(report.more.editions_with_findings, [hash(PERSONAL)]);
     assert_eq!(report.more.warnings[0].rule, "earlier-edition-has-findings");
 
-    let (browser, dataset) = (Browser::sign_in(&node).await, id(&node, "bad").to_string());
+    let browser = Browser::sign_in(&node).await;
+    let dataset = id(&node, "bad").to_string();
     let page = browser.get(&format!("/share/files?lang=en&dataset={dataset}")).await.text();
     let edition = hidden_field(&page, "edition");
     let fields = [
@@ -461,7 +464,8 @@ async fn replacing_a_file_with_findings_offers_to_delete_the_old_edition() {
 #[tokio::test]
 async fn taking_back_the_newest_edition_shows_the_one_before() {
     let node = with_file().await;
-    let (dataset, edition) = (id(&node, "bad"), hash(SECOND));
+    let dataset = id(&node, "bad");
+    let edition = hash(SECOND);
     let path = format!("/api/v1/datasets/{dataset}/files?name=prover.csv&edition={edition}");
     assert_eq!(call(&node, "DELETE", &path).await.status, StatusCode::NO_CONTENT);
     let file = view(&node, "bad").await.files.remove(0);

@@ -36,7 +36,8 @@ fn visible_text(answer: &Answer, status: u16) -> String {
 async fn errors_from_every_layer_are_explained_in_the_language_of_the_page() {
     let node = node();
     let dataset = format!("/dataset/{}", id_of(&node, "realtid").await);
-    let (table, file) = (format!("{dataset}/table?"), format!("{dataset}/file/saknas.csv?"));
+    let table = format!("{dataset}/table?");
+    let file = format!("{dataset}/file/saknas.csv?");
     let bad_table = format!("{table}_table=x&");
     let cases = [
         ("GET", "/finns-inte?", 404, "Sidan finns inte", "Page not found"),
@@ -89,7 +90,8 @@ async fn a_node_that_is_not_ready_says_why_and_offers_a_retry() {
 #[tokio::test]
 async fn a_withdrawn_dataset_names_its_agency_and_date_and_only_to_staff_its_title() {
     let node = node();
-    let (id, without_files) = (id_of(&node, "realtid").await, id_of(&node, "badplatser").await);
+    let id = id_of(&node, "realtid").await;
+    let without_files = id_of(&node, "badplatser").await;
     let upload = format!("/api/v1/datasets/{id}/files?name=halt.csv");
     write(&node, "POST", &upload, "text/csv", "Plats;Halt\nTorget;4\nHamnen;7\n").await;
     for id in [&id, &without_files] {

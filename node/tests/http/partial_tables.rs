@@ -21,7 +21,8 @@ fn response(total: usize) -> String {
 async fn the_warning_follows_the_table_everywhere_and_outlasts_a_confirmation() {
     let (node, api) = sharing("fakturor.json", &response(3)).await;
     let id = api.rsplit('/').next().unwrap();
-    let (rows, files) = (format!("{api}/rows"), format!("{api}/files?name=fakturor.json"));
+    let rows = format!("{api}/rows");
+    let files = format!("{api}/files?name=fakturor.json");
     assert_eq!(get(&node, &rows).await.header("x-table-warnings"), "");
 
     let report: Value =

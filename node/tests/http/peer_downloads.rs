@@ -114,11 +114,13 @@ impl Setup {
     }
 
     fn start_peers(&self, mut commands: mpsc::Receiver<Command>) {
-        let (script, content) = (self.script.subscribe(), Arc::clone(&self.content));
+        let script = self.script.subscribe();
+        let content = Arc::clone(&self.content);
         let requested = Arc::clone(&self.requested);
         tokio::spawn(async move {
             while let Some(Command::Piece { node, question, reply }) = commands.recv().await {
-                let (script, content) = (script.clone(), Arc::clone(&content));
+                let script = script.clone();
+                let content = Arc::clone(&content);
                 let peer = node.as_bytes()[0];
                 assert_ne!(peer, 7, "a node is not its own source");
                 if let PieceQuestion::Piece(_, number) = question {
@@ -188,7 +190,8 @@ impl Setup {
         let response = self.node.router.clone().oneshot(request).await.unwrap();
         assert_eq!(response.status(), StatusCode::OK);
         assert_eq!(response.headers()["content-length"], self.content.len().to_string());
-        let (mut body, mut start) = (response.into_body().into_data_stream(), Vec::new());
+        let mut body = response.into_body().into_data_stream();
+        let mut start = Vec::new();
         while start.len() < 2 * PIECE {
             start.extend_from_slice(&body.next().await.unwrap().unwrap());
         }
@@ -225,7 +228,8 @@ async fn visitors_share_a_download_and_read_it_while_it_arrives() {
     assert_eq!(setup.requested.lock().unwrap().len(), 4, "each piece is requested once");
     assert_eq!(setup.cache.downloader().counters().visitor_bytes, setup.edition.bytes);
 
-    let (files, file) = (setup.cache.files(), setup.edition.file);
+    let files = setup.cache.files();
+    let file = setup.edition.file;
     assert_eq!(files.table_bytes(&file), None, "a download parses nothing");
     assert!(files.answer(&PieceQuestion::Piece(file, 3)).is_some(), "peers can fetch it");
     setup.script.send_modify(|script| script.holders.clear());
@@ -236,7 +240,8 @@ async fn visitors_share_a_download_and_read_it_while_it_arrives() {
 #[tokio::test]
 async fn head_ranges_and_conditions_are_answered_during_the_download() {
     let setup = Setup::new(node());
-    let (tag, bytes) = (format!("\"{}\"", setup.edition.file), setup.content.len());
+    let tag = format!("\"{}\"", setup.edition.file);
+    let bytes = setup.content.len();
     let with = |name: &str, value: &str| Request::builder().header(name, value);
     let body = setup.read_start().await;
     let check = async || {
@@ -338,7 +343,8 @@ async fn pieces_are_requested_from_several_holders_at_once() {
 #[tokio::test]
 async fn a_background_download_resumes_from_its_verified_pieces() {
     let setup = Setup::new(node());
-    let (path, downloader) = (setup.node.dir.path().join("part"), setup.cache.downloader());
+    let path = setup.node.dir.path().join("part");
+    let downloader = setup.cache.downloader();
     let key = FileKey { file: setup.edition.file, agency: setup.node.other };
     let mut part = setup.content[..3 * PIECE + 10].to_vec();
     part[PIECE + 1] ^= 1;
@@ -394,7 +400,9 @@ async fn a_suspended_members_files_are_served_and_an_expelled_members_are_not() 
     for disposition in ["keep", "hide", "purge"] {
         let (node, id) = governed();
         let setup = Setup::new(node);
-        let (node, named, file) = (&setup.node, setup.named(FLOWS), setup.edition.file);
+        let node = &setup.node;
+        let named = setup.named(FLOWS);
+        let file = setup.edition.file;
         let decide = async |motion: Value| {
             let (status, answer) =
                 post(node, "/api/v1/federation/motions", &motion.to_string()).await;

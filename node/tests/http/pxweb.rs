@@ -225,7 +225,8 @@ impl State {
             lines.push(format!("TITLE{tag}=\"{title}\";\r\nCONTENTS{tag}=\"{title}\";"));
             lines.push(format!("STUB{tag}=\"{region}\",\"{sex}\";\r\nHEADING{tag}=\"{year}\";"));
             for (code, names, values) in chosen {
-                let (name, values) = (names[at], values.join("\",\r\n\""));
+                let name = names[at];
+                let values = values.join("\",\r\n\"");
                 lines.push(format!("VARIABLECODE{tag}(\"{name}\")=\"{code}\";"));
                 lines.push(format!("VALUES{tag}(\"{name}\")=\"{values}\";"));
                 lines.push(format!("CODES{tag}(\"{name}\")=\"{values}\";"));

@@ -45,7 +45,8 @@ async fn every_form_has_the_source_and_the_warnings_and_text_stays_text() {
     };
     let (elements, picture) = parse(&form("chart.svg").await);
     assert!(picture.contains("<b>Å</b>") && !elements.contains(&"b".to_owned()));
-    let (embed, quote) = (form("embed").await, form("quote").await);
+    let embed = form("embed").await;
+    let quote = form("quote").await;
     assert!(!embed.contains("<b>") && !quote.contains("<b>"));
     for text in [&picture, &embed, &quote] {
         assert_has(text, &[&view.summary.agency_name, "Licence: ", "Edition: ", "have a footnote"]);
@@ -63,7 +64,8 @@ async fn every_form_has_the_source_and_the_warnings_and_text_stays_text() {
 async fn a_fixed_embed_never_shows_another_edition() {
     let node = node();
     let view = share(&node, "bad.csv", VISITS).await;
-    let (id, first) = (view.summary.id, view.files[0].editions[0].file);
+    let id = view.summary.id;
+    let first = view.files[0].editions[0].file;
     share(&node, "bad.csv", &VISITS.replace("141*", "177")).await;
     let link = |form: &str| format!("/dataset/{id}/{form}?lang=en&_file=bad.csv&_edition={first}");
     let entries =
@@ -110,8 +112,8 @@ async fn all_municipalities_fit_a_map_of_their_latest_values() {
     }
     let table =
         format!("/dataset/{}/table?lang=en", share(&node, "folk.csv", &file).await.summary.id);
-    let (lines, map) =
-        (page(&node, &table).await, page(&node, &format!("{table}&_view=map")).await);
+    let lines = page(&node, &table).await;
+    let map = page(&node, &format!("{table}&_view=map")).await;
     assert_has(&lines, &["region = 00 Riket", "_view=map"]);
     assert_has(&map, &["<title>2480 Umeå: 2,480<", "Period = 2024", "Not on the map: 2 (00 Riket"]);
     assert_eq!(map.matches("z\"><title>").count(), 290);

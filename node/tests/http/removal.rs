@@ -67,7 +67,8 @@ fn hash(content: &str) -> FileId {
 #[tokio::test]
 async fn an_ordinary_removal_spares_other_copies_and_a_later_upload() {
     let node = empty_node();
-    let (first, second) = (publish(&node, "a", "").await, publish(&node, "b", "").await);
+    let first = publish(&node, "a", "").await;
+    let second = publish(&node, "b", "").await;
     for (dataset, name) in [(second, "x.csv"), (first, "copy.csv"), (first, "x.csv")] {
         put(&node, dataset, name, RIGHT).await;
     }
@@ -94,7 +95,8 @@ async fn personal_data_is_removed_from_every_dataset_and_the_trash_in_one_action
     withdraw(&node, datasets[2]).await;
     assert_eq!(trashed(&node).await, 1);
 
-    let (browser, id) = (Browser::sign_in(&node).await, datasets[0].to_string());
+    let browser = Browser::sign_in(&node).await;
+    let id = datasets[0].to_string();
     let page = browser.get(&format!("/share/files?lang=en&dataset={id}")).await.text();
     assert!(page.contains("Delete personal data"), "{page}");
     let fields = [("dataset", id.as_str()), ("name", "a.csv"), ("personal_data", "yes")];
@@ -116,7 +118,8 @@ async fn staff_can_withdraw_one_edition_and_erase_the_file_of_a_withdrawn_datase
     for content in [WRONG, RIGHT] {
         put(&node, dataset, "x.csv", content).await;
     }
-    let (browser, id) = (Browser::sign_in(&node).await, dataset.to_string());
+    let browser = Browser::sign_in(&node).await;
+    let id = dataset.to_string();
     let page = browser.get(&format!("/share/files?lang=en&dataset={id}")).await.text();
     let wrong = hash(WRONG).to_string();
     assert!(page.contains(&format!("name=\"edition\" value=\"{wrong}\"")), "{page}");
@@ -131,7 +134,8 @@ async fn staff_can_withdraw_one_edition_and_erase_the_file_of_a_withdrawn_datase
 
 #[tokio::test]
 async fn the_link_of_a_removed_file_fetches_nothing_until_it_is_resumed() {
-    let (node, site) = (empty_node(), Site::start());
+    let node = empty_node();
+    let site = Site::start();
     site.serve("/x.csv", "text/csv", WRONG);
     let link = format!("; dcat:distribution [ dcat:downloadURL <{}> ]", site.address("/x.csv"));
     let dataset = publish(&node, "a", &link).await;
@@ -414,7 +418,8 @@ async fn the_trash_says_that_a_restored_file_may_lack_later_changes() {
 async fn personal_data_is_removed_from_copies_of_expired_editions_but_not_of_an_earlier_file() {
     for (is_replaced, copies_left) in [(false, 0), (true, 1)] {
         let node = empty_node();
-        let (dataset, other) = (publish(&node, "a", "").await, publish(&node, "b", "").await);
+        let dataset = publish(&node, "a", "").await;
+        let other = publish(&node, "b", "").await;
         put(&node, dataset, "x.csv", WRONG).await;
         put(&node, other, "copy.csv", WRONG).await;
         for number in 0..12 {
@@ -479,7 +484,8 @@ async fn uploading_a_lost_earlier_edition_only_repairs_it() {
 async fn a_removal_of_personal_data_names_the_backups_that_may_have_them() {
     let mut node = empty_node();
     node.reopen_data_folder();
-    let (dataset, data) = (publish(&node, "a", "").await, node.dir.path());
+    let dataset = publish(&node, "a", "").await;
+    let data = node.dir.path();
     let back_up = |name: &str, made_at| {
         let own = node.index.reader().catalogue(&node.own).unwrap();
         let mut receipt = BackupReceipt::new(data, &own.agency, made_at).every(Some(24));
@@ -490,7 +496,8 @@ async fn a_removal_of_personal_data_names_the_backups_that_may_have_them() {
     back_up("before.tar", Timestamp::from_millis(1));
     put(&node, dataset, "x.csv", WRONG).await;
     back_up("after.tar", now());
-    let (browser, id) = (Browser::sign_in(&node).await, dataset.to_string());
+    let browser = Browser::sign_in(&node).await;
+    let id = dataset.to_string();
     let fields = [("dataset", id.as_str()), ("name", "x.csv"), ("personal_data", "yes")];
     let done = browser.post("/share/files/take-back?lang=en", &fields).await;
     let page = browser.follow(&done).await.text();

@@ -48,10 +48,14 @@ fn reply(file: &FileId, chunk: u32) -> Reply {
 /// Starts a node with a replica service. The other agency confirms removals once the returned
 /// flag is set.
 pub(super) fn start() -> (Node, watch::Sender<bool>) {
-    let (mut node, confirms) = (node(), watch::Sender::new(false));
-    let ((commands, mut sent), (requests, mut asked)) = (mpsc::channel(8), mpsc::channel(8));
-    let (data, index) = (node.dir.path(), node.index.clone());
-    let (copies, files) = (Files::copies(data).unwrap(), Files::replicas(data).unwrap());
+    let mut node = node();
+    let confirms = watch::Sender::new(false);
+    let (commands, mut sent) = mpsc::channel(8);
+    let (requests, mut asked) = mpsc::channel(8);
+    let data = node.dir.path();
+    let index = node.index.clone();
+    let copies = Files::copies(data).unwrap();
+    let files = Files::replicas(data).unwrap();
     let cache = FileCache::new(copies, index.clone(), Readers::in_this_process(), commands.clone());
     let mut settings = ReplicaSettings::default();
     settings.replace_after_seconds = 1;
@@ -67,7 +71,8 @@ pub(super) fn start() -> (Node, watch::Sender<bool>) {
             }
         }
     });
-    let (agency, confirming) = (node.other, confirms.subscribe());
+    let agency = node.other;
+    let confirming = confirms.subscribe();
     tokio::spawn(async move {
         while let Some(ReplicaRequest { question, reply: answer, .. }) = asked.recv().await {
             let replies = match question {
@@ -272,7 +277,8 @@ async fn the_rule_of_a_hidden_or_withdrawn_dataset_can_be_removed() {
 #[tokio::test]
 async fn invalid_requests_and_missing_roles_are_rejected() {
     let (node, _) = start();
-    let (other, pin) = (format!("replicas/rules/agencies/{}", node.other), r#"{"rule": "pin"}"#);
+    let other = format!("replicas/rules/agencies/{}", node.other);
+    let pin = r#"{"rule": "pin"}"#;
     let own_dataset = format!("replicas/rules/datasets/{}", EntityId::of(&node.own, BATHS));
     for (method, path, body, status) in [
         ("GET", "replicas?limit=1", "", 400),

@@ -44,10 +44,8 @@ async fn trace(node: &Node) -> Trace {
 #[tokio::test]
 async fn a_token_has_the_rights_of_its_role_until_revoked_and_its_use_is_audited() {
     let node = node();
-    let (watch, asa) = (
-        create_token(&node, "övervakning", "read").await,
-        create_token(&node, "Åsa", "publish").await,
-    );
+    let watch = create_token(&node, "övervakning", "read").await;
+    let asa = create_token(&node, "Åsa", "publish").await;
     let hide = "/api/v1/hidden/urn:x:1";
     for (token, method, path, body, status) in [
         (&watch, "GET", "/api/v1/health", "", 200),
@@ -82,7 +80,8 @@ async fn a_token_has_the_rights_of_its_role_until_revoked_and_its_use_is_audited
         .iter()
         .rev()
         .map(|deed| {
-            let (about, trial) = (deed.about.as_deref().unwrap_or("-"), deed.dry_run);
+            let about = deed.about.as_deref().unwrap_or("-");
+            let trial = deed.dry_run;
             let status = deed.status.unwrap();
             format!("{} {} {} {about} {trial} {status}", deed.who, deed.method, deed.path)
         })
@@ -112,8 +111,8 @@ async fn a_token_has_the_rights_of_its_role_until_revoked_and_its_use_is_audited
 #[tokio::test]
 async fn a_read_token_sees_nothing_of_unpublished_submissions() {
     let node = node();
-    let (read, publish) =
-        (create_token(&node, "vakt", "read").await, create_token(&node, "Åsa", "publish").await);
+    let read = create_token(&node, "vakt", "read").await;
+    let publish = create_token(&node, "Åsa", "publish").await;
     let reader = Browser::sign_in_with(&node, &read).await;
     let questions = async |token: &str| {
         let report: HealthReport = with(&node, token, "GET", "/api/v1/health", "").await.json();
@@ -217,8 +216,8 @@ async fn the_audit_log_keeps_the_titles_of_removed_items() {
     let node = node();
     let published = write(&node, "POST", "/api/v1/datasets", "application/json", DATASET).await;
     let id = published.json::<serde_json::Value>()["id"].as_str().unwrap().to_owned();
-    let (dataset, file) =
-        (format!("/api/v1/datasets/{id}"), format!("/api/v1/datasets/{id}/files?name=a.csv"));
+    let dataset = format!("/api/v1/datasets/{id}");
+    let file = format!("/api/v1/datasets/{id}/files?name=a.csv");
     for (method, path) in [("POST", &file), ("DELETE", &file), ("DELETE", &dataset)] {
         let body = if method == "POST" { "day,count\n2026-01-01,7\n" } else { "" };
         let answer = write(&node, method, path, "text/csv", body).await;
@@ -239,8 +238,8 @@ async fn the_audit_log_keeps_the_titles_of_removed_items() {
 #[tokio::test]
 async fn every_route_that_changes_something_has_a_sentence() {
     let node = node();
-    let (for_api, for_page) =
-        (create_token(&node, "api", "read").await, create_token(&node, "page", "read").await);
+    let for_api = create_token(&node, "api", "read").await;
+    let for_page = create_token(&node, "page", "read").await;
     let browser = Browser::sign_in_with(&node, &for_page).await;
     // The router lists its paths only in its debug output.
     let router = format!("{:?}", node.router);

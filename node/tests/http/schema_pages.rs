@@ -349,7 +349,8 @@ async fn the_public_sees_odd_cells_rows_left_out_and_why_a_file_has_no_table() {
 async fn every_row_and_the_text_of_new_and_sparse_columns_can_be_read_before_sharing() {
     let node = node();
     let clerk = Clerk::new(&node).await;
-    let (mut old, mut new) = ("Bad;Besök;Anm\n".to_owned(), "Bad;Besök;Anm;Vakt\n".to_owned());
+    let mut old = "Bad;Besök;Anm\n".to_owned();
+    let mut new = "Bad;Besök;Anm;Vakt\n".to_owned();
     for row in 1..=250 {
         let note = if row == 140 { "Vaktmästaren sjukskriven" } else { "" };
         writeln!(old, "Strand {row};{row};{note}").unwrap();

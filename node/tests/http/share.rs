@@ -101,7 +101,8 @@ impl<'a> Browser<'a> {
 
     /// Uploads a catalogue for import, on the page in this language.
     pub(super) async fn import(&self, language: &str, name: &str, content: &str) -> Answer {
-        let (secret, path) = (self.secret().await, format!("/share/import/file?lang={language}"));
+        let secret = self.secret().await;
+        let path = format!("/share/import/file?lang={language}");
         self.send_with(&path, &[("secret", &secret)], (name, content)).await
     }
 
@@ -419,7 +420,8 @@ async fn a_dataset_from_elsewhere_is_changed_without_losing_anything() {
         let (_, rest) = page.split_once(&format!("name=\"{name}\" value=\"")).unwrap();
         rest.split('"').next().unwrap().to_owned()
     };
-    let (of, record) = (value("of"), value("record"));
+    let of = value("of");
+    let record = value("record");
     let fields = [
         ("of", of.as_str()),
         ("record", record.as_str()),
@@ -507,7 +509,8 @@ async fn saved(browser: &Browser<'_>, id: &str, language: &str) -> String {
 
 #[tokio::test]
 async fn every_dataset_opens_in_the_form_and_saving_it_untouched_changes_nothing() {
-    let (node, mut tried) = (empty_node(), 0);
+    let node = empty_node();
+    let mut tried = 0;
     let browser = Browser::sign_in(&node).await;
     let secret = browser.secret().await;
     let folder = corpus::folders().swap_remove(0);
@@ -543,7 +546,8 @@ async fn the_form_writes_the_language_of_its_page_and_proposes_the_licence_used_
     };
     let blank = browser.get("/share/dataset?lang=en").await.text();
     assert_eq!(chosen(&blank), ["CC0-1.0"]);
-    let (title, other) = (blank.find("name=\"title_en\""), blank.find("name=\"title_sv\""));
+    let title = blank.find("name=\"title_en\"");
+    let other = blank.find("name=\"title_sv\"");
     assert!(title < other && blank.contains("Title in English"), "{blank}");
     let fields = [
         ("title_en", "Counted bicycles"),
@@ -560,7 +564,8 @@ async fn the_form_writes_the_language_of_its_page_and_proposes_the_licence_used_
     assert!(preview.contains("https://sjovik.example/cykel.csv"), "{preview}");
     // Problems that block reuse come first and the specification last. Nothing links to a field
     // that the form lacks.
-    let (format, standard) = (preview.find("#where\">Format"), preview.find("#conforms_to"));
+    let format = preview.find("#where\">Format");
+    let standard = preview.find("#conforms_to");
     assert!(format.is_some() && format < standard, "{preview}");
     let (_, rest) = preview.split_once("name=\"draft\" value=\"").unwrap();
     let draft = rest.split('"').next().unwrap().to_owned();
@@ -632,7 +637,8 @@ impl MockClock {
 #[tokio::test]
 async fn a_due_withdrawal_is_signed_without_another_request() {
     let node = node();
-    let (id, other) = (id_of(&node, "badplatser").await, id_of(&node, "realtid").await);
+    let id = id_of(&node, "badplatser").await;
+    let other = id_of(&node, "realtid").await;
     assert_ne!(id, other);
     let asked = Timestamp::from_millis(1_000);
     let due = asked.after(UNDO_WITHIN);
@@ -646,7 +652,8 @@ async fn a_due_withdrawal_is_signed_without_another_request() {
     let shows = vec![asked, almost, almost, almost, due];
     let clock = Arc::new(MockClock { shows, reads: watch::Sender::new(0) });
     let stop = CancellationToken::new();
-    let (read, withdrawals) = (Arc::clone(&clock), node.withdrawals.clone());
+    let read = Arc::clone(&clock);
+    let withdrawals = node.withdrawals.clone();
     let task = tokio::spawn(withdrawals.follow(stop.clone(), move || read.now()));
     clock.wait_for_reads(5).await;
     // Any change makes the task read the clock again, which it does only after it has signed.

@@ -10,7 +10,9 @@ const VISITS: &str = "Bad;Besök\nÅviken;120\nAlsjön;45\nBergtjärn;80\n";
 
 /// Returns the markup that is not inside a closed `details` element, apart from its summary.
 pub(super) fn unfolded(page: &str) -> String {
-    let (mut shown, mut folds, mut in_summary) = (String::new(), Vec::new(), false);
+    let mut shown = String::new();
+    let mut folds = Vec::new();
+    let mut in_summary = false;
     for part in page.split('<').skip(1) {
         let tag = part.split('>').next().unwrap();
         match tag.split(' ').next().unwrap() {

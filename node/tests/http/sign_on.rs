@@ -28,7 +28,8 @@ async fn redeem(node: &Node, code: &str) -> Answer {
 async fn a_link_signs_in_once_and_leads_to_a_personal_token() {
     let node = node();
     let links = SignInLinks::new(node.dir.path());
-    let (code, spare) = (links.create(now()).unwrap(), links.create(now()).unwrap());
+    let code = links.create(now()).unwrap();
+    let spare = links.create(now()).unwrap();
     let link = format!("/share/sign-in/link?code={code}&lang=en");
     for _ in 0..2 {
         let page = get(&node, &link).await;
@@ -90,7 +91,8 @@ async fn tokens_and_public_pages_work_while_the_provider_is_down() {
     settings.read_groups = vec!["staff".to_owned()];
     std::thread::spawn(move || listener.incoming().for_each(drop));
     let mut node = node();
-    let (public_url, outbound) = (Some("http://localhost:4800"), OutboundSettings::default());
+    let public_url = Some("http://localhost:4800");
+    let outbound = OutboundSettings::default();
     let provider = Provider::new(&settings, node.dir.path(), public_url, &outbound).unwrap();
     node.router = router(node.app.clone().with_oidc(provider));
 

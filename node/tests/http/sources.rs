@@ -59,7 +59,8 @@ async fn datasets(node: &Node) -> u64 {
 
 #[tokio::test]
 async fn a_source_keeps_the_catalogue_in_step() {
-    let (node, site) = (empty_node(), Site::start());
+    let node = empty_node();
+    let site = Site::start();
     site.serve("/dcat", TURTLE, catalogue(0..10));
     let id = add(&node, &site.address("/dcat")).await;
     let report = run(&node, &id).await;
@@ -83,7 +84,8 @@ async fn a_source_keeps_the_catalogue_in_step() {
 
 #[tokio::test]
 async fn a_halved_catalogue_withdraws_nothing_until_that_is_confirmed() {
-    let (node, site) = (empty_node(), Site::start());
+    let node = empty_node();
+    let site = Site::start();
     site.serve("/dcat", TURTLE, catalogue(0..100));
     let id = add(&node, &site.address("/dcat")).await;
     run(&node, &id).await;
@@ -116,7 +118,8 @@ async fn a_halved_catalogue_withdraws_nothing_until_that_is_confirmed() {
 
 #[tokio::test]
 async fn a_confirmation_stays_valid_until_the_source_responds() {
-    let (node, site) = (empty_node(), Site::start());
+    let node = empty_node();
+    let site = Site::start();
     site.serve("/dcat", TURTLE, catalogue(0..40));
     let id = add(&node, &site.address("/dcat")).await;
     run(&node, &id).await;
@@ -134,7 +137,8 @@ async fn a_confirmation_stays_valid_until_the_source_responds() {
 
 #[tokio::test]
 async fn no_source_is_fetched_or_blamed_while_the_node_may_not_publish() {
-    let (node, site) = (empty_node(), Site::start());
+    let node = empty_node();
+    let site = Site::start();
     site.serve("/dcat", TURTLE, catalogue(0..3));
     node.world.lock().unwrap().recover();
     let id = add(&node, &site.address("/dcat")).await;
@@ -147,7 +151,8 @@ async fn no_source_is_fetched_or_blamed_while_the_node_may_not_publish() {
 
 #[tokio::test]
 async fn a_stalled_run_can_be_cancelled() {
-    let (node, site) = (empty_node(), Site::start());
+    let node = empty_node();
+    let site = Site::start();
     site.raw("/dcat", b"HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n".to_vec(), true);
     let id = add(&node, &site.address("/dcat")).await;
     let running = run(&node, &id);
@@ -185,7 +190,8 @@ async fn run_until_stopped(node: &Node, id: &str) -> u16 {
 
 #[tokio::test]
 async fn a_missing_dataset_that_returns_is_not_withdrawn() {
-    let (node, site) = (empty_node(), Site::start());
+    let node = empty_node();
+    let site = Site::start();
     site.serve("/dcat", TURTLE, catalogue(0..20));
     let id = add(&node, &site.address("/dcat")).await;
     run(&node, &id).await;
@@ -201,7 +207,8 @@ async fn a_missing_dataset_that_returns_is_not_withdrawn() {
 
 #[tokio::test]
 async fn a_different_catalogue_of_the_same_size_is_held_entirely() {
-    let (node, site) = (empty_node(), Site::start());
+    let node = empty_node();
+    let site = Site::start();
     site.serve("/dcat", TURTLE, catalogue(0..30));
     let id = add(&node, &site.address("/dcat")).await;
     run(&node, &id).await;
@@ -216,7 +223,8 @@ async fn a_different_catalogue_of_the_same_size_is_held_entirely() {
 
 #[tokio::test]
 async fn a_failure_changes_nothing_and_is_cleared_by_a_successful_run() {
-    let (node, site) = (impatient_node(), Site::start());
+    let node = impatient_node();
+    let site = Site::start();
     site.serve("/dcat", TURTLE, catalogue(0..20));
     let id = add(&node, &site.address("/dcat")).await;
     run(&node, &id).await;
@@ -279,7 +287,8 @@ async fn a_failure_changes_nothing_and_is_cleared_by_a_successful_run() {
 
 #[tokio::test]
 async fn a_source_leaves_other_sources_and_manual_publications_alone() {
-    let (node, site) = (node(), Site::start());
+    let node = node();
+    let site = Site::start();
     let by_hand = datasets(&node).await;
     site.serve("/a", TURTLE, catalogue(0..10));
     site.serve("/b", TURTLE, catalogue(5..15).replace("Räkning", "Mätning"));
@@ -332,7 +341,8 @@ async fn source_urls_are_shown_only_with_a_token() {
 
 #[tokio::test]
 async fn the_page_shows_the_state_of_sources_in_two_languages() {
-    let (node, site) = (empty_node(), Site::start());
+    let node = empty_node();
+    let site = Site::start();
     assert!(get(&node, "/sources").await.text().contains("Webbplatsen har inga källor."));
     site.serve("/dcat", TURTLE, catalogue(0..1_200));
     let id = add(&node, &site.address("/dcat")).await;
@@ -355,7 +365,8 @@ async fn the_page_shows_the_state_of_sources_in_two_languages() {
 
 #[tokio::test]
 async fn the_node_imports_and_checks_a_url() {
-    let (node, site) = (empty_node(), Site::start());
+    let node = empty_node();
+    let site = Site::start();
     site.serve("/dcat", TURTLE, catalogue(0..3));
     let address: String =
         form_urlencoded::byte_serialize(site.address("/dcat").as_bytes()).collect();
@@ -379,7 +390,8 @@ async fn the_node_imports_and_checks_a_url() {
 
 #[tokio::test]
 async fn a_scheduled_run_skips_an_unchanged_source() {
-    let (node, site) = (empty_node(), Site::start());
+    let node = empty_node();
+    let site = Site::start();
     site.serve("/dcat", TURTLE, catalogue(0..3));
     let id = add(&node, &site.address("/dcat")).await;
     run(&node, &id).await;
@@ -428,7 +440,8 @@ fn versions(of: &str) -> Vec<(String, Vec<u8>)> {
 /// Replays a series of versions through one source, and returns a summary of each run.
 async fn replay(of: &str, media_type: &str) -> String {
     use std::fmt::Write as _;
-    let (node, site) = (empty_node(), Site::start());
+    let node = empty_node();
+    let site = Site::start();
     let mut shown = String::new();
     let mut id = String::new();
     for (name, bytes) in versions(of) {
@@ -504,7 +517,8 @@ fn faultless(number: u32) -> String {
 
 #[tokio::test]
 async fn a_strict_source_is_refused_for_its_errors_and_withdraws_nothing() {
-    let (node, site) = (empty_node(), Site::start());
+    let node = empty_node();
+    let site = Site::start();
     site.serve("/dcat", TURTLE, faultless(1));
     let address = site.address("/dcat");
     let body = format!("{{\"address\": \"{address}\", \"grace_hours\": 0, \"strict\": true}}");
@@ -541,7 +555,8 @@ async fn a_strict_source_is_refused_for_its_errors_and_withdraws_nothing() {
 
 #[tokio::test]
 async fn an_unchanged_response_is_validated_when_its_source_becomes_strict() {
-    let (node, site) = (empty_node(), Site::start());
+    let node = empty_node();
+    let site = Site::start();
     site.serve("/dcat", TURTLE, faulty(1));
     let id = add(&node, &site.address("/dcat")).await;
     assert_eq!(run(&node, &id).await.run.created, 1);
@@ -554,7 +569,8 @@ async fn an_unchanged_response_is_validated_when_its_source_becomes_strict() {
 
 #[tokio::test]
 async fn a_next_page_in_the_link_header_is_read() {
-    let (node, site) = (empty_node(), Site::start());
+    let node = empty_node();
+    let site = Site::start();
     let body = catalogue(0..2);
     let first = format!(
         "HTTP/1.1 200 OK\r\nLink: </about>; rel=help\r\nLink: </andra sidan>; rel=\"next\"\r\n\
@@ -569,7 +585,8 @@ async fn a_next_page_in_the_link_header_is_read() {
 
 #[tokio::test]
 async fn an_incomplete_harvest_is_shown_until_the_source_is_repaired() {
-    let (node, site) = (empty_node(), Site::start());
+    let node = empty_node();
+    let site = Site::start();
     let (_, record) =
         include_str!("../../../testnet/fuzz/corpus/iso/dataset.xml").split_once("?>").unwrap();
     let id = add(&node, &site.address("/csw?service=CSW")).await;

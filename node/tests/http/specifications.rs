@@ -57,8 +57,10 @@ async fn dataset(node: &Node, more: Value) -> Value {
 
 pub(super) fn body(name: &str, definition: Vec<u8>) -> SpecificationBody {
     let mut body = SpecificationBody::default();
-    (body.key, body.title) = (SpecificationBody::key_of(name), name.to_owned());
-    (body.iris, body.definition) = (vec![IRI.to_owned()], definition);
+    body.key = SpecificationBody::key_of(name);
+    body.title = name.to_owned();
+    body.iris = vec![IRI.to_owned()];
+    body.definition = definition;
     body
 }
 

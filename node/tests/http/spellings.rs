@@ -128,7 +128,8 @@ async fn a_dataset_is_published_with_names_and_a_space_in_its_url() {
             "distribution": distribution })
         .to_string()
     };
-    let (vague, exact) = (body("CC BY"), body("CC BY 4.0"));
+    let vague = body("CC BY");
+    let exact = body("CC BY 4.0");
     let refused = write(&node, "POST", "/api/v1/datasets", "application/json", &vague).await;
     assert!(refused.text().contains("add its version"), "{}", refused.text());
     let published = write(&node, "POST", "/api/v1/datasets", "application/json", &exact).await;

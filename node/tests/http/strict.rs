@@ -70,7 +70,8 @@ async fn a_refusal_lists_the_first_errors_in_the_requested_language() {
 
 #[tokio::test]
 async fn a_strict_import_of_a_url_is_refused_too() {
-    let (node, site) = (empty_node(), Site::start());
+    let node = empty_node();
+    let site = Site::start();
     site.serve("/dcat", TURTLE, OWN);
     let address = site.address("/dcat");
     let path = format!("/api/v1/imports?strict=true&address={address}");

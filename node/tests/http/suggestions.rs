@@ -36,7 +36,8 @@ fn request(name: &str, about: &[&str]) -> Note {
 #[tokio::test]
 async fn a_specification_is_suggested_until_it_is_followed_or_hidden() {
     let node = node();
-    let (browser, follows) = (Browser::sign_in(&node).await, format!("dct:conformsTo <{IRI}>"));
+    let browser = Browser::sign_in(&node).await;
+    let follows = format!("dct:conformsTo <{IRI}>");
     let [beaches, spam] = ["<b>Beaches", "Spam"].map(|name| body(name, definition()));
     other_signs(&node, &[beaches.statement(&node.other), spam.statement(&node.other)]);
     assert_eq!(count(&browser, "No other member shares").await, 2);
@@ -87,7 +88,8 @@ async fn only_open_requests_that_concern_the_agency_are_suggested() {
 async fn one_member_cannot_flood_the_list() {
     let mut node = node();
     node.reopen_data_folder();
-    let (browser, own) = (Browser::sign_in(&node).await, profile_iri(&node.own));
+    let browser = Browser::sign_in(&node).await;
+    let own = profile_iri(&node.own);
     sign(
         &node,
         true,
@@ -139,7 +141,8 @@ async fn a_new_agency_gets_suggestions_that_only_publishers_can_dismiss() {
     )
     .await;
     let reader = Browser::sign_in_with(&node, &token.json::<MadeToken>().token).await;
-    let (fields, title) = ([("suggestion", "first-dataset")], "Publish a list");
+    let fields = [("suggestion", "first-dataset")];
+    let title = "Publish a list";
     assert_eq!(reader.post(DISMISS, &fields).await.status, StatusCode::FORBIDDEN);
     assert_eq!(browser.post_bare(DISMISS, &fields, &[]).await.status, StatusCode::FORBIDDEN);
     assert_eq!((count(&reader, title).await, count(&reader, "<form").await), (1, 0));

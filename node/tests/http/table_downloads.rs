@@ -134,7 +134,8 @@ async fn the_whole_table_as_parquet_has_ranges_and_goes_with_its_file() {
     let head = send(&node.router, Request::head(&path).body(Body::empty()).unwrap()).await;
     assert_eq!(head.header("content-length"), whole.body.len().to_string());
 
-    let (tag, range) = (whole.header("etag"), ("range", "bytes=-4"));
+    let tag = whole.header("etag");
+    let range = ("range", "bytes=-4");
     let end = get_with(&node, &path, &[range, ("if-range", tag), ("if-match", tag)]).await;
     assert_eq!((end.status, end.text().as_str()), (StatusCode::PARTIAL_CONTENT, "PAR1"));
     assert_eq!(get_with(&node, &path, &[range, ("if-range", "\"x\"")]).await.body, whole.body);

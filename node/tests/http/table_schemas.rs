@@ -187,8 +187,8 @@ async fn a_file_without_a_dataset_is_previewed_and_published_with_a_schema() {
     assert_eq!(preview["schemas"][0]["fields"][1]["name"], "Halt");
     assert_eq!(node.files_in("files"), 0);
 
-    let (file, schema) =
-        (upload(&node, AMBIGUOUS).await, upload(&node, &decimal_comma().to_string()).await);
+    let file = upload(&node, AMBIGUOUS).await;
+    let schema = upload(&node, &decimal_comma().to_string()).await;
     let dataset = json!({ "title": [{ "text": "Bad" }], "description": [{ "text": "Prover" }] });
     let path = format!("/api/v1/datasets?name=a.csv&upload={file}&schema={schema}");
     let published =

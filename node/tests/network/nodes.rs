@@ -146,7 +146,8 @@ async fn nodes_that_know_one_seed_all_learn_of_each_other_and_mix_slowly() {
     let pace = Pace { rotate: Duration::from_millis(500), ..fast() };
     let config = NetworkConfig { listen: Vec::new(), peers: vec![address], ..quick(NODES + 1) };
     nodes.push(Network::start(NetworkConfig { pace, ..config }).unwrap());
-    let (seed, newcomer) = (nodes[0].node_id(), usize::from(NODES));
+    let seed = nodes[0].node_id();
+    let newcomer = usize::from(NODES);
     let mut given_up = 0;
     let mut all: Vec<&mut Network> = nodes.iter_mut().collect();
     run(&mut all, |index, event| match event {
@@ -167,7 +168,8 @@ async fn a_node_that_can_only_dial_out_learns_of_all_and_is_known() {
     let other = start(NetworkConfig { peers: vec![address.clone()], ..quick(2) }).await.0;
     let hidden = NetworkConfig { listen: Vec::new(), peers: vec![address], ..quick(3) };
     let hidden = Network::start(hidden).unwrap();
-    let (id, others) = (hidden.node_id(), [seed.node_id(), other.node_id()]);
+    let id = hidden.node_id();
+    let others = [seed.node_id(), other.node_id()];
     let mut nodes = vec![seed, other, hidden];
     run_until(&mut nodes, |nodes| {
         let connected: Vec<NodeId> = nodes[2].connections().iter().map(|peer| peer.node).collect();

@@ -66,7 +66,8 @@ pub(super) fn open<const N: usize>() -> [Member; N] {
         let folder = tempfile::tempdir().unwrap();
         SledStore::begin(&folder.path().join(data_folder::HIGH_WATER), false).unwrap();
         let identity = Identity::open(folder.path(), false, None, now()).unwrap();
-        let (settings, federation) = (ReplicaSettings::default(), Membership::parse("test"));
+        let settings = ReplicaSettings::default();
+        let federation = Membership::parse("test");
         Member { settings, is_leaf: false, folder, identity, federation, acts: Vec::new() }
     })
 }
@@ -90,7 +91,8 @@ pub(super) fn chartered<const N: usize>() -> [Member; N] {
         acts.push(Act::Vote(vote).encode());
     }
     for member in &mut members {
-        (member.federation, member.acts) = (Membership::Chartered(id), acts.clone());
+        member.federation = Membership::Chartered(id);
+        member.acts = acts.clone();
     }
     members
 }
@@ -121,8 +123,10 @@ impl Member {
     }
 
     fn open_replica(&self) -> Replica<SledStore> {
-        let (data, id) = (self.data(), self.federation.id());
-        let (store, mark) = (data.join(data_folder::STORE), data.join(data_folder::HIGH_WATER));
+        let data = self.data();
+        let id = self.federation.id();
+        let store = data.join(data_folder::STORE);
+        let mark = data.join(data_folder::HIGH_WATER);
         let store = SledStore::open_with(&store, &mark, id, Options::default()).unwrap().store;
         let own = Some((self.identity.agency.clone(), self.identity.signer.clone()));
         let mut replica =
@@ -137,7 +141,8 @@ impl Member {
     pub(super) fn start(&self, peers: &[&Running]) -> Running {
         let runtime =
             tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build();
-        let (runtime, data) = (runtime.unwrap(), self.data());
+        let runtime = runtime.unwrap();
+        let data = self.data();
         let peers = peers.iter().map(|peer| peer.address()).collect();
         let entered = runtime.enter();
         let mut replica = self.open_replica();
@@ -153,8 +158,8 @@ impl Member {
             network.decline_hub_role();
         }
         replica.introduce_as(network.node_id());
-        let (reader, (live, watched)) =
-            (replica.store().reader(), watch::channel(status(&replica, &network)));
+        let reader = replica.store().reader();
+        let (live, watched) = watch::channel(status(&replica, &network));
         let search = Search::open(&data.join(data_folder::SEARCH)).unwrap();
         let visible = VisibleReader::new(reader.clone(), Hidden::default());
         let indexer = Indexer::start(SearchSource::new(visible.clone()), &search).unwrap();
@@ -170,7 +175,8 @@ impl Member {
             links: Links::open(&data.join(data_folder::LINKS), 0).unwrap(),
             started_at: now(),
         });
-        let ((commands, inbox), stop) = (mpsc::channel(16), CancellationToken::new());
+        let (commands, inbox) = mpsc::channel(16);
+        let stop = CancellationToken::new();
         let (publisher, replicas) = self.start_services(&index, &network, &commands, &stop);
         network.serve_files(replicas.service());
         let driver = Driver::new(DriverParts {
@@ -197,8 +203,10 @@ impl Member {
         commands: &mpsc::Sender<Command>,
         stop: &CancellationToken,
     ) -> (Publisher, Replicas) {
-        let (data, sandbox) = (self.data(), Sandbox::in_this_process());
-        let (own, copies) = (Files::own(data).unwrap(), Files::copies(data).unwrap());
+        let data = self.data();
+        let sandbox = Sandbox::in_this_process();
+        let own = Files::own(data).unwrap();
+        let copies = Files::copies(data).unwrap();
         let publisher = Publisher::new(index.clone(), sandbox.clone(), own, commands.clone());
         let parts = ReplicasParts {
             settings: self.settings,

@@ -129,7 +129,8 @@ impl Generations {
         supersedes: Supersedes<'_>,
         receipt: &mut BackupReceipt,
     ) -> Result<String, BackupError> {
-        let (mut warnings, is_pruned) = (String::new(), !has_gone_back(data));
+        let mut warnings = String::new();
+        let is_pruned = !has_gone_back(data);
         for path in &self.ahead {
             let _ = writeln!(
                 warnings,

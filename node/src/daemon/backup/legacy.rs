@@ -61,7 +61,8 @@ fn notes_and_profile(turtle: &[u8], agency: AgencyId) -> Result<Vec<Statement>, 
 
 /// Returns the triples about a subject and about the blank nodes that it leads to.
 fn with_blank_nodes(subjects: &BTreeMap<Node, Vec<Triple>>, iri: &str) -> Vec<Triple> {
-    let (mut triples, mut seen) = (Vec::new(), BTreeSet::new());
+    let mut triples = Vec::new();
+    let mut seen = BTreeSet::new();
     let mut next = vec![Node::Iri(iri.to_owned())];
     while let Some(subject) = next.pop() {
         for triple in subjects.get(&subject).into_iter().flatten() {

@@ -125,7 +125,8 @@ pub(super) fn check_records(
 
 /// Reads the label and the key statements, with which a backup starts, as far as they are intact.
 fn read_start(path: &Path) -> io::Result<BTreeMap<String, Vec<u8>>> {
-    let (mut archive, mut found) = (Archive::new(File::open(path)?), BTreeMap::new());
+    let mut archive = Archive::new(File::open(path)?);
+    let mut found = BTreeMap::new();
     for entry in archive.entries_with_seek()?.map_while(Result::ok) {
         let name = String::from_utf8_lossy(&entry.path_bytes()).into_owned();
         if name != LABEL && !is_identity_file(&name) {
@@ -157,8 +158,8 @@ pub(super) fn rescue(
     if lost.is_empty() {
         return Ok(rescued);
     }
-    let (mut archive, folder) =
-        (Archive::new(File::open(earlier)?), atomic_file::folder_of(earlier));
+    let mut archive = Archive::new(File::open(earlier)?);
+    let folder = atomic_file::folder_of(earlier);
     for mut entry in archive.entries_with_seek()?.map_while(Result::ok) {
         let path = entry.path().ok();
         let hash = path.and_then(|path| path.file_name()?.to_str()?.parse::<FileId>().ok());

@@ -127,8 +127,8 @@ fn from_store(
         return Err("the node is moving to another federation; start it first".into());
     }
     let copy = folder_for_copy(&data.join(data_folder::STORE), scratch)?;
-    let (store, mark) =
-        (copy.path().join(data_folder::STORE), copy.path().join(data_folder::HIGH_WATER));
+    let store = copy.path().join(data_folder::STORE);
+    let mark = copy.path().join(data_folder::HIGH_WATER);
     copy_folder(&data.join(data_folder::STORE), &store)?;
     if data.join(data_folder::HIGH_WATER).exists() {
         fs::copy(data.join(data_folder::HIGH_WATER), &mark)?;

@@ -204,7 +204,8 @@ fn go_back(draft: &Path, label: &BackupMetadata, is_move: bool) -> io::Result<St
     if !is_move {
         went_back::set(draft, Some(label.made_at))?;
     }
-    let (flag, mut valid) = (WentBack::read(draft)?, went_back::token_names(draft)?);
+    let flag = WentBack::read(draft)?;
+    let mut valid = went_back::token_names(draft)?;
     valid.retain(|name| !flag.disabled_tokens.contains(name));
     if !valid.is_empty() {
         let _ = writeln!(text, "these named tokens are valid: {}", valid.join(", "));

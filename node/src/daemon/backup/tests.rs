@@ -118,7 +118,8 @@ fn a_restore_has_the_backed_up_files_and_no_others() {
 #[test]
 fn replicas_are_left_out_but_their_rules_the_removals_and_the_details_are_kept() {
     let machine = Machine::new();
-    let (data, new) = (machine.path("data"), machine.path("new"));
+    let data = machine.path("data");
+    let new = machine.path("new");
     for folder in [data_folder::REPLICAS, data_folder::COPIES] {
         fs::remove_file(data.join(folder)).unwrap();
         fs::create_dir(data.join(folder)).unwrap();
@@ -258,7 +259,8 @@ fn nothing_is_overwritten() {
 
 #[test]
 fn a_backup_of_another_agency_or_with_newer_keys_is_not_replaced() {
-    let (machine, other) = (Machine::new(), Machine::new());
+    let machine = Machine::new();
+    let other = Machine::new();
     machine.back_up(None).unwrap();
     machine.restore("old").unwrap();
     let rotation = identity::Rotation::state(&machine.path("data"), None, None, now());
@@ -326,7 +328,8 @@ fn a_full_data_disk_does_not_stop_a_backup() {
     machine.back_up(None).unwrap();
     machine.restore("new").unwrap();
 
-    let (folders, mut is_full) = (["data", "new"].map(|name| machine.path(name)), true);
+    let folders = ["data", "new"].map(|name| machine.path(name));
+    let mut is_full = true;
     let spooled = receipts::spool(&folders, |file| {
         file.write_all(b"records")?;
         if core::mem::take(&mut is_full) { Err(io::ErrorKind::StorageFull.into()) } else { Ok(()) }

@@ -61,7 +61,8 @@ impl Ledgers {
 async fn a_suspended_member_that_never_arrived_is_named_in_every_interface() {
     const NAMED: &str = "lacks records from Deby kommun (suspended member)";
     let (ledgers, deby) = Ledgers::with_absent_member().await;
-    let (node, id) = (&ledgers.node, &ledgers.id);
+    let node = &ledgers.node;
+    let id = &ledgers.id;
     ledgers.catch_up();
     ledgers.assert_whole().await;
     let tag = get(node, "/catalog.ttl").await.header("etag").to_owned();

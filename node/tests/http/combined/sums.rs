@@ -29,7 +29,8 @@ fn csv(header: &str, invoices: &[Invoice], unit: i64) -> String {
             (credit @ ..0, 1) => format!("{}-", -credit),
             (amount, _) => amount.to_string(),
         };
-        let (month, day) = (1 + number / 20, 1 + number % 20 / 2);
+        let month = 1 + number / 20;
+        let day = 1 + number % 20 / 2;
         format!("F{number};2025-{month:02}-{day:02};Firma {};{amount}\n", number % 7)
     };
     format!("{header}\n{}", invoices.iter().map(line).collect::<String>())
@@ -74,8 +75,8 @@ async fn split(
     random: &mut Rand32,
 ) -> Option<&'static str> {
     let [from, to, some] = [41..90, 140..200, 1..20].map(|it| random.rand_range(it) as usize);
-    let (part, put) =
-        (&all[from..to], async |file, text: String| ledgers.put(name, file, text).await);
+    let part = &all[from..to];
+    let put = async |file, text: String| ledgers.put(name, file, text).await;
     let link = "; <http://www.w3.org/ns/dcat#distribution> [ <http://www.w3.org/ns/dcat#downloadURL> <https://data.example/b.csv> ]";
     let more = match fault {
         0 | 1 => link,
@@ -120,16 +121,18 @@ async fn split(
 #[tokio::test]
 async fn a_ledger_that_is_split_at_random_has_the_right_sum_or_a_warning_with_the_cause() {
     let check = async |seed| {
-        let (ledgers, mut random) = (Ledgers::in_kronor().await, Rand32::new(seed));
+        let ledgers = Ledgers::in_kronor().await;
+        let mut random = Rand32::new(seed);
         let second = if seed < FAULTS { 0 } else { u64::from(random.rand_u32()) % FAULTS };
-        let (mut right, mut causes) = (0, Vec::new());
+        let mut right = 0;
+        let mut causes = Vec::new();
         for (name, fault) in [("Aby", seed % FAULTS), ("Beby", second)] {
             let all = year(&mut random);
             right += total(&all);
             causes.extend(split(&ledgers, name, &all, fault, &mut random).await);
         }
-        let (codes, strict) =
-            (ledgers.codes("").await, ledgers.get("rows?belopp__sum&_strict=true").await);
+        let codes = ledgers.codes("").await;
+        let strict = ledgers.get("rows?belopp__sum&_strict=true").await;
         // A few rows that are repeated within their own file are stated in the basis.
         let notes = ok(&ledgers.get("rows?belopp__sum").await)["notes"].to_string();
         let is_stated = |cause: &&str| match *cause {
@@ -155,8 +158,10 @@ async fn a_ledger_that_is_split_at_random_has_the_right_sum_or_a_warning_with_th
 
 #[tokio::test]
 async fn a_warning_about_a_sum_follows_its_filters_and_groups() {
-    let (ledgers, mut random) = (Ledgers::in_kronor().await, Rand32::new(1));
-    let (whole, other) = (year(&mut random), year(&mut random));
+    let ledgers = Ledgers::in_kronor().await;
+    let mut random = Rand32::new(1);
+    let whole = year(&mut random);
+    let other = year(&mut random);
     for (name, invoices) in [("Aby", &whole[..]), ("Beby", &other[..120]), ("Region", &whole)] {
         ledgers.join(name, "").await;
         ledgers.put(name, "a.csv", csv(HEADER, invoices, 1)).await;
@@ -229,7 +234,8 @@ async fn only_rows_that_are_identical_in_their_file_count_as_repeated() {
 
 #[tokio::test]
 async fn a_ledger_with_a_file_for_each_account_has_no_warning() {
-    let (ledgers, mut random) = (Ledgers::in_kronor().await, Rand32::new(1));
+    let ledgers = Ledgers::in_kronor().await;
+    let mut random = Rand32::new(1);
     ledgers.join("Aby", "").await;
     for (file, unit) in
         [("rent.csv", 1), ("food.csv", 100), ("postage.csv", 1_000_000), ("credits.csv", -10)]

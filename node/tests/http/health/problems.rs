@@ -62,7 +62,9 @@ fn announced(node: &Node, program: &Program, word: &str) -> Vec<String> {
 
 #[tokio::test]
 async fn a_broken_link_reaches_every_view_and_is_announced_once_at_each_end() {
-    let (node, site, program) = (empty_node(), Site::start(), Program::start(&[]));
+    let node = empty_node();
+    let site = Site::start();
+    let program = Program::start(&[]);
     let address = site.address("/bad.csv");
     import(&node, &[format!("dcat:distribution [ dcat:downloadURL <{address}> ]")]).await;
     write(&node, "PUT", "/api/v1/links", JSON, r#"{"is_on": true}"#).await;
@@ -93,7 +95,9 @@ async fn a_broken_link_reaches_every_view_and_is_announced_once_at_each_end() {
 
 #[tokio::test]
 async fn a_failing_source_becomes_urgent_and_its_url_stays_out_of_the_webhook() {
-    let (node, site, program) = (empty_node(), Site::start(), Program::start(&[]));
+    let node = empty_node();
+    let site = Site::start();
+    let program = Program::start(&[]);
     let new = json!({ "address": site.address("/dcat?key=hemlig") }).to_string();
     let id = write(&node, "POST", "/api/v1/sources", JSON, &new).await.json::<Source>().id;
     let mut starts = Vec::new();
@@ -112,11 +116,13 @@ async fn a_failing_source_becomes_urgent_and_its_url_stays_out_of_the_webhook() 
 
 #[tokio::test]
 async fn an_overdue_dataset_is_marked_until_it_is_updated() {
-    let (node, program) = (empty_node(), Program::start(&[]));
+    let node = empty_node();
+    let program = Program::start(&[]);
     import(&node, &[monthly("2023-01-15")]).await;
     let overdue = problems(&node, "overdue").await.remove(0);
     assert_eq!(overdue.state, HealthState::Warning);
-    let (browser, id) = (Browser::sign_in(&node).await, overdue.dataset.unwrap());
+    let browser = Browser::sign_in(&node).await;
+    let id = overdue.dataset.unwrap();
     for path in ["/share", "/share/health"] {
         let page = browser.get(&format!("{path}?lang=en")).await.text();
         assert!(page.contains("is overdue: an update was expected by 2023-02-15"), "{page}");
@@ -189,10 +195,12 @@ async fn problems_beyond_the_limit_are_counted_and_displace_none() {
 
 #[tokio::test]
 async fn a_failing_check_keeps_its_start_and_its_notice_across_a_restart() {
-    let (mut node, program) = (empty_node(), Program::start(&[]));
+    let mut node = empty_node();
+    let program = Program::start(&[]);
     node.make_keys();
     node.reopen_data_folder();
-    let (message, hint) = ("the clock is skewed".to_owned(), "set it".to_owned());
+    let message = "the clock is skewed".to_owned();
+    let hint = "set it".to_owned();
     let skew = vec![Trouble { kind: TroubleKind::Clock, message, hint, since: now() }];
     let clock = async |node: &Node| {
         problems(node, "health").await.into_iter().find(|problem| problem.id == "health-clock")

@@ -407,7 +407,8 @@ async fn the_job_for_the_next_year_waits_for_its_first_export_and_answers_for_th
         let id = ledger.add("*", pattern).await.unwrap();
         ledger.jobs().run_now(&id, TIMEOUT).await.unwrap()
     };
-    let (earlier, later) = (run("2023-*.csv").await, run("2024-*.csv").await);
+    let earlier = run("2023-*.csv").await;
+    let later = run("2024-*.csv").await;
     assert_eq!((earlier.changed_at.is_some(), later.changed_at), (true, None));
     assert_eq!(ledger.problems(), []);
 

@@ -30,7 +30,8 @@ fn serve_month(site: &Site, month: u32) -> String {
 
 #[tokio::test]
 async fn every_download_url_is_checked_fetched_and_exported() {
-    let (node, site) = (empty_node(), Site::start());
+    let node = empty_node();
+    let site = Site::start();
     let urls = [1, 2, 3].map(|month| serve_month(&site, month));
     let distribution = format!("[ dcat:downloadURL <{}> ]", urls.join(">, <"));
     assert_eq!(combined_rows(&node, &distribution).await["total"], 6);
@@ -49,7 +50,8 @@ async fn every_download_url_is_checked_fetched_and_exported() {
 
 #[tokio::test]
 async fn a_file_and_its_outdated_api_count_once() {
-    let (node, site) = (empty_node(), Site::start());
+    let node = empty_node();
+    let site = Site::start();
     let api = "/rowstore/dataset/11111111-2222-4333-8444-555555555555";
     let row = serde_json::json!({ "id": "11", "datum": "2025-01-01", "leverantör": "Taxi AB", "belopp": "10" });
     let page = serde_json::json!({ "results": [row], "resultCount": 1, "limit": 100, "offset": 0 });

@@ -20,7 +20,8 @@ async fn rows(node: &Node) -> Value {
 
 /// Returns a node that has fetched `content` from `path`.
 async fn linked(path: &str, content: &str) -> (Node, Site) {
-    let (node, site) = (empty_node(), Site::start());
+    let node = empty_node();
+    let site = Site::start();
     site.serve(path, CSV, content);
     publish(&node, &[site.address(path)]).await;
     turn(&node, true).await;
@@ -124,11 +125,14 @@ async fn a_page_of_an_api_is_held_and_stays_marked_once_it_is_accepted() {
 async fn a_month_of_nights_serves_the_newest_good_edition_and_announces_each_incident_once() {
     for seed in 1..=3 {
         let mut random = oorandom::Rand32::new(seed);
-        let ((node, site), program) =
-            (linked("/natt.csv", &table(40, 0)).await, Program::start(&[]));
-        let (mut good, mut is_broken, mut expected) = ((40, 0), false, Vec::new());
+        let (node, site) = linked("/natt.csv", &table(40, 0)).await;
+        let program = Program::start(&[]);
+        let mut good = (40, 0);
+        let mut is_broken = false;
+        let mut expected = Vec::new();
         for night in 1..=30 {
-            let (content, was_broken) = (random.rand_range(0..8), is_broken);
+            let content = random.rand_range(0..8);
+            let was_broken = is_broken;
             is_broken = content < 5;
             if !is_broken {
                 good = (good.0 + u64::from(random.rand_range(0..3)), u64::from(night));
@@ -148,7 +152,8 @@ async fn a_month_of_nights_serves_the_newest_good_edition_and_announces_each_inc
             let pending = node.app.notifications(Language::English).unwrap();
             program.teller(node.dir.path()).dispatch(&pending, at).unwrap();
 
-            let (served, place) = (rows(&node).await, format!("seed {seed}, night {night}"));
+            let served = rows(&node).await;
+            let place = format!("seed {seed}, night {night}");
             assert_eq!(served["total"], good.0, "{place}");
             assert_eq!(served["rows"][0]["besok"], 101 + good.1, "{place}");
             assert_eq!(waiting(&node).await.len(), usize::from(is_broken), "{place}");

@@ -26,7 +26,8 @@ fn checked(server: &PxWeb, path: &str) -> Pin<Box<impl Future<Output = Node> + u
 }
 
 async fn table(node: &Node) -> TableOutline {
-    let (view, links) = (dataset(node).await, links(node).await);
+    let view = dataset(node).await;
+    let links = links(node).await;
     let file = view.files.first().unwrap_or_else(|| panic!("nothing is shared: {links:?}"));
     file.editions[0].tables[0].clone()
 }
@@ -55,7 +56,9 @@ async fn version_1_is_read_under_any_application_name_or_route() {
 
 #[tokio::test]
 async fn a_description_or_a_folder_is_never_shared() {
-    let (node, site, server) = (empty_node(), Site::start(), PxWeb::start(3, 1_000));
+    let node = empty_node();
+    let site = Site::start();
+    let server = PxWeb::start(3, 1_000);
     let variables = json!([{ "code": "a", "text": "a", "values": ["1"], "valueTexts": ["1"] }]);
     site.serve("/kopia.json", JSON, json!({ "title": "t", "variables": variables }).to_string());
     publish(&node, &[site.address("/kopia.json"), format!("{}/api/v1/sv/db/BE/", server.url)])
@@ -106,7 +109,8 @@ async fn a_table_that_takes_several_requests_has_the_same_rows() {
 
 #[tokio::test]
 async fn the_rate_limit_spans_all_tables_of_a_server() {
-    let (node, server) = (empty_node(), PxWeb::start(3, 1_000));
+    let node = empty_node();
+    let server = PxWeb::start(3, 1_000);
     server.with(|state| state.calls_per_second = 20);
     publish(&node, &["a", "b"].map(|name| format!("{}/api/v1/sv/db/{name}.px", server.url))).await;
     turn(&node, true).await;

@@ -28,7 +28,8 @@ fn file(name: &str, editions: usize) -> (String, usize) {
 
 #[tokio::test]
 async fn a_changed_link_keeps_its_copy_until_the_new_one_delivers() {
-    let (node, site) = (empty_node(), Site::start());
+    let node = empty_node();
+    let site = Site::start();
     site.serve("/gammal.csv", CSV, table(30, 0));
     turn(&node, true).await;
     link_to(&node, &site, &["/gammal.csv"], 0).await;
@@ -53,7 +54,8 @@ async fn a_changed_link_keeps_its_copy_until_the_new_one_delivers() {
 
 #[tokio::test]
 async fn several_changed_links_continue_only_where_the_pair_is_clear() {
-    let (node, site) = (empty_node(), Site::start());
+    let node = empty_node();
+    let site = Site::start();
     for (seed, path) in (0..).zip(["/a.csv", "/b.csv", "/c.csv", "/ny/a.csv", "/x.csv", "/y.csv"]) {
         site.serve(path, CSV, table(10, seed));
     }

@@ -69,7 +69,8 @@ async fn a_lost_attachment_is_a_problem_until_it_is_detached() {
     let [cause] = lister.listing_causes().await.try_into().unwrap();
     assert!(cause.contains("has gone from its source"), "{cause}");
 
-    let (dataset, specification) = (lister.id("grannby"), &lister.specification);
+    let dataset = lister.id("grannby");
+    let specification = &lister.specification;
     let detach = format!("attachments/{dataset}?specification={specification}");
     lister.change("DELETE", &detach, Value::Null).await;
     assert_eq!(lister.listing_causes().await, [""; 0]);

@@ -50,7 +50,8 @@ impl Lister {
 #[tokio::test]
 async fn a_claim_displaces_nothing_until_the_lister_confirms_it() {
     let (lister, source) = Lister::with_ledger().await;
-    let (listing, own) = (lister.id("grannby"), lister.other_publishes(|_| {}));
+    let listing = lister.id("grannby");
+    let own = lister.other_publishes(|_| {});
     let member = lister.node.other.to_string();
     assert_eq!(lister.hits("q=reskontra").await.len(), 2);
     assert!(lister.sums().await.1.contains(&"listed-and-published".to_owned()));

@@ -87,7 +87,8 @@ async fn a_removed_or_restricted_part_leaves_every_answer_and_the_disk() {
 
 #[tokio::test]
 async fn a_part_that_cannot_be_fetched_makes_the_result_partial() {
-    let (mut node, elsewhere) = (empty_node(), empty_node());
+    let mut node = empty_node();
+    let elsewhere = empty_node();
     let has_january = with_peer(&mut node, month(1).leak());
     let files =
         Dataset::with_months(&elsewhere, 2, "").await.get("").await.json::<DatasetView>().files;

@@ -5,7 +5,8 @@ use super::*;
 /// Returns two payments for each day of a month of 2025, up to a day.
 pub(super) fn ledger(month: u32, last_day: u32) -> String {
     let row = |number: u32| {
-        let (day, amount) = (number / 2 + 1, month * 1000 + number);
+        let day = number / 2 + 1;
+        let amount = month * 1000 + number;
         format!("2025-{month:02}-{day:02};Bolag {} AB;Inköp;{amount},25\n", number % 7)
     };
     format!("{HEADER}{}", (0..last_day * 2).map(row).collect::<String>())

@@ -56,7 +56,8 @@ impl Style {
         let (thousands, decimal) =
             [("", '.'), ("", ','), (" ", ','), (",", '.')][self.numbers as usize];
         let sign = if hundredths < 0 { "-" } else { "" };
-        let (whole, fraction) = (hundredths.abs() / 100, hundredths.abs() % 100);
+        let whole = hundredths.abs() / 100;
+        let fraction = hundredths.abs() % 100;
         match whole / 1000 {
             0 => format!("{sign}{whole}{decimal}{fraction:02}"),
             high => format!("{sign}{high}{thousands}{:03}{decimal}{fraction:02}", whole % 1000),

@@ -105,7 +105,8 @@ async fn sources_are_managed_on_the_page() {
 
 #[tokio::test]
 async fn a_url_is_compared_and_a_source_is_harvested_and_its_shrinking_confirmed() {
-    let (node, site) = (empty_node(), Site::start());
+    let node = empty_node();
+    let site = Site::start();
     let dataset = |n: u32| {
         format!(
             "<urn:x:{n}> a <http://www.w3.org/ns/dcat#Dataset> ; \

@@ -102,7 +102,8 @@ async fn forms(node: &Node, browser: &Browser<'_>, language: &str) {
     fields.retain(|(name, _)| *name != "draft");
     let preview = browser.follow(&post("/share/dataset", &fields).await).await;
     check(language, preview, &[["saknar organisationsnummer", "has no organisation number"]]);
-    let (id, edited) = (id_of(node, "realtid").await, format!("/share/dataset?draft={draft}"));
+    let id = id_of(node, "realtid").await;
+    let edited = format!("/share/dataset?draft={draft}");
     for path in [
         edited,
         format!("/share/files/review?draft={draft}&view=layout"),
@@ -124,7 +125,8 @@ async fn forms(node: &Node, browser: &Browser<'_>, language: &str) {
 
 #[tokio::test]
 async fn technical_text_is_folded_on_every_page_in_both_languages() {
-    let ((node, _confirms), site) = (crate::http::replicas::start(), Site::start());
+    let (node, _confirms) = crate::http::replicas::start();
+    let site = Site::start();
     let browser = Browser::sign_in(&node).await;
     let missing = site.address("/missing");
     let source = [("address", missing.as_str()), ("every", "360"), ("grace", "72")];

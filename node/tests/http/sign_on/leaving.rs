@@ -41,10 +41,12 @@ async fn works(node: &Node, token: &str) -> bool {
 
 #[tokio::test]
 async fn a_token_that_stems_from_a_work_account_expires() {
-    let (provider, mut node) = (MockProvider::start().await, node());
+    let provider = MockProvider::start().await;
+    let mut node = node();
     provider.connect(&mut node, &Value::Null);
     let session = provider.sign_in(&node, "Åsa Berg", "7").await;
-    let (month, year) = (in_days(30), in_days(365));
+    let month = in_days(30);
+    let year = in_days(365);
     let token = create_on_page(&node, &session, "a", &month).await;
     create_on_page(&node, &session, "b", "").await;
     create_on_page(&node, &session, "c", "9999-12-31").await;
@@ -65,7 +67,8 @@ async fn a_token_that_stems_from_a_work_account_expires() {
 
 #[tokio::test]
 async fn one_request_ends_a_persons_sessions_and_every_token_that_stems_from_them() {
-    let (provider, mut node) = (MockProvider::start().await, node());
+    let provider = MockProvider::start().await;
+    let mut node = node();
     provider.connect(&mut node, &Value::Null);
     let before = provider.sign_in(&node, "Åsa Ek", "a/b=").await;
     let first = create_on_page(&node, &before, "first", "").await;
@@ -103,12 +106,13 @@ async fn one_request_ends_a_persons_sessions_and_every_token_that_stems_from_the
 
 #[tokio::test]
 async fn the_access_page_ends_a_user_and_reports_tokens_that_it_could_not_revoke() {
-    let (provider, mut node) = (MockProvider::start().await, node());
+    let provider = MockProvider::start().await;
+    let mut node = node();
     provider.connect(&mut node, &Value::Null);
     let admin = provider.sign_in(&node, "Åsa Berg", "7").await;
     let token = create(&node, TOKEN, "Bo").await.token;
-    let (holder, operator) =
-        (Browser::sign_in_with(&node, &token).await, Browser::sign_in(&node).await);
+    let holder = Browser::sign_in_with(&node, &token).await;
+    let operator = Browser::sign_in(&node).await;
     let page = admin.get(&node, "/share/access?lang=en").await.text();
     assert!(page.contains(r#"name="user" value="token:Bo""#), "{page}");
     let end = async |user: &str| admin.submit(&node, "/share/access/end", &[("user", user)]).await;

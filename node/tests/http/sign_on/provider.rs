@@ -65,7 +65,8 @@ impl MockProvider {
         });
         let settings: OidcSettings = serde_json::from_value(with(settings, more)).unwrap();
         atomic_file::replace_private(&node.dir.path().join("secret"), b"fictional").unwrap();
-        let (public_url, outbound) = (Some("http://localhost:4800"), OutboundSettings::default());
+        let public_url = Some("http://localhost:4800");
+        let outbound = OutboundSettings::default();
         let provider = Provider::new(&settings, node.dir.path(), public_url, &outbound).unwrap();
         let rejection = provider.as_ref().unwrap().client_rejection();
         node.router = router(node.app.clone().with_oidc(provider));

@@ -15,7 +15,8 @@ async fn expect(provider: &MockProvider, node: &Node, status: u16, text: &str) {
 
 #[tokio::test]
 async fn unused_fields_are_ignored_and_nested_claims_are_merged() {
-    let (provider, mut node) = (MockProvider::start().await, node());
+    let provider = MockProvider::start().await;
+    let mut node = node();
     provider.connect(&mut node, &Value::Null);
     for fields in [
         json!({"expires_in": "3599"}),
@@ -42,7 +43,8 @@ async fn unused_fields_are_ignored_and_nested_claims_are_merged() {
 
 #[tokio::test]
 async fn settings_name_the_discovery_url_and_the_authentication_method() {
-    let (provider, mut node) = (MockProvider::start().await, node());
+    let provider = MockProvider::start().await;
+    let mut node = node();
     provider.script().has_own_key = true;
     provider.script().needs_post = true;
     provider.connect(&mut node, &json!({"token_endpoint_auth_method": "client_secret_basic"}));
@@ -63,7 +65,8 @@ async fn settings_name_the_discovery_url_and_the_authentication_method() {
 
 #[tokio::test]
 async fn cancelled_sign_ins_lock_nobody_out_but_invented_codes_do() {
-    let (provider, mut node) = (MockProvider::start().await, node());
+    let provider = MockProvider::start().await;
+    let mut node = node();
     provider.connect(&mut node, &Value::Null);
     for _ in 0..12 {
         let page = provider.return_with(&node, "error=access_denied").await;
@@ -79,7 +82,8 @@ async fn cancelled_sign_ins_lock_nobody_out_but_invented_codes_do() {
 
 #[tokio::test]
 async fn a_rejected_secret_is_remembered_until_the_provider_accepts_it() {
-    let (provider, mut node) = (MockProvider::start().await, node());
+    let provider = MockProvider::start().await;
+    let mut node = node();
     let rejection = provider.connect(&mut node, &Value::Null);
     let fail_with = |status: StatusCode, error: &str| {
         provider.script().token_status = status;
@@ -109,7 +113,8 @@ async fn a_rejected_secret_is_remembered_until_the_provider_accepts_it() {
 
 #[tokio::test]
 async fn the_secret_goes_in_the_body_unless_the_client_is_registered_for_basic_only() {
-    let (provider, mut node) = (MockProvider::start().await, node());
+    let provider = MockProvider::start().await;
+    let mut node = node();
     provider.connect(&mut node, &Value::Null);
 
     for (needs_post, sent_in_body) in
