@@ -356,7 +356,8 @@ fn matching(
 ) -> Vec<(AgencyId, String)> {
     let digits = name.trim().to_lowercase();
     let wanted = names::fold(name);
-    let (mut exact, mut partial) = (Vec::new(), Vec::new());
+    let mut exact = Vec::new();
+    let mut partial = Vec::new();
     for (id, its_name) in agencies {
         let folded = names::fold(&its_name);
         let by_id = is_id(&digits, AgencyId::BYTES) && id.to_string().starts_with(&digits);

@@ -18,7 +18,8 @@ fn sharing(names: &[&str], serve: fn(usize) -> CannedResponse) -> FakeNode {
     let edition = Edition { file, bytes: FILE.len() as u64, ..report().edition };
     let listed =
         |name: &&str| DataFile { name: (*name).to_owned(), editions: vec![edition.clone()] };
-    let (mut dataset, requests) = (view(), AtomicUsize::new(0));
+    let mut dataset = view();
+    let requests = AtomicUsize::new(0);
     dataset.files = names.iter().map(listed).collect();
     FakeNode::answering(move |request: &ReceivedRequest| {
         if request.line.starts_with("GET /dataset/") {

@@ -12,7 +12,8 @@ const RESIGNATION: &str = "POST /api/v1/federation/resignation";
 
 /// Responds as a node whose agency is one of two members.
 pub(crate) fn member(request: &ReceivedRequest) -> CannedResponse {
-    let (own, other) = ("01".repeat(32), "02".repeat(32));
+    let own = "01".repeat(32);
+    let other = "02".repeat(32);
     let member = |agency: &str| {
         format!(
             r#"{{"agency": "{agency}", "name": "Sjövik", "organisation_number": "",

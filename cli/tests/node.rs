@@ -124,10 +124,12 @@ impl FakeNode {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
         let received = Arc::new(Mutex::new(Vec::new()));
-        let (log, answer) = (Arc::clone(&received), Arc::new(answer));
+        let log = Arc::clone(&received);
+        let answer = Arc::new(answer);
         thread::spawn(move || {
             for stream in listener.incoming().map_while(Result::ok) {
-                let (log, answer) = (Arc::clone(&log), Arc::clone(&answer));
+                let log = Arc::clone(&log);
+                let answer = Arc::clone(&answer);
                 thread::spawn(move || serve(&stream, &log, &*answer));
             }
         });

@@ -76,7 +76,8 @@ fn a_broken_download_fails_and_leaves_the_earlier_file() {
 /// page reports `later_total`.
 fn paging_node(later_total: &'static str) -> FakeNode {
     FakeNode::answering(move |request| {
-        let (is_csv, is_first) = (request.line.contains("=csv"), !request.line.contains("after=1"));
+        let is_csv = request.line.contains("=csv");
+        let is_first = !request.line.contains("after=1");
         if is_csv && !request.line.contains("limit=") {
             return CannedResponse::problem(
                 400,

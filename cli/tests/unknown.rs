@@ -123,7 +123,8 @@ fn a_response_of_another_shape_is_still_an_error() {
 
 #[test]
 fn unknown_fields_change_nothing_and_reach_json_output() {
-    let (usual, later) = (FakeNode::start(), node_with(add_a_field_everywhere));
+    let usual = FakeNode::start();
+    let later = node_with(add_a_field_everywhere);
     for line in ["agencies", "show 3fa4b21c", "peers", "search paged --all", "note list"] {
         assert_eq!(run(&later, line).done(), run(&usual, line).done(), "{line}");
     }
@@ -174,7 +175,8 @@ fn watch_shows_an_unknown_kind_of_event_and_the_library_skips_it() {
 
 #[test]
 fn changing_the_policy_keeps_its_unknown_fields() {
-    let (blocked, other) = ("01".repeat(32), "02".repeat(32));
+    let blocked = "01".repeat(32);
+    let other = "02".repeat(32);
     let policy = json!({"blocked": [blocked], "allowed": [other], "added": {"days": 7}});
     let current = policy.clone();
     let node = FakeNode::answering(move |_| CannedResponse::json(&current));
@@ -204,7 +206,8 @@ fn the_hidden_list_may_have_unknown_fields() {
 #[test]
 fn the_council_is_shown_with_unknown_standings_and_motions() {
     let node = FakeNode::answering(|_| {
-        let (id, at) = ("01".repeat(32), "2026-03-01T08:30:00Z");
+        let id = "01".repeat(32);
+        let at = "2026-03-01T08:30:00Z";
         let motion = |name: &str, kind: &str, progress: &str| {
             json!({"id": id, "kind": kind, "name": name, "reason": "", "charter_number": 1,
                 "progress": progress, "needed": 1, "votes_for": [], "votes_against": [],

@@ -72,7 +72,8 @@ fn an_interrupted_upload_resumes_and_a_dry_run_shares_nothing() {
 
 #[test]
 fn a_file_beyond_the_limit_is_refused_before_any_request() {
-    let (node, folder) = (FakeNode::start(), tempfile::tempdir().unwrap());
+    let node = FakeNode::start();
+    let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("reskontra.csv");
     fs::File::create(&path).unwrap().set_len(SHARED_FILE_BYTES_MAX + 1).unwrap();
     let path = path.to_str().unwrap();

@@ -17,7 +17,8 @@ impl Client {
         is_personal_data: bool,
         to_trash: bool,
     ) -> Result<RemovalReport, ClientError> {
-        let (mut query, edition) = (vec![("name", name)], edition.map(|hash| hash.to_string()));
+        let mut query = vec![("name", name)];
+        let edition = edition.map(|hash| hash.to_string());
         query.extend(edition.as_deref().map(|hash| ("edition", hash)));
         query.extend(flag("personal_data", is_personal_data));
         query.extend(flag("trash", to_trash));

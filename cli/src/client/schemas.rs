@@ -167,7 +167,8 @@ impl Client {
     }
 
     fn post_empty<T: ApiBody>(&self, path: &[&str], query: Vec<(&str, &str)>) -> ApiResult<T> {
-        let (body, media_type) = (&mut std::io::empty(), "application/octet-stream");
+        let body = &mut std::io::empty();
+        let media_type = "application/octet-stream";
         let upload = Upload { body, bytes: 0, media_type, format: None, base: None };
         self.post(path, query, upload, true)
     }

@@ -76,7 +76,8 @@ fn list(client: &Client, output: &mut Output) -> Result<(), Error> {
     output.table(&table)?;
     for agency in &list.agencies {
         if let Some(throttled) = &agency.throttled {
-            let (name, reason) = (&agency.name, &throttled.reason);
+            let name = &agency.name;
+            let reason = &throttled.reason;
             output.warning(&format!("{name} is rate-limited: {reason}"));
         }
     }

@@ -67,7 +67,8 @@ impl CheckArgs {
             None => output.language(),
         };
         if let Some(schema) = &self.schema {
-            let (file, aliases) = (&self.file, &self.aliases);
+            let file = &self.file;
+            let aliases = &self.aliases;
             return Conformance { file, schema, aliases, language }.run(output);
         }
         let base = self.base.as_deref();

@@ -54,7 +54,8 @@ impl GetArgs {
             self.edition.as_ref().map(|named| named.among(&view.files, self.name.as_deref()));
         let (name, edition) = self.choose(&view.files, wanted.transpose()?)?;
         let path = self.output.clone().map_or_else(|| new_path(name), Ok)?;
-        let (dataset, shown) = (view.summary.id.to_string(), clean(name));
+        let dataset = view.summary.id.to_string();
+        let shown = clean(name);
 
         let body = output.with_spinner(&format!("Waiting for {shown}"), || {
             client.edition_from(&dataset, name, &edition.file, 0)
@@ -161,12 +162,14 @@ struct Download<'a> {
 
 impl Read for Download<'_> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        let (offset, hash) = (self.hasher.count(), &self.edition.file);
+        let offset = self.hasher.count();
+        let hash = &self.edition.file;
         let count = loop {
             match self.body.read(buffer) {
                 Err(_) if self.resumed_at < offset && offset < self.edition.bytes => {
                     let rest = self.client.edition_from(self.dataset, self.name, hash, offset);
-                    (self.body, self.resumed_at) = (rest.map_err(io::Error::other)?, offset);
+                    self.body = rest.map_err(io::Error::other)?;
+                    self.resumed_at = offset;
                 }
                 result => break result?,
             }

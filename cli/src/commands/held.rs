@@ -215,7 +215,8 @@ impl AcceptArgs {
         if !output.is_json() && broken_rules.iter().any(|rule| rule == "rows" || rule == "period") {
             for other in client.held(output.language())?.value.editions {
                 if other.dataset == *dataset && other.closed_file.as_ref() == Some(name) {
-                    let (id, name) = (clean(&other.id), clean(&other.name));
+                    let id = clean(&other.id);
+                    let name = clean(&other.name);
                     output.suggest(&format!(
                         "the closed period is kept as {name}; `dela held accept {id}` adds it to the table"
                     ));
@@ -231,7 +232,8 @@ fn show(client: &Client, id: &str, rules: &RuleArgs, output: &mut Output) -> Res
     if output.is_json() {
         return Ok(output.json(&answer.json)?);
     }
-    let (notices, held): (TableNotices, _) = (answer.extension(), answer.value);
+    let notices: TableNotices = answer.extension();
+    let held = answer.value;
     output.line(&format!("Held edition of {}:", clean(&held.name)))?;
     tables::outlines(&held.edition, held.no_table.as_deref(), output)?;
     redact::show(&notices.redaction, output)?;

@@ -231,7 +231,8 @@ fn show_changes(report: &ImportReport, output: &mut Output) -> Result<(), Error>
 
 /// Formats a dataset and its file names as one line.
 fn with_files(dataset: &DatasetFiles) -> String {
-    let (title, files) = (clean(&dataset.title), dataset.files.join(", "));
+    let title = clean(&dataset.title);
+    let files = dataset.files.join(", ");
     format!("{}  {title}: {}", dataset.id.short(), clean(&files))
 }
 

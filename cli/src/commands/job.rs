@@ -110,8 +110,11 @@ impl JobArgs {
             Copy(args) => return args.run(&client, output),
             Set { from, settings: Settings { query, every, at }, pause, resume, job } => {
                 let mut change = JobChange::default();
-                (change.from, change.is_paused) = (from, (pause || resume).then_some(pause));
-                (change.query, change.every_minutes, change.at) = (query, every, at);
+                change.from = from;
+                change.is_paused = (pause || resume).then_some(pause);
+                change.query = query;
+                change.every_minutes = every;
+                change.at = at;
                 if change == JobChange::default() {
                     return Err(Error::usage("nothing to change").hint("see `dela job set --help`"));
                 }
@@ -226,8 +229,8 @@ fn log(log: &JobLog, output: &mut Output) -> Result<(), Error> {
         Left("MESSAGE"),
     ]);
     for run in log.runs.iter().cloned() {
-        let (seconds, rows) =
-            (run.ended_at.since(run.started_at).as_secs(), run.rows.map_or_default(number));
+        let seconds = run.ended_at.since(run.started_at).as_secs();
+        let rows = run.rows.map_or_default(number);
         table.row([
             moment(run.started_at),
             number(seconds),

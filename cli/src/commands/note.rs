@@ -223,7 +223,8 @@ fn parse_benefit(text: &str) -> Result<Benefit, String> {
         .split_once(' ')
         .filter(|(value, _)| value.starts_with(|c: char| c.is_ascii_digit()));
     let (value, unit) = parts.ok_or("expected a number and a unit, such as '1200 timmar'")?;
-    let (value, unit) = (value.to_owned(), unit.trim().to_owned());
+    let value = value.to_owned();
+    let unit = unit.trim().to_owned();
     Ok(Benefit { value, unit, period: None, measured: None })
 }
 

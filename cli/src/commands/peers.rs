@@ -46,7 +46,8 @@ fn show_roles(roles: &NetworkRoles, output: &mut Output) {
         ));
     }
     if roles.lacks_hubs() {
-        let (has, wanted) = (roles.hub_hosts, roles.hub_hosts_wanted);
+        let has = roles.hub_hosts;
+        let wanted = roles.hub_hosts_wanted;
         output.warning(&format!(
             "the federation has too few hubs: {has} of the {wanted} hosts needed"
         ));

@@ -185,7 +185,8 @@ impl PutArgs {
         let schema = schema.transpose()?;
         let redact = self.rules.parameter()?;
         let upload = if is_direct { String::new() } else { send(&client, path, &name, output)? };
-        let (anyway, dry_run) = (self.force, self.dry_run);
+        let anyway = self.force;
+        let dry_run = self.dry_run;
         let file = UploadedFile {
             name: &name,
             upload: &upload,
@@ -366,7 +367,8 @@ impl PutArgs {
         report: &Extended<EditionReport, UploadNotices>,
         output: &mut Output,
     ) -> Result<(), Error> {
-        let (name, dataset) = (clean(&report.name), report.dataset.to_string());
+        let name = clean(&report.name);
+        let dataset = report.dataset.to_string();
         for edition in &report.more.editions_with_findings {
             let fact =
                 format!("an earlier edition of {name} had privacy findings and is still public");
@@ -394,7 +396,8 @@ impl PutArgs {
     ) -> Result<Extended<NewDataset, NewDatasetDetails>, Error> {
         let mut title = self.title.clone();
         if title.is_empty() {
-            let (mut start, mut bytes) = (open(path)?.0.take(TITLE_SEARCH_BYTES_MAX), Vec::new());
+            let mut start = open(path)?.0.take(TITLE_SEARCH_BYTES_MAX);
+            let mut bytes = Vec::new();
             start.read_to_end(&mut bytes).map_err(|error| Error::cannot_read(path, &error))?;
             if start.limit() == 0 {
                 // A character that is cut in two would change the detected encoding.
@@ -440,7 +443,8 @@ fn show(
     file: UploadedFile<'_>,
     output: &mut Output,
 ) -> Result<(), Error> {
-    let (name, dry_run) = (clean(&report.name), file.options.dry_run);
+    let name = clean(&report.name);
+    let dry_run = file.options.dry_run;
     if report.more.repaired {
         output.done(&format!("Repaired {name}: the node had lost or damaged its bytes"))?;
     } else if !report.is_new && file.schema.is_none() && file.replaces.is_none() {

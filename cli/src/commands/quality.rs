@@ -52,7 +52,8 @@ impl QualityArgs {
 fn show_catalogue(report: &QualityReport, all: bool, output: &mut Output) -> Result<(), Error> {
     let name = report.agency_name.as_deref().unwrap_or("All agencies");
     output.heading(&crate::output::clean(name))?;
-    let (points, max) = (decimal(report.points), report.points_max);
+    let points = decimal(report.points);
+    let max = report.points_max;
     output.field("points", &format!("{points} of {max}: {}", report.rating))?;
     output.field("not checked", &decimal(report.points_unchecked))?;
     output.field("datasets", &number(report.datasets))?;
@@ -110,7 +111,8 @@ fn high_value(report: &HighValueReport, output: &mut Output) -> Result<(), Error
 }
 
 fn show_dataset(quality: &DatasetQuality, output: &mut Output) -> Result<(), Error> {
-    let (points, max) = (quality.points, quality.points_max);
+    let points = quality.points;
+    let max = quality.points_max;
     output.field("points", &format!("{points} of {max}: {}", quality.rating))?;
     output.field("not checked", &quality.points_unchecked.to_string())?;
     let mut table = Table::new([Cut("INDICATOR"), Left("OUTCOME"), Right("POINTS")]);

@@ -100,7 +100,8 @@ fn show_own(own: &OwnReplicas, target: u64, output: &mut Output) -> Result<(), E
 fn show_held(overview: &ReplicaOverview, output: &mut Output) -> Result<(), Error> {
     output.line("")?;
     output.heading("Other agencies' files on this node")?;
-    let (room, share) = (quota(overview.room_bytes), quota(overview.share_bytes));
+    let room = quota(overview.room_bytes);
+    let share = quota(overview.share_bytes);
     let offered = match (overview.room_bytes, overview.is_for_everyone) {
         (0, _) => "nothing (replicas.room_bytes is 0)".to_owned(),
         (_, true) => format!("{room}, at most {share} for one agency"),

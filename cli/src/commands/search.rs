@@ -231,7 +231,8 @@ struct MatchingValue {
 impl MatchingValue {
     /// Returns the command that shows its rows.
     fn command(&self) -> String {
-        let (id, file) = (self.dataset.short(), shell_word(&self.file));
+        let id = self.dataset.short();
+        let file = shell_word(&self.file);
         let table = if self.table > 0 { format!(" --table={}", self.table) } else { String::new() };
         let mark = if self.column.contains(['=', '<', '>', '~', '!']) { "\"" } else { "" };
         let condition = shell_word(&format!("{mark}{}{mark}={}", self.column, self.value));
@@ -436,7 +437,9 @@ fn join(mut all: Vec<String>, next: Option<&str>) -> serde_json::Result<String> 
 
 fn show_values(found: &MatchingValues, output: &mut Output) -> Result<(), Error> {
     for one in &found.values {
-        let (value, column, rows) = (&one.value, &one.column, count(one.rows, "row", "rows"));
+        let value = &one.value;
+        let column = &one.column;
+        let rows = count(one.rows, "row", "rows");
         output.line("")?;
         output.line(&clean(&format!("\"{value}\" in column {column}: {rows}")))?;
         output.line(&format!("  {}", clean(&one.command())))?;
@@ -493,7 +496,8 @@ fn show_facets(facets: &[Facet], output: &mut Output) -> Result<(), Error> {
         !["agency", "api", "has_table"].contains(&facet.name.as_str()) && !facet.values.is_empty()
     });
     if let Some((facet, value)) = first.and_then(|f| f.values.first().map(|value| (f, value))) {
-        let (flag, value) = (flag(&facet.name), &value.value);
+        let flag = flag(&facet.name);
+        let value = &value.value;
         output.suggest(&format!("`{flag} '{value}'` narrows the search to those results"));
     }
     Ok(())

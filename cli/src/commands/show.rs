@@ -108,7 +108,8 @@ fn show(
         listed.map_or(Ok(()), |listed| tables::listed(listed, output))?;
     }
     for one in &joined.specifications {
-        let (id, author) = (one.id.short(), &one.agency_name);
+        let id = one.id.short();
+        let author = &one.agency_name;
         output.field("specification", &format!("{id} {} ({author})", one.title))?;
     }
     for iri in &listing.attached_to {

@@ -77,7 +77,8 @@ struct ListArgs {
 
 impl ListArgs {
     fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
-        let (client, words) = (global.client(), self.words.join(" "));
+        let client = global.client();
+        let words = self.words.join(" ");
         let mut list = client.specifications(&[("q", words.as_str())]).map_err(explain)?.value;
         while let Some(after) = list.next.take() {
             let after = after.to_string();
@@ -108,7 +109,8 @@ impl ListArgs {
             Cut("IRI"),
         ]);
         for one in list.specifications {
-            let (version, datasets) = (one.version.unwrap_or_default(), one.datasets.map(number));
+            let version = one.version.unwrap_or_default();
+            let datasets = one.datasets.map(number);
             let datasets = datasets.unwrap_or_default();
             table.row([one.id.short(), one.title, version, datasets, one.agency_name, one.iri]);
         }
@@ -132,7 +134,8 @@ struct TemplateArgs {
 
 impl TemplateArgs {
     fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
-        let (is_stdout, shown) = (self.output.as_os_str() == "-", self.output.display());
+        let is_stdout = self.output.as_os_str() == "-";
+        let shown = self.output.display();
         if is_stdout && output.is_terminal() {
             return Err(Error::usage("a workbook cannot be shown in a terminal")
                 .hint("name a file with --output, or redirect stdout"));

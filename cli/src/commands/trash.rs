@@ -142,7 +142,8 @@ fn list(trash: &TrashList, output: &mut Output) -> Result<(), Error> {
             (None, _) if file.columns.is_empty() => "unknown".to_owned(),
             (None, _) => format!("unknown; columns: {}", file.columns.join(", ")),
         };
-        let (name, since) = (file.name.as_deref().unwrap_or("unknown"), moment(file.trashed_at));
+        let name = file.name.as_deref().unwrap_or("unknown");
+        let since = moment(file.trashed_at);
         let cells = [&file.id, name, &bytes(file.bytes), &since, &file.reason, &dataset];
         table.row(cells.map(str::to_owned));
     }
@@ -162,7 +163,8 @@ impl RestoreArgs {
         if let Some(file) = &self.file {
             return self.restore(client, file, output);
         }
-        let (mut files, mut failed) = (client.trash()?.value.files, 0);
+        let mut files = client.trash()?.value.files;
+        let mut failed = 0;
         if files.is_empty() {
             output.say("the trash is empty");
         }

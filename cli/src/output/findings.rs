@@ -31,7 +31,8 @@ impl Output {
         for finding in findings.iter().take(shown_max) {
             let severity = self.severity(finding);
             let plain = PlainFinding::new(finding, language, Medium::Terminal);
-            let (message, rule) = (clean(plain.message), clean(&finding.rule));
+            let message = clean(plain.message);
+            let rule = clean(&finding.rule);
             self.line(&format!("dataset: {severity}: {message} [{rule}]"))?;
             self.field("why", plain.why)?;
             let remedy = remedy(finding, report, language);

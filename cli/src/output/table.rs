@@ -56,7 +56,8 @@ impl<'n> Table<'n> {
             room = room.saturating_sub(least);
             fits
         });
-        let (all, fit) = (self.columns.len(), fit.count().max(1));
+        let all = self.columns.len();
+        let fit = fit.count().max(1);
         self.columns.truncate(fit);
         all.saturating_sub(fit)
     }

@@ -21,8 +21,10 @@ fn party(number: u8, name: &str) -> Value {
 
 /// A file with one holder, and one agency that has no space for it.
 fn file() -> Value {
-    let (mut holder, mut other) = (party(2, "Fjällboda kommun"), party(3, "Älvmyndigheten"));
-    (holder["checked_at"], other["state"]) = (json!(at()), json!("over-share"));
+    let mut holder = party(2, "Fjällboda kommun");
+    let mut other = party(3, "Älvmyndigheten");
+    holder["checked_at"] = json!(at());
+    other["state"] = json!("over-share");
     json!({
         "dataset": ID, "title": "Badvatten", "name": "prover.csv", "edition": "ab".repeat(32),
         "is_newest": true, "bytes": 61_000, "replicas": 1, "holders": [holder], "others": [other],

@@ -49,7 +49,8 @@ impl Conformance<'_> {
         if std::path::Path::new(self.file).is_file() {
             refuse_oversized(self.file, &shown)?;
         }
-        let (bytes, name) = (read_at_most(self.file, FILE_BYTES_MAX)?, file_name(self.file));
+        let bytes = read_at_most(self.file, FILE_BYTES_MAX)?;
+        let name = file_name(self.file);
         let tables = read(&bytes, Hint { name: Some(name), ..Hint::default() });
         let privacy = check_privacy(&bytes, name, &tables);
         drop(bytes);
@@ -105,8 +106,10 @@ impl Conformance<'_> {
 
     fn show(&self, checked: &CheckedTable<'_>, name: &str, output: &mut Output) -> io::Result<()> {
         let CheckedTable { table, report, is_usable } = checked;
-        let (mapping, rows) = (&report.mapping, count(report.rows, "row", "rows"));
-        let (matched, all) = (mapping.matched.len(), mapping.matched.len() + mapping.absent.len());
+        let mapping = &report.mapping;
+        let rows = count(report.rows, "row", "rows");
+        let matched = mapping.matched.len();
+        let all = mapping.matched.len() + mapping.absent.len();
         let is_one_of_several = !table.source().is_empty();
         output.heading(&clean(if is_one_of_several { table.source() } else { name }))?;
         output.line(&format!("{rows} with {matched} of the specification's {all} columns"))?;
@@ -132,7 +135,8 @@ impl Conformance<'_> {
             output.field("warning", &self.text(&warning.message))?;
         }
         for deviation in &report.deviations {
-            let (column, cells) = (clean(&deviation.column), count(deviation.cells, "row", "rows"));
+            let column = clean(&deviation.column);
+            let cells = count(deviation.cells, "row", "rows");
             output.line(&format!("{column}: {} in {cells}", deviation.code))?;
             output.prose(&self.text(&deviation.message))?;
             for example in &deviation.examples {

@@ -95,7 +95,9 @@ impl<'a> DataFile<'a> {
 
     /// Prints the tables of the file, and the findings and warnings of the privacy check.
     pub(super) fn check(&self, output: &mut Output) -> Result<(), Error> {
-        let (shown, name, language) = (masked(self.path), file_name(self.path), output.language());
+        let shown = masked(self.path);
+        let name = file_name(self.path);
+        let language = output.language();
         let spinner = output.spinner(&format!("Checking {}", clean(&shown)));
         let tables = read(&self.bytes, Hint { name: Some(name), ..Hint::default() });
         let privacy = check_privacy(&self.bytes, name, &tables);

@@ -41,9 +41,12 @@ impl AdmitArgs {
             return self.why.propose(&motion, global, output);
         }
         let client = global.writing_client(&self.why.token, output);
-        let (known, mut new) = (known_agencies(&client)?, NewAdmissions::default());
+        let known = known_agencies(&client)?;
+        let mut new = NewAdmissions::default();
         let named = self.agency.iter().map(|text| resolve_among(known.clone(), text));
-        (new.agencies, new.all, new.reason) = (named.collect::<Result<_, _>>()?, self.all, reason);
+        new.agencies = named.collect::<Result<_, _>>()?;
+        new.all = self.all;
+        new.reason = reason;
         if self.why.confirm.can_ask() {
             let preview = client.admit(&new, true)?;
             let motions = &preview.value.motions;
@@ -81,7 +84,8 @@ fn show_admissions(result: &Admissions, output: &mut Output) -> Result<(), Error
     }
     output.table(&table)?;
     let count = |progress| result.motions.iter().filter(|it| it.progress == progress).count();
-    let (passed, open) = (count(MotionProgress::Passed), count(MotionProgress::Open));
+    let passed = count(MotionProgress::Passed);
+    let open = count(MotionProgress::Open);
     output.say(&format!("admitted: {passed}; waiting for other seats: {open}"));
     Ok(())
 }

@@ -34,8 +34,8 @@ impl DomainArgs {
             return Ok(output.json(&answer.json)?);
         }
         let check = answer.value;
-        let (web, dns) =
-            (output.unknown(&check.web, "outcome"), output.unknown(&check.dns, "outcome"));
+        let web = output.unknown(&check.web, "outcome");
+        let dns = output.unknown(&check.dns, "outcome");
         if check.holds() {
             output.done(&format!("{} confirms that it belongs to the agency", check.domain))?;
         } else if web.is_none() && dns.is_none() {

@@ -24,7 +24,8 @@ pub(in crate::commands) fn refuse_oversized(path: &str, shown: &str) -> Result<(
     if length <= SHARED_FILE_BYTES_MAX {
         return Ok(());
     }
-    let (length, limit) = (number(length), SHARED_FILE_BYTES_MAX >> 30);
+    let length = number(length);
+    let limit = SHARED_FILE_BYTES_MAX >> 30;
     let message =
         format!("{shown} has {length} bytes, more than the limit of {limit} GiB for shared files");
     Err(Error::refused(message).hint(

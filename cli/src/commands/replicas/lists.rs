@@ -43,7 +43,9 @@ impl ListArgs {
         split: impl Fn(List) -> Page<Item>,
         output: &mut Output,
     ) -> Result<Option<Vec<Item>>, Error> {
-        let (mut items, mut responses, mut after) = (Vec::new(), Vec::new(), None::<String>);
+        let mut items = Vec::new();
+        let mut responses = Vec::new();
+        let mut after = None::<String>;
         let mut wanted = self.limit;
         let total = loop {
             let limit = wanted.min(PAGE_MAX);
@@ -56,13 +58,15 @@ impl ListArgs {
             let (total, page, next) = split(answer.value);
             items.extend(page);
             responses.push(answer.json);
-            (after, wanted) = (next, wanted - limit);
+            after = next;
+            wanted = wanted - limit;
             if after.is_none() || wanted == 0 {
                 break total;
             }
         };
         if after.is_some() {
-            let (shown, total) = (number(self.limit.into()), number(total));
+            let shown = number(self.limit.into());
+            let total = number(total);
             output.warning(&format!("only {shown} of {total} files are listed; raise `--limit`"));
         }
         if output.is_json() {
@@ -123,7 +127,8 @@ impl CopiesArgs {
             let dataset = copy
                 .dataset
                 .map_or_else(|| "unknown".to_owned(), |it| dataset_cell(it, &copy.title));
-            let (edition, size) = (copy.edition.short(), bytes(copy.bytes));
+            let edition = copy.edition.short();
+            let size = bytes(copy.bytes);
             table.row([copy.name, edition, size, role, copy.agency_name, dataset]);
         }
         Ok(output.table(&table)?)
@@ -215,7 +220,9 @@ impl HoldersArgs {
 
 fn show_holders(file: &FileReplicas, target: u64, output: &mut Output) -> Result<(), Error> {
     let edition = if file.is_newest { "newest edition" } else { "earlier edition" };
-    let (name, hash, size) = (clean(&file.name), file.edition.short(), bytes(file.bytes));
+    let name = clean(&file.name);
+    let hash = file.edition.short();
+    let size = bytes(file.bytes);
     output.heading(&format!("{name} ({edition} {hash}, {size})"))?;
     if let Some(checked_at) = file.checked_at {
         let bound = if file.is_exhaustive { "" } else { "at least " };
@@ -310,7 +317,9 @@ fn notes_on_old_peers(peers: Option<&[dela_protocol::api::Peer]>) -> Vec<&'stati
 }
 
 fn show_removal(removal: &FileRemoval, output: &mut Output) -> Result<(), Error> {
-    let (name, hash, size) = (clean(&removal.name), removal.edition.short(), bytes(removal.bytes));
+    let name = clean(&removal.name);
+    let hash = removal.edition.short();
+    let size = bytes(removal.bytes);
     output.heading(&format!("{name} (edition {hash}, {size})"))?;
     output.field("dataset", &dataset_cell(removal.dataset, &removal.title))?;
     output.field("removed", &moment(removal.removed_at))?;

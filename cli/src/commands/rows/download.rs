@@ -140,7 +140,8 @@ impl RowsArgs {
         let first = output.with_spinner("waiting for the node", || pages.first(offset))?;
         let caveats = self.print_caveats(client, table, &first, output)?;
         let RowDownload { stream, bytes, .. } = first;
-        let (total, limit) = (stream.total, self.limit.unwrap_or(u64::MAX));
+        let total = stream.total;
+        let limit = self.limit.unwrap_or(u64::MAX);
         let rows = total.map(|total| total.saturating_sub(offset).min(limit));
         let (meter, bar) = match (format.is_text(), rows, bytes) {
             // A bar would be drawn between the rows.
@@ -151,7 +152,8 @@ impl RowsArgs {
             (_, _, Some(bytes)) => (Meter::Bytes, output.progress(bytes, "downloading", true)),
             _ => (Meter::Unbounded, output.spinner("downloading")),
         };
-        let (body, next) = (stream.body, stream.next);
+        let body = stream.body;
+        let next = stream.next;
         let all = AllPages { pages, body, after: offset, next, total, meter, bar: bar.clone() };
         let written = format.write(BufReader::with_capacity(READ_BYTES, all), self.path(), output);
         bar.finish_and_clear();
@@ -262,7 +264,8 @@ impl AllPages<'_> {
             return Ok(false);
         };
         let broken = |reason: &str| {
-            let (node, reason) = (self.pages.client.node().to_string(), reason.to_owned());
+            let node = self.pages.client.node().to_string();
+            let reason = reason.to_owned();
             io::Error::other(ClientError::BrokenOff { node, reason })
         };
         if next <= self.after || !self.pages.format.can_be_joined() {
@@ -278,7 +281,8 @@ impl AllPages<'_> {
             body.skip_until(b'\n')?;
         }
         self.body = Box::new(body);
-        (self.after, self.next) = (next, stream.next);
+        self.after = next;
+        self.next = stream.next;
         Ok(true)
     }
 

@@ -73,14 +73,16 @@ impl AddArgs {
         }
         let client = global.writing_client(&self.token, output);
         if let Some(dataset) = &self.from {
-            let (dataset, file) = (dataset.resolve(&client)?, self.file.clone());
+            let dataset = dataset.resolve(&client)?;
+            let file = self.file.clone();
             new.from = Some(SourceTable { dataset, file, table: self.table });
         }
         let answer = client.add_specification(&new, output.language()).map_err(explain)?;
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
         }
-        let (view, title) = (&answer.value, clean(&answer.value.title));
+        let view = &answer.value;
+        let title = clean(&answer.value.title);
         output.done(&match view.change {
             Some(ChangeKind::Created) => format!("Published the specification \"{title}\""),
             Some(_) => format!("Updated the specification \"{title}\""),

@@ -154,7 +154,8 @@ fn show_coverage(coverage: &Coverage, output: &mut Output) -> Result<(), Error> 
         output.heading("Missing")?;
         let mut table = Table::new([Left("DATASET"), Cut("PUBLISHER"), Cut("FILE"), Cut("REASON")]);
         for one in &coverage.missing {
-            let (origin, file) = (&one.origin, one.file.clone().unwrap_or_default());
+            let origin = &one.origin;
+            let file = one.file.clone().unwrap_or_default();
             table.row([
                 origin.dataset.short(),
                 origin.publisher.clone(),
