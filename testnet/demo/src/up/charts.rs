@@ -32,8 +32,8 @@ pub fn confirm_schemas(cluster: &Cluster, indices: &[usize]) -> anyhow::Result<(
                 if let Some(summing) =
                     field["name"].as_str().and_then(|name| stated["summing"].get(name))
                 {
-                    (field["dela:role"], field["dela:summing"]) =
-                        ("measure".into(), summing.clone());
+                    field["dela:role"] = "measure".into();
+                    field["dela:summing"] = summing.clone();
                 }
             }
             let request =

@@ -36,11 +36,12 @@ pub fn publish_specifications(cluster: &Cluster, indices: &[usize]) -> anyhow::R
     }
     if author.client.campaigns()?.value.campaigns.is_empty() {
         let mut new = NewCampaign::default();
-        (new.specification, new.title) =
-            (LEDGER.iri.to_owned(), "Alla kommuner delar sin leverantörsreskontra".to_owned());
+        new.specification = LEDGER.iri.to_owned();
+        new.title = "Alla kommuner delar sin leverantörsreskontra".to_owned();
         let year: u32 =
             format!("{:.4}", author.client.status()?.value.started_at.to_string()).parse()?;
-        (new.deadline, new.municipalities) = (format!("{}-03", year + 1), true);
+        new.deadline = format!("{}-03", year + 1);
+        new.municipalities = true;
         author.client.announce_campaign(&new)?;
     }
     if let Some(havsvik) = member(0) {
