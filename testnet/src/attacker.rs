@@ -109,7 +109,8 @@ impl Attacker {
     pub fn start(attack: Attack, victim: Victim, chance: Chance) -> Self {
         let stop = Arc::new(AtomicBool::new(false));
         let counts = Arc::new(Counts::default());
-        let (until, count) = (Arc::clone(&stop), Arc::clone(&counts));
+        let until = Arc::clone(&stop);
+        let count = Arc::clone(&counts);
         let thread = thread::spawn(move || {
             // The connections run on worker threads, while this thread generates messages.
             let mut runtime = tokio::runtime::Builder::new_multi_thread();

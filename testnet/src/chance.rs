@@ -55,14 +55,16 @@ mod tests {
 
     #[test]
     fn a_seed_gives_the_same_choices_within_their_bounds() {
-        let (mut one, mut other) = (Chance::new(7), Chance::new(7));
+        let mut one = Chance::new(7);
+        let mut other = Chance::new(7);
         for length in 1..100 {
             assert_eq!(one.index(length), other.index(length));
             assert!(one.index(length) < length);
             assert_eq!(one.bytes(length).len(), length);
             other = one.clone();
         }
-        let (least, most) = (Duration::from_millis(50), Duration::from_millis(200));
+        let least = Duration::from_millis(50);
+        let most = Duration::from_millis(200);
         assert!((0..1_000).map(|_| one.time(least, most)).all(|t| t >= least && t <= most));
         assert_eq!(one.below(0), 0);
     }

@@ -146,7 +146,8 @@ pub fn own_address(number: usize) -> String {
 
 fn plug_in(number: usize, name: &str) -> anyhow::Result<()> {
     let half = if number.is_multiple_of(2) { "left" } else { "right" };
-    let (outside, aside) = (format!("port-{number}"), format!("aside-{number}"));
+    let outside = format!("port-{number}");
+    let aside = format!("aside-{number}");
     run(&["ip", "netns", "add", name])?;
     for (here, there) in [(&outside, "eth0"), (&aside, "eth1")] {
         let cable = ["ip", "link", "add", "name", here, "type", "veth", "peer", "name", there];

@@ -77,7 +77,8 @@ pub fn publish(client: &Client, title: &str) -> anyhow::Result<String> {
 
 /// Shares bytes as the file `prov.bin` of a new dataset, and returns the dataset's id.
 pub fn share(client: &Client, title: &str, mut body: &[u8]) -> anyhow::Result<String> {
-    let (dataset, bytes) = (publish(client, title)?, u64::try_from(body.len())?);
+    let dataset = publish(client, title)?;
+    let bytes = u64::try_from(body.len())?;
     let media_type = "application/octet-stream";
     let upload = Upload { bytes, body: &mut body, media_type, format: None, base: None };
     client.put(&dataset, "prov.bin", true, None, upload)?;
@@ -104,7 +105,8 @@ impl National {
         for (index, member) in cluster.members.iter_mut().enumerate() {
             let address = member.p2p.replace("127.0.0.1", &format!("127.0.0.{}", index + 2));
             member.p2p = if index < hubs { address } else { String::new() };
-            (member.federation, member.peers) = (None, Vec::new());
+            member.federation = None;
+            member.peers = Vec::new();
         }
         cluster.start_all()?;
         let invitation = found(&mut cluster, SEATS, NewFederation::named("Exempelnätet"))?;
@@ -122,7 +124,8 @@ impl National {
 
     /// Has each seat admit all applicants in one action, and waits for one root at all nodes.
     pub fn admit(&mut self) -> anyhow::Result<()> {
-        let (mut all, nodes) = (NewAdmissions::default(), self.cluster.members.len());
+        let mut all = NewAdmissions::default();
+        let nodes = self.cluster.members.len();
         all.all = true;
         for seat in 0..SEATS {
             self.client(seat)?.admit(&all, false)?;

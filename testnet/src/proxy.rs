@@ -62,7 +62,9 @@ impl Proxy {
         listener.set_nonblocking(true)?;
         let at = listener.local_addr()?;
         let zero = || AtomicU64::new(0);
-        let (connections, cuts, bytes) = (zero(), zero(), zero());
+        let connections = zero();
+        let cuts = zero();
+        let bytes = zero();
         let ended = AtomicBool::new(false);
         let shared = Arc::new(Shared { to, weather, ended, connections, cuts, bytes });
         let inside = Arc::clone(&shared);
@@ -107,7 +109,8 @@ fn forward(dialler: &TcpStream, shared: &Arc<Shared>, chance: &mut Chance) {
     for (from, to) in [(dialler, &target), (&target, dialler)] {
         let (Ok(from), Ok(to)) = (from.try_clone(), to.try_clone()) else { return };
         let (sender, receiver) = sync_channel(CHUNKS_MAX);
-        let (inside, chance) = (Arc::clone(shared), Chance::new(chance.number()));
+        let inside = Arc::clone(shared);
+        let chance = Chance::new(chance.number());
         thread::spawn(move || read_chunks(from, &sender, &inside, chance));
         thread::spawn(move || write_chunks(to, &receiver));
     }

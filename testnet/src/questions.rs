@@ -173,7 +173,8 @@ fn score_questions(client: &Client, questions: &str) -> anyhow::Result<Scores> {
             ..SearchQuery::default()
         };
         let page = client.search(&query)?;
-        let (found, values) = (page.value.datasets, values(&page.json));
+        let found = page.value.datasets;
+        let values = values(&page.json);
         let has_value = |hit: &DatasetSummary, value: &str| {
             let id = hit.id.to_string();
             values.iter().any(|found| found["dataset"] == id && found["value"] == value)

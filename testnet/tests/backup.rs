@@ -31,7 +31,8 @@ struct Scene {
 
 impl Scene {
     fn of(cluster: Cluster) -> Self {
-        let (client, data) = (cluster.members[0].client.clone(), cluster.members[0].data.clone());
+        let client = cluster.members[0].client.clone();
+        let data = cluster.members[0].data.clone();
         Self { tar: cluster.folder().join("backup.tar"), cluster, client, data }
     }
 
@@ -102,7 +103,8 @@ impl Scene {
     }
 
     fn put(&self, dataset: &str, name: &str, content: &str) -> PathBuf {
-        let (body, bytes) = (&mut content.as_bytes(), content.len().try_into().unwrap());
+        let body = &mut content.as_bytes();
+        let bytes = content.len().try_into().unwrap();
         let upload = Upload { body, bytes, media_type: "text/csv", format: None, base: None };
         let report = self.client.put(dataset, name, false, None, upload).unwrap().value;
         self.data.join("files").join(report.edition.file.to_string())
@@ -231,7 +233,8 @@ fn no_check_is_green_for_a_backup_or_a_node_with_a_replaced_key() {
 #[test]
 fn newer_records_of_peers_win_over_a_backup() {
     let mut scene = Scene::with_a_peer();
-    let (kept, withdrawn) = (scene.publish("Badvatten"), scene.publish("Skolor"));
+    let kept = scene.publish("Badvatten");
+    let withdrawn = scene.publish("Skolor");
     scene.put(&kept, "prover.csv", FIRST);
     scene.put(&withdrawn, "skolor.csv", "Skola;Elever\nÅskolan;12\n");
     scene.back_up();
@@ -344,7 +347,8 @@ fn a_backup_of_release_0_1_0_restores_datasets_and_notes_and_keeps_its_files() {
     let mut options = RestoreOptions::default();
     let hash = "3fb220d0cf19a089";
     assert!(scene.client.restore_trashed(hash, &options).is_err(), "its name is not known");
-    (options.dataset, options.name) = (Some(PLAYGROUNDS.to_owned()), Some("lek.csv".to_owned()));
+    options.dataset = Some(PLAYGROUNDS.to_owned());
+    options.name = Some("lek.csv".to_owned());
     scene.client.restore_trashed(hash, &options).unwrap();
     assert_eq!(scene.file(PLAYGROUNDS, "lek.csv").unwrap(), original);
 }
@@ -366,7 +370,8 @@ fn an_upgrade_withdraws_the_files_of_a_non_public_dataset_and_keeps_their_bytes(
     scene.start_ready();
     assert_eq!(scene.file(PUMPS, "pumpstationer.csv"), None);
     scene.wait_for_trash(1);
-    let (agency, client) = (scene.client.status().unwrap().value.agency, scene.client.clone());
+    let agency = scene.client.status().unwrap().value.agency;
+    let client = scene.client.clone();
     let iri = dela_protocol::edition::Editions::iri(&PUMPS.parse().unwrap());
     let editions = dela_protocol::id::EntityId::of(&agency, &iri).to_string();
     let is_withdrawn =
@@ -393,7 +398,8 @@ fn a_specification_that_peers_never_saw_is_restored_with_its_datasets() {
     let data = file("prover.csv", "Plats;Mätvärde\nÅviken;1,5\nAlsjön;hög\n".as_bytes());
     let add = ["spec", "add", &schema, "--title", "Prover", "--aliases", &aliases];
     let added: serde_json::Value = crate::governing::read(&scene.cluster, 0, &add);
-    let (id, iri) = (added["id"].as_str().unwrap(), added["iri"].as_str().unwrap());
+    let id = added["id"].as_str().unwrap();
+    let iri = added["iri"].as_str().unwrap();
     let put = ["put", &data, "--new", "--description", "Prov", "--conforms-to", iri];
     let put = [&put[..], &["--publisher", "Ekby kommun"]].concat();
     let printed = crate::governing::dela(&scene.cluster, 0, &put);

@@ -134,7 +134,8 @@ fn the_admission_threshold_neither_silences_nor_readmits_and_the_effect_is_shown
     hall.expect(0, &readmission, "open");
     assert_eq!(hall.standing(0), StandingView::Revoked);
 
-    let (client, mut last) = (hall.cluster.members[0].client.clone(), String::new());
+    let client = hall.cluster.members[0].client.clone();
+    let mut last = String::new();
     // The first quota is still open.
     for number in 1..MOTIONS_PER_SEAT_MAX {
         let new = NewMotion::Quota {

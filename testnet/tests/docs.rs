@@ -90,7 +90,8 @@ impl Reader {
             let mode = std::os::unix::fs::PermissionsExt::from_mode(0o755);
             fs::set_permissions(&path, mode).unwrap();
         }
-        let (nodes, summary) = (Vec::new(), String::new());
+        let nodes = Vec::new();
+        let summary = String::new();
         Self { folder, up: None, nodes, summary, words: BTreeMap::new() }
     }
 
@@ -225,7 +226,8 @@ impl Drop for Reader {
 fn the_tutorial_works_word_for_word() {
     let mut reader = Reader::new();
     let page = page("docs/tutorial/first-federation.md");
-    let (mut typed, mut is_withdrawn) = (0, false);
+    let mut typed = 0;
+    let mut is_withdrawn = false;
     for command in commands(&page) {
         let reads = |beginning: &str| command.starts_with(beginning);
         if reads("cargo build")
@@ -397,7 +399,8 @@ fn the_tutorial_shows_the_output_of_the_sample_federation() {
         .stderr(Stdio::piped())
         .spawn()
         .unwrap();
-    let (mut stderr, mut data) = (String::new(), String::new());
+    let mut stderr = String::new();
+    let mut data = String::new();
     child.stderr.take().unwrap().read_to_string(&mut stderr).unwrap();
     child.stdout.take().unwrap().read_to_string(&mut data).unwrap();
     assert!(child.wait().unwrap().success(), "{stderr}");

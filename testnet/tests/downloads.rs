@@ -89,7 +89,8 @@ fn concurrent_visitors_all_get_the_same_file() {
     let file = vec![0; 3 * 1024 * 1024];
     let id = publish(&cluster.members[0].client, &[("karta.bin", &file)]);
     wait_for_files(&mut cluster, 1, &id, 1);
-    let (client, start) = (&cluster.members[1].client, Barrier::new(VISITORS));
+    let client = &cluster.members[1].client;
+    let start = Barrier::new(VISITORS);
     thread::scope(|scope| {
         for _ in 0..VISITORS {
             scope.spawn(|| {

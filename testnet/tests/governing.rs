@@ -236,7 +236,8 @@ fn seven_agencies_found_admit_refuse_rotate_revoke_and_amend() {
         publish(&cluster, index, "Före medlemskapet");
     }
     all(&mut cluster, FOUNDERS, "two applications", |report| report.applications.len() == 2);
-    let (sixth, seventh) = (name(&cluster, SIXTH), name(&cluster, SEVENTH));
+    let sixth = name(&cluster, SIXTH);
+    let seventh = name(&cluster, SEVENTH);
     datasets(&mut cluster, &founders, held);
 
     let admit = ["admit", &sixth, "--reason", "De har ansökt"];

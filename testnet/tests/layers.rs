@@ -153,7 +153,8 @@ fn imports_in_the_http_server_run_one_way() {
 
 #[test]
 fn no_interface_imports_another() {
-    let (mut findings, mut seen) = (Findings::default(), BTreeSet::new());
+    let mut findings = Findings::default();
+    let mut seen = BTreeSet::new();
     for file in rust_files() {
         let Some(inside) = file.path.strip_prefix("node/http/src/") else { continue };
         let module = inside.split(['/', '.']).next().unwrap_or_default();

@@ -57,7 +57,8 @@ fn a_failed_reload_is_reported_until_one_succeeds() {
     cluster.launch(0).unwrap();
     cluster.wait_for(0, "the node to answer", |_| true).unwrap();
     let node = &cluster.members[0];
-    let (client, process) = (node.client.clone(), node.process_id().unwrap().to_string());
+    let client = node.client.clone();
+    let process = node.process_id().unwrap().to_string();
     let file = node.data.join(dela_node::config::FILE_NAME);
     let good = fs::read_to_string(&file).unwrap();
     for (settings, state) in

@@ -41,7 +41,8 @@ fn tunnel(mut client: TcpStream, targets: &Mutex<Vec<String>>) -> io::Result<()>
     targets.lock().unwrap().push(place.to_owned());
     let mut node = TcpStream::connect(place)?;
     client.write_all(b"HTTP/1.1 200 Connection established\r\n\r\n")?;
-    let (mut from_node, mut to_client) = (node.try_clone()?, client.try_clone()?);
+    let mut from_node = node.try_clone()?;
+    let mut to_client = client.try_clone()?;
     thread::spawn(move || io::copy(&mut from_node, &mut to_client));
     io::copy(&mut client, &mut node).map(drop)
 }

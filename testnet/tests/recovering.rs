@@ -75,8 +75,8 @@ impl Scene {
     }
 
     fn wait_for_key(&mut self, index: usize, key_index: u32) {
-        let (client, agency) =
-            (self.cluster.members[index].client.clone(), self.agency.to_string());
+        let client = self.cluster.members[index].client.clone();
+        let agency = self.agency.to_string();
         let is_known = |_: &Status| {
             let keys = client.agency(&agency).ok().and_then(|answer| answer.value.keys);
             keys.is_some_and(|keys| keys.key_index == key_index)

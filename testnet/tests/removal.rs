@@ -128,7 +128,8 @@ impl Leak {
     /// Returns the requests that a node answers with the marker, among every GET route of its API,
     /// its other public pages and feeds, and the MCP tools.
     fn routes_with_marker(&self, index: usize) -> Vec<String> {
-        let (http, id) = (&self.scene.cluster.members[index].http, &self.dataset);
+        let http = &self.scene.cluster.members[index].http;
+        let id = &self.dataset;
         let api: Value =
             serde_json::from_str(include_str!("../../docs/reference/openapi.json")).unwrap();
         let described = api["paths"].as_object().unwrap().iter();

@@ -100,11 +100,13 @@ impl Scene {
 
     /// Shares a table that is too large to be copied to every node as a small file.
     fn put(&self, index: usize, dataset: &str, name: &str, site: &str) -> SharedFile {
-        let (mut table, comment) = ("Plats;Halt;Kommentar\n".to_owned(), "klart ".repeat(160));
+        let mut table = "Plats;Halt;Kommentar\n".to_owned();
+        let comment = "klart ".repeat(160);
         for row in 0..ROWS {
             writeln!(table, "{site};{row};{comment}vatten").unwrap();
         }
-        let (content, bytes) = (table.clone().into_bytes(), u64::try_from(table.len()).unwrap());
+        let content = table.clone().into_bytes();
+        let bytes = u64::try_from(table.len()).unwrap();
         assert!(bytes > SMALL_FILE_BYTES_MAX);
         let mut body = table.as_bytes();
         let upload =
@@ -148,7 +150,8 @@ impl Scene {
     }
 
     fn wait_for_own_file(&mut self, index: usize, file: &SharedFile) {
-        let (own, cached) = (self.path(index, "files", file), self.path(index, "copies", file));
+        let own = self.path(index, "files", file);
+        let cached = self.path(index, "copies", file);
         self.wait(index, &format!("{} to return, and to leave the cache", file.name), || {
             fs::read(&own).is_ok_and(|bytes| bytes == file.content) && !cached.exists()
         });
@@ -241,7 +244,8 @@ fn damage_is_repaired_when_it_is_noticed_or_as_soon_as_a_holder_returns() {
     let dataset = scene.publish(0);
     let file = scene.put(0, &dataset, "a.csv", "first");
     scene.wait_for_count(0, &file, &[1], 1);
-    let (client, own) = (scene.client(0), scene.path(0, "files", &file));
+    let client = scene.client(0);
+    let own = scene.path(0, "files", &file);
 
     fs::write(&own, "damaged").unwrap();
     assert!(scene.download(0, &file).unwrap() == file.content);
@@ -272,8 +276,8 @@ fn a_removal_reaches_a_holder_that_was_offline_and_expelled_members_are_not_serv
     }
     scene.cluster.members[2].kill().unwrap();
     scene.client(1).take_back(&dataset, &removed.name).unwrap();
-    let (online, offline) =
-        (scene.path(0, "replicas", &removed), scene.path(2, "replicas", &removed));
+    let online = scene.path(0, "replicas", &removed);
+    let offline = scene.path(2, "replicas", &removed);
     scene.wait(0, "the online holder to delete the file", || !online.exists());
     assert!(offline.exists());
 

@@ -141,7 +141,8 @@ fn a_removed_file_is_deleted_from_the_caches_of_other_nodes() {
         let id = client.datasets_with_iri(file.dataset).unwrap().value.datasets[0].id;
         client.dataset(&id.to_string()).unwrap().value.files[0].editions[0].file.to_string()
     };
-    let (copy_gone, copy_kept) = (share(gone), share(kept));
+    let copy_gone = share(gone);
+    let copy_kept = share(kept);
     cluster.wait_for_agreement(datasets).unwrap();
     for member in [1, 2] {
         for file in [gone, kept] {

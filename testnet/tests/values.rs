@@ -30,7 +30,8 @@ fn start() -> (Cluster, String) {
 }
 
 fn put(cluster: &Cluster, id: &str, csv: &str) {
-    let (mut body, bytes) = (csv.as_bytes(), u64::try_from(csv.len()).unwrap());
+    let mut body = csv.as_bytes();
+    let bytes = u64::try_from(csv.len()).unwrap();
     let upload =
         Upload { bytes, body: &mut body, media_type: "text/csv", format: None, base: None };
     cluster.members[0].client.put(id, "prov.csv", false, None, upload).unwrap();
@@ -50,8 +51,8 @@ fn wait_for_value(cluster: &mut Cluster, index: usize, words: &str) -> Value {
 
 /// Waits until a node neither finds a value nor has it on its disk.
 fn wait_until_gone(cluster: &mut Cluster, index: usize, value: &str) {
-    let (client, data) =
-        (cluster.members[index].client.clone(), cluster.members[index].data.clone());
+    let client = cluster.members[index].client.clone();
+    let data = cluster.members[index].data.clone();
     let query = SearchQuery { words: value.to_owned(), ..SearchQuery::default() };
     let is_gone = || {
         let files = fs::read_dir(data.join("values")).into_iter().flatten().flatten();
@@ -149,7 +150,8 @@ fn a_value_also_leads_to_the_combined_table_under_the_name_of_its_term() {
         path.to_str().unwrap().to_owned()
     };
     let schema = r#"{"fields": [{"name": "plats"}, {"name": "halt", "type": "number"}]}"#;
-    let (schema, file) = (write("schema.json", schema), write("prov.csv", FILE));
+    let schema = write("schema.json", schema);
+    let file = write("prov.csv", FILE);
     let added: Value = read(&cluster, 0, &["spec", "add", &schema, "--title", "Badvattenprover"]);
     let iri = added["iri"].as_str().unwrap();
     dela(&cluster, 0, &["put", &file, "--new", "--description", "Prov.", "--conforms-to", iri]);

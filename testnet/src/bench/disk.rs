@@ -28,8 +28,10 @@ const FOLDERS: [&str; 3] = ["swedish", "norwegian", "european"];
 pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     let (statements, source) = statements(settings);
     let wanted = (settings.records / 4).max(1);
-    let (mut on_disk, mut compacted) = (Vec::new(), Vec::new());
-    let (mut bundled, mut signed) = (Vec::new(), Vec::new());
+    let mut on_disk = Vec::new();
+    let mut compacted = Vec::new();
+    let mut bundled = Vec::new();
+    let mut signed = Vec::new();
     let mut count = 0;
     for _ in 0..settings.repeats {
         let folder = tempfile::tempdir()?;

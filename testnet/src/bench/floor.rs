@@ -51,7 +51,9 @@ impl BaselineInputs {
         store.flush()?;
         let reader = store.reader();
         let source = SearchSource::new(ShownReader::new(reader.clone(), Hidden::default()));
-        let (mut signers, mut signed, mut documents) = (Vec::new(), Vec::new(), Vec::new());
+        let mut signers = Vec::new();
+        let mut signed = Vec::new();
+        let mut documents = Vec::new();
         for catalogue in reader.catalogues() {
             for record in reader.records(&catalogue.id()) {
                 let record = record?;

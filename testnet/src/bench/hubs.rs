@@ -42,7 +42,8 @@ fn cpu_seconds(processes: &[u32]) -> f64 {
 }
 
 pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
-    let (begun, count) = (Instant::now(), settings.shape.nodes);
+    let begun = Instant::now();
+    let count = settings.shape.nodes;
     let mut large = National::apply(&settings.program, settings.shape, None)?;
     let mut rows = vec![row(
         "CPU time of the inviting hub until all have applied",
@@ -94,9 +95,11 @@ fn fill(nodes: &mut National) -> anyhow::Result<()> {
 }
 
 fn idle(large: &mut National, small: &mut National, window: Duration) -> anyhow::Result<Vec<Row>> {
-    let (all, hubs) = (processes(large), large.hubs);
+    let all = processes(large);
+    let hubs = large.hubs;
     let cpu = || [&all[..hubs], &all[hubs..]].map(|group| cpu_seconds(group) / figure(group.len()));
-    let (mut sockets, cpu_before) = (Sockets::open()?, cpu());
+    let mut sockets = Sockets::open()?;
+    let cpu_before = cpu();
     sockets.watch(window)?;
     let share_of_core =
         [0, 1].map(|it| 100.0 * (cpu()[it] - cpu_before[it]) / window.as_secs_f64());
@@ -124,7 +127,8 @@ fn idle(large: &mut National, small: &mut National, window: Duration) -> anyhow:
     ];
     let mut medians = Vec::new();
     for nodes in [large, small] {
-        let (members, leaves) = (nodes.cluster.members.len(), processes(nodes).split_off(hubs));
+        let members = nodes.cluster.members.len();
+        let leaves = processes(nodes).split_off(hubs);
         // A heartbeat is a publication without a record, so this is an upper bound.
         let mut burst = Sockets::open()?;
         crate::national::publish(&nodes.client(0)?, "Heartbeat")?;

@@ -161,7 +161,8 @@ fn run_once(settings: &Settings, bytes: &[u8]) -> anyhow::Result<ImportTimes> {
 
 /// Returns the times to sign the entries and to store them durably, which every import must do.
 fn sign_and_store(entries: &[Statement]) -> anyhow::Result<(Duration, Duration)> {
-    let (folder, publisher) = (tempfile::tempdir()?, Publisher::numbered(0));
+    let folder = tempfile::tempdir()?;
+    let publisher = Publisher::numbered(0);
     let [dir, mark] = ["store", "high-water"].map(|name| folder.path().join(name));
     let mut store = SledStore::open(&dir, &mark, federation())?.store;
     let begun = Instant::now();

@@ -56,7 +56,8 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     let expected = datasets / 2 * 2;
     cluster.wait_for_agreement(expected)?;
     sleep(rest);
-    let (importer, replica) = (resident(&cluster, 0)?, resident(&cluster, 2)?);
+    let importer = resident(&cluster, 0)?;
+    let replica = resident(&cluster, 2)?;
     let before = ticks(&cluster, 2)?;
     sleep(rest);
     let busy = (ticks(&cluster, 2)? - before) / TICKS_PER_SECOND / rest.as_secs_f64() * 100.0;

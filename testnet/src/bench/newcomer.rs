@@ -76,7 +76,8 @@ fn of(
         status.search_behind == 0 && status.datasets >= datasets
     })?;
     cpu_time_when_idle(cluster.member(0)?.process_id().context("the node is not running")?);
-    let (mut arrivals, mut took) = (Vec::new(), Vec::new());
+    let mut arrivals = Vec::new();
+    let mut took = Vec::new();
     for repeat in 0..repeats {
         progress(&format!("{NAME}: repeat {} of {repeats} ...", repeat + 1));
         let arrival = sync_new_node(settings, &mut cluster, (datasets, patience))?;

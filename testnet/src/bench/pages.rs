@@ -144,7 +144,8 @@ pub(super) struct ExampleIds {
 
 /// Fills the store of a node that is not running yet, and returns its largest agency.
 pub(super) fn fill_store(member: &Member, datasets: u64) -> anyhow::Result<ExampleIds> {
-    let (dir, mark) = (member.data.join("store"), member.data.join("high-water"));
+    let dir = member.data.join("store");
+    let mark = member.data.join("high-water");
     let mut store = SledStore::open(&dir, &mark, federation())?.store;
     let largest = (datasets / 5).max(1);
     let others = (AGENCIES - 1).min(datasets - largest).max(1);

@@ -55,7 +55,8 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
         })?;
         anyhow::Ok(begun.elapsed().as_secs_f64())
     };
-    let (listed, replicated) = (searchable_at(0)?, searchable_at(1)?);
+    let listed = searchable_at(0)?;
+    let replicated = searchable_at(1)?;
     let row = |what: &str, unit, value| Row::new(NAME, what, unit, vec![value]);
     let mut rows = vec![
         row(&format!("time until {datasets} datasets are searchable"), Unit::Seconds, listed)

@@ -45,11 +45,12 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
         it.search_behind == 0 && it.datasets == datasets && it.position.is_some()
     })?;
 
-    let (client, begun) = (&cluster.member(0)?.client, Instant::now());
+    let client = &cluster.member(0)?.client;
+    let begun = Instant::now();
     client.network_report(&[])?;
     let cold = begun.elapsed().as_secs_f64() * 1_000.0;
-    let (numbers, year) =
-        ((1..=NOW).collect::<Vec<_>>(), |month: usize| format!("{:.4}", model.months[month]));
+    let numbers = (1..=NOW).collect::<Vec<_>>();
+    let year = |month: usize| format!("{:.4}", model.months[month]);
     let years = numbers.chunk_by(|one, next| year(*one) == year(*next)).map(|it| (year(it[0]), it));
     for (period, months) in
         numbers.chunks(1).map(|it| (model.months[it[0]].clone(), it)).chain(years)
@@ -94,8 +95,8 @@ fn check(model: &Model, report: &NetworkReport, first: usize, last: usize) -> an
     };
     // The node's own agency is new, and has no data.
     let own = usize::from(last == NOW);
-    let (all, new) =
-        (members(last).count() + own, members(last).filter(|it| it.joined >= first).count() + own);
+    let all = members(last).count() + own;
+    let new = members(last).filter(|it| it.joined >= first).count() + own;
     let [sections @ .., improved, participants] = &*report.sections else {
         bail!("sections are missing")
     };

@@ -81,10 +81,12 @@ fn compare(
     how: &str,
 ) -> anyhow::Result<Vec<Row>> {
     let mut ratios = Vec::new();
-    let (mut ours, mut theirs) = (Vec::new(), Vec::new());
+    let mut ours = Vec::new();
+    let mut theirs = Vec::new();
     // The first pass only warms the caches.
     for repeat in 0..=settings.repeats {
-        let (mut our_times, mut their_times) = (Vec::new(), Vec::new());
+        let mut our_times = Vec::new();
+        let mut their_times = Vec::new();
         for query in queries {
             let joined = query.words.replace(' ', operator);
             for _ in 0..TRIES {

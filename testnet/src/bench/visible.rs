@@ -33,9 +33,12 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     let cluster = Cluster::start(&settings.program, sample::agencies(2), None)?;
     let [one, other] = &cluster.members[..] else { bail!("the cluster must have two nodes") };
     let count = if settings.quick { 2 } else { DATASETS };
-    let (mut medians, mut slowest, mut durable) = (Vec::new(), Vec::new(), Vec::new());
+    let mut medians = Vec::new();
+    let mut slowest = Vec::new();
+    let mut durable = Vec::new();
     for repeat in 0..settings.repeats {
-        let (mut times, mut acknowledged) = (Vec::new(), Vec::new());
+        let mut times = Vec::new();
+        let mut acknowledged = Vec::new();
         for number in 0..count {
             // Space the publications out, as real ones are, so that the other node has nothing else
             // to index.

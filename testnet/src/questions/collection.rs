@@ -47,7 +47,8 @@ impl Collection {
         let read = |path: &Path| fs::read_to_string(path).with_context(|| unreadable(path));
         let bytes = fs::read(catalogue).with_context(|| unreadable(catalogue))?;
         let datasets = trec::documents(&bytes, &AGENCY).with_context(|| unreadable(catalogue))?;
-        let (topics, qrels) = (read(queries)?, read(judgments)?);
+        let topics = read(queries)?;
+        let qrels = read(judgments)?;
         let topics = trec::queries(&topics).with_context(|| unreadable(queries))?;
         let qrels = trec::judgments(&qrels).with_context(|| unreadable(judgments))?;
 
@@ -88,7 +89,9 @@ fn mean_ndcg(
     writer.commit(1)?;
     let plain = PlainBm25::new(datasets.iter().map(all_text), is_swedish)?;
 
-    let (mut ours, mut theirs, mut count) = (0.0, 0.0, 0.0);
+    let mut ours = 0.0;
+    let mut theirs = 0.0;
+    let mut count = 0.0;
     for (words, grades) in queries {
         let query = Query {
             words: (*words).to_owned(),

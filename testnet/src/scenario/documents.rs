@@ -69,7 +69,8 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     let folder = options.folder("documents");
     let mut cluster = Cluster::start(&options.program, sample::agencies(2), folder.as_deref())?;
     let member = cluster.member(0)?;
-    let (client, process) = (member.client.clone(), member.process_id());
+    let client = member.client.clone();
+    let process = member.process_id();
     let catalogue = member.sample.catalogue.context("the first agency has no catalogue")?;
     let datasets = up::import(&client, catalogue)?.datasets;
     let mut originals = exported(&client)?;
@@ -81,13 +82,15 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
 
     let done = Arc::new(AtomicBool::new(false));
     let monitor = {
-        let (client, done) = (client.clone(), Arc::clone(&done));
+        let client = client.clone();
+        let done = Arc::clone(&done);
         thread::spawn(move || poll_status(&client, &done))
     };
     let until = Instant::now() + time;
     let sending: Vec<_> = (0..CLIENTS)
         .map(|number| {
-            let (client, originals) = (client.clone(), Arc::clone(&originals));
+            let client = client.clone();
+            let originals = Arc::clone(&originals);
             let chance = Chance::new(options.seed.wrapping_mul(CLIENTS).wrapping_add(number));
             thread::spawn(move || send(&client, &originals, chance, until))
         })
@@ -141,7 +144,8 @@ fn read_documents(folder: &Path) -> anyhow::Result<Vec<Document>> {
     let mut documents = Vec::new();
     for entry in fs::read_dir(folder).with_context(|| folder.display().to_string())? {
         let entry = entry?;
-        let (path, about) = (entry.path(), entry.metadata()?);
+        let path = entry.path();
+        let about = entry.metadata()?;
         let name = path.display().to_string();
         if about.is_dir() {
             documents.extend(read_documents(&path)?);

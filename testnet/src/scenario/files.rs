@@ -277,7 +277,8 @@ mod tests {
     #[test]
     fn a_compressed_edition_is_intact_and_a_damaged_one_is_not() {
         let folder = tempfile::tempdir().unwrap();
-        let (plain, compressed) = (folder.path().join("plain"), folder.path().join("compressed"));
+        let plain = folder.path().join("plain");
+        let compressed = folder.path().join("compressed");
         let content = "0180;12\n".repeat(200_000);
         let file = FileId::from_bytes(*blake3::hash(content.as_bytes()).as_bytes());
         fs::write(&plain, content).unwrap();

@@ -128,7 +128,8 @@ fn publish_for(
         cluster.members.split_first().context("the cluster has too few nodes")?;
     let mut authors = honest.iter().cycle();
     let begun = Instant::now();
-    let (mut promises, mut delays) = (Vec::new(), Vec::new());
+    let mut promises = Vec::new();
+    let mut delays = Vec::new();
     while begun.elapsed() < time {
         let author = authors.next().context("the cluster has no honest nodes")?;
         for one in publishing::publish(&author.client, 1, HEALED_WITHIN)? {
@@ -183,7 +184,8 @@ struct Monitor {
 impl Monitor {
     fn start(victim: &Member) -> anyhow::Result<Self> {
         let stop = Arc::new(AtomicBool::new(false));
-        let (until, client) = (Arc::clone(&stop), victim.client.clone());
+        let until = Arc::clone(&stop);
+        let client = victim.client.clone();
         let process = victim.process_id().context("the victim is not running")?;
         let log = victim.log();
         let log_bytes = std::fs::read(&log)?.len();

@@ -77,7 +77,9 @@ fn replicate(
     publisher: usize,
     options: &Options,
 ) -> anyhow::Result<Vec<(String, Vec<u8>)>> {
-    let (client, mut chance, mut files) = (nodes.client(publisher)?, options.chance(), Vec::new());
+    let client = nodes.client(publisher)?;
+    let mut chance = options.chance();
+    let mut files = Vec::new();
     for number in 0..nodes.hubs {
         let content = chance.bytes(FILE_BYTES);
         files.push((share(&client, &format!("Mätningar {number}"), &content)?, content));

@@ -238,7 +238,8 @@ mod tests {
     #[test]
     fn a_position_used_twice_is_detected() {
         let mut ledger = Ledger::default();
-        let (agency, position) = (AgencyId::of_inception(b"a"), Position { epoch: 1, seq: 5 });
+        let agency = AgencyId::of_inception(b"a");
+        let position = Position { epoch: 1, seq: 5 };
         ledger.note(agency, position, "record a".to_owned()).unwrap();
         ledger.note(agency, position, "record a".to_owned()).unwrap();
         ledger.note(AgencyId::of_inception(b"b"), position, "record b".to_owned()).unwrap();

@@ -100,7 +100,8 @@ fn play_inside(options: &Options, report: &mut Report) -> anyhow::Result<Outcome
     report.say(format_args!("{NODES} nodes are connected, each in its own network namespace"));
     let rounds = options.rounds.unwrap_or(ROUNDS);
     let mut ledger = Ledger::default();
-    let (mut healed, mut lengths) = (Vec::new(), CUT.iter().cycle());
+    let mut healed = Vec::new();
+    let mut lengths = CUT.iter().cycle();
     for round in 1..=rounds {
         let cut = *lengths.next().context("no partition length is defined")?;
         report.say(format_args!("round {round}: partitioning the network for {} s", cut.as_secs()));

@@ -53,7 +53,9 @@ impl Publishing {
         });
         let publishers = clients.iter().enumerate().flat_map(|one| vec![one; each]);
         let threads = publishers.map(|(index, client)| {
-            let (client, stop, shared) = (client.clone(), Arc::clone(&stop), Arc::clone(&shared));
+            let client = client.clone();
+            let stop = Arc::clone(&stop);
+            let shared = Arc::clone(&shared);
             thread::spawn(move || publish_on(index, &client, &stop, &shared))
         });
         let threads = threads.collect();

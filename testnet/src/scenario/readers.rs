@@ -138,8 +138,11 @@ impl Readers {
         let failed = Arc::new(AtomicBool::new(false));
         let counts = Arc::new(Counts::default());
         let threads = clients.iter().cycle().enumerate().take(READERS).map(|(number, client)| {
-            let (client, stop, failed) = (client.clone(), Arc::clone(&stop), Arc::clone(&failed));
-            let (counts, agency) = (Arc::clone(&counts), agency.to_owned());
+            let client = client.clone();
+            let stop = Arc::clone(&stop);
+            let failed = Arc::clone(&failed);
+            let counts = Arc::clone(&counts);
+            let agency = agency.to_owned();
             thread::spawn(move || {
                 let reads_rdf = number % RDF_TWO_IN < 2;
                 while !stop.load(Ordering::Relaxed) {

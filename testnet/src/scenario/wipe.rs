@@ -98,7 +98,8 @@ fn check_peer(
     ensure!(holdings.len() == datasets, "a peer has {} datasets, not {datasets}", holdings.len());
     let own = cluster.members.first().context("the cluster has too few nodes")?;
     let summary = |client: &dela_cli::Client| client.agency(&mine.to_string());
-    let (one, other) = (summary(&own.client)?.value, summary(&peer.client)?.value);
+    let one = summary(&own.client)?.value;
+    let other = summary(&peer.client)?.value;
     ensure!(
         (one.digest, one.head, one.records) == (other.digest, other.head, other.records),
         "the agency and its peer hold different catalogues"

@@ -38,7 +38,8 @@ fn compare_municipalities(browser: &Browser, site: &Site, ledger: &str) {
     browser.type_into("#row-search", "Skolmat");
     browser.follow("form.search button");
     assert_ne!(browser.text(".comparison td"), all);
-    let (name, rows) = (browser.text(".comparison a"), browser.text(".comparison small"));
+    let name = browser.text(".comparison a");
+    let rows = browser.text(".comparison small");
     browser.follow(".comparison a");
     assert!(rows.starts_with(&browser.text("h2.count")), "{rows}: {}", browser.text("main"));
     let first = browser.text("#rows tbody tr");
@@ -89,7 +90,8 @@ fn a_phone_reaches_comparisons_beaches_and_maps_with_and_without_scripts() {
 
 #[test]
 fn the_pages_of_specifications_are_accessible_and_fit_the_window() {
-    let ((site, [places, ledger]), axe) = (start(), axe());
+    let (site, [places, ledger]) = start();
+    let axe = axe();
     let dataset =
         site.cluster.members[0].client.datasets_with_iri(MUSSELFJORD).unwrap().value.datasets[0].id;
     let paths = [

@@ -44,7 +44,8 @@ impl NewNode {
     }
 
     fn with_settings(settings: &str) -> Self {
-        let (folder, ports) = (tempfile::tempdir().unwrap(), free_ports(2).unwrap());
+        let folder = tempfile::tempdir().unwrap();
+        let ports = free_ports(2).unwrap();
         let log = folder.path().join("delad.log");
         let config = folder.path().join("delad.toml");
         fs::write(&config, settings).unwrap();
@@ -59,7 +60,8 @@ impl NewNode {
             .spawn()
             .unwrap();
         let node = Self { process, folder, http: format!("http://127.0.0.1:{}", ports[0]) };
-        let (client, begun) = (Client::new(node.http.parse().unwrap()), Instant::now());
+        let client = Client::new(node.http.parse().unwrap());
+        let begun = Instant::now();
         while client.status().is_err() {
             assert!(begun.elapsed() < TIMEOUT, "{}", fs::read_to_string(&log).unwrap());
             sleep(POLL);

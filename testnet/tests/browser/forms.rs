@@ -117,7 +117,8 @@ fn every_form_for_staff_keeps_its_values() {
 fn the_review_shows_ten_rows_and_keeps_its_values_at_every_button() {
     let site = Site::start();
     let clerk = Clerk { browser: Browser::of(DESK), round: Cell::new(0) };
-    let (browser, file) = (&clerk.browser, site.cluster.folder().join("bad.csv"));
+    let browser = &clerk.browser;
+    let file = site.cluster.folder().join("bad.csv");
     let rows = (1..=30).map(|day| format!("2025-01-{day:02};Vik {};{};Eva\n", day % 4, day * 7));
     fs::write(&file, format!("Dag;Plats;Antal;Vakt\n{}", rows.collect::<Vec<_>>().concat()))
         .unwrap();

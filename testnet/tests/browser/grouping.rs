@@ -35,7 +35,8 @@ fn rows_are_grouped_and_found_again_without_scripts() {
 
 #[test]
 fn grouped_results_are_accessible_and_fit_the_window() {
-    let (site, axe) = (Site::start(), axe());
+    let site = Site::start();
+    let axe = axe();
     for (reader, language) in [(PHONE, "sv"), (Reader { dark: true, ..DESK }, "en")] {
         let browser = Browser::of(reader);
         for by in [":Badplats", "year:Provdatum"] {

@@ -13,7 +13,9 @@ use super::site::{Site, sign_in};
 
 #[test]
 fn a_clerk_publishes_a_specification_and_follows_it() {
-    let (site, axe, browser) = (Site::start(), axe(), Browser::of(PHONE));
+    let site = Site::start();
+    let axe = axe();
+    let browser = Browser::of(PHONE);
     let check = || check_expanded(&browser, &axe);
     sign_in(&browser, &site);
     browser.follow(".tools a[href^='/share/federation']");
@@ -63,7 +65,9 @@ fn a_clerk_joins_a_campaign_in_seven_clicks() {
     "Habo kommun".clone_into(&mut agencies[0].name);
     let cluster =
         Cluster::start(Path::new(env!("CARGO_BIN_EXE_dela-testnet")), agencies, None).unwrap();
-    let (mut site, axe, browser) = (Site::of(cluster), axe(), Browser::of(PHONE));
+    let mut site = Site::of(cluster);
+    let axe = axe();
+    let browser = Browser::of(PHONE);
     let check = || check_expanded(&browser, &axe);
     up::import(
         &site.cluster.members[0].client,

@@ -114,7 +114,8 @@ fn a_phone_without_scripts_shows_rows_as_a_table_and_sorts_it() {
 
 #[test]
 fn a_laptop_keeps_tables_that_fit_and_can_scroll_the_others() {
-    let ((_site, dataset), axe) = (start(), axe());
+    let (_site, dataset) = start();
+    let axe = axe();
     let browser = Browser::of(LAPTOP);
     browser.go(&format!("{dataset}?lang=en"));
     assert_whole(&browser);

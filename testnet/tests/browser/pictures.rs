@@ -49,7 +49,8 @@ fn the_main_pages_show_their_content() {
     let second = sample::agencies(2)[1].catalogue.unwrap();
     up::import(&site.cluster.members[1].client, second).unwrap();
     site.cluster.wait_for_agreement(64).unwrap();
-    let (dataset, agency) = (site.bathing_samples(), site.agency());
+    let dataset = site.bathing_samples();
+    let agency = site.agency();
     let query = dela_cli::SearchQuery::default();
     let found = site.cluster.members[0].client.search(&query).unwrap().value;
     let agency_name = found.datasets[0].agency_name.as_str();
@@ -95,7 +96,8 @@ fn the_combined_pages_show_their_content() {
     let mut site = Site::with_files();
     up::confirm_schemas(&site.cluster, &[0]).unwrap();
     let [places, ledger] = site.combine();
-    let (browser, url) = (Browser::of(DESK), |path: &str| format!("{}{path}", site.second()));
+    let browser = Browser::of(DESK);
+    let url = |path: &str| format!("{}{path}", site.second());
     check(&browser, "combined", &url(&places), ["Badplatser", "från 5 kommuner"]);
     let comparison = url(&format!("{ledger}/compare?leverantor=Skolmat+Nord+AB"));
     check(&browser, "comparison", &comparison, ["Leverantörsreskontra", "(kr) per kommun"]);
@@ -106,7 +108,8 @@ fn the_combined_pages_show_their_content() {
 
 #[test]
 fn the_pages_of_a_new_node_show_their_content() {
-    let (node, browser) = (NewNode::start(), Browser::of(DESK));
+    let node = NewNode::start();
+    let browser = Browser::of(DESK);
     browser.go(&node.sign_in_link());
     browser.follow("main form button");
     check_open(&browser, "first-steps", ["Att göra", "Berätta vilka ni är"]);

@@ -19,7 +19,8 @@ const LEFT: &str = "\u{e012}";
 fn start() -> (Site, [String; 4]) {
     let mut site = Site::with_files();
     up::confirm_schemas(&site.cluster, &[0]).unwrap();
-    let (client, agencies) = (&site.cluster.members[0].client, sample::agencies(3));
+    let client = &site.cluster.members[0].client;
+    let agencies = sample::agencies(3);
     let population = agencies[0].files[4].dataset;
     up::share(client, &sample::SampleFile { dataset: population, ..agencies[2].files[1] }).unwrap();
     let population = format!("/dataset/{}", client.dataset(population).unwrap().value.summary.id);
@@ -93,7 +94,8 @@ fn bars_fit_a_narrow_embed_and_a_map_fills_a_wide_page() {
 
 #[test]
 fn figures_are_accessible_and_follow_keys_and_fingers() {
-    let ((_site, [population, ice, places, ledger]), axe) = (start(), axe());
+    let (_site, [population, ice, places, ledger]) = start();
+    let axe = axe();
     let browser = Browser::of(PHONE);
     for url in [
         &ice,

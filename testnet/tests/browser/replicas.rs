@@ -20,7 +20,8 @@ fn publisher_and_holder() -> (Cluster, String) {
             vec!["everyone = false".to_owned(), "replace_after_seconds = 2".to_owned()];
     }
     cluster.start_connected().unwrap();
-    let (agency, client) = (&sample::agencies(1)[0], cluster.members[0].client.clone());
+    let agency = &sample::agencies(1)[0];
+    let client = cluster.members[0].client.clone();
     let imported = up::import(&client, agency.catalogue.unwrap()).unwrap();
     cluster.wait_for_agreement(imported.datasets).unwrap();
     for file in agency.files {
@@ -37,7 +38,8 @@ fn a_pin_is_seen_by_the_publisher_and_a_removal_is_confirmed() {
     let (mut cluster, dataset) = publisher_and_holder();
     let [publisher, holder] = [0, 1].map(|index| cluster.members[index].http.clone());
     let [asks_publisher, asks_holder] = [0, 1].map(|index| cluster.members[index].client.clone());
-    let (axe, browser) = (axe(), Browser::of(PHONE));
+    let axe = axe();
+    let browser = Browser::of(PHONE);
     let check = || check_expanded(&browser, &axe);
     let open = |address: &str| {
         browser.go(address);

@@ -30,7 +30,8 @@ fn ledger() -> String {
     for row in 0..60 {
         let supplier = ["Provbys Grus AB", "Exempelmat AB", "Testfrakt HB"][row % 3];
         let board = ["Tekniska nämnden", "Barn- och utbildningsnämnden"][row % 2];
-        let (account, day) = (4010 + row % 4, 1 + row % 28);
+        let account = 4010 + row % 4;
+        let day = 1 + row % 28;
         writeln!(
             text,
             "Havsviks kommun;K1;V{row};{account};Material och varor {account};A{account};P{day};N{day};9999;\

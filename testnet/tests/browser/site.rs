@@ -23,7 +23,8 @@ impl Site {
     pub(crate) fn start() -> Self {
         let agency = &sample::agencies(1)[0];
         let mut site = Self::with_catalogue(agency.catalogue.unwrap());
-        let (client, file) = (&site.cluster.members[0].client, &agency.files[0]);
+        let client = &site.cluster.members[0].client;
+        let file = &agency.files[0];
         // An earlier edition without the last row gives the page of changes something to list.
         let end = file.bytes.trim_ascii_end().iter().rposition(|byte| *byte == b'\n').unwrap();
         up::share(client, &SampleFile { bytes: &file.bytes[..=end], ..*file }).unwrap();
@@ -104,7 +105,8 @@ impl Site {
 
     /// Returns the paths of the public pages.
     pub(crate) fn open_pages(&self) -> Vec<String> {
-        let (dataset, agency) = (self.id_of(""), self.agency());
+        let dataset = self.id_of("");
+        let agency = self.agency();
         let shared = self.shared.iter().flat_map(|id| {
             [
                 format!("/dataset/{id}"),

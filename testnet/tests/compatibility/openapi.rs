@@ -88,8 +88,10 @@ fn is_within(path: &str, keyword: &str, schemas: &BTreeSet<String>) -> bool {
 
 /// Returns each difference that would break a program written against `released`.
 fn breaking_changes(released: &Value, current: &Value) -> Vec<String> {
-    let (old, new) = (facts(released), facts(current));
-    let (responses, requests) = (reachable(&old, " responses "), reachable(&old, " requestBody "));
+    let old = facts(released);
+    let new = facts(current);
+    let responses = reachable(&old, " responses ");
+    let requests = reachable(&old, " requestBody ");
     let in_response = |path: &str| is_within(path, " responses ", &responses);
     let existed = |path: &str| old.contains(&(path.to_owned(), String::new()));
     let mut changes = Vec::new();

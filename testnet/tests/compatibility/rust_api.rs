@@ -53,7 +53,8 @@ fn the_restored_functions_work_as_they_did() {
 
     let file = std::fs::read(super::fixture("7a183b7", "input/catalogue.ttl")).unwrap();
     let agency = dela_protocol::id::AgencyId::from_bytes([1; 32]);
-    let (reading, rules) = (ImportOptions::default(), dela_node::check::CheckOptions::default());
+    let reading = ImportOptions::default();
+    let rules = dela_node::check::CheckOptions::default();
     let report = publish::check(&file, &reading, &agency, rules).unwrap();
     assert_eq!((report.format.as_str(), report.datasets), ("turtle", 3));
     let imported = import::read(&file, &reading, &agency).unwrap();

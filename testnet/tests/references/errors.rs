@@ -36,7 +36,8 @@ fn status_number(name: &str) -> u16 {
 #[test]
 fn the_errors_page_lists_every_problem_type_with_its_status() {
     let source = read(SOURCE);
-    let (slugs, statuses) = (arms(&source, "\"/problems/"), arms(&source, "StatusCode::"));
+    let slugs = arms(&source, "\"/problems/");
+    let statuses = arms(&source, "StatusCode::");
     assert!(slugs.len() > 20, "{SOURCE}: only {} problem types were found", slugs.len());
     let implemented = slugs.iter().map(|(variant, slug)| {
         let status = statuses.get(variant).unwrap_or_else(|| panic!("{slug} has no status"));

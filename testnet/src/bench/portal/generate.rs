@@ -101,8 +101,8 @@ fn write_dataset(
     number: usize,
 ) -> std::fmt::Result {
     let site = site(publisher);
-    let (subject, other) =
-        (SUBJECTS[number % SUBJECTS.len()], SUBJECTS[number / 7 % SUBJECTS.len()]);
+    let subject = SUBJECTS[number % SUBJECTS.len()];
+    let other = SUBJECTS[number / 7 % SUBJECTS.len()];
     let year = 1990 + number % 36;
     let access = if number % 14 == 5 { "NON_PUBLIC" } else { "PUBLIC" };
     let text = format!(

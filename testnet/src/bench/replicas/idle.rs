@@ -76,7 +76,8 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
         return Ok(Vec::new());
     }
     let mut cluster = nodes::found(settings, NODES)?;
-    let (mut rows, mut published) = (Vec::new(), Vec::new());
+    let mut rows = Vec::new();
+    let mut published = Vec::new();
     if !settings.quick {
         rows = measure_with(settings, &mut cluster, &mut published, settings.files / 10)?.rows();
     }
@@ -212,11 +213,13 @@ fn start(cluster: &mut Cluster, setting: &str, datasets: usize) -> anyhow::Resul
 /// Waits until the audits that follow a start have ended, and checks their result.
 fn wait_for_first_round(cluster: &Cluster, files: usize) -> anyhow::Result<()> {
     let patience = PATIENCE + Duration::from_secs(u64::try_from(2 * files / AUDITED_PER_SECOND)?);
-    let (begun, mut before) = (Instant::now(), 0.0);
+    let begun = Instant::now();
+    let mut before = 0.0;
     loop {
         let metrics = cluster.members.iter().map(Metrics::read).collect::<Result<Vec<_>, _>>()?;
         let sum = |name| metrics.iter().map(|node| node.value(name)).sum::<anyhow::Result<f64>>();
-        let (audits, short) = (sum(AUDITS)?, sum("dela_files_below_target")?);
+        let audits = sum(AUDITS)?;
+        let short = sum("dela_files_below_target")?;
         ensure!(
             sum("dela_replicas_stored_total")? < 1.0,
             "the holders did not accept the prepared replicas\nhint: update bench/replicas/seed.rs"
@@ -299,7 +302,9 @@ impl Measured {
     /// Returns the rows of one node. At the measured rate of audits, its part in a round takes
     /// `round_seconds`.
     fn rows_of(&self, node: &str, of: fn(&Period) -> Usage, round_seconds: f64) -> Vec<Row> {
-        let (off, quiet, auditing) = (of(&self.off), of(&self.quiet), of(&self.auditing));
+        let off = of(&self.off);
+        let quiet = of(&self.quiet);
+        let auditing = of(&self.auditing);
         let round = (auditing.rate - quiet.rate) * round_seconds;
         let what = |what: &str| format!("{} files, {node}, {what}", self.files);
         let costs = [

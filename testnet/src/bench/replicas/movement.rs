@@ -55,7 +55,8 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
     let first = bytes(&federation, first.iter()) / replica_bytes(&federation);
     let day = federation.run_for(DAY);
 
-    let (mut leaving, mut joining) = (Vec::new(), Vec::new());
+    let mut leaving = Vec::new();
+    let mut joining = Vec::new();
     // At least half of the agencies keep their files.
     let changes = settings.repeats.min(agencies / 2);
     for number in 0..changes {

@@ -84,7 +84,8 @@ impl Metrics {
 
 /// Waits until the nodes use almost no CPU time.
 pub(super) fn wait_until_idle(cluster: &Cluster) -> anyhow::Result<()> {
-    let (begun, mut before) = (Instant::now(), cpu_time(cluster));
+    let begun = Instant::now();
+    let mut before = cpu_time(cluster);
     loop {
         sleep(SAMPLE_EVERY);
         let now = cpu_time(cluster);

@@ -101,7 +101,8 @@ mod tests {
     #[test]
     fn the_baseline_delivers_files_that_end_within_and_between_blocks() {
         let folder = tempfile::tempdir().unwrap();
-        let (source, target) = (folder.path().join("source"), folder.path().join("target"));
+        let source = folder.path().join("source");
+        let target = folder.path().join("target");
         for length in [1, BLOCK_BYTES, 2 * BLOCK_BYTES + 7] {
             let content = Chance::new(1).bytes(length);
             fs::write(&source, &content).unwrap();

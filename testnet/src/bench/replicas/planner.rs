@@ -38,13 +38,15 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
     }
     let files = settings.files * SCALE;
     let agencies: Vec<_> = (0..AGENCIES).map(|number| ids(number).0).collect();
-    let (first_offers, later_offers) = (offers(0..AGENCIES), offers(0..=AGENCIES));
+    let first_offers = offers(0..AGENCIES);
+    let later_offers = offers(0..=AGENCIES);
     let resident = || memory(std::process::id()).context("could not read this process's memory");
     let (before, _) = resident()?;
 
     let mut planner = Planner::new(ids(0).0, rules(), Timing::default(), [1; 32], START);
     planner.set_offers(first_offers, START);
-    let (mut chance, mut listing) = (Chance::new(1), Duration::ZERO);
+    let mut chance = Chance::new(1);
+    let mut listing = Duration::ZERO;
     for agency in agencies.iter().cycle().take(files / FILES_PER_DATASET) {
         let dataset = EntityId::from_bytes(random(&mut chance));
         let listed = FILE_BYTES.map(|bytes| ListedFile {

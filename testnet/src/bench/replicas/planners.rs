@@ -185,7 +185,8 @@ impl Federation {
 
     /// Runs until nothing is fetched any more, and the replicas are where the order places them.
     pub(super) fn settle(&mut self) -> anyhow::Result<Activity> {
-        let (deadline, placement) = (self.now.after(STEADY_WITHIN), self.placement());
+        let deadline = self.now.after(STEADY_WITHIN);
+        let placement = self.placement();
         self.fetched_at = self.now;
         let is_quiet = |all: &Self| all.now >= all.fetched_at.after(STEADY_AFTER);
         while self.now < deadline && !(is_quiet(self) && self.replicas() == placement) {

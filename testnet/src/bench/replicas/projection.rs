@@ -53,7 +53,8 @@ impl Cost {
 
     /// Returns the rows of a small cost.
     fn unit_rows(self, what: &str) -> [Row; 2] {
-        let (what, microseconds) = (format!("unit cost, {what}"), self.cpu_seconds * 1e6);
+        let what = format!("unit cost, {what}");
+        let microseconds = self.cpu_seconds * 1e6;
         [
             Row::new(NAME, format!("{what}, traffic"), Unit::Bytes, vec![self.bytes]),
             Row::new(NAME, format!("{what}, CPU time"), Unit::Microseconds, vec![microseconds]),

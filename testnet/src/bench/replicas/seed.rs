@@ -48,8 +48,10 @@ pub(super) struct Published {
 /// Publishes the datasets with these numbers, each with [`FILES_PER_DATASET`] new files.
 pub(super) fn publish(data: &Path, datasets: Range<usize>) -> anyhow::Result<Vec<Published>> {
     let identity = Identity::open(data, true, None, now())?;
-    let (files, agency) = (&Files::own(data)?, identity.agency.id());
-    let (mut statements, mut published) = (Vec::new(), Vec::new());
+    let files = &Files::own(data)?;
+    let agency = identity.agency.id();
+    let mut statements = Vec::new();
+    let mut published = Vec::new();
     thread::scope(|scope| {
         let write = |first| {
             let numbers = datasets.clone().skip(first).step_by(THREADS);
@@ -126,7 +128,8 @@ fn dataset(
 
 /// Stores a file that has no tables.
 fn store(files: &Files, content: &[u8]) -> anyhow::Result<Edition> {
-    let (draft, tables) = (files.draft(), files.draft());
+    let draft = files.draft();
+    let tables = files.draft();
     fs::write(draft.path(), content)?;
     Contents::default().write(&[], &mut File::create(tables.path())?)?;
     let received = Files::received(draft)?;

@@ -159,7 +159,8 @@ impl Pair<'_> {
         let hub = self.cluster.member(2)?.p2p.clone();
         for member in self.cluster.members.iter_mut().take(2) {
             member.stop()?;
-            (member.p2p, member.peers) = (String::new(), vec![hub.clone()]);
+            member.p2p = String::new();
+            member.peers = vec![hub.clone()];
         }
         self.cluster.start_connected()?;
         let client = self.cluster.member(2)?.client.clone();

@@ -75,7 +75,8 @@ impl Agency {
         let note = |kind: NoteKind| {
             Note::new(format!("https://data.example/{number}/{}", kind.name()), kind)
         };
-        let (request, is_answered) = (note(NoteKind::Request), number.is_multiple_of(3));
+        let request = note(NoteKind::Request);
+        let is_answered = number.is_multiple_of(3);
         let answer = Note {
             about: vec![request.iri.clone()],
             state: number.is_multiple_of(2).then_some(RequestState::Planned),
@@ -113,7 +114,8 @@ impl Model {
         let mut months: Vec<_> =
             days.take(NOW + 1).map(|it| format!("{:.7}", it.to_string())).collect();
         months.reverse();
-        let (mut agencies, mut next) = (Vec::new(), 0);
+        let mut agencies = Vec::new();
+        let mut next = 0;
         for (number, municipality) in municipalities::all().iter().take(count).enumerate() {
             let joined = if number % 2 == 0 { 1 } else { 1 + number * 7 % NOW };
             let created = Timestamp::parse_rfc3339(&format!("{}-01T00:00:00Z", months[joined]));
@@ -142,7 +144,8 @@ impl Model {
         }
         let author = agencies.first_mut().context("there are no municipalities")?;
         let mut body = SpecificationBody::default();
-        (body.title, body.iris) = (LEDGER.title.to_owned(), vec![LEDGER.iri.to_owned()]);
+        body.title = LEDGER.title.to_owned();
+        body.iris = vec![LEDGER.iri.to_owned()];
         body.definition = Definition::import(LEDGER.schema.as_bytes(), &[])
             .ok()
             .context("invalid schema")?
@@ -185,9 +188,10 @@ fn dataset(
     follows: bool,
     today: Day,
 ) -> anyhow::Result<(Statement, Vec<&'static str>)> {
-    let (own, file) =
-        (format!("https://data.example/{number}"), format!("https://data.example/{number}/file"));
-    let (mut triples, mut figures) = (Vec::new(), Vec::new());
+    let own = format!("https://data.example/{number}");
+    let file = format!("https://data.example/{number}/file");
+    let mut triples = Vec::new();
+    let mut figures = Vec::new();
     let mut add = |subject: &str, property: &str, object, counted: &[&'static str]| {
         triples.push((Node::Iri(subject.to_owned()), property.to_owned(), object));
         figures.extend(counted);

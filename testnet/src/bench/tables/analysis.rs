@@ -23,7 +23,8 @@ const LEDGERS: [(&str, Generator); 2] =
 
 /// Returns the ten largest sums by two columns, among the first accounts.
 fn grouped(source: &str, [one, other]: [&str; 2], accounts: u64, number: u64) -> Query {
-    let (least, account) = (amount(1 + number), 4_000 + 7 * accounts);
+    let least = amount(1 + number);
+    let account = 4_000 + 7 * accounts;
     Query {
         parameters: format!(
             "{one}__groupby&{other}__groupby&belopp__sum&belopp__greater={least}&konto_nr__lt={account}\
@@ -38,10 +39,12 @@ fn grouped(source: &str, [one, other]: [&str; 2], accounts: u64, number: u64) ->
 
 /// Runs the benchmark.
 pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
-    let (size, mut rows) = (settings.table_rows * SCALE, Vec::new());
+    let size = settings.table_rows * SCALE;
+    let mut rows = Vec::new();
     for (shape, write) in LEDGERS {
-        let (mut tasks, mut memory, mut note) =
-            (BTreeMap::<_, (f64, Vec<Times>)>::new(), Vec::new(), String::new());
+        let mut tasks = BTreeMap::<_, (f64, Vec<Times>)>::new();
+        let mut memory = Vec::new();
+        let mut note = String::new();
         for repeat in 1..=settings.repeats {
             progress(&format!("{NAME}: {shape} ledger of {size} rows, repeat {repeat} ..."));
             let mut run = Run::start(settings, size)?;
@@ -75,10 +78,8 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
             );
         }
         for (task, (target, times)) in tasks {
-            let (what, ratios) = (
-                format!("{task}, {shape}: CPU time / DuckDB's"),
-                times.iter().map(|it| it.dela / it.duckdb),
-            );
+            let what = format!("{task}, {shape}: CPU time / DuckDB's");
+            let ratios = times.iter().map(|it| it.dela / it.duckdb);
             let note =
                 times.last().map(|it| format!("{:.0} ms against {:.0} ms", it.dela, it.duckdb));
             rows.push(
@@ -104,8 +105,8 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
 impl Run {
     /// Downloads all rows. The limit keeps the node from using its cached Parquet file.
     fn download(&mut self, format: &str, options: &str) -> anyhow::Result<Times> {
-        let (parameters, path) =
-            (format!("_format={format}&_limit={}", self.rows), self.node.scratch("download"));
+        let parameters = format!("_format={format}&_limit={}", self.rows);
+        let path = self.node.scratch("download");
         let cost = self.node.cost(|_| {
             Ok(io::copy(&mut self.client.download(&self.dataset, &parameters)?, &mut io::sink())
                 .map(drop)?)

@@ -50,7 +50,8 @@ pub(super) type QueryKind = fn(&'static str, u64) -> Query;
 
 /// Returns the hundred largest invoices of one department in all municipalities.
 fn sorted_page(municipality: &'static str, number: u64) -> Query {
-    let (department, least) = (number % ledger::DEPARTMENTS, amount(1_000_000 + number));
+    let department = number % ledger::DEPARTMENTS;
+    let least = amount(1_000_000 + number);
     Query {
         parameters: format!(
             "forvaltning=Förvaltning {department}&belopp__greater={least}&_sort_desc=belopp\
@@ -102,7 +103,8 @@ struct Run {
 
 /// Runs the benchmark. The files are shared once, and the measurements are repeated.
 pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
-    let (count, rows_each) = (settings.municipalities, settings.municipality_rows);
+    let count = settings.municipalities;
+    let rows_each = settings.municipality_rows;
     progress(&format!("{NAME}: sharing {count} ledgers of {rows_each} rows ..."));
     let mut run = Run::start(settings)?;
     let (idle, _) = run.node.memory()?;
@@ -173,7 +175,8 @@ impl Run {
     fn start(settings: &Settings) -> anyhow::Result<Self> {
         let mut node = Node::start(settings)?;
         let specification = add_specification(&node, IRI)?;
-        let (path, single_path) = (node.scratch("ledger.csv"), node.scratch("single.csv"));
+        let path = node.scratch("ledger.csv");
+        let single_path = node.scratch("single.csv");
         let rows = settings.municipalities * settings.municipality_rows;
         let mut single: Box<dyn Write> = if rows > SINGLE_ROWS_MAX {
             Box::new(std::io::sink())
@@ -181,7 +184,8 @@ impl Run {
             Box::new(BufWriter::new(File::create(&single_path)?))
         };
         writeln!(single, "{}", ledger::HEADER)?;
-        let (rows_each, mut datasets) = (settings.municipality_rows, Vec::new());
+        let rows_each = settings.municipality_rows;
+        let mut datasets = Vec::new();
         for number in 0..settings.municipalities {
             municipalities::write(&path, number, rows_each, &mut single)?;
             let dataset = node.publish_for(&municipalities::name(number), &[IRI])?;
@@ -271,7 +275,8 @@ impl Queried {
         kind: QueryKind,
         first: u64,
     ) -> anyhow::Result<(Times, Vec<Page>)> {
-        let (mut pages, mut responses) = (Vec::new(), Vec::new());
+        let mut pages = Vec::new();
+        let mut responses = Vec::new();
         let mut query = |number: u64| {
             let Query { parameters, columns } = kind(municipality, first + number);
             let begun = Instant::now();

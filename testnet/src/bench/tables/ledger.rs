@@ -66,7 +66,8 @@ pub(super) fn write_varied(path: &Path, rows: u64, seed: u64) -> io::Result<()> 
     const WORDS: &str = "hyra städning livsmedel konsultarvode reparation skolskjuts licens utbildning \
     snöröjning möbler el värme telefoni frakt läromedel tolk drivmedel larm tvätt kopiering för till \
     avser enligt order förskolan biblioteket äldreboendet idrottshallen stadshuset hemtjänsten parken";
-    let (words, mut chance) = (WORDS.split(' ').collect::<Vec<_>>(), Chance::new(seed));
+    let words = WORDS.split(' ').collect::<Vec<_>>();
+    let mut chance = Chance::new(seed);
     let mut file = BufWriter::with_capacity(1 << 20, File::create(path)?);
     writeln!(file, "{HEADER}")?;
     for _ in 0..rows {

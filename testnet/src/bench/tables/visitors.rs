@@ -114,7 +114,8 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
 /// Runs all clients until the downloads are complete and each visitor has sent every query.
 /// Returns the responses to the queries and to the searches.
 fn load(node: &Node, datasets: &[String], rows: u64) -> anyhow::Result<(Responses, Responses)> {
-    let (downloaded, visited) = (&AtomicBool::new(false), &AtomicBool::new(false));
+    let downloaded = &AtomicBool::new(false);
+    let visited = &AtomicBool::new(false);
     let mut clients = (1..=usize::from(u8::MAX)).map(|number| node.client(number));
     let searcher = node.client(0);
     thread::scope(|scope| {

@@ -62,7 +62,8 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
 /// Returns the CPU time of sharing a table and of each query, in milliseconds.
 fn costs(settings: &Settings, rows: u64, columns: u64) -> anyhow::Result<Vec<f64>> {
     let node = Node::start(settings)?;
-    let (client, path) = (node.client(1), node.scratch("wide.csv"));
+    let client = node.client(1);
+    let path = node.scratch("wide.csv");
     let mut dataset = String::new();
     let reading = node.cost(|seed| {
         write(&path, rows, columns, seed)?;

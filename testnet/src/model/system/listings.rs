@@ -166,7 +166,8 @@ impl System {
 
     /// Harvests the catalogue, also if the source has been restored from a backup.
     fn harvest_portal(&self, node: usize) -> anyhow::Result<()> {
-        let (api, source) = (&self.apis[node], self.portal_path(node)?);
+        let api = &self.apis[node];
+        let source = self.portal_path(node)?;
         api.change("PATCH", &source, &json!({"paused": false}))?;
         // A request is refused while a scheduled harvest runs.
         self.wait(|| {

@@ -265,7 +265,8 @@ impl System {
         let [before, after] =
             [step.before, step.after].map(|model| &model.nodes[node].local.spared);
         let edition = before.symmetric_difference(after).next().context("nothing has changed")?;
-        let (name, hash) = (&step.file(step.after).name, step.after.editions[*edition].hash());
+        let name = &step.file(step.after).name;
+        let hash = step.after.editions[*edition].hash();
 
         let method = if step.operation.kind == Kind::Keep { "PUT" } else { "DELETE" };
         let path = format!("{}/files/kept?name={name}&edition={hash}", self.dataset_path(step));

@@ -86,7 +86,8 @@ fn restyle(
         let mut cells: Vec<String> = plain.split(';').map(str::to_owned).collect();
         if let [_, buyer, voucher, ..] = &mut cells[..] {
             // The vouchers of all municipalities interleave, as their amounts and invoices do.
-            (*buyer, *voucher) = (name(number), format!("V{}", 10_000_000 + row * 1_000 + number));
+            *buyer = name(number);
+            *voucher = format!("V{}", 10_000_000 + row * 1_000 + number);
         }
         visit(row, &mut cells)?;
         if let [_, _, _, _, _, _, _, amount, day, ..] = &mut cells[..] {
