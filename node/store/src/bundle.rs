@@ -89,6 +89,7 @@ impl Bundle {
     pub(crate) fn read(key: &[u8], value: &sled::IVec) -> Result<Self, TableError> {
         let last = tables::key_position(key)?;
         let [first, codec, rest @ ..] = &**value else { return Err(damaged()) };
+
         let (labels, begin) = if codec & BUNDLE == 0 {
             (
                 vec![(
@@ -101,11 +102,13 @@ impl Bundle {
             let bytes = rest.get(..usize::from(*first) * LABEL_BYTES).ok_or_else(damaged)?;
             (labels(bytes)?, 2 + bytes.len())
         };
+
         if !labels.is_sorted_by(|(one, _), (next, _)| one.position < next.position)
             || labels.last().is_none_or(|(label, _)| label.position != last)
         {
             return Err(damaged());
         }
+
         Ok(Self {
             last,
             labels,
@@ -133,9 +136,11 @@ impl Bundle {
             /// records one by one, and they are usually neighbours.
             static LAST: RefCell<(u8, sled::IVec, UnpackedBytes)> = RefCell::default();
         }
+
         if let Some(bytes) = self.unpacked.get() {
             return Ok(bytes);
         }
+
         let known = LAST.with_borrow(|(codec, packed, bytes)| {
             (*codec == self.codec && *packed == self.packed).then(|| Arc::clone(bytes))
         });
@@ -144,6 +149,7 @@ impl Bundle {
             .map_err(|error| {
                 TableError::Damaged(format!("a record cannot be decompressed: {error}"))
             })?;
+
         if bytes.len() <= BYTES_MAX {
             LAST.set((self.codec, self.packed.clone(), Arc::clone(&bytes)));
         }
@@ -169,6 +175,7 @@ fn labels(bytes: &[u8]) -> Result<Vec<(RecordHeader, RecordRange)>, TableError> 
     let (all, _) = bytes.as_chunks::<LABEL_BYTES>();
     let mut labels = Vec::with_capacity(all.len());
     let mut begin = 0_usize;
+
     for [position @ .., a, b, c, d, kind, bits] in all {
         let position = tables::read_position(position)?;
         let length = usize::try_from(u32::from_be_bytes([*a, *b, *c, *d]));
@@ -179,6 +186,7 @@ fn labels(bytes: &[u8]) -> Result<Vec<(RecordHeader, RecordRange)>, TableError> 
         ));
         begin = end;
     }
+
     Ok(labels)
 }
 
@@ -243,11 +251,13 @@ fn pack(
 ) -> Vec<(Position, Vec<u8>)> {
     let Some((last, _)) = labels.last() else { return Vec::new() };
     let (codec, packed) = packer.pack(records);
+
     if packed.len() > PACKED_BYTES_MAX && labels.len() > 1 {
         let (first, second) = labels.split_at(labels.len() / 2);
         let (of_first, of_second) = records.split_at(first.iter().map(|(_, length)| length).sum());
         return [pack(packer, first, of_first), pack(packer, second, of_second)].concat();
     }
+
     let mut value = vec![u8::try_from(labels.len()).unwrap_or(u8::MAX), codec | BUNDLE];
     for (label, length) in labels {
         let bits = match label.standing {

@@ -37,11 +37,13 @@ pub(crate) fn run_in_subprocess(
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped()).spawn()
     });
     let mut examiner = started.map_err(|error| StoreError::io(dir, error))?;
+
     let mut output = String::new();
     if let Some(mut stderr) = examiner.stderr.take() {
         drop((&mut stderr).take(STDERR_BYTES_MAX).read_to_string(&mut output));
         drop(std::io::copy(&mut stderr, &mut std::io::sink()));
     }
+
     let status = examiner.wait().map_err(|error| StoreError::io(dir, error))?;
     if status.success() {
         return Ok(());

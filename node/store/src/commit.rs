@@ -62,12 +62,14 @@ impl CommitPlan {
         let agency = batch.catalogue.id();
         let known = directory.number(&agency);
         let number = known.unwrap_or_else(|| directory.next());
+
         let mut records = BTreeMap::new();
         let mut removed = Vec::new();
         let mut entities = BTreeMap::new();
         // The entities for the change log. A new record is left out until it is verified.
         let mut changed = BTreeSet::new();
         let mut replaced: BTreeMap<EntityId, Vec<Version>> = BTreeMap::new();
+
         for position in &batch.remove {
             let held = tables.record(number, *position)?;
             let Some((record, standing)) = held else { continue };
@@ -81,6 +83,7 @@ impl CommitPlan {
             }
             removed.push(record);
         }
+
         for (record, standing) in &batch.put {
             records.insert(record.position(), Some((record.clone(), *standing)));
             entities.insert(record.entity(), Some(record.position()));
@@ -88,6 +91,7 @@ impl CommitPlan {
                 changed.insert(record.entity());
             }
         }
+
         for (record, standing) in &batch.judged {
             changed.insert(record.entity());
             // Only a quarantine is written. A valid signature is implied by the catalogue's
@@ -100,12 +104,14 @@ impl CommitPlan {
                 records.insert(record.position(), Some((record.clone(), *standing)));
             }
         }
+
         let newest = tables.last_commit()?;
         let last = newest.as_ref().map_or(0, Commit::last);
         let log = (!changed.is_empty()).then(|| {
             next_log_entry(newest.as_ref(), number, changed.into_iter().collect(), batch.at)
         });
         let end = log.as_ref().map_or(last, Commit::last);
+
         Ok(Self {
             new_agency: known.is_none().then_some(agency),
             number,
@@ -128,6 +134,7 @@ impl CommitPlan {
         let mut newest = tables.newest.write();
         self.transact(&trees)?;
         newest.apply(self.number, &self.entities);
+
         let mut recent = tables.recent.lock();
         for (position, put) in &self.records {
             match put {
@@ -145,11 +152,13 @@ impl CommitPlan {
         let trees = (agencies, catalogues, records, rows, versions, changes);
         let written = trees.transaction(|trees| {
             let (agencies, catalogues, records, rows, versions, changes) = trees;
+
             let number = self.number.to_be_bytes();
             if let Some(agency) = &self.new_agency {
                 agencies.insert(agency.as_bytes(), &number)?;
             }
             catalogues.insert(&number, self.catalogue.as_slice())?;
+
             for (table, writes) in [(records, &self.bundles), (rows, &self.rows)] {
                 for (key, value) in writes {
                     match value {
@@ -165,6 +174,7 @@ impl CommitPlan {
                     None => versions.remove(&key)?,
                 };
             }
+
             if let Some(commit) = &self.log {
                 changes.insert(&commit.first.to_be_bytes(), commit.encode())?;
             }
@@ -173,6 +183,7 @@ impl CommitPlan {
             }
             Ok::<(), ConflictableTransactionError<()>>(())
         });
+
         match written {
             Ok(()) | Err(TransactionError::Abort(())) => Ok(()),
             Err(TransactionError::Storage(error)) => Err(error),
@@ -191,10 +202,12 @@ fn bundles(
     let mut writes = Writes::new();
     let mut bundler = Bundler::new(packer);
     let written = |(last, value)| (tables::record_key(number, last), Some(value));
+
     let mut changes = records.iter().peekable();
     while let Some((first, _)) = changes.peek() {
         let held = tables.bundle(number, Bound::Included(**first))?;
         let end = held.as_ref().map(|bundle| bundle.last);
+
         let mut all = Vec::new();
         for packed in held.iter().flat_map(Bundle::records) {
             if !records.contains_key(&packed.label.position) {
@@ -208,6 +221,7 @@ fn bundles(
                 }),
             );
         }
+
         all.sort_unstable_by_key(|(label, _)| label.position);
         writes.extend(end.map(|end| (tables::record_key(number, end), None)));
         for (label, bytes) in all {

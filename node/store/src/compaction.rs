@@ -72,9 +72,11 @@ pub fn compact(dir: &Path) -> Result<Compacted, StoreError> {
     if folder.begin()? == Condition::Damaged {
         return Err(StoreError::damaged(dir, "an earlier read failed"));
     }
+
     let before = folder_bytes(dir).map_err(at(dir))?;
     let copied = write_copy(dir, |new| copy(dir, new));
     folder.end()?;
+
     let now = copied?.min(before);
     if now < before { swap::commit(dir) } else { swap::abandon(dir) }.map_err(at(dir))?;
     note_compacted(dir, now).map_err(at(dir))?;
@@ -123,10 +125,12 @@ impl SledStore {
             Ok(bytes) => bytes,
             Err(error) => return Ok(Err(error)),
         };
+
         let mut engine = shared.tables.engine.write();
         *engine = Err(io::ErrorKind::Other);
         let closed = wait_until_closed(dir).map_err(|error| error.of(dir));
         let swapped = if closed.is_ok() { commit(dir) } else { Ok(()) };
+
         let opened =
             swapped.map_err(sled::Error::Io).and_then(|()| open_engine(dir, self.cache_bytes));
         let trees = opened.map_err(TableError::from).and_then(Trees::open);
@@ -136,6 +140,7 @@ impl SledStore {
         }
         *engine = Ok(Arc::new(shared.check_damage(trees)?));
         drop(engine);
+
         *self.files.lock() = EngineFiles::open(dir).map_err(at(dir))?;
         let abandoned = swap::abandon(dir).map_err(at(dir));
         Ok(closed.and(abandoned).and_then(|()| note_compacted(dir, bytes).map_err(at(dir))))
@@ -194,12 +199,14 @@ pub fn compact_grown(program: Program, dir: &Path) {
     if !mark.exists() {
         return;
     }
+
     let Ok((before, free)) = folder_bytes(dir).and_then(|bytes| Ok((bytes, space(dir)?.0))) else {
         return;
     };
     if free < before.saturating_add(SPARE_BYTES) || fs::remove_file(&mark).is_err() {
         return;
     }
+
     tracing::info!(bytes = before, "the store has grown; compacting it before the node starts");
     let begun = Instant::now();
     let written = program.command(Role::Compactor).and_then(|mut command| {
@@ -208,6 +215,7 @@ pub fn compact_grown(program: Program, dir: &Path) {
         let _held = child.stdin.take();
         child.wait()
     });
+
     match (written, folder_bytes(dir)) {
         (Ok(status), Ok(bytes)) if status.success() => {
             tracing::info!(bytes, before, took = ?begun.elapsed(), "compacted the store");
@@ -229,6 +237,7 @@ pub fn serve(mut arguments: impl Iterator<Item = OsString>) -> ExitCode {
         #[expect(clippy::exit, reason = "the next run cleans up")]
         process::exit(1);
     });
+
     let compacted = arguments.next().map(|dir| compact(Path::new(&dir)));
     match compacted {
         Some(Ok(_)) => ExitCode::SUCCESS,
@@ -266,6 +275,7 @@ fn copy_trees(old: &sled::Db, to: &Path) -> Result<(), TableError> {
             return Err(tables::damaged("a table was not copied completely"));
         }
     }
+
     new.flush()?;
     drop(new);
     wait_until_closed(to)
@@ -292,6 +302,7 @@ fn rebundle(read: &sled::Tree, written: &sled::Tree) -> Result<(), TableError> {
     let mut made = Vec::new();
     let mut agency = 0;
     let keyed = |number| move |(last, value)| (tables::record_key(number, last), value);
+
     for entry in read {
         let (key, value) = entry?;
         let before = core::mem::replace(&mut agency, tables::key_number(&key)?);
@@ -305,6 +316,7 @@ fn rebundle(read: &sled::Tree, written: &sled::Tree) -> Result<(), TableError> {
             write_once(written, core::mem::take(&mut made))?;
         }
     }
+
     made.extend(bundler.close().map(keyed(agency)));
     write_once(written, made)
 }

@@ -89,6 +89,7 @@ impl Folder {
             return Err(StoreError::NotADirectory { dir: dir.to_owned() });
         }
         fs::create_dir_all(dir).map_err(at(dir))?;
+
         let path = with_suffix(dir, LOCK);
         let lock = File::create(&path).map_err(at(&path))?;
         match lock.try_lock() {
@@ -196,6 +197,7 @@ impl Folder {
             .chain((2..=1_000).map(|again| named(&format!("-{again}"))))
             .find(|path| !path.exists())
             .unwrap_or_else(|| named("-more"));
+
         let renamed = transfer(&self.dir, &aside).and_then(|()| fs::create_dir_all(&self.dir));
         let synced = renamed.and_then(|()| match self.dir.parent() {
             Some(parent) => sync_folder(parent),
@@ -218,6 +220,7 @@ impl Folder {
             }
             return Ok(!foreign);
         };
+
         match text.trim().parse::<u32>() {
             Ok(found) if found > FORMAT => {
                 Err(StoreError::NewerFormat { dir: self.dir.clone(), found, known: FORMAT })

@@ -60,9 +60,11 @@ impl EngineFiles {
             }
             count += 1;
         }
+
         if count > 0 {
             sync_folder(&folder)?;
         }
+
         self.log.sync_data()?;
         self.synced = blobs;
         Ok(count)

@@ -59,6 +59,7 @@ fn decode(bytes: &[u8]) -> Result<HighWater, String> {
     let Some((magic, _)) = bytes.split_first_chunk::<8>() else {
         return Err(format!("{} bytes instead of {FILE_BYTES}", bytes.len()));
     };
+
     let [known @ .., version] = MAGIC;
     let [name @ .., found] = magic;
     if name != known {
@@ -67,6 +68,7 @@ fn decode(bytes: &[u8]) -> Result<HighWater, String> {
     if found > version {
         return Err(format!("version {found}, written by a newer delad"));
     }
+
     if bytes.len() != FILE_BYTES {
         return Err(format!("{} bytes instead of {FILE_BYTES}", bytes.len()));
     }
@@ -74,6 +76,7 @@ fn decode(bytes: &[u8]) -> Result<HighWater, String> {
     if blake3::hash(body).as_bytes() != checksum {
         return Err("its checksum does not match".to_owned());
     }
+
     let position = |start: usize| read_position(body.get(start..start + 12)?).ok();
     match (position(8), position(20)) {
         (Some(reserved), Some(published)) => Ok(HighWater { reserved, published }),

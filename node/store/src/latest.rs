@@ -52,6 +52,7 @@ impl LatestPositions {
                 ));
             }
         }
+
         all.sort_unstable();
         Ok(Self(all.into_iter().collect()))
     }
@@ -98,6 +99,7 @@ impl LatestPositions {
                 }
             }
         }
+
         let value =
             |row: BTreeSet<Cell>| (!row.is_empty()).then(|| row.into_iter().flatten().collect());
         Ok(changed.into_iter().map(|(key, row)| (key, value(row))).collect())
@@ -120,6 +122,7 @@ pub(crate) fn migrate_format_1(db: &sled::Db, rows: &sled::Tree) -> Result<(), T
     if !db.tree_names().iter().any(|name| name == FORMAT_1_TABLE.as_bytes()) {
         return Ok(());
     }
+
     let mut made: BTreeMap<[u8; 16], Vec<u8>> = BTreeMap::new();
     for entry in &db.open_tree(FORMAT_1_TABLE)? {
         let (key, value) = entry?;
@@ -127,6 +130,7 @@ pub(crate) fn migrate_format_1(db: &sled::Db, rows: &sled::Tree) -> Result<(), T
         let (key, cell) = cell(number, tables::read_position(&value)?, &entity);
         made.entry(key).or_default().extend(cell);
     }
+
     for (key, row) in made {
         rows.insert(key, row)?;
     }

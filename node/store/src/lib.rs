@@ -154,9 +154,11 @@ impl SledStore {
                 "the store is missing; its records will be fetched from peers"
             );
         }
+
         let (found, set_aside) = open_or_set_aside(&folder, &federation, options)?;
         folder.end()?;
         let (tables, directory, origin) = found;
+
         let event_numbers =
             EventNumbers::open(&tables, directory.last_change).map_err(|error| error.of(dir))?;
         let directory = RwLock::new(directory);
@@ -172,12 +174,14 @@ impl SledStore {
             folder,
             removals,
         });
+
         let high_water_path = high_water.to_owned();
         let Options { changes_max, cache_bytes, .. } = options;
         let acts = Acts::beside(high_water);
         let files = EngineFiles::open(dir).map_err(|error| StoreError::io(dir, error))?;
         let files = Mutex::new(files);
         let high_water = mark;
+
         let store = Self {
             shared,
             packer,
@@ -307,6 +311,7 @@ fn open_or_set_aside(
             other => return other.map(|found| (found, None)),
         }
     }
+
     // A retry can only help if there were snapshots to delete.
     let had_snapshots = match condition {
         Condition::Sound | Condition::Doubtful => folder.remove_snapshots()?,
@@ -321,6 +326,7 @@ fn open_or_set_aside(
             other => return other.map(|found| (found, None)),
         }
     }
+
     let aside = folder.set_aside()?;
     folder.begin()?;
     let found = attempt(folder, federation, options, false)?;
@@ -341,6 +347,7 @@ fn attempt(
     {
         check::run_in_subprocess(program, dir, federation, deep)?;
     }
+
     let open = || -> Result<LoadedTables, TableError> {
         let tables = Tables::open(open_engine(dir, options.cache_bytes)?)?;
         let mut directory = tables.directory()?;
@@ -376,6 +383,7 @@ fn origin(tables: &Tables, folder: &Folder) -> Result<u64, TableError> {
     const ORIGIN: &str = "origin";
     let flushed = folder.flushed();
     let trees = tables.trees()?;
+
     if let Some(bytes) = trees.meta.get(ORIGIN)? {
         let origin = bytes.as_ref().try_into().map(u64::from_be_bytes);
         let origin = origin.map_err(|_| tables::damaged("the store's id is invalid"))?;
@@ -387,9 +395,11 @@ fn origin(tables: &Tables, folder: &Folder) -> Result<u64, TableError> {
             Some(_) | None => Ok(origin),
         };
     }
+
     if flushed.is_some() || !trees.agencies.is_empty() {
         return Err(tables::damaged("the store's id is missing"));
     }
+
     let number = getrandom::u64()
         .map_err(|error| TableError::Engine(sled::Error::Io(std::io::Error::other(error))))?;
     trees.meta.insert(ORIGIN, &number.to_be_bytes())?;
@@ -524,6 +534,7 @@ impl Store for SledStore {
         let after = after.max(checked.unwrap_or(Position::START));
         let is_wanted = |label: RecordHeader| label.standing == Standing::Unverified;
         let records = self.shared.records_after(agency, after, bytes_max, is_wanted)?;
+
         // Cache the records, because the search indexer reads them once they are verified.
         if let Some(number) = self.shared.number(agency) {
             let mut recent = self.shared.tables.recent.lock();
@@ -615,10 +626,12 @@ impl SledStore {
             self.changes_max,
         );
         let plan = shared.check_damage(plan)?;
+
         let added = batch.put.iter().chain(&batch.judged).map(|(record, _)| record);
         let agency = batch.catalogue.id();
         let changed = plan.removed.iter().chain(added);
         shared.removals.observe(&agency, changed);
+
         // For a new agency, hold the lock so that no reader sees its number without its id.
         let directory = plan.new_agency.map(|agency| (shared.directory.write(), agency));
         shared.check_damage(plan.write(&shared.tables))?;
@@ -627,6 +640,7 @@ impl SledStore {
             let seen = directory.last_change;
             directory.set_catalogue(plan.number, batch.catalogue.clone(), seen);
         }
+
         let number = plan.number;
         let last_change = plan.last_change;
         Ok(PendingCommit { number, catalogue: batch.catalogue, last_change })

@@ -180,6 +180,7 @@ impl Reader {
                 }
             })
         });
+
         let all = core::iter::from_fn(move || OnPanic::Abort.run(|| all.next()));
         all.scan(false, |has_failed, record| {
             (!core::mem::replace(has_failed, record.is_err())).then(|| shared.check_damage(record))
@@ -228,11 +229,13 @@ impl Reader {
         let trees = self.shared.tables.trees()?;
         let log = &trees.changes;
         let next = number.saturating_add(1).to_be_bytes();
+
         // The commit that holds the next change may begin before it.
         let begin = match log.range(..=next).next_back() {
             Some(entry) => entry?.0,
             None => sled::IVec::from(&next),
         };
+
         let mut changes = Vec::new();
         for entry in log.range(begin..) {
             let (key, value) = entry?;
@@ -240,6 +243,7 @@ impl Reader {
             let agency = self.shared.agency(commit.agency);
             let agency =
                 agency.ok_or_else(|| tables::damaged("a change refers to an unknown agency"))?;
+
             for (number_of, entity) in (commit.first..).zip(commit.entities) {
                 if changes.len() >= limit || number_of > last {
                     return Ok(changes);
@@ -285,6 +289,7 @@ impl Reader {
         let trees = self.shared.tables.trees()?;
         let log = &trees.changes;
         let Some((key, value)) = log.first()? else { return Ok(1) };
+
         let mut low = tables::commit(&key, &value)?.first;
         let mut high = newest.map_or(low, |commit| commit.last() + 1);
         while low < high {

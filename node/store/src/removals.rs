@@ -172,11 +172,13 @@ impl Removals {
             if set == *held {
                 return result;
             }
+
             let is_new =
                 !set.removals().eq(held.removals()) || !set.retractions().eq(held.retractions());
             let narrowed = set.narrowed_since(held);
             let added = set.added_since(held);
             let digests = digests_of(&set);
+
             let mut state = self.state.lock();
             if state.sets.get(&id).map(|(set, _)| set) == before.as_ref() {
                 state.sets.insert(id, (Arc::new(set), digests));
@@ -215,9 +217,11 @@ impl Removals {
         let Ok(list) = Editions::decode(record.body()) else { return };
         let removed: BTreeSet<FileId> = set.removals().map(|removal| removal.file).collect();
         let agency = record.agency();
+
         let shared_again = &mut self.state.lock().shared_again;
         // The limits on removals then apply here too.
         shared_again.retain(|(of, file), _| *of != agency || removed.contains(file));
+
         let editions = list.files.iter().flat_map(|file| &file.editions);
         for edition in editions.filter(|edition| removed.contains(&edition.file)) {
             let latest = shared_again.entry((agency, edition.file)).or_default();
@@ -254,6 +258,7 @@ impl Removals {
                 let set = state.sets.get(&id).map(|(set, _)| Arc::clone(set));
                 (id, set, state.urgency(&id))
             };
+
             let write = || {
                 if let Some(urgency) = urgency {
                     atomic_file::replace(&self.marker(&id), urgency.marker())?;
@@ -387,6 +392,7 @@ fn read(folder: &Path) -> io::Result<State> {
     let mut paths = atomic_file::list_folder(folder)?;
     // An agency's removals come before its retractions.
     paths.sort();
+
     for path in paths {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         let agency_before = |suffix: &str| name.strip_suffix(suffix)?.parse::<AgencyId>().ok();
@@ -404,6 +410,7 @@ fn read(folder: &Path) -> io::Result<State> {
         } else {
             continue;
         };
+
         if let Some(set) = set {
             let digests = digests_of(&set);
             state.sets.insert(set.agency().id(), (Arc::new(set), digests));

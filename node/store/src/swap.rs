@@ -61,6 +61,7 @@ pub(crate) fn recover(dir: &Path) -> io::Result<()> {
 fn finish(dir: &Path) -> io::Result<()> {
     let complete = dir.join(COMPLETE);
     let moving = dir.join(MOVING);
+
     if complete.try_exists()? {
         sync_folder(dir)?;
         for path in list_folder(dir)?.into_iter().filter(|path| is_of_engine(path)) {
@@ -69,6 +70,7 @@ fn finish(dir: &Path) -> io::Result<()> {
         sync_folder(dir)?;
         fs::rename(complete, &moving)?;
     }
+
     if moving.try_exists()? {
         sync_folder(dir)?;
         for entry in fs::read_dir(&moving)?.collect::<io::Result<Vec<_>>>()? {

@@ -191,6 +191,7 @@ impl Tables {
             pairs.push((number.zip(id)).ok_or_else(|| damaged("an agency's number is invalid"))?);
         }
         pairs.sort_unstable();
+
         let mut directory = Directory::default();
         for (number, id) in pairs {
             if number != directory.next() {
@@ -231,6 +232,7 @@ impl Tables {
             if catalogue.id() != id {
                 return Err(damaged("a catalogue is stored under another agency's number"));
             }
+
             verified.agencies += 1;
             let last_change = directory.last_change;
             directory.set_catalogue(number, catalogue.clone(), last_change);
@@ -238,6 +240,7 @@ impl Tables {
                 verified.records += self.check_catalogue(number, catalogue, federation)?;
             }
         }
+
         if self.trees()?.catalogues.len() != directory.ids.len() {
             return Err(damaged("a catalogue has no agency"));
         }
@@ -295,6 +298,7 @@ impl Tables {
                 count += 1;
             }
         }
+
         if set != catalogue.set || count != catalogue.live_count + catalogue.withdrawal_count {
             return Err(damaged("the records do not match their catalogue"));
         }

@@ -57,6 +57,7 @@ impl Reader {
     ) -> Result<Option<CoveredRecords>, StoreError> {
         let agency = set.agency().id();
         let newest = |iri: String| self.newest_of(&agency, &EntityId::of(&agency, &iri));
+
         let mut records = Vec::new();
         let (mut remaining, signed_at) = match self.record_or_remainder(&agency, dataset)? {
             Some(FileList::Signed(record)) if record.kind() == RecordKind::Editions => {
@@ -68,11 +69,13 @@ impl Reader {
             Some(FileList::Remainder(editions, signed_at)) => (editions, signed_at),
             Some(FileList::Signed(_)) | None => return Ok(None),
         };
+
         let before = remaining.files.clone();
         let exposure = set.strip_list(&mut remaining, signed_at);
         if exposure.files.is_empty() {
             return Ok(None);
         }
+
         let is_exposed = |record: &Record| {
             let editions = record.file_schemas().into_iter().flat_map(|schemas| schemas.editions);
             editions.map(|(file, _)| file).any(|file| exposure.files.contains(&file))

@@ -68,6 +68,7 @@ impl Reader {
         if let Some(list) = signed()? {
             return Ok(Some(list));
         }
+
         let remainder = self.shared.read(|| {
             let value = self.shared.tables.trees()?.meta.get(key(agency, dataset))?;
             let invalid = || damaged("the rest of a list of files is invalid");
