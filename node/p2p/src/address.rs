@@ -52,6 +52,7 @@ pub(crate) fn parse(
         reason,
         example: suggestion(text, kind).unwrap_or_else(|| purpose.example(kind).to_owned()),
     };
+
     let address: Multiaddr = text.parse().map_err(|error| wrong(format!("{error}")))?;
     if !has_form(&address, kind) {
         return Err(wrong("its transport is not supported".to_owned()));
@@ -116,6 +117,7 @@ pub(crate) fn has_form(address: &Multiaddr, kind: TransportKind) -> bool {
         ) => matches!(parts.next(), Some(Protocol::Tcp(_))),
         _ => false,
     };
+
     let rest: Vec<_> = parts.collect();
     let rest = match rest.split_last() {
         Some((Protocol::P2p(_), rest)) => rest,
@@ -242,6 +244,7 @@ pub(crate) fn group(address: &Multiaddr) -> Option<Group> {
             Group::V6([a, b, c, d])
         }
     };
+
     if reach(address) != Reach::World {
         return None;
     }
@@ -289,6 +292,7 @@ pub(crate) fn widest(own: impl Iterator<Item = Multiaddr>) -> Vec<String> {
             places.push(place);
         }
     }
+
     let widest = places.iter().map(reach).max();
     let signed = places.into_iter().filter(|place| Some(reach(place)) == widest);
     let mut bytes = 0;

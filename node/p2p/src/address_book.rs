@@ -241,6 +241,7 @@ impl AddressBook {
         if record.check_time(now.wall).is_err() || !reaches {
             return LearnOutcome::Nothing;
         }
+
         if peer == self.own {
             let newer = self.own_record().is_none_or(|own| own.rank() < record.rank());
             return if newer {
@@ -249,6 +250,7 @@ impl AddressBook {
                 LearnOutcome::Nothing
             };
         }
+
         if !self.entries.contains_key(&peer) {
             let source = address::group(place).map_or(Source::Peer(sender), Source::Group);
             if !self.make_room(&source, keep, now.wall) {
@@ -256,10 +258,12 @@ impl AddressBook {
             }
             self.entries.insert(peer, BookEntry::new(source));
         }
+
         let held = self.entries.get(&peer).and_then(BookEntry::record);
         if held.is_some_and(|held| held.rank() >= record.rank()) {
             return LearnOutcome::Nothing;
         }
+
         let is_back = self.entries.get(&peer).is_some_and(|it| it.is_down);
         let same = !is_back && held.is_some_and(|held| held.addresses() == record.addresses());
         self.revision += 1;
@@ -270,6 +274,7 @@ impl AddressBook {
     fn set_record(&mut self, peer: PeerId, record: NodeRecord, addresses: &[Multiaddr]) {
         let kind = self.kind;
         let Some(entry) = self.entries.get_mut(&peer) else { return };
+
         let usable =
             |place: &Multiaddr| address::has_form(place, kind) && address::is_specific(place);
         let claimed: Vec<_> = addresses
@@ -277,11 +282,13 @@ impl AddressBook {
             .map(|learnt| address::split(learnt.clone()).0)
             .filter(usable)
             .collect();
+
         entry.is_down = false;
         if entry.was_reached() {
             // A node signs a new record at every start.
             entry.not_before = None;
         }
+
         if claimed != entry.claimed {
             if addresses.is_empty() {
                 // It has become a leaf.
@@ -294,6 +301,7 @@ impl AddressBook {
             entry.claimed = claimed;
             entry.update_group();
         }
+
         entry.record = Some(SignedRecord::new(record, addresses));
     }
 
@@ -330,6 +338,7 @@ impl AddressBook {
         if self.entries.len() < NODES_PER_SOURCE_MAX {
             return true;
         }
+
         let unreached = |entry: &BookEntry| entry.reached_at.is_none();
         let learnt =
             self.entries.values().filter(|entry| unreached(entry) && entry.source == *source);
@@ -337,6 +346,7 @@ impl AddressBook {
         if *source != Source::Ours && by_source >= NODES_PER_SOURCE_MAX {
             return false;
         }
+
         if self.entries.len() < NODES_MAX {
             return true;
         }
@@ -361,15 +371,18 @@ impl AddressBook {
                 && (unreached(entry) || seen.is_none_or(|seen| now.since(seen) >= KEPT_FOR))
         };
         let spare = |(peer, _): &(&PeerId, &BookEntry)| !keep(peer);
+
         let gone = self.entries.iter().filter(spare).filter(|(_, entry)| long_gone(entry));
         if let Some((peer, _)) = gone.max_by_key(|(_, entry)| entry.failures) {
             return Some(*peer);
         }
+
         let failing = |entry: &BookEntry| unreached(entry) && entry.failures >= FAILURES_MAX / 2;
         let failing = self.entries.iter().filter(spare).filter(|(_, entry)| failing(entry));
         if let Some((peer, _)) = failing.max_by_key(|(_, entry)| entry.failures) {
             return Some(*peer);
         }
+
         let mut learnt: BTreeMap<&Source, usize> = BTreeMap::new();
         for entry in self.entries.values().filter(|entry| unreached(entry)) {
             *learnt.entry(&entry.source).or_default() += 1;
@@ -378,6 +391,7 @@ impl AddressBook {
         if *source != Source::Ours && (most == source || count <= by_source + 1) {
             return None;
         }
+
         let theirs = self.entries.iter().filter(spare);
         let mut theirs = theirs.filter(|(_, entry)| unreached(entry) && entry.source == *most);
         theirs.next_back().map(|(peer, _)| *peer)
@@ -477,6 +491,7 @@ impl AddressBook {
             let is_near = entry.group.as_ref().is_some_and(|group| near.contains(group));
             (is_near, entry.reached_at.is_none() != prefers_unreached)
         };
+
         let mut due: Vec<_> = due.collect();
         let best = due.iter().map(|(_, entry)| rank(entry)).min()?;
         due.retain(|(_, entry)| rank(entry) == best);

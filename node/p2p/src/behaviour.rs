@@ -196,6 +196,7 @@ fn gossip(federation: &FederationId) -> Result<Gossip, NetworkError> {
         .idontwant_message_size_threshold(16_000)
         .build()
         .map_err(|error| refused(error.to_string()))?;
+
     let mut gossip = gossipsub::Behaviour::new_with_subscription_filter(
         gossipsub::MessageAuthenticity::Anonymous,
         config,
@@ -227,6 +228,7 @@ fn scores(topic: TopicHash) -> gossipsub::PeerScoreParams {
         invalid_message_deliveries_decay: 0.99,
         ..gossipsub::TopicScoreParams::default()
     };
+
     gossipsub::PeerScoreParams {
         topics: [(topic, of_topic)].into(),
         // Agencies share hosts and gateways, and a test cluster runs on one machine.

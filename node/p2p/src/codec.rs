@@ -95,6 +95,7 @@ impl Header {
         io.read_exact(&mut header).await?;
         let [kind, lengths @ ..] = header;
         let lengths = u64::from_be_bytes(lengths);
+
         let within = |length: u64| {
             let bytes = usize::try_from(length).unwrap_or(usize::MAX);
             if bytes > bytes_max {
@@ -103,6 +104,7 @@ impl Header {
                 Ok(bytes)
             }
         };
+
         let body_bytes = within(lengths >> 32)?;
         let payload_bytes = within(lengths & u64::from(u32::MAX))?;
         if kind > ZSTD {
@@ -121,6 +123,7 @@ impl Header {
         if body.len() < body_bytes {
             return Err(io::ErrorKind::UnexpectedEof.into());
         }
+
         let payload = if kind == PLAIN {
             body
         } else {
@@ -216,6 +219,7 @@ impl OptionalFrame {
             io.read_exact(&mut data).await?;
             return Ok((flag == [1]).then_some(data));
         }
+
         let mut payload = header.read_payload(io).await?;
         let has_data = !payload.is_empty() && payload.remove(0) == 1;
         Ok(has_data.then_some(payload))

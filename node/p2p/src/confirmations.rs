@@ -67,6 +67,7 @@ impl Network {
             inquiry.is_for_all_hubs = true;
             hubs = vec![hubs.swap_remove(self.rng.below(hubs.len()))];
         }
+
         let confirmations = self.send_inquiry(&inquiry, &hubs);
         let federation = self.federation;
         self.outbox.open_questions.push(Box::pin(async move {
@@ -116,6 +117,7 @@ impl Network {
             };
             return ServiceResponse::Deferred(slots, Box::new(respond));
         }
+
         let is_for_all_hubs = core::mem::take(&mut inquiry.is_for_all_hubs);
         let holder = address::peer_of(&inquiry.holder);
         let mut nodes = if self.role.is_leaf() {
@@ -128,6 +130,7 @@ impl Network {
             Vec::new()
         };
         nodes.retain(|node| *node != from);
+
         let confirmations = self.send_inquiry(&inquiry, &nodes);
         ServiceResponse::Carried(Box::pin(first_of(confirmations)))
     }

@@ -162,8 +162,10 @@ impl Network {
         if gap >= SUSPEND_GAP {
             self.wake(gap, now.instant);
         }
+
         self.dial_back_due();
         self.observe_role();
+
         let was_known = self.book.own_record().is_some_and(|own| !own.addresses().is_empty());
         if self.renew_own_record() {
             if was_known {
@@ -173,17 +175,20 @@ impl Network {
             self.compare_nodes_with_all();
             self.send_role_to_all();
         }
+
         if self.role.is_leaf() && self.discover {
             self.keep_hubs(now.instant);
         } else {
             self.rotate(now.instant);
         }
+
         self.dial_due();
         self.dial_from_book();
         self.make_room(now.instant);
         if self.role.is_leaf() || self.ordinary() >= CONNECTIONS_WANTED {
             self.close_idle_on_demand(now.instant);
         }
+
         self.compare_nodes_due();
         self.send_due_presences();
         self.book_file.save(&self.book, self.pace.save, now.instant);
@@ -248,6 +253,7 @@ impl Network {
             Some(link) => link.on_demand.is_none(),
             None => dialled.contains(peer) || self.on_demand.has(peer),
         };
+
         let choice = self.book.choose(taken, &near, &mut self.rng, now.instant);
         let Some((peer, places)) = choice else { return false };
         if self.adopt_on_demand(peer) {
@@ -287,6 +293,7 @@ impl Network {
             return;
         }
         self.rotate_at = None;
+
         let old: Vec<PeerId> = self
             .links
             .iter()
@@ -298,6 +305,7 @@ impl Network {
             .map(|(peer, _)| *peer)
             .collect();
         let Some(old) = old.get(self.rng.below(old.len())).copied() else { return };
+
         if self.ordinary() > CONNECTIONS_ENOUGH && self.chosen() > OUTBOUND_WANTED {
             // There is a surplus of connections, so no replacement is needed.
             self.swarm.disconnect_peer_id(old).ok();

@@ -102,6 +102,7 @@ impl Network {
             }
             None => return None,
         };
+
         places.retain(|place| {
             address::has_form(place, self.transport)
                 && address::is_specific(place)
@@ -117,6 +118,7 @@ impl Network {
         self.dial_backs.tests.retain(|peer, test| {
             test.at.elapsed() < 2 * VALID_FOR || self.links.contains_key(peer)
         });
+
         for (peer, link) in self.links.iter().filter(|(_, link)| !link.outbound) {
             let Some(places) = self.places_to_test(peer, link) else { continue };
             let DialBacks { tests, running, .. } = &self.dial_backs;

@@ -93,6 +93,7 @@ impl Dialler {
                 target.state = State::Connected(peer, now);
                 continue;
             }
+
             // Reusing the listening port fails for a minute after each closed connection.
             let opts: DialOpts = match target.expected {
                 Some(peer) => DialOpts::peer_id(peer)

@@ -113,11 +113,13 @@ impl Network {
             self.swarm.disconnect_peer_id(peer).ok();
             return;
         };
+
         let replaced = self.book_dials.remove(&connection).and_then(|dial| dial.replaces);
         if let Some(replaced) = replaced {
             // This fails if the peer has already disconnected.
             self.swarm.disconnect_peer_id(replaced).ok();
         }
+
         let is_wanted = self.dialler.connected(connection, peer, now.instant);
         if is_wanted {
             self.swarm.behaviour_mut().limits.bypass_peer_id(&peer);
@@ -128,6 +130,7 @@ impl Network {
         if outbound && on_demand.is_none() {
             self.book.reached(peer, &place, now.wall);
         }
+
         if self.links.contains_key(&peer) {
             return;
         }
@@ -138,6 +141,7 @@ impl Network {
             outbound,
             network: address::network(&place).filter(|_| !is_wanted),
         });
+
         let link = Link {
             node,
             place,
@@ -152,6 +156,7 @@ impl Network {
             role: PeerRole::default(),
         };
         self.links.insert(peer, link);
+
         if self.mutes.is_muted(&peer) {
             self.swarm.behaviour_mut().gossip.set_application_score(&peer, crate::mute::SCORE);
         }
@@ -179,16 +184,19 @@ impl Network {
         let Some(link) = self.links.remove(&peer) else { return };
         let content = self.has_enough_peers();
         let now = self.now();
+
         self.dialler.disconnected(&peer, content, &mut self.rng, now.instant);
         if link.on_demand.is_none() {
             let lasted = now.instant.duration_since(link.since);
             self.book.ended(&peer, lasted, &mut self.rng, now);
         }
+
         self.outbox.disconnected(&peer, now.instant);
         self.end_rounds(&peer);
         if self.role.is_leaf() && link.is_to_hub() && link.on_demand.is_none() {
             self.compare_nodes_with_all();
         }
+
         self.presences.forget(&peer);
         self.events.push_back(NetworkEvent::Disconnected { node: link.node });
         self.dial_from_book();
@@ -200,6 +208,7 @@ impl Network {
             tracing::debug!(%peer, %error, "cannot reach a node for a request about files");
             return;
         }
+
         if let Some(BookDial { peer, .. }) = self.book_dials.remove(&connection) {
             tracing::debug!(%peer, %error, "cannot reach a node in the address book");
             self.book.failed(&peer, &mut self.rng, now);
@@ -210,9 +219,11 @@ impl Network {
             self.dial_from_book();
             return;
         }
+
         let content = self.has_enough_peers();
         let failed = self.dialler.failed(connection, content, &mut self.rng, now.instant);
         let Some(place) = failed else { return };
+
         let reason = match error {
             DialError::LocalPeerId { .. } | DialError::NoAddresses => {
                 self.dialler.give_up(&place);
@@ -242,6 +253,7 @@ impl Network {
             self.swarm.disconnect_peer_id(peer).ok();
             return;
         }
+
         let printable = info.agent_version.chars().filter(|c| !c.is_control());
         let software: String = printable.take(SOFTWARE_CHARS_MAX).collect();
         if link.software.as_ref() != Some(&software) {

@@ -99,6 +99,7 @@ impl Body for PieceAnswer {
                 return frame.write(io).await;
             }
         };
+
         // The thread holds the slot, because it keeps running if the stream times out.
         let slot = slots.for_piece().await?;
         let compression = slots.compression();
@@ -107,16 +108,19 @@ impl Body for PieceAnswer {
             (OptionalFrame::new(data, compress, ANSWER_BYTES_MAX), !compress)
         };
         let encode_relayed = encode.clone();
+
         let (mut encoded, relayed, _slot) = spawn_blocking(move || {
             let data = source.piece(&question);
             let relayed = if data.is_none() { source.relay(from, question) } else { None };
             (encode(data), relayed, slot)
         })
         .await?;
+
         if let Some(relayed) = relayed {
             let data = relayed.await;
             encoded = spawn_blocking(move || encode_relayed(data)).await?;
         }
+
         let (frame, is_timed) = encoded;
         let frame = frame?;
         let begun = Instant::now();

@@ -92,6 +92,7 @@ pub fn addresses(data: &[u8]) {
     read_both::<NodesRequest, NodesResponse>(data);
     let length = u32::try_from(data.len()).unwrap_or(u32::MAX);
     read_both::<NodesRequest, NodesResponse>(&framed(PLAIN, length, data));
+
     let Ok(text) = core::str::from_utf8(data) else { return };
     for kind in [TransportKind::Tcp, TransportKind::Memory] {
         for purpose in [Purpose::Listen, Purpose::Dial, Purpose::External] {

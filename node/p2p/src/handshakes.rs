@@ -54,6 +54,7 @@ impl PendingHandshakes {
         if self.all.len() >= self.count_max {
             self.abort_oldest();
         }
+
         let alive = Arc::new(());
         let (abort, registration) = AbortHandle::new_pair();
         self.all.push_back(Handshake { network, abort, alive: Arc::downgrade(&alive) });

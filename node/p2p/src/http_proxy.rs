@@ -84,13 +84,16 @@ async fn connect(proxy: Proxy, place: String) -> io::Result<Compat<TcpStream>> {
     if proxy.is_bypassed(host, port.parse().unwrap_or_default()) {
         return connect_directly(place).await;
     }
+
     let authority = proxy.authority();
     let failed = |error: &dyn core::fmt::Display| {
         io::Error::other(format!("the proxy {authority} cannot connect to {place}: {error}"))
     };
+
     let mut stream = TcpStream::connect(authority).await.map_err(|error| failed(&error))?;
     stream.set_nodelay(true)?;
     stream.write_all(proxy.connect_request(&place).as_bytes()).await?;
+
     // Read one byte at a time, because the bytes after the header belong to the peer.
     let mut answer = Vec::new();
     while !answer.ends_with(b"\r\n\r\n") {
@@ -99,6 +102,7 @@ async fn connect(proxy: Proxy, place: String) -> io::Result<Compat<TcpStream>> {
         }
         answer.push(stream.read_u8().await.map_err(|error| failed(&error))?);
     }
+
     let answer = String::from_utf8_lossy(&answer);
     match answer.split(' ').nth(1).unwrap_or_default() {
         status if status.len() == 3 && status.starts_with('2') => Ok(stream.compat()),

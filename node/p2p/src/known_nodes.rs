@@ -44,6 +44,7 @@ impl Network {
         if self.known_nodes.seen.as_ref() == Some(&seen) {
             return;
         }
+
         self.publish_topology();
         let now = self.now();
         let nodes = self.book.nodes().map(|(peer, entry)| {

@@ -77,6 +77,7 @@ impl Network {
         let hubs = || self.links.iter().filter(|(_, link)| link.is_to_hub());
         let connected: Vec<NodeId> = hubs().map(|(_, link)| link.node).collect();
         let available = [self.hub_candidates(now), connected.clone()].concat();
+
         self.dialler.is_bootstrapped =
             connected.iter().any(|hub| available.iter().any(|it| it != hub));
         if let Some((_, link)) =
@@ -84,22 +85,26 @@ impl Network {
         {
             self.leaf.choice.prefer(link.node);
         }
+
         if *self.leaf.rotate_at.get_or_insert_with(|| now + self.rng.jittered(HUB_ROTATION)) <= now
         {
             self.leaf.rotate_at = None;
             self.leaf.choice.rotate(&connected);
         }
+
         // A hub that is not chosen would otherwise be shown as down long after a brief outage.
         let is_available =
             |peer: &PeerId| address::node_of(peer).is_some_and(|it| available.contains(&it));
         let down = self.book.nodes().find(|(peer, entry)| entry.is_down && is_available(peer));
         let down = down.map(|(peer, _)| *peer);
+
         let chosen = self.leaf.choice.choose(&available);
         for peer in chosen.iter().filter_map(address::peer_of).chain(down) {
             if !self.links.contains_key(&peer) && !self.is_dialling(&peer) {
                 self.dial_entry(peer, self.book.places_of(&peer), None);
             }
         }
+
         let kept = self.leaf.choice.choose(&connected);
         for peer in self.links.keys().copied().collect::<Vec<_>>() {
             let Some(link) = self.links.get(&peer) else { continue };

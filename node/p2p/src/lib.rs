@@ -351,6 +351,7 @@ impl Places {
             let parsed = texts.iter().map(|text| address::parse(text, purpose, kind));
             parsed.collect::<Result<Vec<_>, _>>()
         };
+
         let peers = read(peers, Purpose::Dial)?;
         if peers.len() > config::TARGETS_MAX {
             return Err(NetworkError::TooManyPeers);
@@ -675,11 +676,13 @@ impl Network {
         for listener in std::mem::take(&mut self.listeners) {
             self.swarm.remove_listener(listener);
         }
+
         let peers: Vec<_> = self.swarm.connected_peers().copied().collect();
         for peer in peers {
             // This fails if the peer has already disconnected.
             self.swarm.disconnect_peer_id(peer).ok();
         }
+
         let closed = timeout(SHUTDOWN_TIMEOUT, async {
             while self.swarm.network_info().num_peers() > 0 {
                 if let SwarmEvent::ConnectionEstablished { peer_id, .. } =
@@ -692,6 +695,7 @@ impl Network {
         if closed.await.is_err() {
             tracing::info!("some connections did not close in time");
         }
+
         self.book_file.close(&self.book).await;
     }
 }

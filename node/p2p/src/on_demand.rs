@@ -117,6 +117,7 @@ impl Network {
         if failed_at.is_some_and(|at| now.duration_since(*at) < RETRY_AFTER) {
             return false;
         }
+
         let mut places = self.dialler.places_of(&peer);
         if self.discover {
             places.extend(self.book.places_of(&peer));
@@ -127,6 +128,7 @@ impl Network {
         if !self.make_room_on_demand(waited, now) {
             return true;
         }
+
         // Reusing the listening port fails for a minute after each closed connection.
         let opts: DialOpts = DialOpts::peer_id(peer).addresses(places).allocate_new_port().build();
         let connection = opts.connection_id();
@@ -147,6 +149,7 @@ impl Network {
         if pending >= share(self.limits.pending / 2) {
             return false;
         }
+
         if dials.len() < share(self.limits.outbound / 5 * 3) {
             return true;
         }

@@ -185,6 +185,7 @@ impl Network {
             if entry.request.is_abandoned() {
                 continue;
             }
+
             let waited = now.duration_since(entry.since);
             let is_greeted = self.links.get(&entry.peer).map(|link| link.greeting.is_none());
             let may_wait = match is_greeted {
@@ -218,6 +219,7 @@ impl Network {
                 behaviour.confirmations.send_request(&peer, inquiry.clone())
             }
         };
+
         self.outbox.sent.insert((lane, id), entry);
         *self.outbox.in_flight.entry((peer, lane)).or_default() += 1;
     }

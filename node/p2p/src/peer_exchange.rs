@@ -106,6 +106,7 @@ impl Network {
             self.compare_nodes(peer);
         }
         self.tell_leaves_of_changed_hubs();
+
         let now = self.now().instant;
         let pace = &self.pace;
         // A leaf that has its hubs needs other addresses only for files, and can wait for them.
@@ -113,6 +114,7 @@ impl Network {
         let usual = pace.exchange * if is_settled { 2 } else { 1 };
         let every = if self.exchange.has_news { pace.exchange_news } else { usual };
         let due = self.exchange.last.is_none_or(|at| now.duration_since(at) >= every);
+
         let choice = self.rng.below(self.links.len());
         if due && let Some(peer) = self.links.keys().nth(choice).copied() {
             self.exchange.has_news = false;
@@ -130,12 +132,14 @@ impl Network {
         {
             return;
         }
+
         let topology = std::sync::Arc::clone(&self.topology.borrow());
         let hubs = topology.nodes.values().filter(|it| it.is_proven && it.agency.is_some());
         let hubs: BTreeSet<String> = hubs.filter_map(|it| it.address.clone()).collect();
         if hubs.is_subset(&self.exchange.told_hubs) && !self.exchange.has_new_leaf {
             return;
         }
+
         self.exchange.has_new_leaf = false;
         self.exchange.told_hubs = hubs;
         self.exchange.told_at = Some(Instant::now());
@@ -206,10 +210,12 @@ impl Network {
             tracing::debug!(%peer, "peer exceeded the rate limit for node record requests");
             return;
         }
+
         let answer = self.book.answer(request, &place, now.wall);
         let differs = matches!(answer, NodesResponse::Buckets(_));
         // This fails if the peer has already disconnected.
         self.swarm.behaviour_mut().peers.send_response(channel, answer).ok();
+
         let NodesRequest::Compare { root } = request else { return };
         let is_new_root = self.exchange.roots.insert(peer, *root) != Some(*root);
         // A request with a known root may only be the peer's reaction to our own round.
@@ -262,6 +268,7 @@ impl Network {
     fn learn_nodes(&mut self, sender: PeerId, records: Vec<Vec<u8>>) -> bool {
         let now = self.now();
         let Some(link) = self.links.get(&sender) else { return false };
+
         let mut new = false;
         for bytes in records {
             let Ok(record) = NodeRecord::decode(bytes) else { continue };
@@ -282,6 +289,7 @@ impl Network {
                 LearnOutcome::Nothing => {}
             }
         }
+
         for (peer, link) in
             self.links.iter().filter(|(_, link)| link.role.is_old || link.role.report.is_some())
         {
@@ -297,6 +305,7 @@ impl Network {
     pub(crate) fn renew_own_record(&mut self) -> bool {
         let now = self.now().wall;
         let addresses = address::widest(self.own_addresses().filter(|_| !self.role.is_leaf()));
+
         let held = self.book.own_record();
         let moved = held.is_none_or(|held| held.addresses() != addresses);
         let late = held.is_none_or(|held| {
@@ -306,6 +315,7 @@ impl Network {
         if !moved && !late {
             return false;
         }
+
         let latest = held.map(NodeRecord::issued_at).max(Some(self.exchange.newer_than));
         let after = latest.unwrap_or_default().after(Duration::from_millis(1));
         let issued_at = now.max(after);
@@ -315,6 +325,7 @@ impl Network {
             issued_at,
             expires_at: issued_at.after(NODE_RECORD_LIFETIME_MAX),
         };
+
         match NodeRecord::sign(&self.key, &self.federation, &statement) {
             Ok(record) => self.book.set_own_record(record),
             Err(error) => tracing::error!(%error, "cannot sign this node's node record"),

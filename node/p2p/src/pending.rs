@@ -65,6 +65,7 @@ impl Announcements {
         self.waiting.insert(self.token_last, waiting);
         let tokens = self.by_peer.entry(peer).or_default();
         tokens.push_back(self.token_last);
+
         let crowding = if tokens.len() > ANNOUNCEMENTS_PER_PEER_MAX {
             Some(peer)
         } else if self.waiting.len() > ANNOUNCEMENTS_MAX {
@@ -144,6 +145,7 @@ impl<I: Copy + Eq + Hash, C> PendingRequests<I, C> {
         if of_peer >= QUESTIONS_PER_PEER_MAX || all >= QUESTIONS_MAX {
             return PushOutcome::Dropped;
         }
+
         let question = PendingRequest { id, peer, channel };
         if !is_for_page(&request) {
             return PushOutcome::Ask(self.wait(question), request);

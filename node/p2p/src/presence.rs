@@ -179,6 +179,7 @@ impl Network {
                 now.duration_since(*sent_at) >= every * factor
             })
         };
+
         let due: Vec<PeerId> = self.links.keys().filter(is_due).copied().collect();
         for peer in due {
             self.send_presence_to(peer);
@@ -194,6 +195,7 @@ impl Network {
                     Ok(request) => request,
                     Err(malformed) => return self.misbehaved(&peer, &malformed),
                 };
+
                 let now = self.now().wall;
                 let is_double = self.presences.lives.see(node, request.life, now);
                 let own = Presence { at: now, life: self.presences.life, is_double };
@@ -207,6 +209,7 @@ impl Network {
                 if let Some(node) = address::node_of(&peer).filter(|_| is_probe) {
                     self.on_probed(peer, node, response.life);
                 }
+
                 // Assume that the peer read its clock halfway through the round trip.
                 let at = sent_at.wall.after(sent_at.instant.elapsed() / 2);
                 let clock = Some(Clock::beside(at, response.at));

@@ -173,6 +173,7 @@ impl Network {
             } => (peer, None),
             _ => return,
         };
+
         let Some(link) = self.links.get_mut(&peer) else { return };
         link.role.update(report);
         self.book.note_role(&peer, link.role.report.as_ref());
@@ -196,17 +197,20 @@ impl Network {
             Some(report) => report.has_reached,
             None => None,
         });
+
         // Without a council, as in a program that uses only this crate, a leaf would find no hubs.
         let is_observed = self.role.council.is_some() && !self.role.is_declined;
         let Some(is_hub) = evidence.max().filter(|_| is_observed) else { return };
         if self.role.is_hub.replace(is_hub) == Some(is_hub) {
             return;
         }
+
         tracing::info!(role = if is_hub { "hub" } else { "leaf" }, "this node's role has changed");
         if let Some(file) = &self.role.file {
             // Without the file, the next start observes the role again.
             if is_hub { std::fs::remove_file(file) } else { std::fs::write(file, "") }.ok();
         }
+
         self.dialler.is_bootstrapped = false;
         self.known_nodes.invalidate();
         self.send_role_to_all();

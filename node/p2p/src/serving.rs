@@ -210,6 +210,7 @@ impl Serving {
                     <= SIGNATURES_PER_WINDOW_MAX
             }
         };
+
         if is_allowed {
             self.waiting.push((peer, request));
         }
@@ -239,6 +240,7 @@ impl Network {
             // The node of a former member never answers the greeting. It only hands over bundles.
             let is_open_to_all = matches!(&request, Incoming::Removals(_, message, _)
                 if message.bundle.is_some() || link.greeting.is_none());
+
             if is_reader || is_open_to_all {
                 let slots = link.slots.clone();
                 self.mark_used(&peer);

@@ -98,6 +98,7 @@ impl Network {
         let link = self.links.get(peer);
         let is_dialled = link.is_some_and(|link| link.outbound);
         let has_reached = is_dialled.then_some(true).or(self.dial_backs.has_reached(peer));
+
         let mut view = NodeView::default();
         if has_reached != Some(false) && !link.is_some_and(|link| link.role.is_leaf()) {
             let mut places = entry.current_addresses();
@@ -111,6 +112,7 @@ impl Network {
                 view.host = Some(peer.to_string());
             }
         }
+
         NodeView {
             agency: entry.agency(),
             is_proven: has_reached.unwrap_or(entry.was_reached()),
@@ -126,11 +128,13 @@ impl Network {
         entries.extend(self.book.nodes());
         let view = |(peer, entry)| Some((address::node_of(peer)?, self.view_of(peer, entry)));
         let mut nodes: BTreeMap<NodeId, NodeView> = entries.into_iter().filter_map(view).collect();
+
         let places = self.book.own_record().map(|own| address::read(own.addresses()));
         let mut own =
             located(*self.swarm.local_peer_id(), &places.unwrap_or_default(), self.role.machine());
         own.host = own.host.or(Some(self.own.to_string())).filter(|_| !self.role.is_leaf());
         nodes.insert(self.own, NodeView { agency: self.agency, ..own });
+
         // A federation on one loopback address is a trial, whose nodes stand for separate hosts.
         let hubs = || nodes.values().filter_map(|it| it.address.as_deref().zip(it.host.as_ref()));
         let first = hubs().next().map(|(_, host)| host);
@@ -140,6 +144,7 @@ impl Network {
                 view.host = view.host.as_ref().map(|_| node.to_string());
             }
         }
+
         let unreachable = self.swarm.external_addresses().filter(|_| self.role.is_unreachable());
         let unreachable = unreachable.map(ToString::to_string).collect();
         let topology =

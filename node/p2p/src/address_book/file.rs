@@ -74,10 +74,12 @@ impl AddressBook {
             if peer == self.own {
                 continue;
             }
+
             let bytes = HEXLOWER.decode(line.record.as_bytes()).unwrap_or_default();
             let record = NodeRecord::decode(bytes)
                 .ok()
                 .filter(|record| record.node() == line.node && record.verify(federation).is_ok());
+
             let places = address::read(&line.places).into_iter();
             let places = places.filter(|place| self.is_usable(&peer, place)).take(PLACES_MAX);
             let entry = BookEntry {
@@ -87,12 +89,14 @@ impl AddressBook {
                 failures: line.failures,
                 ..BookEntry::default()
             };
+
             self.entries.entry(peer).or_insert(entry).update_group();
             if let Some(record) = record {
                 let addresses = address::read(record.addresses());
                 self.set_record(peer, record, &addresses);
             }
         }
+
         self.revision += 1;
         Ok(())
     }

@@ -68,6 +68,7 @@ impl AddressBook {
                             .get(name.as_slice())
                             .is_none_or(|known| known.is_older_than(record))
                 };
+
                 let mut lacked = self.shareable(listener, now).into_iter().filter(lacks);
                 let records: Vec<_> = lacked
                     .by_ref()
