@@ -201,6 +201,7 @@ impl TallyOfSegment {
         let slot = usize::try_from(agency).ok().and_then(|agency| self.parts.get_mut(agency));
         let Some(slot) = slot else { return };
         let AgencySums { tally, high_value } = &mut **slot.get_or_insert_default();
+
         let kind = first_ordinal(self.kind.as_ref(), doc);
         let [dataset, service, series] = self.kinds.map(|known| kind.is_some() && kind == known);
         tally.data_services += u64::from(service);
@@ -208,6 +209,7 @@ impl TallyOfSegment {
         if !dataset {
             return;
         }
+
         tally.datasets += 1;
         tally.without_licence += u64::from(first_ordinal(self.licence.as_ref(), doc).is_none());
         tally.without_format += u64::from(first_ordinal(self.format.as_ref(), doc).is_none());
@@ -216,6 +218,7 @@ impl TallyOfSegment {
             tally.distributions += 1;
             count_bits(&mut tally.of_distributions, marks);
         }
+
         let points = self.points.first(doc).unwrap_or_default();
         let rating = Rating::of(u32::try_from(points).unwrap_or(u32::MAX));
         if let Some(place) = Rating::ALL.iter().position(|known| *known == rating)
@@ -223,6 +226,7 @@ impl TallyOfSegment {
         {
             *count += 1;
         }
+
         for term in self.high_value.iter().flat_map(|column| column.ords().values_for_doc(doc)) {
             *high_value.entry(term).or_default() += 1;
         }

@@ -125,6 +125,7 @@ pub(crate) fn composed(text: &str) -> Cow<'_, str> {
     if !text.as_bytes().contains(&0xcc) {
         return Cow::Borrowed(text);
     }
+
     let mut joined = String::with_capacity(text.len());
     for c in text.chars() {
         let base = joined.chars().next_back();

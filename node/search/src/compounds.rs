@@ -71,17 +71,20 @@ fn split<'w>(
     if !WORD_CHARS.contains(&length) || !word.chars().all(char::is_alphabetic) {
         return Ok(None);
     }
+
     let mut best = None;
     let mut best_rank = 0;
     for (at, _) in word.char_indices().take(length - LAST_CHARS_MIN + 1).skip(FIRST_CHARS_MIN) {
         let (first, last) = word.split_at(at);
         let bare = first.strip_suffix('s').filter(|it| it.chars().count() >= FIRST_CHARS_MIN);
         let first = bare.unwrap_or(first);
+
         let title_words = vocabulary.fields.title_words;
         let letters = first.chars().count();
         let is_word = is_known(first, vocabulary)?;
         let begins = letters >= PREFIX_CHARS_MIN && vocabulary.has_prefix(title_words, first)?;
         let is_last_word = is_known(last, vocabulary)?;
+
         let rank = match (is_word, begins, is_last_word || ends(last, vocabulary)?) {
             (true, _, true) => 5,
             (false, true, true) => 4,
@@ -91,6 +94,7 @@ fn split<'w>(
             (false, true, false) if letters >= LONG_CHARS_MIN && bare.is_some() => 1,
             _ => 0,
         };
+
         if rank > best_rank {
             best = Some((first, last));
             best_rank = rank;

@@ -343,14 +343,17 @@ impl BlockDisMaxScorer {
             }
             !block.is_empty()
         });
+
         let next = self.sources.iter().filter_map(|(_, block)| block.first());
         let first = next.map(|(doc, _)| *doc).min().unwrap_or(TERMINATED);
         self.first = first;
         self.doc = first;
+
         let found = &mut self.found;
         let scores = self.scores.as_mut_slice();
         found.clear();
         scores.fill((0.0, 0.0));
+
         for (source, block) in &mut self.sources {
             while let Some(&(last, _)) = block.last() {
                 for (doc, score) in &*block {

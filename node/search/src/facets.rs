@@ -57,6 +57,7 @@ impl Numbering {
         let readers = searcher.segment_readers();
         let columns = readers.iter().map(|segment| segment.fast_fields().str(term.name()));
         let columns: Vec<Option<StrColumn>> = columns.collect::<tantivy::Result<_>>()?;
+
         let mut streams = Vec::new();
         for (segment, column) in columns.iter().enumerate() {
             let Some(column) = column else { continue };
@@ -65,6 +66,7 @@ impl Numbering {
                 streams.push((segment, stream));
             }
         }
+
         let mut values = Vec::new();
         let mut of_segments = vec![Vec::new(); readers.len()];
         let mut least = Vec::new();
@@ -86,6 +88,7 @@ impl Numbering {
             });
         }
         drop(streams);
+
         let combinations = readers.iter().zip(&columns).map(|(segment, column)| {
             let Some(column) = column else { return Arc::default() };
             let cached = combined.entry((segment.segment_id(), term));
@@ -110,12 +113,14 @@ impl Numbering {
             best.truncate(most);
         }
         best.sort_unstable();
+
         // The engine reads values fastest in ordinal order.
         let mut places: Vec<_> =
             best.iter().enumerate().map(|(rank, (.., place))| (*place, rank)).collect();
         places.sort_unstable();
         let mut named: Vec<_> =
             best.into_iter().map(|(Reverse(count), ..)| (String::new(), count)).collect();
+
         for of_segment in places.chunk_by(|((one, _), _), ((other, _), _)| one == other) {
             let Some(((segment, _), _)) = of_segment.first() else { continue };
             let Some(column) = self.column(*segment) else { continue };

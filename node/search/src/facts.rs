@@ -123,6 +123,7 @@ fn visit_segment(segment: &SegmentReader, visit: &mut dyn FnMut(Facts)) -> tanti
     let categories = Parsed::new(segment, Term::HighValue, |it| {
         vocabulary::high_value_category(it)?.annex_section()
     })?;
+
     let columns = segment.fast_fields();
     let high = columns.u64("id_high")?;
     let low = columns.u64("id_low")?;
@@ -131,6 +132,7 @@ fn visit_segment(segment: &SegmentReader, visit: &mut dyn FnMut(Facts)) -> tanti
     let signed = columns.u64("signed")?;
     let overdue = columns.u64("overdue")?;
     let licences = columns.str(Term::Licence.name())?;
+
     for doc in segment.doc_ids_alive() {
         let note = notes.of(doc).next();
         if (note.is_some() || kinds.of(doc).next() == Some(DatasetKind::Dataset))

@@ -206,6 +206,7 @@ impl<S: Source> Follower<S> {
             self.writer.reopen()?;
             self.read = self.writer.follow(self.source.origin())?;
         }
+
         let last = self.source.last_change().map_err(IndexerError::Source)?;
         let first = self.source.first_change().map_err(IndexerError::Source)?;
         // Rebuild if changes were pruned unread, or if the log ends before the cursor and so must
@@ -215,6 +216,7 @@ impl<S: Source> Follower<S> {
             self.committed_at = Some(now);
             return Ok(Step::More);
         }
+
         let changes = self.source.changes_after(self.read, CHANGES_PER_STEP);
         let changes = changes.map_err(IndexerError::Source)?;
         let drained = changes.len() < CHANGES_PER_STEP;
@@ -222,6 +224,7 @@ impl<S: Source> Follower<S> {
         if self.read == self.writer.cursor() {
             return Ok(Step::Idle);
         }
+
         if !changes.is_empty() {
             self.read_at = now;
         }

@@ -493,6 +493,7 @@ fn create_empty(dir: &Path) -> Result<Search, SearchError> {
             );
         }
     }
+
     fs::create_dir_all(dir).map_err(io)?;
     let (schema, fields) = schema::schema();
     let index = Index::create_in_dir(dir, schema);

@@ -103,6 +103,7 @@ impl PlaceKeys {
             names.push(&document.agency_name);
         }
         names.extend(resource.spatial.iter().filter(|place| !place.contains("://")));
+
         let mut keys = BTreeSet::new();
         for name in names.into_iter().filter(|name| name.len() <= NAME_BYTES_MAX).take(NAMES_MAX) {
             if !self.0.contains_key(name) {
@@ -113,6 +114,7 @@ impl PlaceKeys {
             }
             keys.extend(self.0.get(name).cloned().flatten());
         }
+
         if keys.is_empty() {
             let boxes = resource.geometry.iter().filter_map(|text| Bounds::of(text));
             let real = boxes.reduce(Bounds::and).and_then(municipality_of);
@@ -176,6 +178,7 @@ impl Place {
     ) -> tantivy::Result<Option<Self>> {
         let Some(all @ [.., last]) = question.get(name.clone()) else { return Ok(None) };
         let typed: Vec<String> = all.iter().map(|word| word.text.clone()).collect();
+
         let is = |at: Option<usize>, wanted: &[&str]| {
             at.and_then(|at| question.get(at)).is_some_and(|it| wanted.contains(&it.text.as_str()))
         };
@@ -183,6 +186,7 @@ impl Place {
         let is_county = is(Some(name.end), &COUNTY);
         let is_region = is(name.start.checked_sub(1), &["region"]);
         let is_marked = is_municipal || (last.is_capitalised && name.start > 0);
+
         let own_key = key(&typed);
         let wider_key = county_key(&typed);
         if MUNICIPAL.contains(&last.text.as_str())
@@ -190,15 +194,18 @@ impl Place {
         {
             return Ok(None);
         }
+
         // Any agency can choose its name, and must not turn an ordinary word into a place.
         let may_be_name = last.is_wanted && last.meant.is_empty();
         let is_indexed = |key: &str| -> tantivy::Result<bool> {
             Ok(may_be_name && vocabulary.has_term(vocabulary.fields.place, key)?)
         };
+
         let real = municipalities::of_publisher(&typed.join(" "));
         let code = COUNTIES.iter().find(|(key, _)| *key == wider_key).map(|(_, code)| *code);
         let has_own = real.is_some() || is_indexed(&own_key)?;
         let has_wider = code.is_some() || is_indexed(&wider_key)?;
+
         let end = name.end + usize::from(is_municipal || is_county);
         let mut place = Self {
             phrase: name.start - usize::from(is_region)..end,
@@ -208,6 +215,7 @@ impl Place {
             county: None,
             members: Vec::new(),
         };
+
         if has_wider && (is_county || is_region || !has_own) {
             let members = municipalities::all().iter().filter(|one| Some(one.county) == code);
             place.key = wider_key;

@@ -165,6 +165,7 @@ impl QueryExpander<'_> {
         let all: Vec<&str> = tokens.iter().map(|(word, _)| word.as_str()).collect();
         let forms: Vec<Forms> =
             all.iter().map(|word| Forms::of(word, &mut self.vocabulary.analysis)).collect();
+
         let mut words = Vec::new();
         for ((text, range), meant) in tokens.iter().zip(Synonyms::known().meant(&forms)) {
             let written = typed.get(range.clone()).unwrap_or_default();
@@ -176,6 +177,7 @@ impl QueryExpander<'_> {
                 is_place: false,
             });
         }
+
         let places = places::find(&words, &self.vocabulary)?;
         // If there are only question words, they are the search terms.
         let has_content = !places.is_empty() || words.iter().any(|word| word.is_wanted);
@@ -187,6 +189,7 @@ impl QueryExpander<'_> {
                 word.is_wanted = false;
             }
         }
+
         Ok(Reading {
             values: RankedValues::find(values, &words, &mut self.vocabulary)?,
             wanted: words.iter().filter(|word| word.is_wanted).count(),

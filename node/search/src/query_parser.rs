@@ -67,11 +67,13 @@ pub(crate) fn query(words: &str, fields: &Fields) -> Result<Option<Clause>, Sear
     if words.len() > QUERY_BYTES_MAX {
         return Err(SearchError::TooLong { bytes: words.len() });
     }
+
     let typed = analysis::composed(words);
     let mut builder = Builder::new(fields);
     let mut required: Vec<Clause> = Vec::new();
     let mut optional: Vec<Clause> = Vec::new();
     let mut count = 0;
+
     for chunk in typed.split_whitespace() {
         let parts = builder.analysis.words(chunk);
         count += parts.len().max(1);
@@ -85,6 +87,7 @@ pub(crate) fn query(words: &str, fields: &Fields) -> Result<Option<Clause>, Sear
             None => {}
         }
     }
+
     // If there are only stop words, they are the search terms.
     if required.is_empty() {
         required = core::mem::take(&mut optional);
@@ -92,6 +95,7 @@ pub(crate) fn query(words: &str, fields: &Fields) -> Result<Option<Clause>, Sear
     if required.is_empty() {
         return Ok(None);
     }
+
     let required = required.into_iter().map(|clause| (Occur::Must, clause));
     let optional = optional.into_iter().map(|clause| (Occur::Should, clause));
     let all: Clause = Box::new(BooleanQuery::new(required.chain(optional).collect()));
@@ -264,6 +268,7 @@ impl<'a> Builder<'a> {
     fn ways(&mut self, word: &str) -> Vec<Alternative> {
         let Fields { title, keyword, body, title_words, name_words, body_words, .. } = *self.fields;
         let mut ways = Vec::new();
+
         let swedish = self.analysis.swedish(word);
         if let Some(stem) = &swedish {
             ways.push(Alternative::term(title.swedish, stem, TITLE_BOOST));
@@ -275,6 +280,7 @@ impl<'a> Builder<'a> {
             ways.push(Alternative::term(keyword.english, &stem, KEYWORD_BOOST));
             ways.push(Alternative::term(body.english, &stem, 1.0));
         }
+
         ways.push(Alternative::term(name_words, word, NAME_BOOST));
         let folded = self.analysis.folded(word);
         if !folded.is_empty() {
@@ -282,6 +288,7 @@ impl<'a> Builder<'a> {
             ways.push(Alternative::term(name_words, &folded, NAME_BOOST * FOLDED_BOOST));
             ways.push(Alternative::term(body_words, &folded, FOLDED_BOOST));
         }
+
         if let Some(beginning) = prefix_of(word, swedish.as_deref()) {
             ways.push(Alternative::beginning(title_words, beginning, TITLE_PREFIX));
             ways.push(Alternative::beginning(name_words, beginning, NAME_PREFIX));
@@ -290,6 +297,7 @@ impl<'a> Builder<'a> {
             ways.push(Alternative::term(title_words, word, 1.0));
             ways.push(Alternative::term(body_words, word, 1.0));
         }
+
         if let Some(stem) = swedish.filter(|stem| stem.chars().count() >= ENDING_CHARS_MIN) {
             ways.push(Alternative::beginning(
                 self.fields.endings,

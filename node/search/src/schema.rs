@@ -129,6 +129,7 @@ pub(crate) fn schema() -> (Schema, Fields) {
                 .set_index_option(IndexRecordOption::Basic),
         )
     };
+
     let mut weighted = |name: &str| WeightedFields {
         swedish: builder.add_text_field(&format!("{name}_sv"), text(analysis::SWEDISH)),
         english: builder.add_text_field(&format!("{name}_en"), text(analysis::ENGLISH)),
@@ -136,6 +137,7 @@ pub(crate) fn schema() -> (Schema, Fields) {
     let title = weighted("title");
     let keyword = weighted("keyword");
     let body = weighted("body");
+
     let fields = Fields {
         id: builder.add_bytes_field("id", BytesOptions::default().set_indexed()),
         id_high: builder.add_u64_field("id_high", FAST),
@@ -275,6 +277,7 @@ impl DocumentBuilder {
         let resource = &document.resource;
         let mut filled = TantivyDocument::with_capacity(DOCUMENT_BYTES);
         self.identify(&mut filled, document);
+
         let mut endings = String::new();
         for (texts, words, stems) in
             [(&resource.title, title_words, title), (&resource.keyword, body_words, keyword)]
@@ -284,6 +287,7 @@ impl DocumentBuilder {
                     .push_str(&self.text(&mut filled, &value.text, words, stems.of(value)).endings);
             }
         }
+
         let forms = resource.distribution.iter();
         let of_forms = forms.flat_map(|form| form.title.iter().chain(&form.description));
         for value in resource.description.iter().chain(of_forms) {
@@ -291,6 +295,7 @@ impl DocumentBuilder {
             let text = plain.as_deref().unwrap_or(&value.text);
             self.text(&mut filled, text, body_words, body.of(value));
         }
+
         for table in &document.tables {
             let columns = table.columns.iter().flat_map(|one| [&one.name, &one.description]);
             for value in columns.chain([&table.title]).filter(|value| !value.is_empty()) {
@@ -300,6 +305,7 @@ impl DocumentBuilder {
         for place in resource.spatial.iter().filter(|place| !place.contains("://")) {
             self.text(&mut filled, place, body_words, [None; 2]);
         }
+
         let publishers = resource.publisher.iter().flat_map(|publisher| &publisher.name);
         let names: BTreeSet<&str> = publishers
             .map(|name| name.text.as_str())
@@ -308,6 +314,7 @@ impl DocumentBuilder {
         for name in names {
             self.text(&mut filled, name, name_words, [None; 2]);
         }
+
         filled.add_text(self.fields.endings, endings);
         for key in self.places.of(document) {
             filled.add_text(self.fields.place, key);
@@ -316,12 +323,14 @@ impl DocumentBuilder {
             filled.add_text(*field, &terms);
             terms.clear();
         }
+
         let prefix = if is_listed { LISTED_BY } else { "" };
         filled.add_text(self.fields.term(Term::Agency), format!("{prefix}{}", document.agency));
         if is_listed {
             // No IRI looks like this, so the term can also select all listed entries.
             filled.add_text(self.fields.term(Term::Refers), LISTED_BY);
         }
+
         self.count(&mut filled, document);
         self.add_spellings(&mut filled, resource);
         self.add_publisher_spellings(&mut filled, resource);

@@ -238,6 +238,7 @@ fn collect(
         MatchScope::Whole => FuzzyTermQuery::new(term, errors, true),
         MatchScope::Beginning => FuzzyTermQuery::new_prefix(term, errors, true),
     };
+
     for segment in searcher.segment_readers() {
         let index = segment.inverted_index(field)?;
         let mut found = index.terms().search(query.automaton()?).into_stream()?;
@@ -265,11 +266,13 @@ fn nearest_beginning(word: &str, longer: &str) -> String {
     let at = |row: &[usize], place: Option<usize>| {
         place.and_then(|place| row.get(place)).copied().unwrap_or(usize::MAX / 2)
     };
+
     let mut rows = (Vec::new(), (0..=word.len()).collect::<Vec<usize>>());
     let mut best = (word.len(), 0);
     let mut last = None;
     // A prefix that is longer by more than the allowed edits cannot be nearer.
     let longest = word.len() + usize::from(BEGINNING_ERRORS_MAX);
+
     for (length, letter) in (1..).zip(longer.chars().take(longest)) {
         let mut row = vec![length];
         for (place, typed) in word.iter().enumerate() {
@@ -285,6 +288,7 @@ fn nearest_beginning(word: &str, longer: &str) -> String {
             ];
             row.push(ways.into_iter().min().unwrap_or(usize::MAX / 2));
         }
+
         best = best.min((at(&row, Some(word.len())), length));
         rows = (rows.1, row);
         last = Some(letter);

@@ -88,6 +88,7 @@ impl Synonyms {
         let mut analysis = Analysis::new();
         let mut all = Self::default();
         let mut question_words = 0;
+
         for line in list.lines().filter(|line| !line.starts_with('#')) {
             let Some((typed, meant)) = line.split_once('\t') else { continue };
             let phrases = meant.split(',').map(|phrase| analysis.words(phrase));

@@ -119,6 +119,7 @@ impl FileValues {
         let mut columns = Vec::new();
         let mut entries = Vec::new();
         let mut starts = Vec::new();
+
         for (table, column, values) in all {
             for (value, rows) in values {
                 let parts = analysis.folded_words(&analysis::composed(value));
@@ -131,6 +132,7 @@ impl FileValues {
                     }
                     words.push_str(word);
                 }
+
                 words.push('\n');
                 text.push_str(value);
                 entries.push(ValueSpan {
@@ -142,12 +144,14 @@ impl FileValues {
             }
             columns.push((table, column.to_owned()));
         }
+
         starts.sort_by_cached_key(|(start, position)| (line_from(&words, *start), *position));
         let mut starts: Vec<u32> = starts.into_iter().map(|(start, _)| start).collect();
         starts.shrink_to_fit();
         entries.shrink_to_fit();
         text.shrink_to_fit();
         words.shrink_to_fit();
+
         Self { name: name.to_owned(), edition, columns, entries, text, words, starts }
     }
 
@@ -247,6 +251,7 @@ impl Overlap {
         let mut extent = Extent::Exact;
         let mut words = 0;
         let mut names = 0;
+
         let line = line_from(&file.words, file.before(value).words_end);
         for (position, word) in line.split(' ').enumerate() {
             // Statistics put a code before a name: `2480 Umeå`.
@@ -265,6 +270,7 @@ impl Overlap {
                 Some((Fit::Unfinished, ..)) | None => Extent::Part,
             });
         }
+
         let rows = file.entries.get(value)?.rows;
         (names != 0).then(|| Self {
             dataset,

@@ -49,11 +49,13 @@ impl RankedValues {
         if index.is_empty() {
             return Ok(ranked);
         }
+
         let probe = |(number, word): (usize, &Word)| {
             Probe::new(&word.text, word.is_wanted, number == words.len(), &mut vocabulary.analysis)
         };
         let mut overlaps = index.overlaps(&(1..).zip(words).map(probe).collect::<Vec<_>>());
         overlaps.sort_by_key(|it| (it.extent, it.names.count_zeros()));
+
         let wanted = words.iter().filter(|word| word.is_wanted).count();
         let mut known: BTreeMap<u64, Familiarity> = BTreeMap::new();
         for overlap in overlaps {
@@ -68,6 +70,7 @@ impl RankedValues {
                 ranked.0.entry(overlap.dataset).or_default().push((score, overlap));
             }
         }
+
         for matches in ranked.0.values_mut() {
             matches.sort_by_key(|(score, it)| {
                 let total = (u32::from(*score) + 1) * it.names.count_ones();

@@ -102,6 +102,7 @@ impl Vocabulary<'_> {
         let Fields { title, keyword, title_words, endings, .. } = *self.fields;
         let mut as_typed: Vec<Box<dyn Query>> = Vec::new();
         let mut in_any_form: Vec<Box<dyn Query>> = Vec::new();
+
         for Word { text, .. } in words {
             let prefix = || Alternative::beginning(title_words, text, 1.0);
             let mut ways = vec![prefix()];
@@ -116,9 +117,11 @@ impl Vocabulary<'_> {
                 let fields = [title.english, keyword.english];
                 ways.extend(fields.map(|field| Alternative::term(field, &stem, 1.0)));
             }
+
             as_typed.push(Box::new(BlockDisMax::of([prefix()])));
             in_any_form.push(Box::new(BlockDisMax::of(ways)));
         }
+
         let count = |all| self.searcher.search(&BooleanQuery::intersection(all), &Count);
         Ok(if words.iter().all(|word| !word.meant.is_empty()) || count(as_typed)? > 0 {
             Familiarity::Ordinary
