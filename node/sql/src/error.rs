@@ -151,6 +151,7 @@ fn describe(error: &DataFusionError, text: &str, tables: &[(String, TableFile)])
             ],
         );
     }
+
     if let Some(name) =
         text.strip_prefix("table ").and_then(|it| it.strip_suffix("' not found")?.split_once('\''))
     {
@@ -164,18 +165,21 @@ fn describe(error: &DataFusionError, text: &str, tables: &[(String, TableFile)])
             ],
         );
     }
+
     if let Some((_, call)) =
         text.split_once("No function matches the given name and argument types '")
         && let Some((name, types)) = call.split(")'").next().and_then(|it| it.split_once('('))
     {
         return wrong_types(name, types);
     }
+
     if text.starts_with("Recursive CTEs") {
         return SqlError::new(
             ["Rekursiva frågor kan inte köras.", "recursive queries cannot be run"],
             ["Använd JOIN eller en fönsterfunktion.", "use a join or a window function"],
         );
     }
+
     let text = shortened(&text.split_whitespace().collect::<Vec<_>>().join(" "));
     SqlError::new(
         [&format!("Frågan kan inte köras: {text}"), &format!("the query cannot be run: {text}")],

@@ -135,6 +135,7 @@ async fn collect(
         };
         (names.get(index).and_then(Option::as_ref).unwrap_or(field.name()).clone(), kind)
     });
+
     let mut result = ResultBuilder::new(columns.collect());
     let mut text = String::new();
     let options = FormatOptions::new().with_display_error(false);
@@ -156,5 +157,6 @@ async fn collect(
             }
         }
     }
+
     Ok(result.finish())
 }

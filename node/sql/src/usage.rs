@@ -69,6 +69,7 @@ pub(crate) fn examine(plan: &LogicalPlan, state: &dyn Session) -> Result<Usage> 
         misspelt_keys: Vec::new(),
     };
     let output = walk.step(plan)?;
+
     let mut report = Report::default();
     let narrowed: Vec<_> =
         walk.scans.iter().map(|scan| scan.narrowed(state)).collect::<Result<_>>()?;
@@ -81,6 +82,7 @@ pub(crate) fn examine(plan: &LogicalPlan, state: &dyn Session) -> Result<Usage> 
             let mut warnings = scanned.about_odd_cells(&tally)?;
             let read = tally.columns.iter().cloned().chain(scanned.projected_keys());
             report.columns.extend(read.map(|key| (scanned.stored.index, key)));
+
             let mut computed = request.clone();
             // Only a count of snapshots can mislead.
             if !table.fields().iter().any(Field::names_snapshots) {
@@ -89,6 +91,7 @@ pub(crate) fn examine(plan: &LogicalPlan, state: &dyn Session) -> Result<Usage> 
             if !computed.aggregates.is_empty() {
                 warnings.extend(cautions(table, &computed, &scanned.rows).map_err(external)?);
             }
+
             report
                 .warnings
                 .extend(warnings.into_iter().map(|warning| (Some(scanned.stored.index), warning)));
@@ -97,6 +100,7 @@ pub(crate) fn examine(plan: &LogicalPlan, state: &dyn Session) -> Result<Usage> 
             }
         }
     }
+
     let headings = output.columns.iter().map(|(column, sources)| {
         let own = sources.iter().find(|source| source.name == column.name)?;
         Some(walk.scans[own.scan].stored.column(&own.name)?.reader.column.name.clone())
@@ -121,6 +125,7 @@ impl Walk<'_> {
             }
             _ => Ok(TreeNodeRecursion::Continue),
         })?;
+
         let first = self.scans.len();
         let names = plan.schema().columns();
         let mut input = Output { rows: 1, ..Output::default() };
@@ -130,6 +135,7 @@ impl Walk<'_> {
             input.columns.extend(columns);
             input.rows = input.rows.saturating_mul(rows);
         }
+
         let mut sources: Vec<Sources> = names.iter().map(|name| input.of(name)).collect();
         let mut rows = 1;
         match plan {
@@ -175,6 +181,7 @@ impl Walk<'_> {
             LogicalPlan::Join(join) => rows = self.join(&input, join)?,
             _ => {}
         }
+
         let is_scan = lineage::is_scan(plan, &input);
         Ok(Output { is_scan, columns: names.into_iter().zip(sources).collect(), rows })
     }
@@ -264,6 +271,7 @@ impl Walk<'_> {
             (is_summed || has(Function::Count) || has(Function::Avg))
                 .then(|| (is_summed, scan.stored.table.rows()))
         };
+
         let mut lookups = Vec::new();
         for (join, keys) in &self.keyed_joins {
             let weights = keys.each_ref().map(|keys| keys.iter().filter_map(weight).max());
@@ -273,6 +281,7 @@ impl Walk<'_> {
             if keeps_all || (weights[side].is_none() && !self.is_inner_lookup(join, keys)) {
                 continue;
             }
+
             let known: HashSet<String> = self.codes(&keys[1 - side])?.into_iter().collect();
             let is_narrowed = [&join.right, &join.left][side]
                 .exists(|step| Ok(matches!(step, LogicalPlan::Join(_) | LogicalPlan::Filter(_))))?
@@ -324,6 +333,7 @@ impl Walk<'_> {
                 }
                 window => input.value(window),
             };
+
             // A condition within the call, or the partition of a window, also keeps rows apart.
             let mut apart = input.used_by([&call]);
             let is_number = |source: &&Source| {
@@ -332,6 +342,7 @@ impl Walk<'_> {
             let needed: Vec<usize> =
                 apart.iter().filter(is_number).map(|source| source.scan).collect();
             self.computed.extend(needed.into_iter().filter(|_| function == Function::Sum));
+
             apart.retain(|source| values.iter().all(|value| !self.is_same_field(value, source)));
             let period = self.period_of(input, &call);
             apart.retain(|source| {
@@ -339,6 +350,7 @@ impl Walk<'_> {
             });
             apart.extend(input.used_by(groups));
             apart.extend(self.joined_to(&apart));
+
             // An index or a rate that multiplies an amount is not itself added up.
             let is_amount = |field: &Field| field.column().meaning().summing == Summing::Always;
             let is_scaled = lineage::is_product(&call)
@@ -346,6 +358,7 @@ impl Walk<'_> {
             let applied = |field: &Field| {
                 if is_scaled && !is_amount(field) { Function::Min } else { function }
             };
+
             for index in first..self.scans.len() {
                 let own = values
                     .iter()
@@ -363,6 +376,7 @@ impl Walk<'_> {
                 if aggregates.is_empty() && matches!(function, Function::Count | Function::Sum) {
                     aggregates.push(Aggregate::new("", Function::Count));
                 }
+
                 let mut request = Request::default();
                 request.groups = self.groups(index, &apart);
                 request.aggregates = aggregates;

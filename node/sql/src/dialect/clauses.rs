@@ -65,6 +65,7 @@ impl Rewriter {
             _ => None,
         });
         let mut taken: HashSet<String> = named.collect();
+
         let mut seen = HashSet::new();
         for (index, item) in items.iter_mut().enumerate() {
             let SelectItem::UnnamedExpr(expression) = item else { continue };
@@ -72,6 +73,7 @@ impl Rewriter {
             let is_cast = matches!(expression, Expr::Cast { .. });
             let is_window = matches!(expression, Expr::Function(call) if call.over.is_some());
             let may_clash = has_wildcard && !is_window || is_cast && self.depth == 1;
+
             let name = match implicit_name(expression) {
                 Some(name)
                     if !may_clash && self.used.contains(&name) && taken.insert(name.clone()) =>

@@ -292,6 +292,7 @@ fn rewrite_call(expression: &mut Expr) {
     let is_quartile = name == "percentile_cont"
         && arguments(function)
             .all(|fraction| ["0.25", "0.5", "0.75"].contains(&&*fraction.to_string()));
+
     match &*name {
         part if DATE_PARTS.contains(&part) => {
             *expression =

@@ -112,6 +112,7 @@ pub(super) fn read_time(text: &str, pattern: &str) -> Result<NaiveDateTime> {
             Piece::Field(_, (_, field), _) => format.push_str(field),
         }
     }
+
     let read = || {
         let mut fields = Parsed::new();
         chrono::format::parse_and_remainder(
@@ -131,6 +132,7 @@ pub(super) fn read_time(text: &str, pattern: &str) -> Result<NaiveDateTime> {
         fields.set_minute(fields.minute().unwrap_or(0).into())?;
         fields.to_naive_datetime_with_offset(0)
     };
+
     read().or_else(|_| plan_err!("“{text:.40}” is not a date of the form {pattern:.40}"))
 }
 
@@ -142,6 +144,7 @@ pub(super) fn write_number(number: &str, pattern: &str) -> Result<String> {
             "round(x, 2) / to_char(x, 'FM999G990D00')",
         )
     };
+
     let plain = pattern.to_uppercase().replace('G', ",").replace('D', ".");
     let is_padded = !plain.starts_with("FM");
     let plain = plain.trim_start_matches("FM");
@@ -155,6 +158,7 @@ pub(super) fn write_number(number: &str, pattern: &str) -> Result<String> {
     {
         return Err(refused());
     }
+
     let scaled = format!("{before}{after:.*}", fraction.len() + 1)
         .parse::<u128>()
         .map_err(|_| refused())?
@@ -162,6 +166,7 @@ pub(super) fn write_number(number: &str, pattern: &str) -> Result<String> {
         / 10;
     let rounded = format!("{scaled:00$}", fraction.len());
     let (before, after) = rounded.split_at(rounded.len() - fraction.len());
+
     let mut left = before.chars().rev().peekable();
     let mut text = String::new();
     for (index, mark) in whole.char_indices().rev() {
@@ -172,6 +177,7 @@ pub(super) fn write_number(number: &str, pattern: &str) -> Result<String> {
     if left.next().is_some() {
         return plan_err!("{before} has more digits than the pattern {pattern:.40}");
     }
+
     if digits.contains('.') {
         let kept = if is_padded {
             after.len()
@@ -184,6 +190,7 @@ pub(super) fn write_number(number: &str, pattern: &str) -> Result<String> {
             format!("{text}.{after:.kept$}")
         };
     }
+
     if number.starts_with('-') && scaled > 0 {
         text.insert(0, '-');
     }

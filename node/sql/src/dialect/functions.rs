@@ -41,6 +41,7 @@ pub(super) fn all() -> Vec<Arc<ScalarUDF>> {
             RowFunction { name, parameters: parameters.to_vec(), result, body, signature }.into(),
         )
     };
+
     vec![
         create_udf("snap", vec![Float64], Float64, Volatility::Immutable, Arc::new(snap)).into(),
         define("format_time", &[TIMESTAMP, Utf8], Utf8, |row| {

@@ -96,6 +96,7 @@ impl Macro {
             .into_iter()
             .map(|value| Ok(Argument { data_type: value.get_type(schema)?, value }));
         let arguments = typed.collect::<Result<Vec<_>>>()?;
+
         let fits = |(patterns, _): &&Definition| {
             let mut pairs = patterns.split(", ").zip(&arguments);
             patterns.split(", ").count() == arguments.len()
@@ -103,6 +104,7 @@ impl Macro {
                     choices.split('|').any(|pattern| argument.fits(pattern))
                 })
         };
+
         let types = arguments.iter().map(|argument| &argument.data_type);
         let Some((_, expression)) = self.definitions.iter().find(fits) else {
             let types = types.map(DataType::to_string).collect::<Vec<_>>().join(", ");
@@ -110,6 +112,7 @@ impl Macro {
                 self.engine.udf(self.name).map_err(|_| external(wrong_types(self.name, &types)))?;
             return Ok(own.call(arguments.into_iter().map(|argument| argument.value).collect()));
         };
+
         // Only the pattern `scale` is followed by `{b}`, so this inserts nothing but digits.
         let scale =
             arguments.get(1).and_then(|second| second.value.as_literal()).map(ToString::to_string);
@@ -118,6 +121,7 @@ impl Macro {
             &expression.replace("{b}", &scale.unwrap_or_default()),
             &letters,
         )?;
+
         let body = body.transform_up(|part| {
             Ok(match part {
                 Expr::Column(letter) => {

@@ -51,6 +51,7 @@ impl Call {
         let function =
             function(&call).filter(|own| !matches!(own, Function::Min | Function::Max))?;
         let columns = value_columns(&call);
+
         let (values, filter, groups) = match call {
             Expr::AggregateFunction(own) if !own.params.distinct => {
                 (own.params.args, own.params.filter, groups.iter().copied().cloned().collect())
@@ -60,15 +61,18 @@ impl Call {
             }
             _ => return None,
         };
+
         let value = values.into_iter().next()?;
         let mut added = terms(&value);
         added.retain(|term| function == Function::Sum && !term.is_empty());
+
         let has_value = if function == Function::Sum && matches!(value, Expr::Case(_)) {
             value.not_eq(lit(0))
         } else {
             value.is_not_null()
         };
         let contributes = filter.into_iter().fold(has_value, |own, filter| own.and(*filter));
+
         let whole = Self {
             input: Arc::clone(input),
             groups,
@@ -185,6 +189,7 @@ impl Checker<'_> {
         let [rows, distinct] = self
             .count(examined.clone(), call.groups.iter().cloned().chain([ident(NUMBER)]).collect())
             .await?;
+
         // The average of one repeated value is that value.
         if call.is_average
             && rows < i64::from(EXAMINED_MAX)
@@ -192,6 +197,7 @@ impl Checker<'_> {
         {
             return Ok(None);
         }
+
         let (swedish, english) = match (rows > distinct, rows == i64::from(EXAMINED_MAX)) {
             (false, false) => return Ok(None),
             (true, false) => (
@@ -207,6 +213,7 @@ impl Checker<'_> {
                 "may find several matches for a row".to_owned(),
             ),
         };
+
         Ok(Some(warning(
             WarningCode::JoinRepeatsRows,
             format!(
@@ -233,6 +240,7 @@ fn number_rows(
     let within = |input: &LogicalPlan| -> Vec<Column> {
         columns.iter().filter(|column| input.schema().has_column(column)).cloned().collect()
     };
+
     let mut inputs: Vec<LogicalPlan> = plan.inputs().into_iter().cloned().collect();
     match plan {
         LogicalPlan::Projection(step) => {
@@ -276,6 +284,7 @@ fn number_rows(
         }
         _ => {}
     }
+
     LogicalPlanBuilder::from(plan.clone()).window([row_number().alias(NUMBER)])?.build()
 }
 

@@ -105,6 +105,7 @@ impl Scanned {
         let mut conditions: Vec<_> =
             self.tested.iter().map(|(key, needs)| Condition::reading(key, *needs)).collect();
         let mut scope = Scope::default();
+
         for filter in &self.filters {
             let columns = self.stored.columns_of(filter);
             let has_odd_texts = columns.iter().any(|column| column.reader.column.is_companion);
@@ -119,6 +120,7 @@ impl Scanned {
                 }
                 Ok((key.to_owned(), if has_odd_texts { needs.min(Needs::Unmasked) } else { needs }))
             };
+
             let fields: Vec<_> =
                 columns.iter().filter_map(|column| self.stored.field(&column.name)).collect();
             if let ([column], [field]) = (&*columns, &*fields)
@@ -132,6 +134,7 @@ impl Scanned {
                     scope.limit_publishers(names, are_wanted);
                 }
             }
+
             let test = move |rows| {
                 self.stored
                     .keep(state, filter, rows)
@@ -142,6 +145,7 @@ impl Scanned {
                 Box::new(test),
             ));
         }
+
         let mut tally = self
             .stored
             .table
@@ -192,12 +196,14 @@ impl Scanned {
         let Some(years) = covered.map(|days| days.widened(12)) else {
             return Ok(DayRange::ALL.into());
         };
+
         let reads_periods = filter.exists(|part| {
             Ok(matches!(part, Expr::ScalarFunction(call) if call.name().starts_with("period_")))
         })?;
         if years.length() > DAYS_TRIED_MAX || column.data_type.is_string() && !reads_periods {
             return column.reader.months(&test.codes(column)?).map_err(external);
         }
+
         let mut days: Vec<_> =
             (years.first - 1..=years.last + 1).map(|day| DayRange::new(day, day)).collect();
         let calendar: ArrayRef = if column.data_type.is_numeric() {
@@ -205,6 +211,7 @@ impl Scanned {
         } else {
             Arc::new(days.iter().map(|day| i32::try_from(day.first).ok()).collect::<Date32Array>())
         };
+
         let passes = test.passes(vec![cast(&calendar, &column.data_type)?])?;
         // The days at the ends stand for all time before and after.
         days.first_mut().into_iter().for_each(|day| day.first = DayRange::ALL.first);
