@@ -21,6 +21,7 @@ const COPIED: &str = ".copied.partial";
 pub fn transfer(from: &Path, to: &Path) -> io::Result<()> {
     let copying = with_suffix(to, COPYING);
     let copied = with_suffix(to, COPIED);
+
     if !copying.exists() && !copied.exists() {
         let is_taken = to.exists() && !(to.is_dir() && list_folder(to)?.is_empty());
         if is_taken || !from.exists() {
@@ -36,6 +37,7 @@ pub fn transfer(from: &Path, to: &Path) -> io::Result<()> {
             renamed => return renamed,
         }
     }
+
     if copying.exists() {
         fs::create_dir_all(to)?;
         clear(to)?;
@@ -43,6 +45,7 @@ pub fn transfer(from: &Path, to: &Path) -> io::Result<()> {
         fs::rename(&copying, &copied)?;
         atomic_file::sync_folder(atomic_file::folder_of(to))?;
     }
+
     if from.exists() {
         clear(from)?;
         atomic_file::sync_folder(from)?;

@@ -137,6 +137,7 @@ fn filter() -> Result<(), Box<dyn std::error::Error>> {
         libc::SYS_gettid,
         libc::SYS_tgkill,
     ];
+
     let refuse = SeccompAction::Errno(u32::try_from(libc::EPERM)?);
     let allowed = calls.map(|call| (call, Vec::new())).into();
     let filter = SeccompFilter::new(
