@@ -69,9 +69,11 @@ impl Credential {
                 && url.password().or(url.query()).is_none()
         };
         let prefix = parse(prefix).filter(is_plain).ok_or(CredentialError::Url)?;
+
         let name = header.unwrap_or("authorization").parse::<HeaderName>().ok();
         let name = name.filter(|name| !RESERVED_HEADERS.contains(name));
         let name = name.ok_or(CredentialError::Header)?;
+
         if secret.is_empty() || secret.contains(char::is_control) {
             return Err(CredentialError::Secret);
         }
@@ -88,6 +90,7 @@ impl Credential {
             Some(scheme) if scheme.parse::<HeaderName>().is_ok() => format!("{scheme} {secret}"),
             Some(_) => return Err(CredentialError::Scheme),
         };
+
         let mut value = HeaderValue::from_str(&value).map_err(|_| CredentialError::Secret)?;
         value.set_sensitive(true);
         Ok(Self { prefix, name, value })

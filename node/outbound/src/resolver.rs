@@ -52,6 +52,7 @@ impl Resolver for GuardedResolver {
                 None => self.dns.resolve(uri, config, timeout),
             };
         };
+
         let is_delegated = proxy.is_some() && self.policy.delegates_address_check;
         if is_delegated {
             timeout.after = (*timeout.after).min(DELEGATED_LOOKUP_TIMEOUT).into();
@@ -64,6 +65,7 @@ impl Resolver for GuardedResolver {
             Err(_) if proxy.is_some() => return Err(ConnectError::Unresolved.into()),
             Err(error) => return Err(error),
         };
+
         let mut accepted = self.empty();
         let mut refusal = None;
         for address in &found {
@@ -72,6 +74,7 @@ impl Resolver for GuardedResolver {
                 Err(reason) => refusal = Some(reason),
             }
         }
+
         let is_proxied = proxy.is_some_and(|proxy| proxy.is_used_for(uri, &accepted));
         match refusal {
             Some(reason) if accepted.is_empty() || is_proxied => {
