@@ -124,12 +124,14 @@ impl Files {
         if let Some(known) = self.known_condition(file, age_max) {
             return known;
         }
+
         let is_large = self.verified_bytes(file) > SMALL_FILE_BYTES_MAX;
         let lock = if is_large { &self.verdicts.hashing_large } else { &self.verdicts.hashing };
         let _alone = lock.lock();
         if let Some(known) = self.known_condition(file, age_max) {
             return known;
         }
+
         let path = self.place(file);
         let stamps = self.stamps(file);
         let is_settled = stamps.into_iter().flatten().all(Stamp::is_settled);
@@ -143,6 +145,7 @@ impl Files {
         } else {
             Condition::Incomplete
         };
+
         if condition == Condition::Damaged {
             tracing::error!(path = %path.display(), "a stored file is damaged and is not served");
         }
