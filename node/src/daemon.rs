@@ -235,10 +235,12 @@ pub fn main_until(
             return ExitCode::from(if error.use_stderr() { EXIT_USAGE } else { 0 });
         }
     };
+
     if let Some(Command::Host { what: HostCommand::Setup(step) }) = &arguments.command {
         // These steps concern no node, so the default node's settings must not stop them.
         return print(step.run());
     }
+
     let full = match load_settings(arguments.config.as_deref(), &arguments.flags) {
         Ok(config) => config,
         Err(error) => return refuse_settings(&arguments, &error),
@@ -251,10 +253,12 @@ pub fn main_until(
         let error = format!("cannot run as root: the data folder {data} belongs to another user");
         return fail(EXIT_USAGE, &error, &[HINT_OWNER]);
     }
+
     // A running node logs it instead.
     if let Some(warning) = config::unknown_variables().filter(|_| arguments.command.is_some()) {
         drop(writeln!(io::stderr(), "warning: {warning}"));
     }
+
     match arguments.command {
         Some(Command::Man { folder }) => {
             print(offline_commands::manual(Arguments::command(), &folder))
@@ -481,6 +485,7 @@ async fn run_with_restarts(
     let mut stopping = core::pin::pin!(stop_signal());
     let supervisor = Supervisor::from_environment();
     let mut hangup = signal(RELOAD_SIGNAL).ok();
+
     supervisor.report_status("opening the store");
     dela_store::compact_grown(program, &config.base.data.join(data_folder::STORE));
     let mut node = Node::start_with(program, config.clone(), beginning)?;
@@ -489,6 +494,7 @@ async fn run_with_restarts(
     let mut former = None;
     node.greet(config.base.log_format);
     offer_sign_in(&node, &config);
+
     loop {
         let mut handover = None;
         supervisor.ready(&node);
@@ -496,6 +502,7 @@ async fn run_with_restarts(
         let following = supervisor.follow(&node);
         let mut moving = core::pin::pin!(moving);
         let mut following = core::pin::pin!(following);
+
         let begins_anew = loop {
             tokio::select! {
                 () = &mut stopping => {
@@ -519,6 +526,7 @@ async fn run_with_restarts(
                 }
             }
         };
+
         if config.base.http.port() == 0 {
             // Keep the port that the system chose, so that clients find the restarted node.
             config.base.http = node.http();
@@ -533,6 +541,7 @@ async fn run_with_restarts(
             Err(error) if error.is_full_disk() => tracing::error!("{error}; restarting the node"),
             Err(error) => return Err(error),
         }
+
         beginning = Beginning::Usual;
         let restarted = restart(program, &config, beginning, &supervisor, handover);
         node = tokio::select! {

@@ -139,6 +139,7 @@ impl Node {
         let room = full.replicas()?;
         let site = full.site()?;
         let oidc = full.oidc()?;
+
         // Bind first: this fails most often, and a failed start should not create an agency.
         let listener = before.map_or_else(|| Listener::bind(full.endpoint()), Handover::resume)?;
         let endpoint = listener.endpoint()?;
@@ -146,6 +147,7 @@ impl Node {
         let jobs = full.job_access()?;
         let mailer = full.mailer(address)?;
         let FullConfig { hub, listing, base: config, .. } = full.clone();
+
         let starting = begin(&config)?;
         let mut store = open_store(program, &config, starting.home.federation.id())?;
         record_address(&config.data, &endpoint);
@@ -157,12 +159,14 @@ impl Node {
         let StartupIdentity { identity, home, .. } = starting;
         let agency = identity.agency.id();
         opening.publish(&mut replica, &reader, now())?;
+
         let (mut network, caller) = start_network(settings, &config, hub, &outbound)?;
         replica.introduce_as(network.node_id());
         let keys = apply_for_membership(&mut replica, council_keys(&config, &identity), &reader)?;
         let (status, live) = watch::channel(initial_status(&replica, &reader, &network, &opening)?);
         let ReadSide { index, indexer, history, links } =
             ReadSide::open(&config, listing, &home, agency, &reader, &network, &live)?;
+
         let (commands, inbox) = mpsc::channel(COMMANDS_MAX);
         let tasks = Tasks::default();
         // If the start fails from here on, its tasks must end, because they hold the store.
@@ -170,6 +174,7 @@ impl Node {
         let on_failure = tasks.token().drop_guard();
         let wiring = Wiring { config: &config, outbound: &outbound, tasks: &tasks };
         let place = SwitchSettings::new(&config, &home);
+
         tasks.spawn("daily statistics", daily::follow(index.clone(), history, stop.clone()));
         let council = wiring.open_council(&index, &commands, keys, &place)?;
         let details = OwnDetails::open(&config, site.clone(), council.clone());
@@ -177,16 +182,19 @@ impl Node {
             file_services::start(program, full, room, &index, &mut network, &commands, &tasks)?;
         wiring.start_link_checker(&links, &index, &publisher)?;
         wiring.start_courier(&index);
+
         let counting = UsageCounter::start_in(&config, publisher.clone(), &tasks);
         let scheduler = wiring.start_scheduler(publisher.clone(), agency)?;
         let withdrawals = wiring.open_withdrawals(publisher.clone());
         let access = access(full, &identity, address)?;
+
         let app = App::new(index, publisher, access, Metrics::new(), stop.clone()).with_oidc(oidc);
         let app = app.with_inbound_peers(caller).with_scheduler(scheduler).with_council(council);
         let app = app.with_withdrawals(withdrawals).with_file_cache(copies).with_replicas(replicas);
         let app = app.with_links(links).with_usage_counter(counting.clone()).with_site(site);
         let app = wiring.complete(with_settings(app, full, mailer), &details, (jobs, program))?;
         let (server, handover) = handover::serve(listener, app, before, live.clone(), &stop)?;
+
         let search = indexer.notifier();
         let disk = Disk::of(&config.data);
         let driver = start_driver(&details, &tasks, |stop| {
@@ -195,6 +203,7 @@ impl Node {
             DriverParts { replica, reader, network, commands, live, search, opening, disk, stop }
         })?;
         on_failure.disarm();
+
         Ok(Self {
             http: address,
             endpoint,
@@ -616,6 +625,7 @@ fn open_replica(
     let retired = retired_keys::read(&config.data, &identity.agency, replica.federation().id())
         .map_err(system("reading the positions of the retired keys"))?;
     replica.set_retired_keys(retired)?;
+
     let mut policy = policy::of_replica(&policy::read(&config.data)?);
     if !replica.federation().is_open() && policy.allowed.take().is_some() {
         // The allowlist is left over from an open federation.
@@ -627,6 +637,7 @@ fn open_replica(
         Err(PolicyError::Store(error)) => return Err(error.into()),
         Err(error) => tracing::warn!(%error, "cannot apply this node's policy"),
     }
+
     // The node has just moved to a federation without bootstrap peers, in which this folder has
     // published nothing.
     let has_founded = opening.has_moved() && !has_published && home.peers.is_empty();
@@ -636,6 +647,7 @@ fn open_replica(
     if (*has_published || opening.has_moved()) && network.knows_others() && !is_first {
         replica.confirm();
     }
+
     // A lone node whose store is complete has nothing to recover, and nobody to wait for.
     let may_lack_records = replica.is_recovering() || network.knows_others();
     if opening.has_backup() && beginning != Beginning::Anew && may_lack_records {
@@ -643,6 +655,7 @@ fn open_replica(
     } else if is_old_copy(&config.data) {
         replica.note_old_copy();
     }
+
     if beginning == Beginning::Anew {
         if replica.is_recovering() && !config.data.join(data_folder::RESTORED_RECORDS).exists() {
             RestorePoint::record(&config.data, dela_protocol::time::Timestamp::default())
@@ -654,6 +667,7 @@ fn open_replica(
         }
         replica.begin_anew()?;
     }
+
     if *provenance == Provenance::Held {
         replica.pause_signing();
     }

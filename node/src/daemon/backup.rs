@@ -229,17 +229,20 @@ fn make(
     let agency = &keys.agency;
     let label = BackupMetadata::new(keys.agency.id(), surroundings);
     let settings = surroundings.settings.as_deref();
+
     let mut folder = Generations::open(args, &label)?;
     let target = target_of(folder.as_ref(), args)?;
     let target = target.as_deref();
     let replaces = target.map_or(Ok(false), |file| overwrite::check(file, agency))?;
     let replaced = target.filter(|_| replaces);
     replaced.map(|path| overwrite::check_ancestry(path, data)).transpose()?;
+
     let newest = folder.as_ref().and_then(Generations::newest).map(Path::to_owned);
     let earlier = replaced.or(newest.as_deref());
     if let (Some(why), Some(path)) = (&keys.fault, earlier) {
         return Err(BackupError::WouldLoseKeys { path: path.to_owned(), why: why.clone() });
     }
+
     let preferred = [data.as_path()].into_iter().chain(target.map(atomic_file::folder_of));
     let scratch = receipts::scratch_folders(preferred);
     let (exported, snapshot) =
@@ -247,6 +250,7 @@ fn make(
     if let (Err(why), Some(path)) = (&exported.records, earlier) {
         return Err(BackupError::WouldLoseRecords { path: path.to_owned(), why: why.clone() });
     }
+
     let records = exported.records.as_ref().ok();
     let read = records.map(|file| BackupRecords::read(file, agency)).transpose();
     let read = read.map_err(at(data))?.unwrap_or_default();
@@ -254,6 +258,7 @@ fn make(
     let supersedes = |path: &Path| overwrite::check_all(path, data, &read, agency);
     let removals = dela_store::Removals::peek(data, &agency.id()).map_err(at(data))?;
     let editions = read.editions_without(removals.as_ref());
+
     let mut receipt = BackupReceipt::new(data, agency, label.made_at).every(args.every);
     if let Some(folder) = &mut folder {
         folder.set_aside(&supersedes, &mut receipt);
@@ -262,6 +267,7 @@ fn make(
         // The copy of the receipt in the backup then tells a restored node where that backup is.
         receipt.note_kept(file, label.made_at, folder.is_none().then_some(1));
     }
+
     let parts = BackupContents {
         data,
         settings,
@@ -275,6 +281,7 @@ fn make(
         snapshot,
         is_uncompressed: !args.command.is_empty(),
     };
+
     if let Some(folder) = &folder {
         folder.make_room(parts.bytes(), data, &supersedes)?;
     }
@@ -283,6 +290,7 @@ fn make(
     if let Some(why) = &keys.fault {
         return Err(BackupError::WithoutKeys(why.clone()));
     }
+
     if removals.is_some_and(|removals| read.has_personal_data(&removals)) {
         warnings += UNPUBLISHED_REMOVAL;
     }
@@ -291,6 +299,7 @@ fn make(
         warnings += &folder.prune(data, &supersedes, &mut receipt)?;
     }
     warnings += &save_receipt(receipt, data, label.made_at, args);
+
     // If stderr is closed, `dela doctor` still reports the same files.
     drop(io::stderr().write_all(warnings.as_bytes()));
     Ok(summary(target, args, &keys, &label))

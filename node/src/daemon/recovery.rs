@@ -229,12 +229,14 @@ fn begin(
     if draft_file.exists() {
         return Err(KeyFileError::Exists { path: draft_file.to_owned() }.into());
     }
+
     let (agency, name) = stated(folder, files)?;
     let count = agency.statements().len();
     let number = before.unwrap_or(count);
     let kept = agency.statements().get(..number).filter(|kept| !kept.is_empty());
     let kept = kept.ok_or(RecoverError::Before { number, count })?.to_vec();
     let agency = Agency::open(kept).map_err(RecoverError::Statements)?;
+
     let _alone = dela_store::hold(&folder.join(data_folder::STORE))?;
     ensure_same_agency(folder, &agency)?;
     let passphrase = Passphrase::of_folder(folder, config.passphrase_file.as_deref())?;
@@ -243,6 +245,7 @@ fn begin(
     // A second `begin` reuses the keys, so that an earlier draft can still be finished.
     let key = key_file::read_or_create(&keys.join(AGENCY_KEY), passphrase.as_ref())?;
     let next = key_file::read_or_create(&keys.join(NEXT_KEY), passphrase.as_ref())?;
+
     let stated = Keys {
         key: key.public(),
         next_key_commitment: next.public().commitment(),
@@ -252,6 +255,7 @@ fn begin(
     let name = name.or_else(|| config.agency.clone()).unwrap_or_default();
     let draft = RecoveryDraft::begin(agency, name, stated)?;
     key_file::write_new(draft_file, &to_text(&draft))?;
+
     Ok(format!(
         "{}\nSend {} to {} of the key holders. Each of them signs it with\n\n    delad recovery \
          sign DRAFT --key FILE\n\nand sends it back. Then run: delad recovery finish DRAFT …\n",
@@ -269,6 +273,7 @@ fn sign(
 ) -> Result<String, RecoverError> {
     let mut draft = read_draft(draft_file)?;
     let text = describe_draft(&draft);
+
     let passphrase = match passphrase_file {
         Some(file) => Some(Passphrase::read(file)?),
         None if key_file::is_encrypted(key_path)? => {
@@ -277,11 +282,13 @@ fn sign(
         None => None,
     };
     let key = key_file::read(key_path, passphrase.as_ref())?;
+
     draft.sign(&key)?;
     if confirm.is_some_and(|prompt_to_sign| !prompt_to_sign(&text)) {
         return Err(RecoverError::NotAgreed);
     }
     atomic_file::replace(draft_file, to_text(&draft).as_bytes()).map_err(at(draft_file))?;
+
     let signed = draft.signers().count();
     let left = draft.needed().saturating_sub(signed);
     let shown = if confirm.is_none() { text } else { String::new() };
@@ -305,21 +312,25 @@ fn finish(config: &Config, files: &[PathBuf]) -> Result<String, RecoverError> {
         }
     }
     let draft = draft.ok_or_else(|| RecoverError::NoStatements(folder.clone()))?;
+
     if draft.signers().next().is_none() {
         return Err(RecoverError::Unsigned { needed: draft.needed() });
     }
     let agency = draft.finish()?;
+
     let _alone = dela_store::hold(&folder.join(data_folder::STORE))?;
     key_file::finish(folder)?;
     ensure_same_agency(folder, &agency)?;
     if Identity::exists(folder) && agency.preferred(&identity::stated(folder)?).is_le() {
         return Err(RecoverError::NotPreferred(folder.clone()));
     }
+
     if !Identity::exists(folder) {
         let marker = folder.join(data_folder::RECOVERED);
         atomic_file::replace(&marker, b"").map_err(at(&marker))?;
     }
     install(config, &draft, &agency)?;
+
     Ok(format!(
         "agency {} now uses key number {}: {}\nStart the node with a peer that holds the agency's \
          catalogue. The node announces the new key, and\ncan publish again once it has fetched \
@@ -340,6 +351,7 @@ fn install(config: &Config, draft: &RecoveryDraft, agency: &Agency) -> Result<()
     if ![AGENCY_KEY, NEXT_KEY].iter().all(|name| coming.join(name).exists()) {
         return Err(other_keys());
     }
+
     let passphrase = Passphrase::of_folder(&coming, config.passphrase_file.as_deref())?;
     let read = |name| key_file::read(&coming.join(name), passphrase.as_ref());
     let key = read(AGENCY_KEY)?;
@@ -349,6 +361,7 @@ fn install(config: &Config, draft: &RecoveryDraft, agency: &Agency) -> Result<()
     if !is_drafted {
         return Err(other_keys());
     }
+
     let mut files = FileSet::default();
     for (name, key) in [(AGENCY_KEY, &key), (NEXT_KEY, &next)] {
         files.add_secret(name, key_file::to_text(key, passphrase.as_ref())?.as_bytes());
@@ -357,6 +370,7 @@ fn install(config: &Config, draft: &RecoveryDraft, agency: &Agency) -> Result<()
         let name = if number == 0 { INCEPTION.to_owned() } else { identity::rotation_name(number) };
         files.add(&name, statement);
     }
+
     let later = (agency.statements().len()..).map(identity::rotation_name);
     for name in later.take_while(|name| folder.join(name).exists()) {
         files.remove(&name);
@@ -364,6 +378,7 @@ fn install(config: &Config, draft: &RecoveryDraft, agency: &Agency) -> Result<()
     if folder.join(identity::COMING_KEY).exists() {
         files.remove(identity::COMING_KEY);
     }
+
     files.keeping_what_they_replace(folder)?.put(folder)?;
     // The keys are installed, so these copies are no longer needed.
     fs::remove_dir_all(&coming).map_err(at(&coming))
@@ -379,8 +394,10 @@ fn describe_draft(draft: &RecoveryDraft) -> String {
         let name: String = draft.name().chars().filter(|it| !it.is_control()).take(200).collect();
         let _ = writeln!(text, "name, according to the draft: \"{name}\"");
     }
+
     let _ = writeln!(text, "new key: {}", keys.key);
     let _ = writeln!(text, "key number: {}, drafted {}", draft.key_index(), keys.issued_at);
+
     let before = agency.current();
     if (before.recovery_threshold, &before.recovery_keys)
         != (keys.recovery_threshold, &keys.recovery_keys)
@@ -395,6 +412,7 @@ fn describe_draft(draft: &RecoveryDraft) -> String {
             let _ = writeln!(text, "  {key}");
         }
     }
+
     text.push_str("Key history before this recovery:\n");
     text.push_str(&statements(agency));
     let signed = draft.signers().count();

@@ -32,12 +32,14 @@ pub(super) fn start(
     let (own, copies, files) = open().map_err(system("opening the shared files"))?;
     let own = own.with_cache_limits(config.cache_limits());
     let copies = copies.with_cache_limits(config.cache_limits());
+
     let readers = Sandbox::new(program);
     let cache = FileCache::new(copies, index.clone(), readers.clone(), commands.clone());
     let cache = cache.with_replicas(files.clone()).with_tasks(tasks);
     let sources = (index.clone(), own.clone(), cache.clone());
     values::start(data, config.search, sources, readers.clone(), tasks)
         .map_err(system("deleting the searchable values"))?;
+
     let publisher = Publisher::new(index.clone(), readers, own, commands.clone()).with_tasks(tasks);
     let parts = ReplicasParts {
         settings,
@@ -50,8 +52,10 @@ pub(super) fn start(
     };
     let replicas = Replicas::start(data, parts, tasks.clone());
     let replicas = replicas.map_err(system("opening the replicas"))?;
+
     network.serve_files(replicas.service());
     replicas::exchange::start(index, network, tasks);
+
     tasks.spawn("file cache upkeep", cache.clone().tidy(tasks.token()));
     tasks.spawn("upload cleanup", publisher.uploads().clone().tidy(tasks.token()));
     tasks.spawn("own file upkeep", publisher.clone().tidy_with(cache.clone(), tasks.token()));

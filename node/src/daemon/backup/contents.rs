@@ -100,6 +100,7 @@ impl BackupContents<'_> {
         let mut archive = ArchiveWriter::new(out, self.label.made_at);
         let label = BackupMetadata { bytes: self.bytes_by_folder(), ..self.label.clone() };
         archive.add(LABEL, &serde_json::to_vec(&label)?, 0o644)?;
+
         for (name, content) in &self.keys.files {
             archive.add(name, content, if name.contains(".key") { 0o600 } else { 0o644 })?;
         }
@@ -108,6 +109,7 @@ impl BackupContents<'_> {
             // The settings file is restored to the data folder, wherever it was.
             archive.add(config::FILE_NAME, &fs::read(settings)?, 0o644)?;
         }
+
         for (name, file) in
             [(data_folder::RESTORED_RECORDS, self.records), (CATALOGUE, self.catalogue)]
         {
@@ -116,14 +118,17 @@ impl BackupContents<'_> {
                 archive.add_file(name, file)?;
             }
         }
+
         let mut warnings = self.write_tokens(&mut archive)?;
         let mut compressed = BTreeSet::new();
         for item in &self.snapshot.items {
             self.write_item(&mut archive, item, &mut compressed)?;
         }
+
         // These come last, so that they replace damaged files of the same name.
         warnings += &self.rescue_editions(&mut archive, &compressed)?;
         warnings += &self.rescue_state(&mut archive)?;
+
         if self.snapshot.private_editions > 0 {
             let _ = writeln!(
                 warnings,
@@ -186,6 +191,7 @@ impl BackupContents<'_> {
         for name in &self.snapshot.missing {
             unshared.extend(hash_in_name(name).map(|named| (named, name.display().to_string())));
         }
+
         for (name, hash) in &archive.hashes {
             let named = hash_in_name(name);
             let is_in_trash = name.starts_with(data_folder::TRASH);
@@ -196,12 +202,14 @@ impl BackupContents<'_> {
                 unshared.extend(named.map(|named| (named, name.display().to_string())));
             }
         }
+
         let mut lost = self.editions.clone();
         lost.retain(|hash, _| !intact.contains(hash));
         let signed: BTreeSet<FileId> = lost.keys().copied().collect();
         for (hash, path) in &unshared {
             lost.entry(*hash).or_insert_with(|| path.clone());
         }
+
         let mut warnings = String::new();
         let rescued = self.earlier.map(|earlier| overwrite::rescue(earlier, &mut lost));
         for RescuedEdition { hash, name, bytes } in rescued.transpose()?.unwrap_or_default() {
@@ -212,6 +220,7 @@ impl BackupContents<'_> {
             let _ =
                 writeln!(warnings, "warning: an edition of {name} is missing or damaged; {KEPT}");
         }
+
         for name in lost.values() {
             let _ =
                 writeln!(warnings, "warning: an edition of {name} is missing or damaged; {LOST}");

@@ -139,6 +139,7 @@ impl Generations {
                 path.display()
             );
         }
+
         for path in self.surplus() {
             if !is_pruned {
                 warnings += "note: no earlier backup is deleted until you run `dela resume`\n";
@@ -151,6 +152,7 @@ impl Generations {
                 }
             }
         }
+
         let all = (0..).zip([&self.next].into_iter().chain(self.rotating()));
         for (age, path) in all.filter(|(_, path)| path.exists()) {
             let outlasts = self.keep.checked_sub(age).filter(|count| is_pruned && *count > 0);

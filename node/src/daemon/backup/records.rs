@@ -126,6 +126,7 @@ fn from_store(
     if Carry::pending(data)?.is_some() {
         return Err("the node is moving to another federation; start it first".into());
     }
+
     let copy = folder_for_copy(&data.join(data_folder::STORE), scratch)?;
     let store = copy.path().join(data_folder::STORE);
     let mark = copy.path().join(data_folder::HIGH_WATER);
@@ -134,12 +135,14 @@ fn from_store(
         fs::copy(data.join(data_folder::HIGH_WATER), &mark)?;
     }
     drop(hold);
+
     let published = SledStore::begin(&mark, true)?.published;
     // A folder that has never started has no federation, and no records that need one.
     let federation =
         CurrentFederation::of(data)?.map_or(FederationId::open(""), |home| home.federation.id());
     let options = Options { examiner: program, ..Options::default() };
     let reader = SledStore::open_with(&store, &mark, federation, options)?.store.reader();
+
     if reader.position_of(&agency).unwrap_or(Position::START) < published {
         return Err("the store lacks records that the agency has published; start the node, and \
                     wait until it is ready"

@@ -103,6 +103,7 @@ impl Snapshot {
             // A backup that is stored here would make each contain the last, with its removed files.
             return Ok((!is_backup(&path)).then_some(Content::Closed));
         };
+
         let text = name.to_string_lossy();
         if let Some(original) = text.strip_suffix(DAMAGED) {
             let list =
@@ -110,22 +111,26 @@ impl Snapshot {
             list.push(original.into());
             return Ok(Some(Content::Closed));
         }
+
         let is_held_edition =
             name.starts_with(data_folder::HELD) && declaration.encoding == Encoding::Hashed;
         if is_held_edition && !HeldEdition::may_back_up(&path) {
             self.private_editions += 1;
             return Ok(None);
         }
+
         let fits = bytes <= state_file::BYTES_MAX && self.read_bytes + bytes <= MEMORY_BYTES_MAX;
         if !declaration.encoding.is_verified_in_memory() || text.ends_with(went_back::OLD_MARKER) {
             return Ok(Some(Content::Closed));
         }
+
         let Some(content) = unless_missing(fs::read(&path))? else { return Ok(None) };
         if declaration.on_damage != OnDamage::Rebuild
             && declaration.encoding.verify(&content).is_err()
         {
             self.damaged.push(name.to_owned());
         }
+
         if !fits {
             return Ok(Some(Content::Closed));
         }
