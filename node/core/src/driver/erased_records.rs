@@ -24,7 +24,7 @@ const DROPPED_PER_DATASET_MAX: u64 = 1 + DATASET_FILES_MAX as u64;
 
 impl Driver {
     pub(super) fn recover_without_erased_records(&mut self) -> Result<(), StoreError> {
-        let missing = self.replica.unrecovered_records().filter(|_| !self.peers.is_empty());
+        let missing = if self.peers.is_empty() { None } else { self.replica.unrecovered_records() };
         let Some(missing) = missing else {
             self.recovery_stalled_since = None;
             return Ok(());

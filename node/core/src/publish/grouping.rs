@@ -237,7 +237,10 @@ pub(super) fn place(
         None => Vec::new(),
     };
     let apart_from = apart_from.into_iter().map(str::to_owned).collect();
-    let period = dating.part.map(|it| it.period).filter(|_| groups.has_calendar_for(&file.name));
+    let period = match dating.part {
+        Some(part) if groups.has_calendar_for(&file.name) => Some(part.period),
+        _ => None,
+    };
     Ok(Placed { statements, table: table.map(|table| table.name), period, apart_from })
 }
 
@@ -519,13 +522,16 @@ impl<'a> Editor<'a> {
     }
 
     fn matching_pattern(&self, entry: &str) -> Result<Vec<&'a DataFile>, PublishError> {
-        let pattern =
-            Pattern::new(entry).ok().filter(|_| !entry.contains('/')).ok_or_else(|| {
-                refused(
+        let pattern = match Pattern::new(entry) {
+            Ok(pattern) if !entry.contains('/') => pattern,
+            _ => {
+                return Err(refused(
                     format!("{entry} is not a pattern for names of files"),
                     "write one such as 2025-*.csv",
-                )
-            })?;
+                ));
+            }
+        };
+
         let files = self.groups.files().iter();
         Ok(files
             .filter(|file| file.has_table() && pattern.matches_with(&file.name, MATCHING))

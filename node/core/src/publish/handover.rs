@@ -45,8 +45,12 @@ impl Entry {
         let Some(record) = record.filter(|it| KINDS.contains(&it.kind())) else { return Ok(None) };
         let Some(description) = description(&record)? else { return Ok(None) };
         let editions = index.signed_editions(&agency, &named.dataset)?;
-        let public = editions.filter(|_| !dela_catalogue::vocabulary::is_restricted(&description));
-        let files = public.map_or_default(|it| it.files);
+        let files = match editions {
+            Some(editions) if !dela_catalogue::vocabulary::is_restricted(&description) => {
+                editions.files
+            }
+            _ => Vec::new(),
+        };
         let schemas =
             files.iter().filter_map(|it| file_schemas(index, named, &it.name).transpose());
         let schemas = schemas.collect::<Result<_, _>>()?;
@@ -122,13 +126,14 @@ impl Publisher {
                 "set `datasets` or `all`",
             ));
         }
+
         let mut iris = BTreeSet::new();
-        for kind in KINDS.into_iter().filter(|_| request.all) {
-            for record in self.index.reader().records_of_kind(former, kind) {
-                iris.extend(description(&record?)?.map(|it| it.iri().to_owned()));
-            }
-        }
         if request.all {
+            for kind in KINDS {
+                for record in self.index.reader().records_of_kind(former, kind) {
+                    iris.extend(description(&record?)?.map(|it| it.iri().to_owned()));
+                }
+            }
             let all = self.index.specifications()?;
             let authored = all.iter().filter(|specification| specification.agency == *former);
             iris.extend(authored.map(|specification| specification.entity_iri().to_owned()));

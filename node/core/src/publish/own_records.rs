@@ -303,9 +303,11 @@ impl Restored {
         }
 
         // Unsigned entries have no position, so any complete catalogue counts as newer.
-        for statement in self.backup.unsigned.iter().filter(|_| head.is_none()) {
-            if store.newest_of(&own, &statement.entity(&own))?.is_none() {
-                statements.push(statement.clone());
+        if head.is_none() {
+            for statement in &self.backup.unsigned {
+                if store.newest_of(&own, &statement.entity(&own))?.is_none() {
+                    statements.push(statement.clone());
+                }
             }
         }
         Ok(statements)

@@ -87,14 +87,10 @@ impl Publisher {
                 && !signed.iter().any(is_elsewhere);
 
             let mut hold = None;
-            if let Some(closing) = closing.filter(|_| is_needed) {
-                hold = Some(Box::new(self.hold_period(
-                    dataset,
-                    state,
-                    (name, edition),
-                    closing,
-                    &mut found,
-                )?));
+            if is_needed && let Some(closing) = closing {
+                let period_hold =
+                    self.hold_period(dataset, state, (name, edition), closing, &mut found)?;
+                hold = Some(Box::new(period_hold));
             }
             found.events.push(Event::ClosePeriod {
                 name: name.to_owned(),

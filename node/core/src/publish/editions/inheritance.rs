@@ -205,7 +205,10 @@ pub(super) fn with_kept_types(
     previous: &[TableSchema],
 ) -> Option<Vec<TableSchema>> {
     let inferred = read.first().filter(|main| main.status == Status::Inferred)?;
-    let previous = previous.first().filter(|_| !read.iter().any(is_misfit))?;
+    let previous = previous.first()?;
+    if read.iter().any(is_misfit) {
+        return None;
+    }
 
     let mut main = inferred.clone();
     for column in &mut main.columns {

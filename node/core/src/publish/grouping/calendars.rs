@@ -255,7 +255,7 @@ impl Editor<'_> {
         new.is_updated = file.previous.is_some();
         let proposed = dater.date(others, &new, None)?;
         let former = self.measure_previous(others, file)?;
-        let stated = self.stated_part(&file.name).filter(|_| !file.is_new_file);
+        let stated = if file.is_new_file { None } else { self.stated_part(&file.name) };
 
         // A correction with the same dates keeps what a person has said about the part.
         let days = |part: &Option<DatedPart>| part.as_ref().map(|it| (it.period, it.covered));

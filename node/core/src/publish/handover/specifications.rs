@@ -74,9 +74,10 @@ impl<'a> Transfer<'a> {
     /// Returns the original, if this node shows it as the former author's.
     fn shown_original(&self) -> Result<&(SpecificationBody, Digest), PublishError> {
         let is_shown = self.index.specifications()?.iter().any(|it| it.id == self.original_id());
-        self.original.as_ref().filter(|_| is_shown).ok_or_else(|| {
-            refused("that agency does not publish the specification", "check `dela spec list`")
-        })
+        if is_shown && let Some(original) = &self.original {
+            return Ok(original);
+        }
+        Err(refused("that agency does not publish the specification", "check `dela spec list`"))
     }
 
     /// Returns the statements with which the successor copies it. There are none if the copy is current.

@@ -129,8 +129,10 @@ impl Evidence {
 
         let is_growing = self.is_updated && named.is_none();
         let clear = |percent| {
-            let found = self.columns().find_map(|it| clear_period(it, others, percent));
-            found.filter(|_| !is_growing)
+            if is_growing {
+                return None;
+            }
+            self.columns().find_map(|rows| clear_period(rows, others, percent))
         };
         let fits_name = |named: &DayRange| {
             let with_late = DayRange::new(named.first - LATE_DAYS_MAX, named.last);
@@ -250,7 +252,11 @@ impl Evidence {
         let rows = self.column_for(period).into_iter().flatten();
         let days: Vec<DayRange> = rows.filter_map(|(days, _)| days.overlap(extent)).collect();
         let longest = days.windows(2).map(|pair| pair[1].first - pair[0].last).max();
-        let pause = longest.filter(|_| days.len() >= 4).map_or(period.length(), |days| days * 2);
+        let has_several_dates = days.len() >= 4;
+        let pause = match longest {
+            Some(longest) if has_several_dates => longest * 2,
+            _ => period.length(),
+        };
         Usual { rows: self.dates.rows, days_before: pause, days_after: pause }
     }
 }
@@ -343,7 +349,10 @@ fn fills_evenly(rows: &DatedRows, calendar: &Calendar, last: DayRange) -> bool {
 
 /// Returns the year that has just begun, if the other rows are only late entries from the end of the last.
 fn young_year(rows: &DatedRows, calendar: &Calendar) -> Option<DayRange> {
-    let days = without_strays(rows).filter(|_| calendar.length == PeriodLength::Year)?;
+    if calendar.length != PeriodLength::Year {
+        return None;
+    }
+    let days = without_strays(rows)?;
     let year = calendar.period_of(days.last);
     (year.first - CARRIED_DAYS_MAX..year.first).contains(&days.first).then_some(year)
 }

@@ -391,7 +391,13 @@ pub(super) fn left_specifications(
     new: &Shape<'_>,
     specifications: &[Arc<Specification>],
 ) -> Vec<Concern> {
-    let left = specifications.iter().filter(|one| old.follows(one) && !new.follows(one));
+    if new.schemas.is_empty() {
+        return Vec::new();
+    }
+
+    let left = specifications
+        .iter()
+        .filter(|specification| old.follows(specification) && !new.follows(specification));
     let concern = |left: &Arc<Specification>| {
         Concern::new(
             ConcernKind::SharpChange,
@@ -399,7 +405,7 @@ pub(super) fn left_specifications(
             format!("The file no longer fits the specification \"{}\".", left.title),
         )
     };
-    left.filter(|_| !new.schemas.is_empty()).map(concern).collect()
+    left.map(concern).collect()
 }
 
 /// Returns the concern about a table whose contract has none.
@@ -452,7 +458,7 @@ pub(super) fn doubled_period(part: &DatedPart, others: &[String]) -> Concern {
         ),
     );
     // It can take the place of only one part.
-    let other_part = others.first().filter(|_| others.len() == 1).cloned();
+    let other_part = if let [only] = others { Some(only.clone()) } else { None };
     Concern { rule: Some(Rule::Repeats), period: Some(period), other_part, ..concern }
 }
 

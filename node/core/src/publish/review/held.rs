@@ -155,13 +155,15 @@ impl Publisher {
         let received = blocking(move || Ok(files.receive_from(&path).ok())).await?;
         let received = received.filter(|received| received.file == held.edition);
         let received = received.ok_or_else(|| not_stored(&held.name))?;
+
+        let is_closed_period = held.closed_file.is_some();
         let options = EditionOptions {
             media_type: Some(held.media_type),
             file: FileOptions { schemas: held.details.schemas, replaces: held.replaces },
             conforms_to: held.details.conforms_to,
             declared: held.details.declared,
             series: held.details.series,
-            membership: held.details.membership.filter(|_| held.closed_file.is_none()),
+            membership: if is_closed_period { None } else { held.details.membership },
             accepted: Some(held.concerns),
             ..EditionOptions::new(Some(held.dataset), &held.name, Submitter::Reviewer, language)
         };

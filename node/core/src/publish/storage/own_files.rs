@@ -115,12 +115,17 @@ impl OwnFiles {
 
     /// Returns the places on this disk that may hold the bytes of a lost or damaged edition.
     pub(crate) fn spare_copies(&self, file: &FileId) -> io::Result<Vec<PathBuf>> {
-        let own = self.files.find(file);
-        let own = own.filter(|_| self.files.condition(file) == Condition::Incomplete);
-        let trashed = self.trashed()?.into_iter().map(|entry| entry.path(file));
-        let cached = self.data.join(data_folder::COPIES).join(file.to_string());
-        let places = own.into_iter().chain(trashed).chain([cached]);
-        Ok(places.filter(|path| path.is_file()).collect())
+        let mut places = Vec::new();
+        if let Some(own) = self.files.find(file)
+            && self.files.condition(file) == Condition::Incomplete
+        {
+            places.push(own);
+        }
+        places.extend(self.trashed()?.into_iter().map(|entry| entry.path(file)));
+        places.push(self.data.join(data_folder::COPIES).join(file.to_string()));
+
+        places.retain(|path| path.is_file());
+        Ok(places)
     }
 }
 

@@ -99,7 +99,10 @@ fn add_job(import: &mut Import<'_>, job: &str, name: &str, old: &OldTarget) {
 
 /// Returns the edition that a job's file has become, which is another if it was redacted.
 fn published_form(contract: &OldContract, file: FileId) -> FileId {
-    contract.job_edition.filter(|_| contract.job_originals.contains(&file)).unwrap_or(file)
+    match contract.job_edition {
+        Some(edition) if contract.job_originals.contains(&file) => edition,
+        _ => file,
+    }
 }
 
 /// Returns a job's held file, if a person has published it since the job's last run.

@@ -42,9 +42,11 @@ pub(super) fn merge(
 ) -> io::Result<()> {
     let mut import = Import { state, removals, contracts: BTreeMap::new() };
     // A later release has stored its contracts under keys, and not under names.
-    for path in old.contracts.iter().filter(|_| is_first) {
-        if let Some((name, contract)) = name_of(path).zip(CONTRACT.read(path)?.present()) {
-            import.contracts.insert(name, contract);
+    if is_first {
+        for path in &old.contracts {
+            if let Some((name, contract)) = name_of(path).zip(CONTRACT.read(path)?.present()) {
+                import.contracts.insert(name, contract);
+            }
         }
     }
 
@@ -66,12 +68,18 @@ pub(super) fn merge(
     }
     import.add_rules(&read_rules(&paths_in(old, "redactions"), is_first)?);
 
-    for path in paths_in(old, "expired").iter().filter(|_| is_first) {
-        for old in EXPIRED.read(path)?.present().unwrap_or_default() {
-            let file = import.owner(&old.name, old.issued_at);
-            let edition =
-                ExpiredEdition { file, name: old.name, hash: old.file, issued_at: old.issued_at };
-            import.state.expired.push(edition);
+    if is_first {
+        for path in paths_in(old, "expired") {
+            for old in EXPIRED.read(&path)?.present().unwrap_or_default() {
+                let file = import.owner(&old.name, old.issued_at);
+                let edition = ExpiredEdition {
+                    file,
+                    name: old.name,
+                    hash: old.file,
+                    issued_at: old.issued_at,
+                };
+                import.state.expired.push(edition);
+            }
         }
     }
     import.add_trash(&old.trash)?;
@@ -226,10 +234,10 @@ impl Import<'_> {
         let mut description = None;
         for (folder, OldTrashLabel { origin, reason, trashed_at, stored }) in old {
             let id = folder.file_name().unwrap_or_default().to_string_lossy().into_owned();
-            let Some(origin) = origin.as_ref().filter(|_| self.state.trash_entry(&id).is_none())
-            else {
+            let Some(origin) = origin else { continue };
+            if self.state.trash_entry(&id).is_some() {
                 continue;
-            };
+            }
             description = origin.description.clone().or(description);
 
             let present = editions_in(folder)?;
