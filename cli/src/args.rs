@@ -261,7 +261,11 @@ fn parse_as_list(arguments: &[OsString], error: &clap::Error) -> Option<Cli> {
     let (path, end) = command_path(arguments);
     let lacks_verb = matches!(path.as_str(), "job" | "token" | "session")
         && error.kind() != ErrorKind::InvalidSubcommand;
-    let (before, after) = arguments.split_at_checked(end).filter(|_| lacks_verb)?;
+    if !lacks_verb {
+        return None;
+    }
+
+    let (before, after) = arguments.split_at_checked(end)?;
     try_parse(&[before, &["list".into()], after].concat()).ok()
 }
 

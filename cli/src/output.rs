@@ -76,7 +76,7 @@ impl Output {
             json_errors: global.json_errors,
             quiet: global.quiet,
             stdout_is_terminal,
-            columns: columns.filter(|_| stdout_is_terminal),
+            columns: if stdout_is_terminal { columns } else { None },
             languages: languages(),
             unknown: global.unknown.clone(),
         }
@@ -128,7 +128,11 @@ impl Output {
     /// unchanged, and needs no warning.
     pub(crate) fn warn_of_unknown_values(&mut self) {
         let unknown = self.unknown.take();
-        let Some((field, value)) = unknown.first().filter(|_| !self.json) else { return };
+        if self.json {
+            return;
+        }
+
+        let Some((field, value)) = unknown.first() else { return };
         let more = match unknown.len() - 1 {
             0 => String::new(),
             more => format!(" and {more} more"),

@@ -49,7 +49,10 @@ fn list(client: &Client, output: &mut Output) -> Result<(), Error> {
         let more = client.agencies(Some(&next))?;
         json.push(more.json);
         let more = more.value;
-        list.next = more.next.filter(|_| !more.agencies.is_empty());
+        if more.agencies.is_empty() {
+            break;
+        }
+        list.next = more.next;
         list.agencies.extend(more.agencies);
     }
     if output.is_json() {

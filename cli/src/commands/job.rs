@@ -214,7 +214,8 @@ fn files(job: &Job, output: &mut Output) -> Result<(), Error> {
     let mut table = Table::new([Left("FILE"), Left("STATE"), Left("MESSAGE")]);
     for file in job.files.iter().cloned() {
         let needs_attention = file.known_state().is_some_and(JobState::needs_attention);
-        let message = file.last_run.and_then(|run| run.message).filter(|_| needs_attention);
+        let message =
+            if needs_attention { file.last_run.and_then(|run| run.message) } else { None };
         table.row([file.name, file.state, message.unwrap_or_default()]);
     }
     Ok(output.table(&table)?)

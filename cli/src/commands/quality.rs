@@ -88,7 +88,7 @@ fn show_catalogue(report: &QualityReport, all: bool, output: &mut Output) -> Res
         table.row([one.label.clone(), met, points, decimal(one.gain())]);
     }
     output.table(&table)?;
-    if let Some(best) = shown.first().filter(|_| !all) {
+    if !all && let Some(best) = shown.first() {
         output.suggest(&best.remedy);
     }
     Ok(())

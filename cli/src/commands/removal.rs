@@ -105,8 +105,10 @@ impl RemovalArgs {
         }
         let places: std::collections::BTreeSet<_> =
             report.editions.iter().map(|it| (it.dataset, &it.name)).collect();
-        for (dataset, name) in places.iter().filter(|_| places.len() > 1) {
-            output.say(&format!("deleted from {} in dataset {}", clean(name), dataset.short()));
+        if places.len() > 1 {
+            for (dataset, name) in &places {
+                output.say(&format!("deleted from {} in dataset {}", clean(name), dataset.short()));
+            }
         }
         if report.is_pending {
             output.warning(

@@ -414,7 +414,7 @@ fn fetch(
         json.push(more.json);
         let more = more.value;
         // Stop at an empty page, so that a faulty node cannot cause an endless loop.
-        page.next = more.next.filter(|_| !more.datasets.is_empty());
+        page.next = if more.datasets.is_empty() { None } else { more.next };
         page.datasets.extend(more.datasets);
         bar.set_position(page.datasets.len() as u64);
     }

@@ -85,7 +85,9 @@ impl ListArgs {
             let page = client.specifications(&[("q", words.as_str()), ("after", after.as_str())]);
             let page = page?.value;
             list.specifications.extend(page.specifications);
-            list.next = page.next.filter(|_| (list.specifications.len() as u64) < list.total);
+            if (list.specifications.len() as u64) < list.total {
+                list.next = page.next;
+            }
         }
         if output.is_json() {
             let json = serde_json::to_string(&list).expect("a list has only strings and numbers");

@@ -101,7 +101,9 @@ impl AddArgs {
 
         let NamedToken { name, until, .. } = &answer.value.named;
         let requested = self.until.as_deref().and_then(Day::from_typed).map(|day| day.to_string());
-        if let Some(until) = until.as_ref().filter(|_| *until != requested) {
+        if *until != requested
+            && let Some(until) = until
+        {
             output.warning(&format!(
                 "the token is valid only until {until}, because your own token stems from a work \
                  account"

@@ -116,13 +116,17 @@ impl<'a> DataFile<'a> {
             for table in tables {
                 show(&shown, table, output)?;
             }
-            if let Some(refusal) = refusal.filter(|_| !self.is_named_table()) {
+            if let Some(refusal) = refusal
+                && !self.is_named_table()
+            {
                 let reason = localised(&refusal.message, language);
                 output.line(&format!("{shown}: no table: {reason}"))?;
             }
             show_privacy(&shown, &privacy, language, output)?;
         }
-        if let Some(refusal) = refusal.filter(|_| self.is_named_table()) {
+        if let Some(refusal) = refusal
+            && self.is_named_table()
+        {
             return Err(Error::from_refusal(&shown, refusal, language));
         }
         require_no_findings(&shown, &privacy)

@@ -45,7 +45,7 @@ pub(super) fn show(label: &str, calendar: &TableCalendar, output: &mut Output) -
 
 /// Writes a period without the start of its line: `03` if it is whole, and otherwise `[03 partial]`.
 fn mark(period: &TablePeriod, start: &str) -> String {
-    let first = period.period.split('/').next().filter(|_| !start.is_empty());
+    let first = if start.is_empty() { None } else { period.period.split('/').next() };
     let short = first.and_then(|first| first.strip_prefix(start)?.strip_prefix('-'));
     let short = short.unwrap_or(&period.period);
     if period.state == "whole" { short.to_owned() } else { format!("[{short} {}]", period.state) }

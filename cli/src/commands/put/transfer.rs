@@ -74,7 +74,7 @@ pub(super) fn send(
         let Err(mut error) = sent else { break };
         // Retry until the node responds or the delays run out. Progress resets the backoff.
         begun = loop {
-            let pause = pauses.next().filter(|_| is_transient(&error));
+            let pause = if is_transient(&error) { pauses.next() } else { None };
             let Some(pause) = pause else { return Err(Error::from(error).in_file(path)) };
             thread::sleep(Duration::from_secs(*pause));
             match client.begin_upload(&hash, length) {

@@ -142,7 +142,8 @@ fn report(
         }
     };
     output.done(&clean(&format!("{verb} the {} \"{name}\"{deleted}", subject.scope)))?;
-    if let Some(previous) = previous.as_ref().filter(|_| rule.is_some() && rule != previous) {
+    let has_another_rule = rule.is_some() && rule != previous;
+    if has_another_rule && let Some(previous) = previous {
         output.say(&clean(&format!("this replaces the rule `{previous}`")));
     }
     for warning in warnings {

@@ -65,9 +65,12 @@ pub(in crate::commands) fn show_conformance(
         }
         output.field("missing", &report.missing_required.join(", "))?;
         output.field("not used", &report.unmatched.join(", "))?;
-        for one in report.deviations.iter().take(DEVIATIONS_SHOWN_MAX).filter(|_| report.usable) {
-            let cells = count(one.cells, "cell", "cells");
-            output.field("deviation", &format!("{}: {} ({cells})", one.column, one.message))?;
+        if report.usable {
+            for deviation in report.deviations.iter().take(DEVIATIONS_SHOWN_MAX) {
+                let cells = count(deviation.cells, "cell", "cells");
+                let text = format!("{}: {} ({cells})", deviation.column, deviation.message);
+                output.field("deviation", &text)?;
+            }
         }
         let page = client.node().link_to(&format!("/specification/{}", report.specification));
         output.field("combined", &page)?;
