@@ -1,4 +1,4 @@
-//! The overview that `dela --help` prints, and the examples in each command's help.
+//! The overviews that `dela -h` and `dela --help` print, and the examples in each command's help.
 //!
 //! Invariant: every command is in one group, and has an example that parses. Tests check both.
 
@@ -93,6 +93,10 @@ const GROUPS: [(&str, &[(&str, &str)]); 5] = [
     ),
 ];
 
+/// The commands that `dela -h` shows, so that it fits one screen.
+const EVERYDAY: [&str; 11] =
+    ["search", "show", "rows", "get", "put", "edit", "remove", "job", "held", "doctor", "login"];
+
 const OPTIONS: &str = "  \
       --node <URL>      The node [env: DELA_NODE] [default: http://127.0.0.1:4800]
   --ca-file <FILE>  Also trust these certificate authorities
@@ -111,19 +115,42 @@ const FIRST_STEPS: &str = "  \
 Name a dataset by its id, its exact title or the URL of its page.
 `dela help COMMAND` shows the options of a command, with examples.";
 
-/// Replaces the list of commands with their groups.
+/// Replaces the list of commands with the everyday ones for `-h`, and with all groups for `--help`.
 pub(super) fn with_overview(root: Command) -> Command {
-    let mut lines = vec![
-        root.get_about().map_or_default(ToString::to_string),
-        "\n{usage-heading} {usage}".to_owned(),
-        format!("\n{HEADING}Global options:{HEADING:#}\n{OPTIONS}"),
-    ];
+    let exit_codes = root.get_after_help().map_or_default(ToString::to_string);
+
+    // clap has one template for both forms, but chooses between the two texts before the help.
+    root.help_template("{about}\n\n{usage-heading} {usage}\n\n{before-help}")
+        .before_help(short_overview())
+        .before_long_help(format!("{}\n\n{exit_codes}", long_overview()))
+}
+
+fn short_overview() -> String {
+    let commands = GROUPS.iter().flat_map(|(_, commands)| *commands);
+    let everyday = commands.filter(|(name, _)| EVERYDAY.contains(name));
+
+    let mut lines = vec![format!("{HEADING}Everyday commands:{HEADING:#}")];
+    lines.extend(everyday.map(command_line));
+    lines.push(format!("\n{HEADING}Examples:{HEADING:#}"));
+    lines.extend(FIRST_STEPS.lines().take(3).map(str::to_owned));
+    lines.push(
+        "\n`dela --help` lists all commands, and `dela help COMMAND` explains one.".to_owned(),
+    );
+    lines.join("\n")
+}
+
+fn long_overview() -> String {
+    let mut lines = vec![format!("{HEADING}Global options:{HEADING:#}\n{OPTIONS}")];
     for (subject, commands) in GROUPS {
         lines.push(format!("\n{HEADING}{subject} commands:{HEADING:#}"));
-        lines.extend(commands.iter().map(|(name, summary)| format!("  {name:<13} {summary}")));
+        lines.extend(commands.iter().map(command_line));
     }
-    lines.push(format!("\n{HEADING}Examples:{HEADING:#}\n{FIRST_STEPS}{{after-help}}"));
-    root.help_template(lines.join("\n"))
+    lines.push(format!("\n{HEADING}Examples:{HEADING:#}\n{FIRST_STEPS}"));
+    lines.join("\n")
+}
+
+fn command_line((name, summary): &(&str, &str)) -> String {
+    format!("  {name:<13} {summary}")
 }
 
 /// Returns the examples of a command such as `job add`, with those of its subcommands.
@@ -213,6 +240,28 @@ mod tests {
         {
             assert!(command.get_after_help().is_some(), "{:?}", command.get_about());
         }
+    }
+
+    fn help(flag: &str) -> String {
+        try_parse(&["dela", flag].map(Into::into)).unwrap_err().to_string()
+    }
+
+    #[test]
+    fn the_short_help_has_the_everyday_commands_on_one_screen() {
+        let short = help("-h");
+        assert!(short.lines().count() <= 24, "{short}");
+        for name in EVERYDAY {
+            assert!(short.contains(&format!("\n  {name} ")), "{name} is not in {short}");
+        }
+    }
+
+    #[test]
+    fn the_long_help_has_all_commands_and_the_exit_codes() {
+        let long = help("--help");
+        for command in GROUPS.iter().flat_map(|(_, commands)| *commands) {
+            assert!(long.contains(&command_line(command)), "{long}");
+        }
+        assert!(long.contains("Exit codes"), "{long}");
     }
 
     #[test]

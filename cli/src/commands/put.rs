@@ -129,6 +129,7 @@ pub(crate) struct PutArgs {
     /// Remove the shared file with this name, and permanently delete all its editions
     #[arg(
         long,
+        hide = true,
         alias = "take-back",
         value_name = "NAME",
         conflicts_with_all = ["file", "name", "force", "dry_run", "conforms_to"]

@@ -19,11 +19,11 @@ const FOLLOW_REMOVAL: &str = "other nodes delete their copies when they learn of
 #[derive(Debug, Args)]
 pub(super) struct RemovalArgs {
     /// With --remove, delete only the edition with this hash or prefix
-    #[arg(long, value_name = "HASH", requires = "shared")]
+    #[arg(long, hide = true, value_name = "HASH", requires = "shared")]
     pub(super) edition: Option<EditionName>,
     /// With --remove, also delete the same bytes from your other datasets and the trash, and refuse
     /// a later upload of them
-    #[arg(long, requires = "remove", conflicts_with = "file")]
+    #[arg(long, hide = true, requires = "remove", conflicts_with = "file")]
     personal_data: bool,
 }
 
