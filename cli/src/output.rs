@@ -18,6 +18,7 @@ use std::{env, fs};
 
 use anstream::{AutoStream, ColorChoice};
 use anstyle::{AnsiColor, Style};
+pub(crate) use findings::Verdict;
 use indicatif::{ProgressBar, ProgressStyle};
 pub(crate) use json::escape as escape_json;
 pub(crate) use list::ListFormat;

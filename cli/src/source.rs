@@ -200,9 +200,10 @@ pub(crate) fn findings(
     name: &str,
     findings: &[dela_protocol::api::Finding],
     shown_max: usize,
+    verdict: crate::output::Verdict,
 ) -> io::Result<()> {
     for finding in findings.iter().take(shown_max) {
-        let severity = output.severity(finding);
+        let severity = output.severity(finding, verdict);
         let place = match finding.line {
             Some(line) => format!("{name}:{line}"),
             None => name.to_owned(),

@@ -9,7 +9,7 @@ use crate::args::{Global, TokenArgs};
 use crate::client::CheckOptions;
 use crate::error::Error;
 use crate::format::{InputFormat, Profile};
-use crate::output::{Output, count};
+use crate::output::{Verdict, Output, count};
 use crate::source::{self, Source};
 
 mod conformance;
@@ -105,7 +105,7 @@ impl CheckArgs {
         if output.is_json() {
             output.json(&json)?;
         } else {
-            source::findings(output, &name, &report.findings, usize::MAX)?;
+            source::findings(output, &name, &report.findings, usize::MAX, Verdict::Refused)?;
             output.line(&format!(
                 "{}: {}, {} in {} and {}, read as {}",
                 name,

@@ -8,7 +8,7 @@ use crate::client::{ImportOptions, Withdrawing};
 use crate::error::Error;
 use crate::format::InputFormat;
 use crate::lookup;
-use crate::output::{Output, clean, count, number};
+use crate::output::{Verdict, Output, clean, count, number};
 use crate::source::{self, Source};
 
 /// The most changes that a dry run lists, about two screens. `--json` has more.
@@ -195,7 +195,7 @@ fn show_warnings(name: &str, report: &ImportReport, output: &mut Output) -> Resu
     // Each column that is not imported is named.
     let columns = report.warnings.iter().filter(|it| it.rule == "inventory-unknown-column");
     let shown = WARNINGS_SHOWN_MAX + columns.count();
-    source::findings(output, name, &report.warnings, shown)?;
+    source::findings(output, name, &report.warnings, shown, Verdict::Accepted)?;
     if report.warnings.len() > shown {
         output.suggest(&format!("`dela check {name}` lists all findings"));
     }

@@ -14,7 +14,7 @@ use crate::client::PublishOptions;
 use crate::error::Error;
 use crate::format::InputFormat;
 use crate::lookup;
-use crate::output::{Output, clean};
+use crate::output::{Verdict, Output, clean};
 use crate::source::{self, Source};
 
 pub(super) mod distribution;
@@ -229,7 +229,7 @@ fn show_described(
         if has_flags {
             output.plain_findings(report, FINDINGS_SHOWN_MAX)?;
         } else {
-            source::findings(output, "dataset", &report.warnings, FINDINGS_SHOWN_MAX)?;
+            source::findings(output, "dataset", &report.warnings, FINDINGS_SHOWN_MAX, Verdict::Accepted)?;
         }
         if !has_flags && report.warnings.iter().any(is_about_agency_type) {
             output

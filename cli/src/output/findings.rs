@@ -17,6 +17,13 @@ const IN_SETUP: Words = words(
     "enter it in your agency's details on the node's page /share/setup",
 );
 
+/// What has become of a description with findings. Only a refused one has errors.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Verdict {
+    Accepted,
+    Refused,
+}
+
 impl Output {
     /// Prints at most `shown_max` of a report's findings, the most important first.
     pub(crate) fn plain_findings(
@@ -29,7 +36,7 @@ impl Output {
         // Warnings about privacy and about lost changes precede the gaps in the description.
         findings.sort_by_key(|one| is_gap(one).then(|| (one.severity, rank(&one.rule))));
         for finding in findings.iter().take(shown_max) {
-            let severity = self.severity(finding);
+            let severity = self.severity(finding, Verdict::Accepted);
             let plain = PlainFinding::new(finding, language, Medium::Terminal);
             let message = clean(plain.message);
             let rule = clean(&finding.rule);
@@ -64,10 +71,11 @@ impl Output {
     }
 
     /// Returns the label of a finding's severity.
-    pub(crate) fn severity(&self, finding: &Finding) -> String {
-        let known = match finding.severity {
-            Severity::Error => "error",
-            Severity::Warning => "warning",
+    pub(crate) fn severity(&self, finding: &Finding, verdict: Verdict) -> String {
+        let known = match (finding.severity, verdict) {
+            (Severity::Error, Verdict::Refused) => "error",
+            (Severity::Error, Verdict::Accepted) => "required",
+            (Severity::Warning, _) => "warning",
         };
         self.label(finding, "severity", known)
     }

@@ -8,7 +8,7 @@ use dela_protocol::api::{
 };
 
 use crate::commands::import::{show_counts, show_files};
-use crate::output::{Cut, Left, Output, Right, Table, clean, count, moment, number};
+use crate::output::{Verdict, Cut, Left, Output, Right, Table, clean, count, moment, number};
 
 /// The warnings that the report of a harvest shows. `dela check URL` lists all of them.
 const SHOWN_RULES: [&str; 8] = [
@@ -101,7 +101,7 @@ pub(super) fn source(source: &Source, output: &mut Output) -> io::Result<()> {
     if let Some(error) = source.error.as_ref().filter(|error| !error.findings.is_empty()) {
         output.line("")?;
         output.heading("To fix in the source")?;
-        crate::source::findings(output, &source.address, &error.findings, usize::MAX)?;
+        crate::source::findings(output, &source.address, &error.findings, usize::MAX, Verdict::Refused)?;
     }
     warn(source, output);
     Ok(())
