@@ -76,7 +76,8 @@ pub fn counties() -> &'static [County] {
 /// stad`, `City of Malmö` or `Miljöförvaltningen, Göteborgs Stad`. Regions other than Gotland, and
 /// universities and companies that are named after a town, do not match.
 pub fn of_publisher(name: &str) -> Option<&'static Municipality> {
-    named_in(name).filter(|_| !is_separate_body(name))
+    let municipality = named_in(name)?;
+    if is_separate_body(name) { None } else { Some(municipality) }
 }
 
 /// Returns whether a name has the legal form of a company, a foundation or an association.

@@ -157,7 +157,7 @@ impl Organisation {
             });
         let stated = by_number.or(by_type);
         let is_other_body = stated == Some(None) || municipalities::is_separate_body(name);
-        let named = Self::area_of(name, stated.flatten()).filter(|_| !is_other_body);
+        let named = if is_other_body { None } else { Self::area_of(name, stated.flatten()) };
         let is_department = named.as_ref().is_some_and(|(_, is_department)| *is_department);
         let area = named.map(|(area, _)| area);
         let unit = identifier.and_then(|text| split_unit(text).1).map(fold);
@@ -331,7 +331,10 @@ impl Organisation {
 
     /// Returns its code, if it is a known municipality.
     pub fn municipal_code(&self) -> Option<&str> {
-        self.area.as_ref().filter(|_| self.is_municipality())?.code.as_deref()
+        if !self.is_municipality() {
+            return None;
+        }
+        self.area.as_ref()?.code.as_deref()
     }
 }
 

@@ -65,7 +65,7 @@ pub fn find(entries: &[Statement], address: &str) -> Origins {
         })
         .collect();
     let sole_owner =
-        catalogues.values().next().copied().filter(|_| catalogues.len() == 1).flatten();
+        if catalogues.len() == 1 { catalogues.values().next().copied().flatten() } else { None };
 
     let mut origins = Origins::default();
     let mut indexes: BTreeMap<(Party, Party), usize> = BTreeMap::new();

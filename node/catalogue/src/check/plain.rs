@@ -55,7 +55,7 @@ impl<'a> PlainFinding<'a> {
         };
         let plain = |text: &'a str| Some(text).filter(is_plain);
         // Such a finding's message ends with the faulty value, and makes sense without it.
-        let start = finding.message.split_once(": ").filter(|_| has_property);
+        let start = if has_property { finding.message.split_once(": ") } else { None };
         let message = plain(&finding.message).or_else(|| plain(start?.0));
         Self {
             message: message.unwrap_or(TECHNICAL_FINDING.text(language)),

@@ -82,7 +82,7 @@ fn values(description: &Description) -> Counts {
                     }
                     queue.push_back((part, value.clone()));
                 }
-                if let Some(text) = object.text().filter(|_| !is_own_part) {
+                if !is_own_part && let Some(text) = object.text() {
                     text.clone_into(&mut value.value);
                     value.language = tag_of(object).map(str::to_owned);
                     *found.entry(value).or_default() += 1;

@@ -34,7 +34,7 @@ pub fn note(new: &NewNote, agency: &AgencyId) -> Result<Note, ComposeError> {
     if is_answer && new.about.is_empty() {
         return Err(ComposeError::Missing { field: "about" });
     }
-    if let Some(state) = new.state.filter(|_| !is_answer) {
+    if !is_answer && let Some(state) = new.state {
         return Err(invalid(
             "state",
             state.name(),

@@ -200,7 +200,7 @@ impl<'a> Editor<'a> {
         let changed: Vec<Text> = changed.iter().map(with_language).collect();
         let untagged = changed.iter().find(|text| text.language.is_none());
         let all_are_tagged = values.len() > 1 && values.iter().all(|old| tag_of(old).is_some());
-        if let Some(text) = untagged.filter(|_| all_are_tagged) {
+        if all_are_tagged && let Some(text) = untagged {
             let expected = "marked with a language, and the dataset has several translations";
             return Err(invalid(field, &text.text, expected));
         }

@@ -168,7 +168,8 @@ impl Entity<'_> {
         fields.one("title", self.text(term::DCTERMS_TITLE));
         fields.one("description", self.text(term::DCTERMS_DESCRIPTION));
         let is_copy = is_imported && form.access_url == form.download_url;
-        fields.one("accessURL", form.access_url.first().filter(|_| !is_copy).cloned());
+        let access_url = if is_copy { None } else { form.access_url.first() };
+        fields.one("accessURL", access_url.cloned());
         fields.one("downloadURL", form.download_url.get(download).cloned());
         let formats = || form.media_type.iter().chain(&form.format);
         let media_type = formats().find_map(|raw| vocabulary::media_type(raw));
@@ -204,10 +205,11 @@ impl Entity<'_> {
     /// Returns this organisation with its parent organisations.
     fn organization(&self, depth: u8) -> Option<Value> {
         let mut found = organization(&self.text(term::FOAF_NAME)?);
-        let whole = self.children(SUB_ORGANIZATION_OF).next();
-        let whole = whole.filter(|_| depth < ORGANIZATIONS_DEPTH_MAX);
-        if let Some(whole) = whole.and_then(|whole| whole.organization(depth + 1)) {
-            found["subOrganizationOf"] = whole;
+        if depth < ORGANIZATIONS_DEPTH_MAX
+            && let Some(parent) = self.children(SUB_ORGANIZATION_OF).next()
+            && let Some(parent) = parent.organization(depth + 1)
+        {
+            found["subOrganizationOf"] = parent;
         }
         Some(found)
     }
@@ -283,9 +285,11 @@ fn licence(resource: &Resource) -> Option<String> {
 
 /// Returns the tag of a language. A tag with a region is kept unchanged.
 fn language(raw: &str) -> String {
-    let is_whole = raw.contains('-') && !raw.contains('/');
-    let tag = vocabulary::language_tag(raw).filter(|_| !is_whole);
-    tag.unwrap_or(raw).to_owned()
+    let has_region = raw.contains('-') && !raw.contains('/');
+    if has_region {
+        return raw.to_owned();
+    }
+    vocabulary::language_tag(raw).unwrap_or(raw).to_owned()
 }
 
 /// Returns the first contact with an e-mail address, or else the first contact.

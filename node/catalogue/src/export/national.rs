@@ -211,10 +211,11 @@ impl Export {
                 .values(entry, term::DCTERMS_PUBLISHER)
                 .iter()
                 .all(|it| it.text() == Some(publisher));
+            let is_main_catalogue = entry == self.agency.address;
             for (predicate, value) in [
                 (term::DCTERMS_PUBLISHER, Some(iri(publisher))),
                 (term::DCTERMS_LICENSE, (is_catalogue && self.is_cc0).then(|| iri(CC0))),
-                (term::DCTERMS_MODIFIED, modified.clone().filter(|_| entry == self.agency.address)),
+                (term::DCTERMS_MODIFIED, if is_main_catalogue { modified.clone() } else { None }),
                 (
                     term::DCAT_CONTACT_POINT,
                     (is_own && !is_catalogue && self.email.is_some()).then(|| iri(&contact)),
@@ -222,15 +223,14 @@ impl Export {
             ] {
                 let is_missing = document.about(entry).next().is_some()
                     && document.values(entry, predicate).is_empty();
-                if let Some(value) = value.filter(|_| is_missing) {
+                if is_missing && let Some(value) = value {
                     added.say(entry, predicate, value);
                 }
             }
         }
-        if let Some(email) = self
-            .email
-            .as_ref()
-            .filter(|_| added.triples().any(|it| it.1 == term::DCAT_CONTACT_POINT))
+
+        if let Some(email) = &self.email
+            && added.triples().any(|triple| triple.1 == term::DCAT_CONTACT_POINT)
         {
             let email = files::segment(email).replace("%40", "@");
             added.say(&contact, term::RDF_TYPE, iri(term::VCARD_ORGANIZATION));

@@ -153,7 +153,7 @@ impl<'a> Translation<'a, '_> {
         };
         let class = NODES.iter().find(|(property, _)| **predicate == **property);
         let is_node = class.is_some() || ADDRESSES.contains(&&**predicate);
-        if let Some(iri) = node_named(&literal.text).filter(|_| is_node) {
+        if is_node && let Some(iri) = node_named(&literal.text) {
             self.push(subject.clone(), predicate.clone(), Object::Iri(iri));
         } else if let Some((_, class)) = class {
             let blank = *self.blanks;

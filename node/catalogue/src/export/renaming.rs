@@ -29,12 +29,17 @@ impl Renaming {
 
     /// Renames the publisher, if it is the agency. A description that would grow too large stays as it is.
     pub fn apply(&self, description: Description) -> Description {
+        if self.present.is_empty() {
+            return description;
+        }
         let publishers = description.entity_objects(term::DCTERMS_PUBLISHER).iter();
-        let outdated =
-            publishers.filter_map(Object::as_node).find(|it| self.is_outdated(&description, it));
-        let Some(publisher) = outdated.filter(|_| !self.present.is_empty()) else {
+        let outdated = publishers
+            .filter_map(Object::as_node)
+            .find(|node| self.is_outdated(&description, node));
+        let Some(publisher) = outdated else {
             return description;
         };
+
         let kept = description.owned_triples().filter(|(subject, predicate, _)| {
             *subject != publisher || predicate != term::FOAF_NAME
         });

@@ -68,7 +68,11 @@ pub(super) fn name(
     let keys: Vec<Values> = KEYS.iter().map(|key| subjects.values(key, &unnamed)).collect();
     let mut catalogues =
         unnamed.iter().filter(|term| entities.kind(**term) == Some(RecordKind::Catalogue));
-    let only_catalogue = catalogues.next().copied().filter(|_| catalogues.next().is_none());
+    let only_catalogue = match (catalogues.next(), catalogues.next()) {
+        (Some(only), None) => Some(*only),
+        _ => None,
+    };
+
     let own = |entity: TermId| {
         KEYS.iter()
             .zip(&keys)

@@ -51,7 +51,7 @@ pub(super) fn escape(text: String) -> String {
 
 /// Removes the apostrophe that keeps a text from running as a formula.
 pub(super) fn unescape(text: &str) -> &str {
-    text.strip_prefix('\'').filter(|_| is_escaped(text)).unwrap_or(text)
+    if is_escaped(text) { text.strip_prefix('\'').unwrap_or(text) } else { text }
 }
 
 /// Returns whether a cell is empty or has a common placeholder for no value.

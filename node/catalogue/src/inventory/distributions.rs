@@ -83,7 +83,8 @@ pub(super) fn apply(editor: &mut Editor<'_>) {
         nodes = set_addresses(editor, &nodes, &wanted);
     }
     for (field, values) in [(Field::Format, formats), (Field::Licence, licences)] {
-        if let Some(values) = values.filter(|_| has_new_addresses || editor.edited(field).is_some())
+        if let Some(values) = values
+            && (has_new_addresses || editor.edited(field).is_some())
         {
             set_values(editor, &mut nodes, field, &values);
         }

@@ -185,8 +185,8 @@ impl<'a> Context<'a> {
 
     /// Returns the IRI and the description of the publisher with a name, or else of the agency.
     fn publisher(&self, name: Option<&str>) -> Option<(String, Vec<Triple>)> {
-        let agency =
-            self.published.publisher.as_ref().filter(|_| name.is_none_or(|it| self.is_agency(it)));
+        let is_agency = name.is_none_or(|name| self.is_agency(name));
+        let agency = if is_agency { self.published.publisher.as_ref() } else { None };
         let own_names = agency.into_iter().flat_map(|it| &it.name).map(|it| it.text.as_str());
         let mut names = name.into_iter().chain(own_names);
         if let Some(known) = names.find_map(|name| self.publishers.get(&name.to_lowercase())) {

@@ -154,10 +154,11 @@ impl<'a> Register<'a> {
                 all.remove(iri.as_str());
             }
         }
-        let identifier = row.value(Field::Identifier).map(|text| (Field::Identifier, text));
-        for (field, text) in identifier.into_iter().chain(title(row)).filter(|_| !row.is_private())
-        {
-            self.seen.entry(key(field, text)).or_insert(row.number);
+        if !row.is_private() {
+            let identifier = row.value(Field::Identifier).map(|text| (Field::Identifier, text));
+            for (field, text) in identifier.into_iter().chain(title(row)) {
+                self.seen.entry(key(field, text)).or_insert(row.number);
+            }
         }
         Ok(Target { iri, published: entry.map(|entry| &entry.description) })
     }

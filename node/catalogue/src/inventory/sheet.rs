@@ -170,7 +170,10 @@ impl<'a> Sheet<'a> {
             let is_stated =
                 |field| chosen.get(&field).is_some_and(|(_, heading)| heading.has_language);
             let main = TRANSLATED.iter().find(|(_, english)| *english == field);
-            if let Some((main, _)) = main.filter(|_| !heading.has_language && is_stated(field)) {
+            if let Some((main, _)) = main
+                && !heading.has_language
+                && is_stated(field)
+            {
                 field = *main;
             }
             if field == Field::ContactName && !has_email && self.has_only_emails(column) {

@@ -100,8 +100,10 @@ impl Remark {
 
     /// Returns the counts of a remark made by [`Self::not_public`].
     pub(crate) fn not_public_counts(&self) -> Option<[u64; 4]> {
-        let counts = self.subject.strip_prefix(NOT_PUBLIC);
-        let counts = counts.filter(|_| self.what == Noticed::EmptyDataset)?.split(", ");
+        if self.what != Noticed::EmptyDataset {
+            return None;
+        }
+        let counts = self.subject.strip_prefix(NOT_PUBLIC)?.split(", ");
         counts.map(|count| count.parse().ok()).collect::<Option<Vec<u64>>>()?.try_into().ok()
     }
 

@@ -76,7 +76,7 @@ fn restricts(value: &Object) -> bool {
 pub(super) fn last_segment(text: &str) -> &str {
     let text = text.trim().trim_end_matches('/');
     let is_address = !text.contains(' ');
-    text.rsplit(['/', '#', ':']).next().filter(|_| is_address).unwrap_or(text)
+    if is_address { text.rsplit(['/', '#', ':']).next().unwrap_or(text) } else { text }
 }
 
 pub(super) fn restricts_text(text: &str) -> bool {

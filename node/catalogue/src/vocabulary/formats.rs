@@ -197,7 +197,10 @@ pub fn format_key(typed: &str) -> Option<&'static str> {
     let name = name.split(';').next().unwrap_or_default().trim();
     let term = FORMAT_VOCABULARIES.iter().find_map(|path| Some(name.split_once(path)?.1));
     let name = term.unwrap_or(name);
-    let subtype = name.split_once('/').filter(|_| is_media_type(name)).map(|(_, subtype)| subtype);
+    let subtype = match name.split_once('/') {
+        Some((_, subtype)) if is_media_type(name) => Some(subtype),
+        _ => None,
+    };
     let unregistered =
         subtype.and_then(|it| it.strip_prefix("x-").or_else(|| it.strip_prefix("x.")));
     let bare_name = ["-fil", " fil", "-filer", " file", " files", "-format", " format"]
@@ -236,7 +239,7 @@ fn known(way: &str) -> Option<&'static str> {
 /// Returns the first format that a text names: `.shp, .dbf, .prj`, `Excel-fil`, and
 /// `tsvtxt`, where a program has joined a list.
 fn among(text: &str) -> Option<&'static str> {
-    let found = |word: &str| known(word).filter(|_| !AMBIGUOUS.contains(&word));
+    let found = |word: &str| if AMBIGUOUS.contains(&word) { None } else { known(word) };
     let mut words = text.split(|c: char| !c.is_alphanumeric()).map(squeezed);
     let joined = || {
         let all = squeezed(text);

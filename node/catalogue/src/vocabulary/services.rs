@@ -68,8 +68,12 @@ pub fn table_of_version_2(address: &str) -> Option<&str> {
         (Some("data"), None) => !query.to_lowercase().contains("valuecodes"),
         _ => false,
     };
+    if !is_table {
+        return None;
+    }
+
     let length = server.len() + "/v2/tables/".len() + id.len();
-    address.get(..length).filter(|_| is_table)
+    address.get(..length)
 }
 
 /// Returns the type of API at a URL, if it looks like one.

@@ -167,7 +167,9 @@ impl Existing {
     pub fn edited(&self, draft: &Draft, issuer: Option<&Issuer>) -> Result<Description, EditError> {
         let named = [&draft.publisher_name, &draft.publisher_number, &draft.publisher_type];
         let is_named = !self.has_publisher() && named.iter().any(|text| given(text).is_some());
-        let (written, faults) = self.write(draft, issuer.filter(|_| is_named));
+        let new_publisher = if is_named { issuer } else { None };
+        let (written, faults) = self.write(draft, new_publisher);
+
         let is_preexisting = |fault: &FieldFault| {
             let of = |draft, fault: &FieldFault| (typed(draft, &fault.field), fault.fault);
             self.faults.iter().any(|old| of(&self.read.draft, old) == of(draft, fault))

@@ -86,7 +86,9 @@ impl PublisherFields {
         let kind = trimmed(&draft.publisher_type);
         let number = given(&draft.publisher_number).map(values::organisation_number).transpose();
         let mut faults = Vec::new();
-        if let Some(fault) = values::name(&name).err().filter(|_| name != self.name) {
+        if name != self.name
+            && let Err(fault) = values::name(&name)
+        {
             faults.push(FieldFault::new("publisher_name", fault));
         }
         if !kind.is_empty() && vocabulary::publisher_type_iri(&kind).is_none() {
@@ -151,10 +153,13 @@ pub fn with_publisher(
     agency_iri: &str,
 ) -> Result<Description, EditError> {
     let fields = [&draft.publisher_name, &draft.publisher_number, &draft.publisher_type];
-    let is_empty = fields.iter().all(|text| given(text).is_none());
-    let Some(old) = PublisherFields::of(&description).filter(|_| !is_empty) else {
+    if fields.iter().all(|text| given(text).is_none()) {
+        return Ok(description);
+    }
+    let Some(old) = PublisherFields::of(&description) else {
         return Ok(description);
     };
+
     let typed = old.typed(draft).map_err(EditError::Fields)?;
     if typed == old {
         return Ok(description);

@@ -195,7 +195,7 @@ pub(crate) fn format(text: &str) -> Object {
     }
     let known = vocabulary::format(text);
     let is_key = known.key == text;
-    let media_type = vocabulary::media_type(text).filter(|_| is_key);
+    let media_type = if is_key { vocabulary::media_type(text) } else { None };
     let name = media_type.as_deref().and_then(|iri| iri.split_once("media-types/"));
     Object::plain(name.map_or(text, |(_, name)| name))
 }

@@ -220,8 +220,8 @@ fn search(
     let mut last: Option<String> = None;
     loop {
         // Pages overlap by one package, which reveals a deletion that an addition hides in the count.
-        let overlap =
-            last.clone().filter(|_| row > 1 && total > Some(crate::import::count(seen.len())));
+        let can_overlap = row > 1 && total > Some(crate::import::count(seen.len()));
+        let overlap = if can_overlap { last.clone() } else { None };
         let start = seen.len() - usize::from(overlap.is_some());
         let query = format!("?{}&rows={row}&start={start}&sort=id+asc", filter.query());
         let result = match action(session, site, "package_search", &query) {

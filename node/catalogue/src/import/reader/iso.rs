@@ -155,7 +155,9 @@ impl Collection {
             let parent = record.root.all("parentMetadata").into_iter().next()?;
             parent.attribute("uuidref").or_else(|| parent.value_at("*/identifier/*/code"))
         });
-        if let Some(parent) = parent.filter(|_| class == term::DCAT_CLASS_DATASET) {
+        if class == term::DCAT_CLASS_DATASET
+            && let Some(parent) = parent
+        {
             self.references.push((node, term::DCAT_IN_SERIES, normalised(parent)));
         }
         for served in record.about.all("operatesOn") {

@@ -56,7 +56,8 @@ fn portal(url: Url<'_>, applies_filters: bool) -> Result<String, u16> {
             let mut found = packages.to_vec();
             let clauses =
                 ["q", "fq"].map(|name| parameter(url, name).unwrap_or_default()).join(" ");
-            for clause in clauses.split_whitespace().filter(|_| applies_filters) {
+            let applied = if applies_filters { clauses.as_str() } else { "" };
+            for clause in applied.split_whitespace() {
                 let (field, value) = clause.split_once(':').unwrap_or(("name", clause));
                 let pointer = match field {
                     "*" => continue,

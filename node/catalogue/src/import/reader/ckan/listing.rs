@@ -42,7 +42,7 @@ impl<'a> Listing<'a> {
         let is_package = value.get("resources").is_some();
         let nested = |name| {
             let is_nested = |field: &&Value| matches!(field.kind, Kind::List(_) | Kind::Object(_));
-            value.get(name).filter(is_nested).filter(|_| !is_package)
+            if is_package { None } else { value.get(name).filter(is_nested) }
         };
         if let Some(result) = nested("result") {
             return self.add(result);

@@ -224,9 +224,12 @@ impl Reader {
         let identifier = identifier.and_then(|one| one.text().or_else(|| one.text_of("notation")));
         let iri = entity.text_of("@id").filter(|iri| is_iri(iri));
         let known = identifier.and_then(|identifier| self.known.get(identifier)).copied();
-        let mut node = match known.filter(|_| iri.is_none()) {
-            Some(known) => known,
-            None => self.map.node(iri.or(identifier)),
+        let mut node = if iri.is_none()
+            && let Some(known) = known
+        {
+            known
+        } else {
+            self.map.node(iri.or(identifier))
         };
         if is_listed && !self.map.claim(node, entity, path) {
             node = self.map.node(None);

@@ -50,7 +50,7 @@ pub(super) fn links<'a>(record: &Record<'a>) -> (Vec<Link>, Vec<&'a str>) {
         .map(media_type)
         .collect();
     // With several formats, it is unknown which one a link has.
-    let stated = formats.first().filter(|_| formats.len() == 1).cloned().flatten();
+    let stated = if formats.len() == 1 { formats.first().cloned().flatten() } else { None };
     let mut links = Vec::new();
     let mut invalid = Vec::new();
     let mut seen = BTreeSet::new();
@@ -78,8 +78,8 @@ fn link(record: &Record<'_>, resource: &Element, url: String, stated: Option<&st
         |word: &str| requested.as_ref().is_some_and(|(_, it)| it.eq_ignore_ascii_case(word));
     let service = SERVICES.iter().find(|(word, _)| has(word) || is_requested(word));
     let is_download = has("nedladdning") || has("download") || function == "download";
-    let exported = export_format(&parts).filter(|_| is_download);
-    let service = service.filter(|_| exported.is_none());
+    let exported = if is_download { export_format(&parts) } else { None };
+    let service = if exported.is_some() { None } else { service };
     let of_file = exported.or_else(|| {
         let (_, segments) = parts.origin_and_segments()?;
         media_type(segments.last()?.rsplit_once('.')?.1)
@@ -99,7 +99,8 @@ fn link(record: &Record<'_>, resource: &Element, url: String, stated: Option<&st
         None if is_information => of_file.or_else(|| Some(HTML.to_owned())),
         None if is_file && of_file.is_some() => of_file,
         None if is_api => Some("API".to_owned()),
-        None => stated.filter(|_| is_download).map(str::to_owned),
+        None if is_download => stated.map(str::to_owned),
+        None => None,
     };
     let title = record.texts_at(resource, "name");
     let description = record.texts_at(resource, "description");
@@ -123,6 +124,9 @@ fn export_format(url: &Url<'_>) -> Option<String> {
 fn media_type(name: &str) -> Option<String> {
     /// The longest media type (RFC 6838, 4.2). A record's format is repeated for each link.
     const BYTES_MAX: usize = 255;
-    let iri = vocabulary::media_type(name).filter(|_| name.len() <= BYTES_MAX)?;
+    if name.len() > BYTES_MAX {
+        return None;
+    }
+    let iri = vocabulary::media_type(name)?;
     iri.split_once("/media-types/").map(|(_, media_type)| media_type.to_owned())
 }

@@ -66,7 +66,11 @@ fn link_on_line(line: &str) -> Option<String> {
     let is_mark = |it: char| it.is_whitespace() || "()<>\".,;:-".contains(it);
     let label = label.trim_matches(is_mark).to_lowercase();
     let link = link.trim_matches(is_mark);
-    let licence = known(link).filter(|_| !link.contains(char::is_whitespace))?;
+    if link.contains(char::is_whitespace) {
+        return None;
+    }
+
+    let licence = known(link)?;
     (LABELS.contains(&&*label) || named(&label).as_ref() == Some(&licence)).then_some(licence)
 }
 

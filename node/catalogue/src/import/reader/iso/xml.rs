@@ -111,7 +111,7 @@ pub(in crate::import) fn root(bytes: &[u8]) -> Option<Element> {
                 let name = tag.name().into_inner();
                 let is_iri =
                     name.contains(&b'/') || name.contains(&b'#') || name.starts_with(b"urn:");
-                return element(&tag, 0..0).ok().filter(|_| !is_iri);
+                return if is_iri { None } else { element(&tag, 0..0).ok() };
             }
             Event::Eof => return None,
             _ => {}
