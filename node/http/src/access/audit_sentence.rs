@@ -186,7 +186,8 @@ fn fill(word: &str, entry: &AuditEntry, id: &str, language: Language) -> String 
             return format!("{} {}", named.text(language), quote(&actor(id, language), language));
         }
         let is_id = id.len() >= 32 && id.bytes().all(|byte| byte.is_ascii_hexdigit());
-        let short = id.get(..ID_DIGITS).filter(|_| is_id && *kind != TargetKind::Token);
+        let can_shorten = is_id && *kind != TargetKind::Token;
+        let short = if can_shorten { id.get(..ID_DIGITS) } else { None };
         match (&entry.more.title, short) {
             (Some(title), _) => (title.as_str(), *named, *unnamed),
             (None, Some(short)) => return format!("{} (id {short})", unnamed.text(language)),

@@ -224,7 +224,8 @@ pub(crate) async fn file(
     let wanted: Option<FileId> = parameters.parsed("edition", "the hash of an edition")?;
     // Links from the web UI carry the page's language, which is ignored here.
     parameters.one("lang")?;
-    let followed = parameters.one(FOLLOWED_TABLE)?.filter(|_| wanted.is_none());
+    let followed = parameters.one(FOLLOWED_TABLE)?;
+    let followed = if wanted.is_some() { None } else { followed };
     parameters.finish()?;
     if let Some(address) = followed.clone()
         && let Some(rows) = whole_table_path(app.clone(), id.parse()?, address).await?

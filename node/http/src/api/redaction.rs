@@ -193,8 +193,11 @@ impl FileRedaction {
                 rule.rows = *rows;
             }
             described.inherited_from.clone_from(&redacted.inherited_from);
-            let tables = redacted.report.tables.iter().filter(|_| redacted.report.misfit.is_some());
-            described.original_columns = tables.flat_map(|table| table.columns.clone()).collect();
+            if redacted.report.misfit.is_some() {
+                let tables = redacted.report.tables.iter();
+                described.original_columns =
+                    tables.flat_map(|table| table.columns.clone()).collect();
+            }
         }
         described
     }

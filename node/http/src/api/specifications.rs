@@ -222,8 +222,10 @@ async fn list_specifications(
         for specification in all.iter().skip(start).take(limit) {
             list.specifications.push(index.specification_summary(specification)?);
         }
-        let last = list.specifications.last().map(|one| one.id);
-        list.next = last.filter(|_| start + limit < all.len());
+        let has_more = start + limit < all.len();
+        if has_more {
+            list.next = list.specifications.last().map(|summary| summary.id);
+        }
         Ok::<_, IndexError>(Json(list))
     })
     .await

@@ -108,8 +108,11 @@ fn month_and_day(millis: i64) -> Option<(i64, i64)> {
 
 /// The inverse of [`month_and_day`], for the years 0 to 9999.
 fn day_in(month: i64, day: i64) -> Option<Day> {
+    if !(0..10_000 * 12).contains(&month) {
+        return None;
+    }
     let text = format!("{:04}-{:02}-{day:02}", month / 12, month % 12 + 1);
-    Day::parse(&text).filter(|_| (0..10_000 * 12).contains(&month))
+    Day::parse(&text)
 }
 
 /// Evaluates arbitrary text. See the `fuzz` module.

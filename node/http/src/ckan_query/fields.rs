@@ -117,10 +117,13 @@ impl<'a> Fields<'a> {
     fn owner(&self, name: &str) -> Result<Condition, Failure> {
         let Some(digits) = ckan::digits_of(name) else { return Ok(NOTHING) };
         let all = self.owners()?;
-        let from = all.partition_point(|one| one.id.to_string() < digits);
-        let mut fitting =
-            all.iter().skip(from).take_while(|one| one.id.to_string().starts_with(&digits));
-        Ok(fitting.next().filter(|_| fitting.next().is_none()).map_or(NOTHING, Agency::condition))
+        let from = all.partition_point(|agency| agency.id.to_string() < digits);
+        let mut matching =
+            all.iter().skip(from).take_while(|agency| agency.id.to_string().starts_with(&digits));
+        match (matching.next(), matching.next()) {
+            (Some(only), None) => Ok(Agency::condition(only)),
+            _ => Ok(NOTHING),
+        }
     }
 
     /// Returns the condition for the agencies whose CKAN name has this prefix.

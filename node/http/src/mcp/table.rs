@@ -280,7 +280,8 @@ fn range(table: &OpenTable, field: &Field) -> ApiResult<Value> {
     let request = request.map_err(|error| refused(&error.0))?;
     let range = first_batch(table, &request)?.into_iter().next();
     // Another column may have such a name, and then the request is no aggregate.
-    Ok(range.filter(|_| request.aggregates.len() == names.len()).unwrap_or_default())
+    let is_aggregate = request.aggregates.len() == names.len();
+    Ok(if is_aggregate { range.unwrap_or_default() } else { Value::Null })
 }
 
 fn first_batch(table: &OpenTable, request: &Request) -> ApiResult<Vec<Value>> {

@@ -237,7 +237,10 @@ fn title(app: &App, entry: &AuditEntry) -> Option<String> {
         TargetKind::TrashedFile => {
             let mut files = app.publisher.trash().ok()?.files;
             files.retain(|file| file.id.starts_with(id));
-            files.pop().filter(|_| files.is_empty())?.name?
+            if files.len() > 1 {
+                return None;
+            }
+            files.pop()?.name?
         }
         TargetKind::Source => {
             without_secrets(&app.scheduler.as_ref()?.sources().source(id).ok()?.address)

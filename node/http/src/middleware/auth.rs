@@ -138,7 +138,9 @@ pub(crate) async fn authorise(
     let named = RawPathParams::from_request_parts(&mut parts, &app).await;
     let named: Vec<&str> = named.iter().flatten().map(|(_, value)| value).collect();
     let mut audit_entry = None;
-    if let Some(holder) = holder.as_ref().filter(|_| !parts.method.is_safe()) {
+    if !parts.method.is_safe()
+        && let Some(holder) = holder.as_ref()
+    {
         let deed = Deed {
             number: 0,
             at: Timestamp::default(),

@@ -46,7 +46,8 @@ async fn moved_specification(app: &App, url: &str) -> Option<String> {
 
 /// Middleware that replaces "not found" and "gone" by a redirect, if the dataset has moved.
 pub(crate) async fn redirect(State(app): State<App>, request: Request, next: Next) -> Response {
-    let url = request.uri().path_and_query().filter(|_| request.method().is_safe()).cloned();
+    let url =
+        if request.method().is_safe() { request.uri().path_and_query().cloned() } else { None };
     if let Some(moved) =
         moved_specification(&app, url.as_ref().map_or("", |url| url.as_str())).await
     {
@@ -54,7 +55,9 @@ pub(crate) async fn redirect(State(app): State<App>, request: Request, next: Nex
     }
 
     let response = next.run(request).await;
-    let url = url.filter(|_| matches!(response.status(), StatusCode::NOT_FOUND | StatusCode::GONE));
+    if !matches!(response.status(), StatusCode::NOT_FOUND | StatusCode::GONE) {
+        return response;
+    }
     let Some([before, id, after]) = url.as_ref().and_then(|url| split(url.as_str())) else {
         return response;
     };

@@ -101,12 +101,11 @@ pub(crate) async fn limit_per_client(
     let response = context.clone().serve(next.run(request)).await;
     drop((working, held));
     let response = metered_response(response, &context);
-    match activity.filter(|_| response.extensions().get::<Paced>().is_some()) {
-        Some(activity) => {
-            response.map(|body| Body::new(GuardedBody { body, _guard: activity.pace() }))
-        }
-        None => response,
+    let is_paced = response.extensions().get::<Paced>().is_some();
+    if is_paced && let Some(activity) = activity {
+        return response.map(|body| Body::new(GuardedBody { body, _guard: activity.pace() }));
     }
+    response
 }
 
 /// Returns whether a request needs the CSRF check, because it may change data or make the node read

@@ -77,7 +77,7 @@ pub async fn set(State(app): State<App>, mut request: Request, next: Next) -> Re
             policy.push_str("; frame-ancestors 'none'");
         }
         // The origin of the tiles was validated when it was set.
-        if let Some(tiles) = app.current_site().tiles().filter(|_| has_streets) {
+        if has_streets && let Some(tiles) = app.current_site().tiles() {
             policy =
                 policy.replace("img-src 'self'", &format!("img-src 'self' {}", tiles.origin()));
         }

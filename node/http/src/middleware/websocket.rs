@@ -38,7 +38,7 @@ pub(crate) async fn accept_peers(
     }
     let mut handshake = Server::new();
     let is_browser = request.headers().contains_key(ORIGIN);
-    let response = handshake.receive_request(&request).ok().filter(|_| !is_browser);
+    let response = if is_browser { None } else { handshake.receive_request(&request).ok() };
     let upgrade = request.extensions_mut().remove::<OnUpgrade>();
     let peer = request.extensions_mut().remove::<ConnectInfo<Peer>>();
     let (Some(calls), Some(response), Some(upgrade), Some(ConnectInfo(peer))) =

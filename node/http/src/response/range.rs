@@ -64,7 +64,7 @@ fn is_in_bytes(header: &str) -> bool {
 
 /// Parses a single range that is not empty (RFC 9110, section 14.1.2).
 fn parse(header: &str, bytes: u64) -> Option<Range<u64>> {
-    let number = |text: &str| text.parse::<u64>().ok().filter(|_| !text.starts_with('+'));
+    let number = |text: &str| if text.starts_with('+') { None } else { text.parse::<u64>().ok() };
     let range = match header.split_once('=')?.1.trim().split_once('-')? {
         ("", length) => bytes.saturating_sub(number(length)?)..bytes,
         (first, "") => number(first)?..bytes,

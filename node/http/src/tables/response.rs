@@ -126,11 +126,14 @@ fn with_pins(query: &str, pins: &[(String, String)], left_out: &[&str]) -> Strin
 
 /// Returns the value of [`BASIS`], as a dictionary of RFC 9651.
 pub(crate) fn basis_counts(publishers: &[PublisherBasis]) -> Option<HeaderValue> {
+    if publishers.is_empty() {
+        return None;
+    }
     let counts = PublisherBasis::total(publishers)
         .counts()
         .map(|(name, rows)| format!("{name}={rows}"))
         .collect::<Vec<_>>();
-    HeaderValue::from_str(&counts.join(", ")).ok().filter(|_| !publishers.is_empty())
+    HeaderValue::from_str(&counts.join(", ")).ok()
 }
 
 pub(crate) fn warning_codes(warnings: &[Warning]) -> Option<HeaderValue> {

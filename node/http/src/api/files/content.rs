@@ -27,8 +27,9 @@ impl App {
     ) -> ApiResult<Response> {
         let SharedEdition { named, edition, .. } = shared;
         let media_type = edition.media_type.parse().unwrap_or(APPLICATION_OCTET_STREAM);
-        let cache = self.file_cache.as_ref().filter(|_| named.agency != self.index.own());
-        let path = if let Some(cache) = cache {
+        let path = if let Some(cache) = self.file_cache.as_ref()
+            && named.agency != self.index.own()
+        {
             let mut path = self.local_copy(cache, shared).await?;
             if path.is_none() {
                 let selection = Selection::of(request.headers(), edition.bytes);

@@ -116,7 +116,7 @@ async fn respond_with_page(
     parts: Parts,
 ) -> ApiResult<Response> {
     let tag = entity_tag(&table, &parts, "");
-    let key = tag.as_ref().filter(|_| request.is_grouped());
+    let key = if request.is_grouped() { tag.as_ref() } else { None };
     let key = key.map(|tag| Version::of("groups").with(tag).with(paging.url(0)).entity_tag());
     let cited = cited_query(&table, parts.uri.query().unwrap_or_default());
     let cited = cited.map(|query| format!("{}?{query}", parts.uri.path()));
@@ -255,7 +255,7 @@ impl Summary {
             total: cursor.total(),
             cells: cursor.remaining().saturating_mul(cursor.fields().len()),
             // A page without rows would link to itself.
-            next_after: cursor.next_after().filter(|_| cursor.remaining() > 0),
+            next_after: if cursor.remaining() > 0 { cursor.next_after() } else { None },
             warning_codes: warning_codes(&answer.warnings()),
             basis: basis_counts(&answer.basis.publishers),
         }
