@@ -44,7 +44,9 @@ impl Client {
             drop(writeln!(io::stderr(), "{clear}{message}"));
         }
         let begun = Instant::now();
-        while let Some(pause) = retry_delay(&response).filter(|_| begun.elapsed() < WAIT_MAX) {
+        while let Some(pause) = retry_delay(&response)
+            && begun.elapsed() < WAIT_MAX
+        {
             thread::sleep(pause);
             response = self.run(request.clone())?;
         }
