@@ -248,9 +248,9 @@ impl Chart {
         };
         in_shape(scan, rows, &named, |scan, rows, left_out| {
             let mut chart = Self::from_marks(&Marks::new(scan, rows, wish)?, scan.table, left_out);
-            chart.title = scan.table.chart_title.clone().filter(|_| *wish == Wish::default());
-            chart.is_automatic =
-                *wish == Wish::default() && scan.table.chart == ChartChoice::Automatic;
+            let is_default = *wish == Wish::default();
+            chart.title = if is_default { scan.table.chart_title.clone() } else { None };
+            chart.is_automatic = is_default && scan.table.chart == ChartChoice::Automatic;
             Some(chart).filter(Self::is_sound)
         })
     }
@@ -259,7 +259,7 @@ impl Chart {
         let plan = &marks.plan;
         let steps = plan.axis.as_ref().map(|axis| axis.steps);
         let first = marks.places.first().copied().unwrap_or_default();
-        let positions = marks.places.iter().filter(|_| marks.plan.axis.is_some());
+        let on_axis: &[u32] = if plan.axis.is_some() { &marks.places } else { &[] };
         let series = marks.names.iter().enumerate().map(|(line, name)| ChartSeries {
             name: plan.by.zip(*name).map(|(by, code)| excerpt(&plan.label(by, code))),
             values: marks.values(line),
@@ -304,7 +304,7 @@ impl Chart {
                 .collect(),
             labels: marks.labels().iter().map(|label| excerpt(label)).collect(),
             positions: if marks.is_irregular() {
-                positions.map(|place| place - first).collect()
+                on_axis.iter().map(|place| place - first).collect()
             } else {
                 Vec::new()
             },
@@ -451,7 +451,7 @@ fn about_masks<'m>(marks: &'m Marks<'_>) -> impl Iterator<Item = Warning> + 'm {
 fn file_lines(table: &Table) -> Vec<String> {
     let is_combined =
         table.columns().iter().any(|column| column.key() == reserved_columns::EDITION);
-    let title = table.title().filter(|_| table.source.is_empty() && !is_combined);
+    let title = if table.source.is_empty() && !is_combined { table.title() } else { None };
     let below = lines_around(table, BELOW).into_iter().filter(|line| line.len() <= 60);
     let lines = title.into_iter().chain(lines_around(table, ABOVE)).chain(below);
     lines.filter(|line| !line.ends_with(" more lines.")).take(FILE_LINES_MAX).map(excerpt).collect()
@@ -463,7 +463,8 @@ fn units(marks: &Marks<'_>) -> (Option<String>, BTreeMap<String, String>) {
         return (None, BTreeMap::new());
     };
     let plan = &marks.plan;
-    let bars = marks.places.iter().filter(|_| plan.axis.is_none()).map(|code| (plan.along, *code));
+    let bar_codes: &[u32] = if plan.axis.is_none() { &marks.places } else { &[] };
+    let bars = bar_codes.iter().map(|code| (plan.along, *code));
     let lines = marks.names.iter().filter_map(|name| plan.by.zip(*name));
     let fixed = plan.only.iter().copied();
     let unit_of = |(cells, code): (Cells<'_>, u32)| {

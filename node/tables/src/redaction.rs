@@ -189,7 +189,8 @@ impl Report {
 
 /// Returns the first lines above and below a table in its sheet.
 pub fn lines_outside(table: &Table) -> Vec<&str> {
-    let title = table.title().filter(|_| table.source.is_empty() && !table.head.is_empty());
+    let title =
+        if table.source.is_empty() && !table.head.is_empty() { table.title() } else { None };
     title.into_iter().chain(lines_around(table, ABOVE)).chain(lines_around(table, BELOW)).collect()
 }
 

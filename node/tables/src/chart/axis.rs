@@ -224,7 +224,8 @@ fn span(column: &Column, code: u32, text: &str) -> Option<Span> {
         Kind::Date | Kind::Number if code >= column.ranked => None,
         Kind::Date => return date::span(text, column.writing.month_first),
         Kind::Number => column.parse(text, column.writing).map(|number| number as i64),
-        _ => leading_year(text).filter(|_| text.len() <= CHART_STEP_BYTES_MAX),
+        _ if text.len() <= CHART_STEP_BYTES_MAX => leading_year(text),
+        _ => None,
     };
     start.map(|start| Span { start, length: 1, offset: 0 })
 }

@@ -315,7 +315,7 @@ impl Lines {
             one.0.cmp(&other.0).then(other.1.total_cmp(&one.1)).then(one.2.cmp(&other.2))
         });
         let order: Vec<u32> = order.into_iter().map(|(.., code)| code).collect();
-        let others = u32::try_from(order.len()).ok().filter(|_| has_others);
+        let others = if has_others { u32::try_from(order.len()).ok() } else { None };
         let mut of = vec![others.unwrap_or(HIDDEN); by.len() as usize];
         for (code, line) in order.iter().zip(0..) {
             *of.get_mut(*code as usize)? = line;

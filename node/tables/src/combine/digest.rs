@@ -59,7 +59,8 @@ fn hash_cell(column: &Column, code: u32, text: &str) -> u64 {
     if code >= column.odd_codes().end {
         return 0;
     }
-    match column.parse(text, column.writing).filter(|_| code < column.ranked) {
+    let rank = if code < column.ranked { column.parse(text, column.writing) } else { None };
+    match rank {
         // A workbook keeps 15 digits, and shows 1200.50 as 1200.5.
         Some(number) if column.kind == Kind::Number => {
             hash_bytes(format!("{number:.14e}").as_bytes())

@@ -136,10 +136,9 @@ impl Survey {
             _ => Vec::from_iter(if_long),
         };
         likely_totals.retain(|code| stated.binary_search(code).is_err());
+        let gaps_are_stored = stores_gaps(&self.column, self.values, self.profile.rows);
         let facts = Facts {
-            gaps: self
-                .unranked_cells
-                .filter(|_| stores_gaps(&self.column, self.values, self.profile.rows)),
+            gaps: if gaps_are_stored { self.unranked_cells } else { None },
             role,
             is_time,
             names_snapshots: false,
@@ -233,8 +232,8 @@ impl Totals {
         }
         let room = TOTALS_SEARCHED_MAX.saturating_sub(odd_before);
         let mut searched: Vec<u32> = piece.odd_codes().take(room as usize).collect();
-        let words = TOTAL_WORDS.iter().zip(&mut self.word_codes);
-        for (word, word_code) in words.filter(|_| !piece.kind.has_ranks()) {
+        let words: &[_] = if piece.kind.has_ranks() { &[] } else { &TOTAL_WORDS };
+        for (word, word_code) in words.iter().zip(&mut self.word_codes) {
             if word_code.is_none() {
                 let at = first_where(piece.ranked, |code| order::compare(text(code), word).is_ge());
                 *word_code = (at < piece.ranked).then_some(base + at);

@@ -42,6 +42,7 @@ pub(super) fn check(known: &TableHistory, table: &TableProfile) -> Vec<Deviation
     // The first few rows of a new year are not a fair sample.
     let fewer = table.rows.min(known.rows());
     let more = table.rows.max(known.rows());
+    let has_similar_size = more <= 3 * fewer;
     if table.rows == 0 || (table.rows < CELLS_MIN && fewer * 2 < more) {
         return found;
     }
@@ -53,10 +54,12 @@ pub(super) fn check(known: &TableHistory, table: &TableProfile) -> Vec<Deviation
         found.extend(
             check_magnitude(old, new)
                 .or_else(|| check_sign(old, new))
-                .or_else(|| check_highs(old, new).filter(|_| more <= 3 * fewer)),
+                .or_else(|| if has_similar_size { check_highs(old, new) } else { None }),
         );
     }
-    found.extend(check_swaps(&pairs).filter(|_| fewer >= CELLS_MIN / 2));
+    if fewer >= CELLS_MIN / 2 {
+        found.extend(check_swaps(&pairs));
+    }
     found
 }
 
@@ -129,7 +132,10 @@ fn check_variety(old: &ColumnHistory, new: &ColumnProfile) -> Option<Deviation> 
 }
 
 fn check_sign(old: &ColumnHistory, new: &ColumnProfile) -> Option<Deviation> {
-    let (lowest, highest) = old.negatives.filter(|_| new.amounts >= CELLS_MIN)?;
+    if new.amounts < CELLS_MIN {
+        return None;
+    }
+    let (lowest, highest) = old.negatives?;
     let name = &new.name;
     let now = percent(new.negatives);
     ((new.negatives - highest).max(lowest - new.negatives) > 0.7).then(|| {
@@ -141,7 +147,10 @@ fn check_sign(old: &ColumnHistory, new: &ColumnProfile) -> Option<Deviation> {
 }
 
 pub(super) fn check_magnitude(old: &ColumnHistory, new: &ColumnProfile) -> Option<Deviation> {
-    let median = new.size.filter(|_| new.amounts > 0)?;
+    if new.amounts == 0 {
+        return None;
+    }
+    let median = new.size?;
     let is_small = old.amounts.min(new.amounts) < CELLS_MIN;
     // One or two numbers among zeros and blanks are no measure of the column.
     if old.amounts.min(new.amounts) < 3 && (new.amounts < new.filled || !old.is_well_filled()) {

@@ -203,7 +203,11 @@ impl ColumnHistory {
         if cells::check_magnitude(self, new).is_some() {
             self.medians.clear();
         }
-        self.medians.splice(..0, new.size.filter(|_| new.amounts > 0));
+        if new.amounts > 0
+            && let Some(median) = new.size
+        {
+            self.medians.insert(0, median);
+        }
         self.medians.truncate(RECENT);
         self.values = new.values.clone();
         self.size = new.size;

@@ -347,7 +347,7 @@ fn safe_name(name: &str) -> String {
 
 fn wording(outline: &Table) -> u64 {
     // The title of a sheet is its name, which often changes.
-    let title = outline.title().filter(|_| outline.source().is_empty());
+    let title = if outline.source().is_empty() { outline.title() } else { None };
     let remarks = outline.remarks().map(|remark| remark.english.as_str());
     let around = remarks.filter(|remark| remark.starts_with(ABOVE) || remark.starts_with(BELOW));
     title.into_iter().chain(around).flat_map(patterns::lasting_words).fold(0, hash)
@@ -358,7 +358,10 @@ pub(crate) fn ends_with_newline(ending: &[u8]) -> Option<bool> {
     // UTF-16 has zeros, and DOS ends a file with 0x1a.
     let mut bytes = ending.iter().filter(|byte| ![0, 0x1a].contains(*byte));
     let is_text = bytes.clone().all(|byte| !byte.is_ascii_control() || byte.is_ascii_whitespace());
-    bytes.next_back().filter(|_| is_text).map(|last| b"\r\n".contains(last))
+    if !is_text {
+        return None;
+    }
+    bytes.next_back().map(|last| b"\r\n".contains(last))
 }
 
 /// Hashes each identity number in the columns that have findings, and each hidden part. Returns

@@ -85,10 +85,10 @@ pub(super) fn check(known: &TableHistory, table: &TableProfile, habits: Habits) 
         }
         _ => {
             found.extend(check_count(known, table.rows));
-            found.extend(
-                periods::check_replacement(known, table).filter(|_| !habits.replaces_periods),
-            );
-            let has_returned = || check_return(known, table).filter(|_| !habits.may_return);
+            if !habits.replaces_periods {
+                found.extend(periods::check_replacement(known, table));
+            }
+            let has_returned = || if habits.may_return { None } else { check_return(known, table) };
             found.extend(periods::check_newest(known, table).or_else(has_returned));
         }
     }

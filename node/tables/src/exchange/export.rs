@@ -103,7 +103,7 @@ fn field(column: &Column, mut schema: ColumnSchema) -> Map<String, Value> {
 /// Lists the texts that stand for a missing value in the export, unless only empty cells do.
 fn missing_values(column: &Column, schema: &ColumnSchema) -> Vec<String> {
     let declared = schema.missing_values.iter().map(String::as_str);
-    let found = column.missing_markers().into_iter().filter(|_| column.kind().has_ranks());
+    let found = if column.kind().has_ranks() { column.missing_markers() } else { Vec::new() };
     // Some readers skip the spaces after a delimiter.
     let all = declared.chain(found).flat_map(|value| [value, value.trim_start()]);
     let mut seen = BTreeSet::new();

@@ -237,8 +237,10 @@ impl Column {
             return Ok(());
         }
         let mut tally = self.tally(self.unit());
-        let currency = tally.currency().filter(|_| schema.kind == Some(Kind::Number));
-        if let Some(currency) = currency.filter(|_| self.heading.unit.is_none()) {
+        if schema.kind == Some(Kind::Number)
+            && self.heading.unit.is_none()
+            && let Some(currency) = tally.currency()
+        {
             self.heading.unit = Some(currency.to_owned());
             tally = self.tally(Some(currency));
         }
@@ -306,7 +308,9 @@ pub(crate) fn all(tables: Vec<Table>, schemas: &[TableSchema]) -> Vec<Table> {
         table.infer_columns();
         tables.push(table);
     }
-    if let Some(first) = tables.first_mut().filter(|_| !absent.is_empty()) {
+    if !absent.is_empty()
+        && let Some(first) = tables.first_mut()
+    {
         first.warn(absent_tables(&absent));
     }
     for table in &mut tables {

@@ -259,7 +259,7 @@ impl Column {
     /// Returns a number without the column's unit, and with its sign first.
     #[inline]
     pub(crate) fn bare<'t>(&self, text: &'t str) -> Cow<'t, str> {
-        let unit = self.unit().filter(|_| self.kind == Kind::Number);
+        let unit = if self.kind == Kind::Number { self.unit() } else { None };
         let bare = number::without_unit(self.unmarked(text), unit);
         if self.notation.is_accounting {
             number::without_unit(&number::with_leading_minus(bare), unit).to_owned().into()

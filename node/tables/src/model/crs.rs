@@ -61,10 +61,11 @@ impl Crs {
 
     /// Parses a code such as `EPSG:3006`, its URN or URL, or a name such as `SWEREF 99 18 00`.
     pub fn parse(text: &str) -> Option<Self> {
-        let (text, key) = (text.trim().trim_end_matches('/'), name_key(text));
+        let key = name_key(text);
+        let text = text.trim().trim_end_matches('/');
         let code = text.rsplit([':', '/', '#', ' ']).next()?;
         let has_authority = code == text || key.contains("EPSG") || key.starts_with("ESRI");
-        if let Some(code) = code.parse().ok().filter(|_| has_authority) {
+        if has_authority && let Ok(code) = code.parse() {
             return Some(Self::from_code(code));
         }
         if key == "WGS84" || key.trim_end_matches('H').ends_with("CRS84") {

@@ -70,7 +70,8 @@ impl Column {
             || self.different().filter(|text| text.contains(|it: char| it.is_ascii_digit()));
         let marks = [',', '.'].into_iter().filter(|mark| self.values.text.contains(*mark));
         let mut used = marks.filter(|mark| numbers().any(|it| it.contains(*mark)));
-        used.next().filter(|_| used.next().is_none())
+        let first = used.next()?;
+        used.next().is_none().then_some(first)
     }
 
     pub(super) fn only_mark(&self) -> Option<char> {

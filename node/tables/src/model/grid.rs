@@ -323,7 +323,10 @@ impl Grid {
     /// room.
     pub(crate) fn repeat(&mut self, rows: Range<usize>, column: usize) -> bool {
         let code = self.drafts.get(column).map_or(EMPTY, |draft| draft.code(rows.start));
-        let Some(draft) = self.drafts.get_mut(column).filter(|_| code != EMPTY) else {
+        if code == EMPTY {
+            return true;
+        }
+        let Some(draft) = self.drafts.get_mut(column) else {
             return true;
         };
         if !self.left.take(rows.len(), 0) {

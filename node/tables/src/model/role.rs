@@ -335,8 +335,9 @@ impl Column {
         if is_coordinate(self) {
             return ColumnRole::Coordinate;
         }
-        let Some((least, greatest)) = cells.range().filter(|_| self.is_drawable(cells)) else {
-            return ColumnRole::Other;
+        let (least, greatest) = match cells.range() {
+            Some(range) if self.is_drawable(cells) => range,
+            _ => return ColumnRole::Other,
         };
         let number_kind = self.number_kind();
         let is_row_number = self.is_unique(cells) && self.mentions(ROW_NUMBERS);
@@ -466,7 +467,7 @@ impl Column {
     /// Returns the start of the period that is its name, in seconds since 1970.
     pub(crate) fn named_period(&self) -> Option<i64> {
         let name = self.name().trim();
-        let year = leading_year(name).filter(|_| name.len() == 4 || is_year_span(name));
+        let year = if name.len() == 4 || is_year_span(name) { leading_year(name) } else { None };
         let start =
             year.and_then(|year| crate::text::date::days(year, 1, 1)).map(|days| days * 86_400);
         start.or_else(|| crate::text::date::value(name, false))

@@ -146,7 +146,9 @@ impl<'a> Search<'a, '_, '_> {
     /// Searches the joined runs. Each was also searched alone, because joining can put other
     /// digits next to a number.
     fn end_paragraph(&mut self) {
-        if let Some(paragraph) = self.paragraph.take().filter(|_| self.runs > 1) {
+        if let Some(paragraph) = self.paragraph.take()
+            && self.runs > 1
+        {
             self.tally.add(&paragraph, self.field(""), self.position);
         }
         self.runs = 0;

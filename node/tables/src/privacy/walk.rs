@@ -130,7 +130,9 @@ impl<'a> Walk<'a> {
             _ if is_geometry(bytes, part.name) => return self.strings(bytes, part),
             _ => None,
         };
-        if let Some(file) = DbaseFile::parse(bytes).filter(|_| container.is_none()) {
+        if container.is_none()
+            && let Some(file) = DbaseFile::parse(bytes)
+        {
             return self.dbase(&file, part);
         }
         match container {
@@ -273,7 +275,7 @@ impl<'a> Walk<'a> {
             self.log.add_gap(&part.place, gap);
         }
         // A character that was cut in two would make all the text look like another encoding.
-        let end = bytes.iter().rposition(u8::is_ascii).filter(|_| !is_whole);
+        let end = if is_whole { None } else { bytes.iter().rposition(u8::is_ascii) };
         self.file(end.and_then(|end| bytes.get(..=end)).unwrap_or(&bytes), part);
     }
 
@@ -323,7 +325,8 @@ impl<'a> Walk<'a> {
 
     /// Searches a member of a zip file. A sheet is searched while it is unpacked.
     fn member(&mut self, zip: &Zip<'_>, part: &SearchedFile<'_>) {
-        if let Some(dialect) = part.package.filter(|_| is_sheet(part.name))
+        if let Some(dialect) = part.package
+            && is_sheet(part.name)
             && zip.open_file(part.name).is_ok_and(sheet::is_narrow_markup)
             && let Ok(xml) = zip.open_file(part.name)
         {

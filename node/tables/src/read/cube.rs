@@ -82,8 +82,9 @@ impl Cube {
     /// becomes a category, or time if no other is.
     pub(super) fn new(variables: &[Variable], others: Vec<Heading>, left: GridBudget) -> Self {
         let is_time = |one: &Variable| one.heading.meaning.role == Some(ColumnRole::Time);
-        let time = variables.iter().rposition(Variable::looks_like_time);
-        let time = time.filter(|_| !variables.iter().any(is_time));
+        let has_time = variables.iter().any(is_time);
+        let time =
+            if has_time { None } else { variables.iter().rposition(Variable::looks_like_time) };
         let mut grid = Grid::new(left).with_columns(variables.len() + others.len());
         let mut headings = Vec::new();
         let mut numbers = Vec::new();

@@ -107,7 +107,10 @@ fn even_share(sample: &str, syntax: Syntax, rival: Option<char>) -> usize {
         && most.is_none_or(|(cells, _)| *cells < 4)
         && split_rows * 2 < rows
         && !has_even_block(sample, syntax);
-    most.filter(|_| !is_prose).map_or(0, |(_, usual)| (usual * 50).div_ceil(rows.max(1)))
+    if is_prose {
+        return 0;
+    }
+    most.map_or(0, |(_, usual)| (usual * 50).div_ceil(rows.max(1)))
 }
 
 /// Returns whether the cells of a row are several names, and not the parts of a sentence.
@@ -413,11 +416,10 @@ impl<'a> Rows<'a> {
         let mut start = self.at;
         while cells.len() <= COLUMNS_MAX {
             let end = self.specials.next_from(start);
-            let Some(cell) =
-                text.get(start..end).filter(|_| text.as_bytes().get(end) == Some(&lead))
-            else {
+            if text.as_bytes().get(end) != Some(&lead) {
                 break;
-            };
+            }
+            let Some(cell) = text.get(start..end) else { break };
             cells.push(cell.into());
             start = end + 1;
         }

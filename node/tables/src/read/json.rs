@@ -52,7 +52,7 @@ fn tables(
     bytes: usize,
     dialects: &Dialects,
 ) -> Result<Vec<Table>, Refusal> {
-    let only = values.first().copied().filter(|_| values.len() == 1);
+    let only = if values.len() == 1 { values.first().copied() } else { None };
     let root = only.and_then(Members::of).unwrap_or_default();
     if let Some(geojson) = esri::to_geojson(&root, None) {
         return read(&geojson, dialects);
@@ -215,7 +215,9 @@ fn cells(row: &RawValue) -> Option<Vec<&RawValue>> {
 /// Returns a GeoJSON feature as a row: its id, its properties and its geometry.
 pub(super) fn feature<'a>(feature: &Members<'a>) -> Members<'a> {
     let mut row = feature.object("properties");
-    if let Some(id) = feature.find("id").filter(|_| row.find("id").is_none()) {
+    if let Some(id) = feature.find("id")
+        && row.find("id").is_none()
+    {
         row.0.insert(0, (Cow::Borrowed("id"), id));
     }
     if let Some(shape) = feature.find(geometry::COLUMN) {

@@ -126,8 +126,8 @@ pub(crate) fn table(grid: Grid, mut around: SheetContext) -> Option<Table> {
         label_below_range: around.dialect.label_below_range.clone(),
         ..layout.dialect(&sheet)
     };
-    let numbered = rows.iter().filter(|_| around.dialect.keeps_places);
-    let row_numbers = numbered.map(|row| grid.row_number(*row)).collect();
+    let numbered: &[usize] = if around.dialect.keeps_places { &rows } else { &[] };
+    let row_numbers = numbered.iter().map(|row| grid.row_number(*row)).collect();
     let broken = broken_rows::find(&layout, &around.lengths)
         .filter_map(|row| Some((rows.binary_search(&row).ok()?, grid.row_number(row))));
     let broken = BrokenRows(broken.take(BROKEN_ROWS_MAX).collect());

@@ -70,7 +70,7 @@ fn variable(keywords: &Keywords<'_>, name: &str) -> Variable {
     let total = values.iter().position(|value| value == elimination);
     let total = total.or_else(|| codes.iter().position(|code| code == elimination));
     // NO is also the code of Norway.
-    let total = total.filter(|_| !["YES", "NO"].contains(&elimination));
+    let total = if ["YES", "NO"].contains(&elimination) { None } else { total };
     let is_contents = keywords.first("CONTVARIABLE", "") == Some(name);
     let is_addable = elimination.eq_ignore_ascii_case("YES")
         && keywords.first("HIERARCHIES", name).is_none()
@@ -78,14 +78,16 @@ fn variable(keywords: &Keywords<'_>, name: &str) -> Variable {
     let unit = |(value, label): (&str, &String)| {
         Some((label.clone(), keywords.first("UNITS", value)?.to_owned()))
     };
-    let contents = values.iter().map(|value| &**value).zip(&labels).filter(|_| is_contents);
-    let meaning = Meaning {
+    let mut meaning = Meaning {
         role: keywords.first("TIMEVAL", name).map(|_| ColumnRole::Time),
         totals: total.and_then(|total| labels.get(total)).cloned().into_iter().collect(),
         never_added: !is_addable,
-        units: contents.filter_map(unit).collect(),
         ..Meaning::default()
     };
+    if is_contents {
+        let contents = values.iter().map(|value| &**value).zip(&labels);
+        meaning.units = contents.filter_map(unit).collect();
+    }
     let notes = keywords.all("NOTEX", name).chain(keywords.all("NOTE", name));
     let notes: Vec<String> = notes.map(paragraphs).collect();
     let description = (!notes.is_empty()).then(|| notes.join("\n"));

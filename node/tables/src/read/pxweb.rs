@@ -205,7 +205,7 @@ impl SelectedValues {
         let ends = values.first().cloned().zip(values.last().cloned());
         let ends =
             ends.map(|(first, last)| if newest_last { (first, last) } else { (last, first) });
-        let periods = ends.filter(|_| variable.time);
+        let periods = if variable.time { ends } else { None };
         let extent = Extent { code: variable.code, taken, of, periods };
         Self { name: variable.text, values, is_time: variable.time, extent }
     }

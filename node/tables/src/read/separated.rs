@@ -49,7 +49,9 @@ fn read_parts(parts: &Parts<'_>, dialect: Dialect) -> Result<Table, Refusal> {
 pub(super) fn read_pieces(input: &Input<'_>, dialect: &Dialect) -> Option<Table> {
     let mut pieces = input.pieces(dialect.encoding.as_deref())?;
     let parts = preamble::split(&pieces.text, stated_delimiter(dialect));
-    parts.delimiter.filter(|_| parts.preamble.len() < parts.body.len() / 2)?;
+    if parts.delimiter.is_none() || parts.preamble.len() >= parts.body.len() / 2 {
+        return None;
+    }
     let mut reader = Reader::new(&parts, dialect.clone(), input.length);
     let mut start = parts.preamble.len();
     // A legacy encoding grows when it is decoded.

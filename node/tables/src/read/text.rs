@@ -133,7 +133,9 @@ pub(crate) fn decode_as<'a>(bytes: &'a [u8], label: Option<&str>) -> Option<Text
         Some(text) => (text, true),
         None => narrow(bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(bytes), stated)?,
     };
-    if let Some(label) = label.filter(|_| stated.is_none() || !fits) {
+    if let Some(label) = label
+        && (stated.is_none() || !fits)
+    {
         let label = excerpt(label);
         let used = &text.encoding;
         let message = sentence!(

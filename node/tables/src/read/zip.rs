@@ -351,7 +351,8 @@ impl<'a> ZipEntry<'a> {
 /// Returns the unpacked length of a member, if it is in a ZIP64 field.
 fn long_size(header: &[u8], name: usize, extra: usize) -> Option<u64> {
     let field = extra_field(header.get(46 + name..46 + name + extra)?, 1)?;
-    number::<8>(field, 0).filter(|_| number::<4>(header, 24) == Some(0xffff_ffff))
+    let is_in_zip64 = number::<4>(header, 24) == Some(0xffff_ffff);
+    if is_in_zip64 { number::<8>(field, 0) } else { None }
 }
 
 #[derive(Debug)]

@@ -143,11 +143,13 @@ fn summary(table: &RedactedTable<'_>, rules: &[Rule]) -> Warning {
     )];
     let mut rows = Bits::none(table.original.rows);
     let mut names = Vec::new();
-    for column in table.columns().iter().filter(|_| has(Action::Mask)) {
-        if column.mask.is_some() || column.original.values.text.contains(MASK) {
-            let mut masked = table.rows().filter(|row| column.cell(*row) == MASK).peekable();
-            names.extend(masked.peek().map(|_| column.original.key()));
-            masked.for_each(|row| rows.insert(row));
+    if has(Action::Mask) {
+        for column in table.columns() {
+            if column.mask.is_some() || column.original.values.text.contains(MASK) {
+                let mut masked = table.rows().filter(|row| column.cell(*row) == MASK).peekable();
+                names.extend(masked.peek().map(|_| column.original.key()));
+                masked.for_each(|row| rows.insert(row));
+            }
         }
     }
     if let count @ 1.. = rows.count() {

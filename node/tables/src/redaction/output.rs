@@ -115,7 +115,7 @@ pub(super) fn kept_lines<'t>(table: &RedactedTable<'t>) -> Vec<&'t str> {
     if table.drops_outside || !has_plain_heading(original) {
         return Vec::new();
     }
-    let title = original.title().filter(|_| original.source.is_empty());
+    let title = if original.source.is_empty() { original.title() } else { None };
     title.into_iter().chain(lines_around(original, ABOVE)).collect()
 }
 
@@ -214,8 +214,8 @@ fn json_cell<'a>(column: &Column, text: &'a str) -> Cell<'a> {
     let parsed = || serde_json::from_str::<&RawValue>(text).ok();
     let is_geojson = column.kind == Kind::Geometry && column.values.text(0).starts_with('{');
     if is_geojson {
-        let shape = parsed().filter(|_| text.starts_with('{')).unwrap_or(RawValue::NULL);
-        return Cell::Geometry(shape.get(), column.heading.crs);
+        let shape = if text.starts_with('{') { parsed() } else { None };
+        return Cell::Geometry(shape.unwrap_or(RawValue::NULL).get(), column.heading.crs);
     }
     if text.is_empty() {
         return Cell::Json(RawValue::NULL);

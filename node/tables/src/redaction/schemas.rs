@@ -132,7 +132,8 @@ pub(super) fn for_redacted(
         // A confirmed schema is passed on as it is, so that the reader finds any misfit.
         let confirmed = stated.filter(|schema| schema.status == Status::Confirmed);
         let mut schema = confirmed.cloned().unwrap_or_else(|| table.original.schema());
-        let earlier = stated.filter(|_| !task.applied.is_empty()).map(|schema| &*schema.warnings);
+        let earlier =
+            if task.applied.is_empty() { None } else { stated.map(|schema| &*schema.warnings) };
         schema.warnings =
             notices::for_table(table, &task.redaction.rules, earlier.unwrap_or_default());
         schema.source = layout.source;

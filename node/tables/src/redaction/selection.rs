@@ -350,7 +350,9 @@ fn meeting(table: &Table, column: &Column, filter: &Filter) -> Option<Bits> {
     let filter = Filter { column: column.key.clone(), ..filter.clone() };
     let query = Query { filters: vec![filter], ..Query::default() };
     let scan = Scan::in_memory(table);
-    scan.matching(&query).ok().filter(|_| scan.count_left_out(&query).is_ok_and(|rows| rows == 0))
+    let matching = scan.matching(&query).ok()?;
+    let judges_all_rows = scan.count_left_out(&query).is_ok_and(|rows| rows == 0);
+    judges_all_rows.then_some(matching)
 }
 
 /// Returns the values of a condition on text. The cells of an edition may add values to those that a

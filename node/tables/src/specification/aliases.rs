@@ -201,7 +201,10 @@ impl<'d> Reader<'d> {
 
     fn term(&self, name: &str) -> Option<usize> {
         let exact = self.definition.columns.iter().position(|term| term.name == name);
-        exact.or_else(|| self.owners.get(&name_key(name)).copied().filter(|_| !name.is_empty()))
+        if exact.is_some() || name.is_empty() {
+            return exact;
+        }
+        self.owners.get(&name_key(name)).copied()
     }
 
     fn aliases(&mut self, term: Option<usize>) -> &mut ValueAliases {

@@ -165,7 +165,10 @@ impl Definition {
     fn source<'d, 's>(&self, term: &'d Term, cells: Option<Cells<'s>>) -> Source<'d, 's> {
         let is_coordinate =
             self.coordinates().is_some_and(|it| term.name == it.0 || term.name == it.1);
-        let order = cells.filter(|_| term.kind == Kind::Date).map_or(Order::Open, Order::of);
+        let order = match cells {
+            Some(cells) if term.kind == Kind::Date => Order::of(cells),
+            _ => Order::Open,
+        };
         Source { term, cells, is_coordinate, order }
     }
 
@@ -242,7 +245,11 @@ impl<'d> Work<'d, '_> {
                 Ok(text) => (text, None),
                 Err(Fault::Required) => ("".into(), Some(Fault::Required)),
                 Err(fault) => {
-                    let unit = checker.style.unit.as_deref().filter(|_| fault == Fault::OtherUnit);
+                    let unit = if fault == Fault::OtherUnit {
+                        checker.style.unit.as_deref()
+                    } else {
+                        None
+                    };
                     (unreadable(clean(cell), unit, &blank).into(), Some(fault))
                 }
             };
@@ -359,8 +366,10 @@ fn pairs(
 ) -> Vec<Written> {
     let shapes = if north.cells.or(east.cells).is_none() {
         geometry
+    } else if north.term.name == east.term.name {
+        north.cells
     } else {
-        north.cells.filter(|_| north.term.name == east.term.name)
+        None
     };
     if let Some(cells) = shapes {
         let crs = cells.column.crs();
@@ -376,7 +385,10 @@ fn pairs(
         by_row(cells, rows, |text| {
             let is_stated = cells.column.missing_values.contains(text)
                 || source.term.missing_values.iter().any(|it| it == text);
-            notation::coordinate(text, mark).ok().filter(|_| !is_stated)?.parse().ok()
+            if is_stated {
+                return None;
+            }
+            notation::coordinate(text, mark).ok()?.parse().ok()
         })
     };
     let crs = north.cells.into_iter().chain(east.cells).find_map(|it| it.column.crs());
@@ -415,8 +427,10 @@ pub(super) fn unreadable(text: &str, unit: Option<&str>, column: &Column) -> Str
     let is_value =
         |text: &str| column.kind.has_ranks() && !column.is_odd(text) && !is_missing(text);
     let is_bare = crate::text::number::is_number(text) && !text.ends_with('%');
-    let text =
-        unit.filter(|_| is_bare).map_or_else(|| text.to_owned(), |it| format!("{text} {it}"));
+    let text = match unit {
+        Some(unit) if is_bare => format!("{text} {unit}"),
+        _ => text.to_owned(),
+    };
     if is_value(&text) { format!("{text} (?)") } else { text }
 }
 

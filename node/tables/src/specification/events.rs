@@ -49,7 +49,8 @@ impl Definition {
             is_time && !is_ordinal && names_event(&term.name)
         };
         // In a list of places, a date describes the place and not the coverage of the list.
-        let stated = || self.columns.iter().find(is_period).filter(|_| self.position.is_none());
+        let stated =
+            || if self.position.is_none() { self.columns.iter().find(is_period) } else { None };
         self.event_columns().map(|(date, _)| date).or_else(|| Some(&stated()?.name))
     }
 

@@ -58,7 +58,11 @@ fn field(term: &Term) -> Map<String, Value> {
     };
     let typed = |text: &String| {
         let is_json = matches!(term.kind, Kind::Number | Kind::Boolean);
-        serde_json::from_str(text).ok().filter(|_| is_json).unwrap_or_else(|| json!(text))
+        if is_json && let Ok(value) = serde_json::from_str::<Value>(text) {
+            value
+        } else {
+            json!(text)
+        }
     };
     let limits = &term.constraints;
     let bound = |it: &Option<String>| json!(it.as_ref().map(typed));
@@ -73,8 +77,11 @@ fn field(term: &Term) -> Map<String, Value> {
         ("maxLength", json!(limits.max_length)),
         ("pattern", json!(limits.pattern)),
     ]);
-    let missing = [""].into_iter().chain(term.missing_values.iter().map(String::as_str));
-    let missing: Vec<&str> = missing.filter(|_| !term.missing_values.is_empty()).collect();
+    let missing: Vec<&str> = if term.missing_values.is_empty() {
+        Vec::new()
+    } else {
+        [""].into_iter().chain(term.missing_values.iter().map(String::as_str)).collect()
+    };
     let mut written = write_column(&column);
     written.remove("dela:header");
     written.extend(properties([

@@ -37,7 +37,9 @@ pub(super) fn rows(file: &TableFile, scan: &Scan<'_>, sources: &[Source<'_, '_>]
     }
     for (field, cells) in file.fields().iter().zip(scan.columns()) {
         let source = present().find(|(_, it)| it.column.key == field.key()).map(|(it, _)| it);
-        if let Some(row) = field.facts.sum_row.filter(|_| source.is_some_and(Source::is_measure)) {
+        if let Some(row) = field.facts.sum_row
+            && source.is_some_and(Source::is_measure)
+        {
             found.entry(row as usize).or_default().is_sum = true;
         }
         let is_foreign = |code: &&u32| !source.is_some_and(|it| provides(it.term, cells, **code));

@@ -179,7 +179,10 @@ pub(super) fn of_column(column: &Column, table: &Table, is_money: bool) -> Optio
     }
     let mut names = [column.name()].into_iter().chain(column.header.as_deref());
     let in_title = || {
-        let title = table.title().filter(|_| is_money)?;
+        if !is_money {
+            return None;
+        }
+        let title = table.title()?;
         let unit = split_name(title).map(|(_, unit)| unit).or_else(|| stated_in(title));
         unit.filter(|unit| unit.ends_with("kr"))
     };

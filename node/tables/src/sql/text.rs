@@ -63,9 +63,8 @@ pub fn statement(table: &TableFile, name: &str, request: &Request) -> String {
     let mut after = Vec::new();
     for filter in &query.filters {
         if let Some(one) = request.aggregates.iter().find(|one| one.key() == filter.column) {
-            let source = table
-                .field(&one.column)
-                .filter(|_| matches!(one.function, Function::Min | Function::Max));
+            let is_extreme = matches!(one.function, Function::Min | Function::Max);
+            let source = if is_extreme { table.field(&one.column) } else { None };
             after.push(condition(&computed(table, one), source, filter, &filter.operands(None)));
         } else {
             let field = table.field(&filter.column);
@@ -159,9 +158,9 @@ fn label(field: &Field, period: Option<Period>) -> String {
 }
 
 fn computed(table: &TableFile, aggregate: &Aggregate) -> String {
-    let Some(field) = table.field(&aggregate.column).filter(|_| !aggregate.column.is_empty())
-    else {
-        return "count(*)".to_owned();
+    let field = match table.field(&aggregate.column) {
+        Some(field) if !aggregate.column.is_empty() => field,
+        _ => return "count(*)".to_owned(),
     };
     let column = identifier(field.key());
     let key = ordered(&column, field);
@@ -255,8 +254,10 @@ fn compare(of: &str, field: Option<&Field>, operator: &str, value: &str) -> Stri
     {
         return format!("{odd} {operator} {}", string(value));
     }
-    let of =
-        field.filter(|_| operator != "=").map_or_else(|| of.to_owned(), |field| ordered(of, field));
+    let of = match field {
+        Some(field) if operator != "=" => ordered(of, field),
+        _ => of.to_owned(),
+    };
     let literal = match column {
         Some(it) if it.kind == Kind::Boolean => {
             it.parse(value, it.writing).map(|rank| (rank > 0.0).to_string())

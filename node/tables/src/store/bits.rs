@@ -37,7 +37,7 @@ impl Bits {
 
     pub(crate) fn insert(&mut self, member: u32) {
         let is_possible = (member as usize) < self.len;
-        if let Some(word) = self.words.get_mut(member as usize / 64).filter(|_| is_possible) {
+        if is_possible && let Some(word) = self.words.get_mut(member as usize / 64) {
             *word |= 1 << (member % 64);
         }
     }

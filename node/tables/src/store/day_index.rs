@@ -60,10 +60,12 @@ impl DayIndexer {
         }
         let mut reader = PeriodReader::default();
         for text in piece.different().take(piece.ranked as usize) {
-            let day = reader.read(piece, text).filter(|period| period.length() == 1);
-            let Some(day) = day.filter(|_| self.runs.len() < RUNS_MAX) else {
-                self.has_failed = true;
-                return;
+            let day = match reader.read(piece, text) {
+                Some(period) if period.length() == 1 && self.runs.len() < RUNS_MAX => period,
+                _ => {
+                    self.has_failed = true;
+                    return;
+                }
             };
             if self.runs.last().is_none_or(|(_, last)| *last != day.first) {
                 self.runs.push((self.dates, day.first));

@@ -340,8 +340,9 @@ impl<'s> Cells<'s> {
     /// The positions are in order.
     fn ends(&self, codes: Range<u32>) -> (u32, Vec<u32>) {
         let codes = codes.start..codes.end.min(self.len());
-        let Some(extent) = self.extent.filter(|_| !codes.is_empty()) else {
-            return (0, Vec::new());
+        let extent = match self.extent {
+            Some(extent) if !codes.is_empty() => extent,
+            _ => return (0, Vec::new()),
         };
         let at = |code: u32| extent.ends_at() + 4 * u64::from(code);
         let mut buffer = Vec::new();

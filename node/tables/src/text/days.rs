@@ -74,7 +74,10 @@ impl DayRange {
             return Some(Self::new(span.start.div_euclid(DAY), last_second.div_euclid(DAY)));
         }
         let is_school_year = text.contains('/') && period::is_year_span(text);
-        let year = period::leading_year(text).filter(|_| is_school_year)?;
+        if !is_school_year {
+            return None;
+        }
+        let year = period::leading_year(text)?;
         Some(Self::of_months(year * 12 + 6, 12))
     }
 

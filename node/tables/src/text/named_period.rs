@@ -46,15 +46,17 @@ fn period_at(words: &[String], index: usize) -> Option<DayRange> {
     let is_next_year = [format!("{}", year + 1), format!("{:02}", (year + 1) % 100)]
         .iter()
         .any(|next| next == word(1));
-    let numbered_month = |text: &str| number(text, 12).filter(|_| text.len() == 2);
+    let numbered_month = |text: &str| if text.len() == 2 { number(text, 12) } else { None };
     let quarter = |label: &str, digit: &str| {
-        let is_label = ["q", "k", "kv", "kvartal", "quarter"].contains(&label);
-        let quarter = number(digit, 4).filter(|_| is_label)?;
+        if !["q", "k", "kv", "kvartal", "quarter"].contains(&label) {
+            return None;
+        }
+        let quarter = number(digit, 4)?;
         Some(DayRange::of_months(year * 12 + quarter * 3 - 3, 3))
     };
     let month = || {
         let after = numbered_month(word(1)).or_else(|| date::month(word(1)));
-        let labelled = || number(word(2), 12).filter(|_| word(1) == "m");
+        let labelled = || if word(1) == "m" { number(word(2), 12) } else { None };
         let before = || date::month(word(-1)).or_else(|| numbered_month(word(-1)));
         month_of(year, after.or_else(labelled).or_else(before)?)
     };

@@ -33,7 +33,8 @@ pub(crate) fn is_year_span(text: &str) -> bool {
 }
 
 pub(crate) fn year(text: &str) -> Option<i64> {
-    leading_year(text).filter(|_| without_footnote(text.trim()).len() == 4)
+    let year = leading_year(text)?;
+    (without_footnote(text.trim()).len() == 4).then_some(year)
 }
 
 /// Reads a number from 1 to `max` that may follow one of some words, as in `v. 12` and `Kvartal 3`.

@@ -102,7 +102,9 @@ impl<'t, 'p> Selection<'t, 'p> {
                 self.leave_out(along.cells, &totals);
             }
         }
-        if let Some(by) = self.by.filter(|_| planner.wish.by.is_none()) {
+        if planner.wish.by.is_none()
+            && let Some(by) = self.by
+        {
             let totals = by.totals(&self.rows);
             if Counts::new(by.cells, &self.rows).used >= totals.len() + CHART_LINES_MAX {
                 self.leave_out(by.cells, &totals);
@@ -440,10 +442,14 @@ impl<'t, 'p> Selection<'t, 'p> {
                 continue;
             }
             let counts = Counts::new(dimension.cells, &self.rows);
-            if let Some(code) = counts.codes().next().filter(|_| counts.most == self.rows.count()) {
+            if let Some(code) = counts.codes().next()
+                && counts.most == self.rows.count()
+            {
                 self.only.push((dimension.cells, code));
                 has_period |= is_period;
-                self.by = self.by.filter(|_| !is_only_line);
+                if is_only_line {
+                    self.by = None;
+                }
             }
         }
     }

@@ -40,8 +40,8 @@ impl Writer {
     }
 
     fn vertex(&mut self, vertex: &Vertex) {
-        let numbers =
-            vertex.rounded().into_iter().chain(vertex.height.filter(|_| self.has_heights));
+        let height = if self.has_heights { vertex.height } else { None };
+        let numbers = vertex.rounded().into_iter().chain(height);
         self.bytes.extend(numbers.flat_map(f64::to_le_bytes));
     }
 }

@@ -79,7 +79,9 @@ impl Index {
 
     #[inline]
     pub(super) fn insert(&mut self, Vacancy { hash, at }: Vacancy, number: u32) {
-        if let Some(slot) = self.slots.get_mut(at).filter(|_| self.room > 0) {
+        if self.room > 0
+            && let Some(slot) = self.slots.get_mut(at)
+        {
             *slot = Slot { hash, number };
             self.room -= 1;
         } else {

@@ -24,7 +24,8 @@ impl Table {
         }
         let mut by_code: BTreeMap<WarningCode, Vec<(String, Sentence)>> = BTreeMap::new();
         for column in &self.columns {
-            let serial = column.serial_dates().filter(|_| self.status != Status::Confirmed);
+            let serial =
+                if self.status == Status::Confirmed { None } else { column.serial_dates() };
             for (code, message) in column.doubt().into_iter().chain(serial).chain(oversized(column))
             {
                 by_code.entry(code).or_default().push((column.key.clone(), message));
@@ -126,7 +127,10 @@ impl Column {
         const DAYS: core::ops::Range<f64> = 10_959.0..73_051.0;
         /// The day number of 1970-01-01.
         const EPOCH: i64 = 25_569;
-        let (least, greatest) = self.range().filter(|_| self.kind == Kind::Number)?;
+        if self.kind != Kind::Number {
+            return None;
+        }
+        let (least, greatest) = self.range()?;
         if !(DAYS.contains(&least) && DAYS.contains(&greatest) && self.is_named_date()) {
             return None;
         }

@@ -88,7 +88,7 @@ pub(super) fn collect(
     writer: RowWriter<'_>,
     options: Options,
 ) -> Result<Collected, Failure> {
-    let wfs_count = || parameter(url, "count").filter(|_| api == Api::Wfs)?.parse().ok();
+    let wfs_count = || if api == Api::Wfs { parameter(url, "count")?.parse().ok() } else { None };
     let stated = PageParameter::Size.find(url).map(|(_, rows)| rows).or_else(wfs_count);
     let stated = stated.filter(|rows| (1..PAGE_ROWS).contains(rows)).unwrap_or(PAGE_ROWS);
     let may_be_sample = stated < SAMPLE_ROWS_BELOW && api != Api::Linked;
@@ -334,8 +334,10 @@ impl<'a, 'w> Pager<'a, 'w> {
                 self.ending = if page.rows.is_empty() { Ending::EmptyPage } else { Ending::NoLink };
                 return Ok(());
             }
-            if let Some(link) = page.next.filter(|_| self.offset_parameter.is_none()) {
-                let context = page.context.filter(|_| self.api == Api::OData);
+            if self.offset_parameter.is_none()
+                && let Some(link) = page.next
+            {
+                let context = if self.api == Api::OData { page.context } else { None };
                 url =
                     self.advance(&url, &base_of(&response.url, context.as_deref(), &link), &link)?;
             }
@@ -439,7 +441,8 @@ impl<'a, 'w> Pager<'a, 'w> {
         let counts_page = page.has_features && now == page.rows.len() as u64;
         // Dataverse counts to 5,000 at most.
         let is_capped = self.api == Api::OData && self.rows_min.is_none_or(|before| before == now);
-        match self.total.or(self.rows_min.filter(|_| self.api == Api::OData)) {
+        let odata_count = if self.api == Api::OData { self.rows_min } else { None };
+        match self.total.or(odata_count) {
             _ if counts_page || is_capped => self.rows_min = self.rows_min.max(page.total),
             Some(before) if before != now => return Err(changed(before, now)),
             _ => self.total = page.total,
@@ -470,7 +473,8 @@ impl<'a, 'w> Pager<'a, 'w> {
         let mut identified = Vec::new();
         for text in &page.rows {
             let row = Members::of(text).ok_or_else(no_rows)?;
-            let id = row.find(&self.id).or(row.find("id").filter(|_| self.api != Api::RowStore));
+            let default_id = if self.api == Api::RowStore { None } else { row.find("id") };
+            let id = row.find(&self.id).or(default_id);
             if id.or_else(|| row.object("properties").find(&self.id)).is_some() {
                 match self.seen.contains(&hash(&text.get())) {
                     // Its offsets also count the rows that a spatial filter removes.

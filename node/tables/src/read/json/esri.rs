@@ -100,7 +100,8 @@ fn geometry(shape: &RawValue, has_z: bool) -> Option<String> {
     let line = |ring: &Ring| {
         list(ring.iter().map(|it| {
             let (x, y) = point(it)?;
-            position(x, y, it.get(2).copied().flatten().filter(|_| has_z))
+            let z = if has_z { it.get(2).copied().flatten() } else { None };
+            position(x, y, z)
         }))
     };
     let (kind, parts): (_, Vec<_>) = if shape.find("x").is_some() {

@@ -44,7 +44,10 @@ fn is_dataset(object: &Members<'_>) -> bool {
 /// Finds the datasets that are embedded in a collection.
 fn collect<'a>(of: &Members<'a>, path: &str, depth: usize, all: &mut Vec<(String, Members<'a>)>) {
     for (index, item) in of.object("link").items("item").into_iter().enumerate() {
-        let Some(item) = Members::of(item).filter(|_| all.len() <= TABLES_MAX) else { continue };
+        if all.len() > TABLES_MAX {
+            break;
+        }
+        let Some(item) = Members::of(item) else { continue };
         let path = format!("{path}link/item/{index}");
         if is_dataset(&item) && item.find("value").is_some() {
             all.push((path, item));
@@ -77,8 +80,9 @@ pub(super) fn read(dataset: &Members<'_>, left: &mut GridBudget) -> Result<Table
     let is_filled = matches!(values, Cells::Dense(_))
         || size <= SPARSE_CELLS_MIN.max(stated.len().saturating_mul(SPARSE_FILL_MAX));
     let all = 0..if is_filled { size } else { 0 };
+    let sparse = if is_filled { BTreeSet::new() } else { stated };
     let mut positions = vec![0; variables.len()];
-    for index in all.chain(stated.into_iter().filter(|_| !is_filled)) {
+    for index in all.chain(sparse) {
         let status = statuses.as_ref().map_or_default(|statuses| statuses.text(index));
         if cube::locate(index, &variables, &mut positions)
             && !cube.add(&positions, &[&values.text(index), &status])
@@ -144,9 +148,13 @@ impl<'a> Cells<'a> {
 
 fn measure(variables: &[Variable], values: &Cells<'_>) -> Heading {
     let mut with_units = variables.iter().filter(|one| !one.heading.meaning.units.is_empty());
+    let unit = match (with_units.next(), with_units.next()) {
+        (Some(only), None) => only.common_unit(),
+        _ => None,
+    };
     Heading {
         name: "value".to_owned(),
-        unit: with_units.next().filter(|_| with_units.count() == 0).and_then(Variable::common_unit),
+        unit,
         declared: (!values.any(raw::is_string)).then_some(Kind::Number),
         meaning: Meaning { role: Some(ColumnRole::Measure), ..Meaning::default() },
         ..Heading::default()

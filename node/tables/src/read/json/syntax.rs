@@ -71,7 +71,9 @@ pub(super) fn repaired(text: &str) -> String {
             output.extend(token.chars().map(|mark| if mark == '\n' { mark } else { ' ' }));
             continue;
         }
-        if let Some(at) = comma.take().filter(|_| matches!(first, ']' | '}')) {
+        if let Some(at) = comma.take()
+            && matches!(first, ']' | '}')
+        {
             output.replace_range(at..=at, " ");
         }
         comma = (first == ',').then_some(output.len());

@@ -178,7 +178,9 @@ fn uneven_row(sheet: &Sheet<'_>, layout: &Layout, around: &SheetContext) -> Opti
     }
     // Many short rows are headings, and not pieces of rows.
     let broken = || super::broken_rows::find(layout, &around.lengths);
-    if let Some(row) = broken().next().filter(|_| broken().count() * 20 <= data.len()) {
+    if let Some(row) = broken().next()
+        && broken().count() * 20 <= data.len()
+    {
         return Some(Doubt::Short(row));
     }
     let last = data.end - 1;

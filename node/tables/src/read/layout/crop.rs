@@ -46,7 +46,10 @@ impl Strip<'_> {
     fn end_above(&self, label: &str, stated: Range<usize>) -> Option<usize> {
         let has_label = |row: &usize| self.label(*row) == label;
         let mut found = self.used(stated.start + 1..self.grid.rows).filter(has_label);
-        let only = found.next().filter(|_| found.next().is_none());
+        let only = match (found.next(), found.next()) {
+            (Some(row), None) => Some(row),
+            _ => None,
+        };
         let below =
             only.or_else(|| self.used(stated.end..self.grid.rows).next().filter(has_label))?;
         let numbers = self.used(stated.end - 1..below).map(|row| self.grid.row_number(row));
@@ -80,7 +83,7 @@ impl Strip<'_> {
     fn notes(&self, end: usize) -> Vec<String> {
         let rows = self.used(end..self.grid.rows).take(LINES_MAX);
         let lines = rows.map(|row| {
-            self.cells(row).next().filter(|_| self.cells(row).count() == 1).map(excerpt)
+            if self.cells(row).count() == 1 { self.cells(row).next().map(excerpt) } else { None }
         });
         lines.collect::<Option<_>>().unwrap_or_default()
     }
@@ -150,7 +153,9 @@ fn crop(
     };
     let start = strip.used(grid.row_from(range.first_row)?..grid.rows).next()?;
     let mut end = range.last_row.and_then(|last| grid.row_from(last + 1)).unwrap_or(grid.rows);
-    if let Some(label) = label.filter(|_| start < end) {
+    if start < end
+        && let Some(label) = label
+    {
         match strip.end_above(&label, start..end) {
             Some(found) => end = found,
             None => doubts.push(Shape::RangeMisfit),
@@ -167,11 +172,13 @@ fn crop(
     around.dialect.label_below_range = below.map(|row| strip.label(row));
 
     let titles = strip.titles(start);
-    let kept = titles.iter().map(|(row, _)| *row).chain(strip.used(rows.clone()));
     let has_last_column = strip.columns.end == grid.drafts.len();
-    around.lengths = kept
-        .filter_map(|row| around.lengths.get(row).copied().filter(|_| has_last_column))
-        .collect();
+    around.lengths = if has_last_column {
+        let kept = titles.iter().map(|(row, _)| *row).chain(strip.used(rows.clone()));
+        kept.filter_map(|row| around.lengths.get(row).copied()).collect()
+    } else {
+        Vec::new()
+    };
     around.above = titles.iter().map(|(_, line)| line.clone()).collect();
     around.below = strip.notes(end);
     Some(strip.copy(&titles, rows))

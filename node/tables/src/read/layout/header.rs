@@ -61,7 +61,7 @@ pub(super) fn infer(sheet: &Sheet<'_>, doubts: &mut Vec<Doubt>) -> Layout {
     let begin = last + 1 + usize::from(units.is_some());
     let data = rows.get(begin..).unwrap_or_default();
     let chosen = sheet.start + last;
-    let above = rows.get(..first).filter(|_| largest.is_none()).unwrap_or_default();
+    let above = if largest.is_none() { rows.get(..first).unwrap_or_default() } else { &[] };
     let rival = rival_above(sheet, above, header, verdict).or_else(|| rival_below(header, data));
     match rival {
         Some(rival) => doubts.push(Doubt::OtherHeader { chosen, rival }),

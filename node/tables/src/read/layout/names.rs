@@ -51,7 +51,8 @@ fn with_aligned_groups(mut rows: Vec<Vec<&str>>) -> Vec<Vec<&str>> {
         let only_name = |start: &usize| {
             let mut filled =
                 (*start..start + width).filter(|at| upper.get(*at).is_some_and(|it| !is_blank(it)));
-            filled.next().filter(|_| filled.next().is_none())
+            let first = filled.next()?;
+            filled.next().is_none().then_some(first)
         };
         let names: Option<Vec<usize>> = starts.iter().map(only_name).collect();
         let is_centred = |(name, start): (&usize, &usize)| name - start <= width / 2;

@@ -28,7 +28,7 @@ pub(super) fn doubt(sheet: &Sheet<'_>, layout: &Layout, is_picked: bool) -> Opti
     let sample = &rows.collect::<Vec<_>>();
     let profile = &Profile::new(sample);
     table_beside(sheet, layout, sample, profile, is_picked)
-        .or_else(|| touching_table(sheet, sample, profile).filter(|_| !is_picked))
+        .or_else(|| if is_picked { None } else { touching_table(sheet, sample, profile) })
         .map(Shape::TableBeside)
         .or_else(|| group_names(sheet, layout).map(Shape::Groups))
         .or_else(|| odd_first_row(sample, profile).map(Shape::OddRow))
@@ -50,7 +50,8 @@ fn group_names(sheet: &Sheet<'_>, layout: &Layout) -> Option<usize> {
             .nth(1)
             .is_some()
     };
-    above.find(has_names).filter(|_| sheet.row(header).has_duplicates())
+    let row = above.find(has_names)?;
+    sheet.row(header).has_duplicates().then_some(row)
 }
 
 /// Finds the first column of a second list of labels and amounts, which is shorter or longer than
@@ -71,7 +72,8 @@ fn touching_table(sheet: &Sheet<'_>, sample: &[Row<'_>], profile: &Profile) -> O
     let second = (profile.first() + 2..width).find(|place| profile.look(*place) == Look::Words)?;
     let left = length(profile.first()..second)?;
     let right = length(second..width)?;
-    sheet.columns.get(second).copied().filter(|_| right > left || left > right + 1)
+    let lengths_differ = right > left || left > right + 1;
+    if lengths_differ { sheet.columns.get(second).copied() } else { None }
 }
 
 /// Finds a row of amounts that is labelled as a part of another.

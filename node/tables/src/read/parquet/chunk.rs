@@ -93,7 +93,8 @@ impl<'a> Sections<'a> {
             Page::DataPage { rep_level_encoding, def_level_encoding, .. } => {
                 let mut levels = |greatest, encoding| match greatest {
                     0 => Some(&[][..]),
-                    _ => input.prefixed().filter(|_| encoding == Encoding::RLE),
+                    _ if encoding == Encoding::RLE => input.prefixed(),
+                    _ => None,
                 };
                 let repetitions = levels(leaf.lists.len(), rep_level_encoding)?;
                 (repetitions, levels(leaf.defined as usize, def_level_encoding)?)

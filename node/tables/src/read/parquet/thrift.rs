@@ -67,7 +67,10 @@ pub(super) fn page_bytes(chunk: &[u8]) -> Option<usize> {
             }
             Some(())
         })?;
-        input.take(compressed).filter(|_| levels[0] + levels[1] <= uncompressed)?;
+        input.take(compressed)?;
+        if levels[0] + levels[1] > uncompressed {
+            return None;
+        }
         total = total.checked_add(uncompressed)?;
     }
     Some(total)
@@ -83,7 +86,8 @@ fn integers<const N: usize>(input: &mut Input<'_>, ids: [i64; N]) -> Option<[usi
     let mut found = [0; N];
     fields(input, |input, id, kind| {
         match ids.iter().zip(&mut found).find(|(wanted, _)| **wanted == id) {
-            Some((_, place)) => *place = size(input).filter(|_| kind == INTEGER)?,
+            Some((_, place)) if kind == INTEGER => *place = size(input)?,
+            Some(_) => return None,
             None => skip(input, kind, NESTING_MAX)?,
         }
         Some(())

@@ -30,7 +30,7 @@ impl<'a> Keywords<'a> {
             if rest.starts_with('"') {
                 // A text after a semicolon continues the statement before it.
                 let (values, after) = strings(rest, ';');
-                if let Some(last) = keywords.entries.last_mut().filter(|_| !is_translation) {
+                if !is_translation && let Some(last) = keywords.entries.last_mut() {
                     last.values.extend(values);
                 }
                 rest = after;

@@ -48,7 +48,9 @@ pub(super) fn split(file: &str, stated: Option<char>) -> Parts<'_> {
     let mut first_comment = None;
     let mut end = None;
     for (at, line) in lines(file).filter(|(_, line)| !is_blank(line)) {
-        if let Some(mark) = named_delimiter(line).filter(|_| first_comment.is_none()) {
+        if first_comment.is_none()
+            && let Some(mark) = named_delimiter(line)
+        {
             named = Some(mark);
         } else if line.starts_with('#') || line.starts_with("//") {
             first_comment.get_or_insert(at);

@@ -144,8 +144,10 @@ impl<'a> File<'a> {
 
 impl Field<'_> {
     fn raw<'r>(&self, record: &'r [u8]) -> &'r [u8] {
-        let bytes = record.get(self.start..self.start + self.length);
-        unpadded(bytes.filter(|_| TEXT_TYPES.contains(&self.kind)).unwrap_or_default())
+        if !TEXT_TYPES.contains(&self.kind) {
+            return &[];
+        }
+        unpadded(record.get(self.start..self.start + self.length).unwrap_or_default())
     }
 
     fn format(&self, text: String) -> String {

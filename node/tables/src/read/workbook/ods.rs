@@ -179,7 +179,10 @@ impl Reader {
 
     /// Handles paragraphs, spaces, tabs and line breaks inside a cell.
     fn begin_text(&mut self, name: &[u8], element: &BytesStart<'_>) {
-        let Some(cell) = self.cell.as_mut().filter(|_| !self.is_comment) else { return };
+        if self.is_comment {
+            return;
+        }
+        let Some(cell) = self.cell.as_mut() else { return };
         match name {
             b"p" => {
                 if cell.paragraphs > 0 {
@@ -261,7 +264,10 @@ impl Reader {
     fn end_row(&mut self) {
         let repeated = core::mem::replace(&mut self.rows_repeated, 1);
         let has_value = self.cells.iter().any(|(cell, _)| !is_blank(&cell.text));
-        if let Some(sheet) = self.sheet.as_mut().filter(|_| has_value && !self.is_full) {
+        if has_value
+            && !self.is_full
+            && let Some(sheet) = self.sheet.as_mut()
+        {
             let cells = self.cells.iter().flat_map(|(cell, end)| {
                 let text = Cow::Borrowed(&*cell.text);
                 (cell.column..*end).map(move |column| Cell { column, text: text.clone(), ..*cell })

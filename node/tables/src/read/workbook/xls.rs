@@ -131,7 +131,9 @@ impl<'a> CompoundFile<'a> {
     fn chain_up_to(&self, mut sector: usize, length: usize) -> Vec<u8> {
         let length = length.min(self.bytes.len());
         let mut read = Vec::new();
-        while let Some(bytes) = self.sector(sector).filter(|_| read.len() < length) {
+        while read.len() < length
+            && let Some(bytes) = self.sector(sector)
+        {
             read.extend_from_slice(bytes);
             sector = self.next.get(sector).copied().unwrap_or(usize::MAX);
         }

@@ -49,14 +49,14 @@ pub(super) struct Extras {
 pub(super) fn take_extras(schema: &mut Map<String, Value>) -> Vec<Extras> {
     as_texts(schema.get_mut("missingValues"));
     let is_csvw = !schema.contains_key("fields");
-    let required = schema.remove("required").filter(|_| is_csvw);
+    let required = schema.remove("required");
     let fields = schema.get_mut(if is_csvw { "columns" } else { "fields" });
     let fields = fields.and_then(Value::as_array_mut).into_iter().flatten();
     let fields = fields.filter_map(Value::as_object_mut);
     let real = fields.filter(|field| !is_csvw || field.get("virtual") != Some(&Value::Bool(true)));
     let take = |field| {
         let mut extras = Extras::take(field, is_csvw);
-        if let Some(required) = required.as_ref().and_then(Value::as_bool) {
+        if is_csvw && let Some(required) = required.as_ref().and_then(Value::as_bool) {
             extras.properties.entry("required").or_insert(required.into());
         }
         extras
@@ -236,7 +236,8 @@ fn set(term: &mut Term, key: &str, value: &Value) -> Option<()> {
     let length = || text(value)?.parse().ok();
     let kind = term.kind;
     let format = term.format;
-    let bound = || canonical(&text(value)?, kind, Format::Any).filter(|_| kind.has_ranks());
+    let bound =
+        || if kind.has_ranks() { canonical(&text(value)?, kind, Format::Any) } else { None };
     let limits = &mut term.constraints;
     match key {
         "unique" => {}

@@ -39,7 +39,7 @@ impl Usual {
         let mut rest = unsigned;
         let first = number.take_digits(&mut rest)?;
         let mut may_group = first <= 3 && !unsigned.starts_with(b"0");
-        if let Some(space) = group_space(rest).filter(|_| may_group) {
+        if may_group && let Some(space) = group_space(rest) {
             while let Some(group) = rest.strip_prefix(space).filter(|group| *group != b"%") {
                 rest = group;
                 number.take_digits(&mut rest).filter(|count| *count == 3)?;

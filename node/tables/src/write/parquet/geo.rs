@@ -29,7 +29,10 @@ impl GeoColumn {
     pub(in crate::write) fn of(cursor: &Cursor) -> Result<Option<Self>, QueryError> {
         let has = |key: &str| cursor.fields().iter().any(|field| field.key() == key);
         let has_geometry = cursor.fields().iter().any(|it| it.column().kind() == Kind::Geometry);
-        let locator = cursor.table().filter(|_| has_geometry).map(Locator::of_file).transpose()?;
+        if !has_geometry {
+            return Ok(None);
+        }
+        let locator = cursor.table().map(Locator::of_file).transpose()?;
         Ok(locator.flatten().and_then(|locator| {
             let mut name = locator.geometry_key().filter(|key| has(key))? + "__wkb";
             while has(&name) {

@@ -43,7 +43,7 @@ fn dictionary<'a>(pages: &[TextPage<'a>]) -> Option<(Vec<&'a str>, Vec<Vec<u32>>
             values.push(value);
             values.len() - 1
         });
-        u32::try_from(index).ok().filter(|_| index < DICTIONARY_VALUES_MAX)
+        if index < DICTIONARY_VALUES_MAX { u32::try_from(index).ok() } else { None }
     };
     let indices = pages
         .iter()
