@@ -279,6 +279,7 @@ pub(crate) fn parse(arguments: impl IntoIterator<Item = OsString>) -> Invocation
     if let Some(cli) = parse_as_list(&arguments, &error) {
         return Invocation::Run(Box::new(cli));
     }
+
     if error.kind() == ErrorKind::MissingSubcommand {
         drop(write!(anstream::stderr(), "{}", definition().render_help().ansi()));
         return Invocation::Exit(ExitCode::from(2));
@@ -289,12 +290,14 @@ pub(crate) fn parse(arguments: impl IntoIterator<Item = OsString>) -> Invocation
         drop(error.print());
         return Invocation::Exit(ExitCode::from(if is_help { 0 } else { 2 }));
     }
+
     if arguments.iter().any(|argument| argument == "--json-errors") {
         let text = error.render().to_string();
         let message = text.split("\n\n").next().unwrap_or_default().trim_start_matches("error: ");
         drop(writeln!(anstream::stderr(), "{}", Error::usage(message).to_json()));
         return Invocation::Exit(ExitCode::from(2));
     }
+
     let text = error.render().ansi().to_string();
     let text = text.split("\n\nFor more information").next().unwrap_or_default().trim_end();
     let mut stderr = anstream::stderr();

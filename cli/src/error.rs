@@ -200,6 +200,7 @@ impl Error {
         if output.has_json_errors() {
             return output.error_json(&self.to_json());
         }
+
         // An inventory's errors follow a summary, one on each line.
         let (summary, errors) = self.message.split_once(":\n").unwrap_or((&self.message, ""));
         output.error(summary);
@@ -210,6 +211,7 @@ impl Error {
             let place = if place.contains(':') { place.clone() } else { format!("line {place}") };
             output.detail(&format!("at {place}"));
         }
+
         for finding in &self.findings {
             let place = match (&self.file, finding.line) {
                 (Some(file), Some(line)) => format!("{file}:{line}: "),
@@ -229,6 +231,7 @@ impl Error {
                 }
             }
         }
+
         for hint in &self.hints {
             output.hint(hint);
         }

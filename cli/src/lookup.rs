@@ -316,6 +316,7 @@ fn find_agency(
     if let Ok(id) = name.parse() {
         return Ok(id);
     }
+
     let mut all = Vec::new();
     let mut after = None;
     loop {
@@ -326,6 +327,7 @@ fn find_agency(
         }
         after = page.next;
     }
+
     match matching(name, all.clone(), is_part).as_slice() {
         // The list has no organisation numbers, so the node looks them up.
         [] if names::organisation_number(name).is_some() => Ok(client.agency(name)?.value.id),

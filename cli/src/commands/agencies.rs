@@ -55,6 +55,7 @@ fn list(client: &Client, output: &mut Output) -> Result<(), Error> {
         list.next = more.next;
         list.agencies.extend(more.agencies);
     }
+
     if output.is_json() {
         let json = pages::join(&json, "agencies", None).map_err(io::Error::from)?;
         return Ok(output.json(&json)?);
@@ -64,6 +65,7 @@ fn list(client: &Client, output: &mut Output) -> Result<(), Error> {
         output.suggest("`dela import FILE` publishes a catalogue");
         return Ok(());
     }
+
     let mut table =
         Table::new([Left("ID"), Cut("NAME"), Right("DATASETS"), Left("STATE"), Left("CONFIRMED")]);
     for agency in &list.agencies {
@@ -77,6 +79,7 @@ fn list(client: &Client, output: &mut Output) -> Result<(), Error> {
         ]);
     }
     output.table(&table)?;
+
     for agency in &list.agencies {
         if let Some(throttled) = &agency.throttled {
             let name = &agency.name;
@@ -106,6 +109,7 @@ fn show(agency: &AgencySummary, output: &mut Output) -> Result<(), Error> {
     output.field("email", email.map_or("", |email| email.trim_start_matches("mailto:")))?;
     output.field("homepage", agency.homepage.as_deref().unwrap_or_default())?;
     output.field("publishes at", if agency.own { "this node" } else { "" })?;
+
     let state = match agency.state {
         AgencyState::Complete => "complete: this node's records match the agency's signed digest",
         AgencyState::CatchingUp => "catching up: some announced records have not arrived yet",
@@ -120,6 +124,7 @@ fn show(agency: &AgencySummary, output: &mut Output) -> Result<(), Error> {
     };
     output.field("state", &output.label(agency, "state", state))?;
     output.field("datasets", &number(agency.datasets))?;
+
     let bytes = count(agency.bytes, "byte", "bytes");
     output.field("records", &format!("{}, together {bytes}", number(agency.records)))?;
     output.field("position", &position(agency.position))?;
@@ -128,6 +133,7 @@ fn show(agency: &AgencySummary, output: &mut Output) -> Result<(), Error> {
     output.field("confirms by", &agency.confirm_by.map_or_default(moment))?;
     output.field("digest", &agency.digest.to_string())?;
     output.field("head", &agency.head.map_or_default(|head| head.to_string()))?;
+
     output.suggest(&format!("`dela search --agency {}` lists its datasets", agency.id.short()));
     Ok(())
 }

@@ -45,6 +45,7 @@ impl AuditLogArgs {
             }
         }
         deeds.truncate(self.limit);
+
         if output.is_list() {
             let entries: Vec<_> = deeds.iter().map(|(_, json)| json.get()).collect();
             return Ok(output.json(&format!("{{\"deeds\":[{}]}}", entries.join(",")))?);
@@ -59,6 +60,7 @@ impl AuditLogArgs {
             output.say("no audit entries found");
             return Ok(());
         }
+
         if self.sentences || output.is_terminal() {
             // A node of release 0.1.0 sends no sentences.
             let lines = deeds.iter().map(|(deed, json)| line(deed, json.get()));
@@ -66,6 +68,7 @@ impl AuditLogArgs {
                 return Ok(lines.iter().try_for_each(|line| output.line(line))?);
             }
         }
+
         let mut table = Table::new([
             Left("TIME"),
             Left("TOKEN"),

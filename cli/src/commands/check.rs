@@ -9,7 +9,7 @@ use crate::args::{Global, TokenArgs};
 use crate::client::CheckOptions;
 use crate::error::Error;
 use crate::format::{InputFormat, Profile};
-use crate::output::{Verdict, Output, count};
+use crate::output::{Output, Verdict, count};
 use crate::source::{self, Source};
 
 mod conformance;
@@ -71,6 +71,7 @@ impl CheckArgs {
             let aliases = &self.aliases;
             return Conformance { file, schema, aliases, language }.run(output);
         }
+
         let base = self.base.as_deref();
         let options = CheckOptions { profile: self.profile, language };
         let (name, report, json) = if let Some(address) = source::address(&self.file) {
@@ -102,6 +103,7 @@ impl CheckArgs {
             let json = serde_json::to_string(&report).map_err(io::Error::from)?;
             (source.name, report, json)
         };
+
         if output.is_json() {
             output.json(&json)?;
         } else {
@@ -116,6 +118,7 @@ impl CheckArgs {
                 report.format
             ))?;
         }
+
         if report.errors > 0 {
             let errors = count(report.errors, "error", "errors");
             return Err(Error::refused(format!("{name} has {errors}"))

@@ -35,6 +35,7 @@ impl DoctorArgs {
             let sent = format!("Sent a test e-mail to {}", answer.value.recipients.join(", "));
             return Ok(output.json_or_done(&answer.json, &clean(&sent))?);
         }
+
         let answer = client.health(output.language())?;
         let report = Extended::<_, HealthChecks> { more: answer.extension(), base: answer.value };
         let problems = &report.more.problems;
@@ -55,6 +56,7 @@ impl DoctorArgs {
                 }
             }
         }
+
         let mut states = report.all().map(|it| it.state).chain(problems.iter().map(|it| it.state));
         if states.any(|state| state == HealthState::Bad) {
             return Err(Error::refused("the node has an urgent problem"));

@@ -132,6 +132,7 @@ impl EditArgs {
         let list = |values: &[String], field| {
             (!values.is_empty() || clears(field)).then(|| values.to_vec())
         };
+
         let mut patch = DatasetPatch::default();
         patch.title = Some(self.title.clone()).filter(|texts| !texts.is_empty());
         patch.description = Some(self.description.clone()).filter(|texts| !texts.is_empty());
@@ -143,9 +144,11 @@ impl EditArgs {
         patch.licence = text(&self.licence, OptionalField::Licence);
         patch.access_rights.clone_from(&self.access_rights);
         patch.frequency = text(&self.frequency, OptionalField::Frequency);
+
         patch.contact_name = text(&self.contact_name, OptionalField::Contact);
         patch.contact_email = text(&self.contact_email, OptionalField::Contact);
         patch.landing_page = text(&self.landing_page, OptionalField::LandingPage);
+
         patch.distribution = clears(OptionalField::Distribution).then(Vec::new);
         patch.remove_distribution.clone_from(&self.remove_distribution);
         for added in self.add_distribution.iter().chain(&self.add_download) {

@@ -87,6 +87,7 @@ impl ExportArgs {
             )
             .hint("write it to a file with `-o record.cose`"));
         }
+
         let body = match self.format() {
             ExportFormat::Turtle => self.body(&client, OutputFormat::Turtle),
             ExportFormat::RdfXml => self.body(&client, OutputFormat::RdfXml),
@@ -95,6 +96,7 @@ impl ExportArgs {
             ExportFormat::Xlsx => self.inventory("xlsx", global, output),
             ExportFormat::Csv => self.inventory("csv", global, output),
         }?;
+
         let Some(path) = &self.output else {
             return match body {
                 ExportBody::Download(rdf) => Ok(output.stream(rdf.body)?),
@@ -102,6 +104,7 @@ impl ExportArgs {
                 ExportBody::Proof(json) => Ok(output.json(&json)?),
             };
         };
+
         let written = match body {
             ExportBody::Download(rdf) => {
                 let bar = match rdf.bytes {

@@ -355,6 +355,7 @@ impl FederationArgs {
             }
             FederationSubcommand::Amend(args) => args.motion(&global.client())?,
         };
+
         why.propose(&motion, global, output)
     }
 }

@@ -101,12 +101,14 @@ impl GetArgs {
             return Err(Error::refused("the dataset has no shared files")
                 .hint("`dela show DATASET` lists its download links"));
         }
+
         let named =
             files.iter().filter(|it| self.name.as_ref().is_none_or(|name| it.name == *name));
         let mut found = named.filter_map(|file| {
             let is_wanted = |one: &&Edition| wanted.is_none_or(|hash| one.file == hash);
             Some((file.name.as_str(), file.editions.iter().find(is_wanted)?))
         });
+
         let names: Vec<&str> = files.iter().map(|file| file.name.as_str()).collect();
         let hint = format!("its files are: {}", names.join(", "));
         match (found.next(), found.next()) {

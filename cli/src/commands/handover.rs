@@ -179,6 +179,7 @@ fn show(report: &HandoverReport, verb: &str, output: &mut Output) -> Result<(), 
             warnings.entry(warning).or_default().push(&entry.title);
         }
     }
+
     if output.is_json() {
         output.json(&serde_json::json!(report).to_string())?;
     } else {
@@ -186,6 +187,7 @@ fn show(report: &HandoverReport, verb: &str, output: &mut Output) -> Result<(), 
         output
             .say(&format!("{} {verb}", totals(report.datasets.iter().filter(|it| it.is_changed))));
     }
+
     for (warning, titles) in warnings {
         let subject = if let [title] = titles[..] {
             title.to_owned()
@@ -194,6 +196,7 @@ fn show(report: &HandoverReport, verb: &str, output: &mut Output) -> Result<(), 
         };
         output.warning(&format!("{subject}: {warning}"));
     }
+
     if failures.is_empty() {
         return Ok(());
     }

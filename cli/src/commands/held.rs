@@ -128,6 +128,7 @@ impl HeldArgs {
             ) => &edition.token,
             Some(HeldSubcommand::Accept(args)) => &args.edition.token,
         };
+
         let client = global.writing_client(token, output);
         match &self.subcommand {
             None | Some(HeldSubcommand::List { .. }) => {

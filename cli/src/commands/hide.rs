@@ -34,6 +34,7 @@ impl HideArgs {
         let Some(dataset) = &self.dataset else {
             return output.json_or(&global.client().hidden()?, list);
         };
+
         let client = global.writing_client(&self.token, output);
         let name = &match dataset {
             // A search does not find a hidden dataset.
@@ -48,10 +49,12 @@ impl HideArgs {
             }
             other => other.id_or_iri(&client)?,
         };
+
         let answer = match &self.reason {
             Some(reason) => client.hide(name, reason)?,
             None => client.show_again(name)?,
         };
+
         let title = named(&answer.value);
         let message = if self.undo {
             format!("this node shows \"{title}\" again")

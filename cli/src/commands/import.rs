@@ -8,7 +8,7 @@ use crate::client::{ImportOptions, Withdrawing};
 use crate::error::Error;
 use crate::format::InputFormat;
 use crate::lookup;
-use crate::output::{Verdict, Output, clean, count, number};
+use crate::output::{Output, Verdict, clean, count, number};
 use crate::source::{self, Source};
 
 /// The most changes that a dry run lists, about two screens. `--json` has more.
@@ -78,6 +78,7 @@ impl ImportArgs {
             (false, false) => Withdrawing::WithoutFiles,
             (false, true) => Withdrawing::All,
         };
+
         let base = self.base.as_deref();
         let (name, answer) = if let Some(address) = source::address(&self.file) {
             source::reject_file_flags(self.format, base)?;
@@ -95,14 +96,17 @@ impl ImportArgs {
             })?;
             (source.name, answer)
         };
+
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
         }
+
         let council = global.client().council().map(|answer| answer.value);
         let is_replicated =
             council.map_or(true, |council| council.is_open || council.own.is_member);
         let mut report =
             Extended::<_, ImportFiles> { more: answer.extension(), base: answer.value };
+
         // These are shown in full from their own fields.
         report
             .base
@@ -134,6 +138,7 @@ fn show(
         (false, 0) => output.done(&format!("{name} has {datasets}, and nothing has changed"))?,
         (false, _) => output.done(&format!("Imported {datasets} from {name}"))?,
     }
+
     show_counts([report.created, report.changed, report.withdrawn, report.unchanged], output)?;
     let read = [
         count(report.distributions, "distribution", "distributions"),
@@ -144,6 +149,7 @@ fn show(
     output.field("including", &read.join(", "))?;
     let triples = count(report.triples, "triple", "triples");
     output.field("parsed", &format!("{triples} as {}", report.format))?;
+
     if report.dry_run {
         show_changes(report, output)?;
     }
@@ -151,6 +157,7 @@ fn show(
     show_kept(&report.more, output)?;
     show_not_carried(report, output)?;
     show_warnings(name, report, output)?;
+
     let is_refused = report.dry_run && report.warnings.iter().any(|found| found.rule == "shrink");
     output.suggest(match (report.dry_run, changes) {
         _ if is_refused => {

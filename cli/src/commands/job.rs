@@ -96,6 +96,7 @@ impl JobArgs {
                 global.writing_client(&job.token, output)
             }
         };
+
         let old = |error| Error::or_too_old(error, "run jobs");
         let (verb, answer) = match self.subcommand {
             List(_) => return output.json_or(&client.jobs().map_err(old)?, list),
@@ -122,6 +123,7 @@ impl JobArgs {
             }
             Remove(job) => ("Removed", client.remove_job(&job.id)?),
         };
+
         let id = clean(&answer.value.id);
         Ok(output.json_or_done(&answer.json, &format!("{verb} job {id}"))?)
     }
@@ -147,15 +149,18 @@ fn run(client: &Client, id: &str, output: &mut Output) -> Result<(), Error> {
         answer = client.job(id)?;
     }
     spinner.finish_and_clear();
+
     if output.is_json() {
         output.json(&answer.json)?;
     }
+
     let file = clean(answer.value.label()).into_owned();
     let run = answer.value.last_run.filter(|run| Some(run) != before.as_ref());
     let run = run.ok_or_else(|| Error::refused("the run was cancelled"))?;
     let is_every_file = answer.value.definition.is_every_file();
     let why = clean(run.message.as_deref().unwrap_or_default());
     let rows = run.rows.map_or_default(|rows| format!(" with {}", count(rows, "row", "rows")));
+
     match run.known_outcome() {
         Some(JobOutcome::Published | JobOutcome::Unchanged) if output.is_json() => Ok(()),
         Some(JobOutcome::Published) if is_every_file => {

@@ -154,6 +154,7 @@ fn show_remaining_data(
         || "its data folder".to_owned(),
         |folder| clean(&folder.display().to_string()).into_owned(),
     );
+
     output.heading("Remaining data")?;
     output.field("other nodes", others)?;
     output.field(
@@ -162,6 +163,7 @@ fn show_remaining_data(
     )?;
     let here = format!("keys, and uploaded files in the trash (`dela trash`), in {folder}");
     output.field("this node", &here)?;
+
     if client.peers()?.value.peers.is_empty() {
         output.warning("no other node is connected, so none has received the change yet");
     }

@@ -99,6 +99,7 @@ impl LinksArgs {
                 global.writing_client(&args.token, output).turn_links(false)?
             }
         };
+
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
         }

@@ -273,6 +273,7 @@ fn list(query: &[(&str, &str)], global: &Global, output: &mut Output) -> Result<
     if output.is_json() {
         return Ok(output.json(&answer.json)?);
     }
+
     let NoteList { notes, next, .. } = answer.value;
     if notes.is_empty() {
         output.say(if query == [("unanswered", "true")] {
@@ -283,6 +284,7 @@ fn list(query: &[(&str, &str)], global: &Global, output: &mut Output) -> Result<
         output.suggest("`dela note list --kind lesson` shows what others have learnt");
         return Ok(());
     }
+
     let mut table = Table::new([
         Left("ID"),
         Left("KIND"),
@@ -301,6 +303,7 @@ fn list(query: &[(&str, &str)], global: &Global, output: &mut Output) -> Result<
             note.agency_name.clone(),
         ]);
     }
+
     output.table(&table)?;
     if next.is_some() {
         output.suggest("there are more notes; narrow the list with words, --kind or --about");
@@ -316,6 +319,7 @@ fn show(view: &NoteView, output: &mut Output) -> Result<(), Error> {
     for subject in &summary.subjects {
         output.field("about", &title(&subject.title, output.languages(), &subject.iri))?;
     }
+
     let benefit =
         note.benefit.as_ref().map(|benefit| format!("{} {}", benefit.value, benefit.unit));
     output.field("benefit", &benefit.unwrap_or_default())?;
@@ -323,6 +327,7 @@ fn show(view: &NoteView, output: &mut Output) -> Result<(), Error> {
     output.field("code", note.code_repository.as_deref().unwrap_or_default())?;
     let state = summary.state.map_or("", RequestState::name);
     output.field("state", &output.label(summary, "state", state))?;
+
     for (heading, notes) in [("Answers", answers), ("Also requested by", joined)] {
         if !notes.is_empty() {
             output.line("")?;
@@ -432,12 +437,14 @@ fn send(
     if output.is_json() {
         return Ok(output.json(&answer.json)?);
     }
+
     let unknown_change = output.unknown(&answer.value, "change");
     let warnings = answer.extension::<NoteWarnings>().warnings;
     let NoteReport { id, note, change, similar, datasets } = answer.value;
     for warning in &warnings {
         output.warning(&clean(&format!("{}; {}", warning.message, warning.remedy)));
     }
+
     if dry_run {
         output.say("nothing was signed");
     } else {
@@ -451,6 +458,7 @@ fn send(
         }))?;
         output.field("id", &id.to_string())?;
     }
+
     if !similar.is_empty() || !datasets.is_empty() {
         output.line("")?;
         output.heading("Similar notes and datasets")?;

@@ -173,6 +173,7 @@ fn show_confirmation(
     if is_denied {
         return Ok(output.done(&format!("The member is not {name}, whose listings stay"))?);
     }
+
     output.done(&format!("The member is {name}"))?;
     let withdrawn = count(report.withdrawn, "listed dataset now leads", "listed datasets now lead");
     output.line(&format!("{withdrawn} to its own"))?;
@@ -182,6 +183,7 @@ fn show_confirmation(
             count(report.waiting, "listing stays", "listings stay")
         ))?;
     }
+
     if report.without_rows > 0 {
         let datasets = count(report.without_rows, "dataset has", "datasets have");
         output.warning(&format!(
@@ -191,6 +193,7 @@ fn show_confirmation(
     if report.waiting + report.without_rows > 0 {
         output.suggest("ask the member to run `dela organisations take-over`");
     }
+
     if report.unmatched > 0 {
         output.warning(&format!(
             "{}, because the member has no dataset with the same IRI, identifier or files",

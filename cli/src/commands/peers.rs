@@ -61,6 +61,7 @@ fn show_connected(list: &PeerList, roles: &NetworkRoles, output: &mut Output) ->
         output.suggest(CONNECT_HINT);
         return Ok(list_cut_off(cut_off, output)?);
     }
+
     let mut table = Table::new([
         Left("NODE"),
         Cut("ADDRESS"),
@@ -98,8 +99,10 @@ fn show_connected(list: &PeerList, roles: &NetworkRoles, output: &mut Output) ->
             roles.peer_roles.get(&peer.node.to_string()).cloned().unwrap_or_default(),
         ]);
     }
+
     output.table(&table)?;
     show_roles(roles, output);
+
     for peer in peers {
         let node = peer.node.short();
         if let Some(since) = peer.throttled.and_then(|throttled| throttled.since) {
@@ -136,6 +139,7 @@ fn show_known(list: &NodeList, output: &mut Output) -> Result<(), Error> {
         output.suggest(CONNECT_HINT);
         return Ok(());
     }
+
     let mut table = Table::new([
         Left("NODE"),
         Cut("ADDRESSES"),

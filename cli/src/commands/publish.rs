@@ -14,7 +14,7 @@ use crate::client::PublishOptions;
 use crate::error::Error;
 use crate::format::InputFormat;
 use crate::lookup;
-use crate::output::{Verdict, Output, clean};
+use crate::output::{Output, Verdict, clean};
 use crate::source::{self, Source};
 
 pub(super) mod distribution;
@@ -103,6 +103,7 @@ impl PublishArgs {
         let options = PublishOptions { strict: self.strict, language: output.request_language() };
         let has_flags = self.file.is_none();
         let query = Vec::from_iter(self.dry_run.then_some(("dry_run", "true")));
+
         let answer = if let Some(file) = self.file.take() {
             let source = Source::read(&file)?;
             let client = global.writing_client(&self.token, output);
@@ -128,6 +129,7 @@ impl PublishArgs {
             more.frequency = self.frequency.take();
             client.publish_as(&Extended { base: self.dataset(), more }, options, query)?
         };
+
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
         }
@@ -223,13 +225,20 @@ fn show_described(
 ) -> Result<(), Error> {
     show_outcome(report, changes, output)?;
     output.field("iri", &report.iri)?;
+
     if !report.warnings.is_empty() {
         output.line("")?;
         output.heading("To fix")?;
         if has_flags {
             output.plain_findings(report, FINDINGS_SHOWN_MAX)?;
         } else {
-            source::findings(output, "dataset", &report.warnings, FINDINGS_SHOWN_MAX, Verdict::Accepted)?;
+            source::findings(
+                output,
+                "dataset",
+                &report.warnings,
+                FINDINGS_SHOWN_MAX,
+                Verdict::Accepted,
+            )?;
         }
         if !has_flags && report.warnings.iter().any(is_about_agency_type) {
             output
@@ -239,6 +248,7 @@ fn show_described(
             output.suggest("`--json` lists all findings");
         }
     }
+
     if changes.dry_run {
         output.suggest("nothing was changed; repeat the command without --dry-run to publish");
     } else if matches!(report.change, Some(ChangeKind::Created | ChangeKind::Changed)) {

@@ -58,6 +58,7 @@ fn show_catalogue(report: &QualityReport, all: bool, output: &mut Output) -> Res
     output.field("not checked", &decimal(report.points_unchecked))?;
     output.field("datasets", &number(report.datasets))?;
     output.field("distributions", &number(report.distributions))?;
+
     let ratings = &report.ratings;
     output.field(
         "ratings",
@@ -67,6 +68,7 @@ fn show_catalogue(report: &QualityReport, all: bool, output: &mut Output) -> Res
         ),
     )?;
     high_value(&report.high_value, output)?;
+
     let mut table = Table::new([Cut("INDICATOR"), Right("MET BY"), Right("POINTS"), Right("GAIN")]);
     let mut shown: Vec<&IndicatorShare> = report.indicators.iter().collect();
     if !all {
@@ -87,6 +89,7 @@ fn show_catalogue(report: &QualityReport, all: bool, output: &mut Output) -> Res
         let points = format!("{} of {}", decimal(one.points), one.points_max);
         table.row([one.label.clone(), met, points, decimal(one.gain())]);
     }
+
     output.table(&table)?;
     if !all && let Some(best) = shown.first() {
         output.suggest(&best.remedy);

@@ -169,6 +169,7 @@ impl RedactArgs {
             return Err(Error::usage("--rename-column needs a file that has the new name")
                 .hint("give it to `dela held accept` or `dela put`"));
         }
+
         let stated = self.rules.change()?;
         if stated.as_ref().is_some_and(|change| change["rules"] == json!([])) {
             return Err(Error::usage("--replace-rules needs the new rules")
@@ -177,6 +178,7 @@ impl RedactArgs {
         let without_rules = (self.end || self.apply || self.remove_earlier)
             .then(|| json!({"rules": [], "replace": self.end}));
         let change = stated.or(without_rules);
+
         let client = global.writing_client(&self.token, output);
         let dataset = self.dataset.resolve_own(&client)?;
         let mut query = vec![("language", output.language())];
@@ -187,6 +189,7 @@ impl RedactArgs {
             query.extend((is_set && change.is_some()).then_some((name, "true")));
         }
         let answer = client.redaction(&dataset, &query, change.as_ref())?;
+
         let has_rules = !answer.value.rules.is_empty();
         if self.remove_earlier && !has_rules {
             return Err(Error::refused(
@@ -194,6 +197,7 @@ impl RedactArgs {
             )
             .hint("add a rule, such as --mask COLUMNS"));
         }
+
         if output.is_json() {
             output.json(&answer.json)?;
         } else {

@@ -41,6 +41,7 @@ fn page() -> String {
          | 2 | the command line or the configuration is invalid |\n\
          | 3 | the node is unreachable |\n\n",
     );
+
     page.push_str("## Global options\n\n");
     arguments(&mut page, command.get_arguments().filter(|arg| !arg.is_positional()));
     for subcommand in command.get_subcommands().filter(|subcommand| !subcommand.is_hide_set()) {
@@ -56,6 +57,7 @@ fn page() -> String {
             section(&mut page, &format!("### dela {name} {}", nested.get_name()), nested);
         }
     }
+
     page.truncate(page.trim_end().len());
     page.push('\n');
     page
@@ -107,6 +109,7 @@ fn row(argument: &Arg) -> String {
         name.push_str(if name.is_empty() { "" } else { " " });
         name.push_str(&values);
     }
+
     let mut meaning = argument.get_help().map_or_default(ToString::to_string);
     let possible: Vec<String> = argument
         .get_possible_values()
@@ -117,6 +120,7 @@ fn row(argument: &Arg) -> String {
     if argument.get_action().takes_values() && !possible.is_empty() {
         write!(meaning, ": {}", possible.join(", ")).expect("writing to a String cannot fail");
     }
+
     let defaults: Vec<String> = argument
         .get_default_values()
         .iter()
@@ -127,5 +131,6 @@ fn row(argument: &Arg) -> String {
         write!(meaning, "; default {}", defaults.join(", "))
             .expect("writing to a String cannot fail");
     }
+
     format!("| `{}` | {} |\n", name.replace('|', "\\|"), meaning.replace('|', "\\|"))
 }

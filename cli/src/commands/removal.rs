@@ -80,6 +80,7 @@ impl RemovalArgs {
             .as_ref()
             .map(|named| named.resolve(client, dataset, Some(name)))
             .transpose()?;
+
         let shown = clean(name);
         let (what, extent) = match edition {
             Some(_) => (format!("one edition of {shown}"), ""),
@@ -94,8 +95,10 @@ impl RemovalArgs {
         if self.personal_data {
             consequences.push("also delete the same bytes from your other datasets and the trash");
         }
+
         confirm_despite_twin(client, confirm, output)?;
         confirm.ask(&consequences, None, output)?;
+
         let report = client.remove_file(dataset, name, edition, self.personal_data, to_trash)?;
         if report.is_in_trash {
             output.done(&format!("Moved {what} to the trash"))?;
@@ -110,6 +113,7 @@ impl RemovalArgs {
                 output.say(&format!("deleted from {} in dataset {}", clean(name), dataset.short()));
             }
         }
+
         if report.is_pending {
             output.warning(
                 "this node no longer serves the file, but cannot publish now; it updates the \
@@ -125,6 +129,7 @@ impl RemovalArgs {
                  `dela links resume {dataset}`"
             ));
         }
+
         // Nodes before 0.3.0 have no jobs. `dela doctor` lists a stopped job too.
         for job in client.jobs().map_or_default(|list| list.value.jobs) {
             let is_its_file = places.iter().any(|(dataset, name)| {
@@ -139,6 +144,7 @@ impl RemovalArgs {
                 ));
             }
         }
+
         output.suggest(FOLLOW_REMOVAL);
         if self.personal_data {
             warn_of_backups(&report.backups, output);

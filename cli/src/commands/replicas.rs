@@ -110,6 +110,7 @@ fn show_held(overview: &ReplicaOverview, output: &mut Output) -> Result<(), Erro
     output.field("offered", &offered)?;
     let files = count(overview.files, "file", "files");
     output.field("held", &format!("{files}, using {}", bytes(overview.used_bytes)))?;
+
     if overview.waiting > 0 {
         output.field("to fetch", &count(overview.waiting, "file", "files"))?;
     }
@@ -117,6 +118,7 @@ fn show_held(overview: &ReplicaOverview, output: &mut Output) -> Result<(), Erro
         let files = count(overview.leaving, "file", "files");
         output.field("leaving", &format!("{files}, kept until other agencies take over"))?;
     }
+
     if overview.agencies.is_empty() {
         return Ok(());
     }

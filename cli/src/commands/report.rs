@@ -70,6 +70,7 @@ fn figures(report: &NetworkReport, output: &mut Output) -> Result<(), Error> {
         output.heading(&clean(&section.label))?;
         output.table(&table)?;
     }
+
     let mut table = Table::new([
         Left("MONTH"),
         Left("SOURCE"),

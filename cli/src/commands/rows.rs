@@ -231,6 +231,7 @@ impl FromStr for Condition {
         // A column name that contains an operator must be quoted.
         let quoted = text.strip_prefix('"').and_then(|rest| rest.split_once('"'));
         let (begins, rest) = quoted.unwrap_or(("", text));
+
         let mut places = rest.char_indices().map(|(place, _)| rest.split_at(place));
         let found = places.find_map(|(name, rest)| {
             let (sign, word) = OPERATORS.iter().find(|(sign, _)| rest.starts_with(sign))?;
@@ -242,6 +243,7 @@ impl FromStr for Condition {
                 Some((name.trim(), *word, rest.get(sign.len()..)?.trim()))
             })
         });
+
         let name = |name: &str| if quoted.is_some() { begins.to_owned() } else { name.to_owned() };
         match found.map(|(column, word, value)| (name(column), word, value)) {
             // The API's grouping parameters: `datum__groupby=month`, `belopp__sum`.
@@ -308,6 +310,7 @@ impl RowsArgs {
         if let Some(format) = format {
             return self.download(client, table, format, output);
         }
+
         let default_limit = if output.is_json() { None } else { Some(DEFAULT_ROWS) };
         let limit = self.limit.or(default_limit);
         // A program that reads the JSON gets the whole lists of sources.
@@ -318,6 +321,7 @@ impl RowsArgs {
             TableName::Combined(_) => output.with_spinner("waiting for the node", request)?,
         };
         let caveats = Caveats::of(&answer, table);
+
         if output.is_json() {
             output.json(&answer.json)?;
             let printed = answer.value.rows.len() as u64;
@@ -333,6 +337,7 @@ impl RowsArgs {
             print_page(&answer.value, output)?;
             self.print_summary(&answer.value, &caveats, output);
         }
+
         if !output.is_json() || caveats.partial {
             caveats.print(table, output);
         }
@@ -348,6 +353,7 @@ impl RowsArgs {
         let conditions = self.conditions.iter();
         parameters.extend(conditions.map(|one| (one.parameter.as_str(), one.value.clone())));
         parameters.extend(self.grouping.parameters());
+
         parameters.extend(self.sort.as_deref().map(|column| match column.strip_prefix('-') {
             Some(column) => ("_sort_desc", column.to_owned()),
             None => ("_sort", column.to_owned()),
@@ -356,6 +362,7 @@ impl RowsArgs {
             Some(column) => ("_then_sort_desc", column.to_owned()),
             None => ("_then_sort", column.clone()),
         }));
+
         let numbers = [("_limit", limit), ("_after", after), ("_table", self.table)];
         let numbers = numbers.into_iter().filter_map(|(name, n)| Some((name, n?.to_string())));
         let texts = [
@@ -365,6 +372,7 @@ impl RowsArgs {
         ];
         let texts = texts.into_iter().filter_map(|(name, text)| Some((name, text.clone()?)));
         parameters.extend(numbers.chain(texts));
+
         parameters.extend(self.edition_hash.map(|hash| ("_edition", hash.to_string())));
         parameters.extend(self.typed.then(|| ("_typed", "true".to_owned())));
         parameters.extend(self.combined.complete.then(|| ("_complete", "true".to_owned())));
@@ -410,6 +418,7 @@ impl RowsArgs {
             format!("rows {} to {} of {}", number(before + 1), number(last), number(page.total))
         };
         output.say(&rows);
+
         let totals = page.columns.iter().filter_map(|column| {
             Some(format!(
                 "{} {}",
@@ -421,6 +430,7 @@ impl RowsArgs {
         if !totals.is_empty() {
             output.say(&format!("total of all matching rows: {}", totals.join(", ")));
         }
+
         if let Some((file, edition)) = caveats.file.as_ref().zip(caveats.edition) {
             let parts = match caveats.parts.len() as u64 {
                 0 => String::new(),
@@ -431,6 +441,7 @@ impl RowsArgs {
         if let Some(table) = caveats.part_of.as_ref().and_then(|it| it["name"].as_str()) {
             output.say(&format!("the file is one part of the table {}", clean(table)));
         }
+
         if last < page.total {
             let edition = caveats.edition.map(|hash| format!(" --edition {hash}"));
             let version = caveats.version.as_ref().map(|hash| format!(" --table-version {hash}"));
@@ -489,6 +500,7 @@ pub(super) fn print_table(
             shorten(&clean(&column.name), widest.max(HEADING_COLUMNS_MAX)).into_owned()
         })
         .collect();
+
     let columns = headings.iter().zip(all).map(|(heading, column)| {
         if column.kind == "number" { Right(heading) } else { Cut(heading) }
     });
@@ -496,6 +508,7 @@ pub(super) fn print_table(
     for row in rows {
         table.row(row);
     }
+
     let left_out = output.wide_table(table)?;
     if left_out > 0 {
         let more = count(left_out as u64, "column", "columns");

@@ -58,11 +58,13 @@ impl SchemaArgs {
             let client = global.client();
             Ok::<_, Error>(client.schema(&self.dataset.resolve(&client)?, &query)?.value)
         };
+
         let schema = match &self.set {
             Some(path) => read(path)?,
             None if self.last_row_is_total => without_total(present_schema()?),
             None => return Ok(output.json(&format!("{:#}", present_schema()?))?),
         };
+
         query.extend(self.dry_run.then_some(("dry_run", "true")));
         query.extend(output.request_language().map(|language| ("language", language)));
         let client = global.writing_client(&self.token, output);
@@ -70,6 +72,7 @@ impl SchemaArgs {
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
         }
+
         let name = clean(&answer.value.name);
         if self.dry_run {
             output.line(&format!("Public preview of {name}:"))?;
@@ -81,6 +84,7 @@ impl SchemaArgs {
             let others = count(others, "other file", "other files");
             output.line(&format!("The correction also applies to {others} of its table."))?;
         }
+
         tables::outlines(&answer.value.edition, None, output)?;
         tables::schemas(&answer.extension::<TableNotices>().schemas, output)?;
         tables::warn(&answer.extension::<UploadNotices>().warnings, output);

@@ -261,6 +261,7 @@ impl SearchArgs {
             (false, true) => usize::MAX,
             (false, false) => self.limit,
         };
+
         let (page, json) = fetch(&client, query, wanted, output)?;
         if output.is_json() {
             output.json(&json)?;
@@ -270,6 +271,7 @@ impl SearchArgs {
             show_hits(&page, &serde_json::from_str(&json).unwrap_or_default(), output)?;
             show_values(&serde_json::from_str(&json).unwrap_or_default(), output)?;
         }
+
         // A node of an earlier release sends no notices.
         let notices: Notices = serde_json::from_str(&json).unwrap_or_default();
         let unmatched = notices.messages();
@@ -277,6 +279,7 @@ impl SearchArgs {
         if page.total == 0 || (page.datasets.is_empty() && !self.facets) {
             return Err(self.nothing_found().hints(unmatched));
         }
+
         for message in unmatched {
             output.warning(&message);
         }
@@ -399,6 +402,7 @@ fn fetch(
     if page.datasets.len() >= wanted || page.next.is_none() {
         return Ok((page, first.json));
     }
+
     let mut json = vec![first.json];
     let total = u64::try_from(wanted).unwrap_or(u64::MAX).min(page.total);
     let bar = output.progress(total, "Fetching", false);
@@ -418,6 +422,7 @@ fn fetch(
         page.datasets.extend(more.datasets);
         bar.set_position(page.datasets.len() as u64);
     }
+
     bar.finish_and_clear();
     let json = join(json, page.next.as_deref()).map_err(std::io::Error::from)?;
     Ok((page, json))

@@ -76,6 +76,7 @@ fn show(
         output.prose(&without_markup(description))?;
     }
     output.line("")?;
+
     let kind = match summary.kind {
         DatasetKind::Dataset => "",
         DatasetKind::DataService => "data service",
@@ -96,6 +97,7 @@ fn show(
     output.field("themes", &summary.themes.join(", "))?;
     show_resource(resource, &languages, output)?;
     output.field("triples", &number(*triples))?;
+
     for distribution in &resource.distribution {
         show_distribution(distribution, &languages, output)?;
     }
@@ -107,6 +109,7 @@ fn show(
         }
         listed.map_or(Ok(()), |listed| tables::listed(listed, output))?;
     }
+
     for one in &joined.specifications {
         let id = one.id.short();
         let author = &one.agency_name;
@@ -119,6 +122,7 @@ fn show(
         )?;
     }
     show_related(related, &languages, output)?;
+
     output.line("")?;
     output.heading("Provenance")?;
     output.field("agency", &summary.agency_name)?;
@@ -128,6 +132,7 @@ fn show(
         let EarlierVersion { issued_at, record, .. } = version;
         output.field("earlier", &format!("{issued_at}  {}", record.short()))?;
     }
+
     let short = summary.id.short();
     if !files.is_empty() {
         output.suggest(&format!("`dela replicas holders {short}` shows who else holds its files"));
@@ -171,12 +176,14 @@ fn show_resource(
             [name, email, telephone, url].into_iter().flatten().map(String::as_str).collect();
         output.field("contact", &all.join(", "))?;
     }
+
     output.field("places", &resource.spatial.join(", "))?;
     for period in &resource.temporal {
         let from = period.start.as_deref().unwrap_or("…");
         let to = period.end.as_deref().unwrap_or("…");
         output.field("period", &format!("{from} to {to}"))?;
     }
+
     let language = languages.first().copied().unwrap_or("en");
     for (name, values, find) in [
         ("updated", &resource.accrual_periodicity, frequency as fn(&str) -> Option<&Concept>),
@@ -186,6 +193,7 @@ fn show_resource(
             output.field(name, find(value).map_or(value, |known| known.label(language)))?;
         }
     }
+
     let lists = [
         ("page", &resource.landing_page),
         ("in series", &resource.in_series),

@@ -378,6 +378,7 @@ impl AddArgs {
         if settings.listed.is_none() {
             settings.listed = listing::ask(client, &new.address, output)?;
         }
+
         let mut answer = client.add_source_with(&new, &settings)?;
         if self.withdraw_files {
             answer = client.set_source_withdraws_files(&answer.value.id, true)?;
@@ -385,6 +386,7 @@ impl AddArgs {
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
         }
+
         let source = answer.value;
         output.done(&format!("Added {} as {}", source.address, source.id))?;
         output.field(
@@ -392,6 +394,7 @@ impl AddArgs {
             &format!("now, then every {}", show::minutes(source.every_minutes)),
         )?;
         output.field("grace period", &show::hours(source.grace_hours))?;
+
         if is_unfiltered_geodata(&source.address) && settings.listed != Some(true) {
             output
                 .warning("all records of this geodata catalogue are published, whoever owns them");
@@ -401,6 +404,7 @@ impl AddArgs {
                 source.id
             ));
         }
+
         if let Some(read) = first_harvest(client, &source.id)? {
             show::first_harvest(&read.value, output)?;
             return Ok(listing::show(&source.id, &read.extension(), output)?);
@@ -447,12 +451,14 @@ impl SetArgs {
             if self.withdraw_files { Some(true) } else { self.keep_files.then_some(false) };
         let settings = self.settings(client)?;
         let is_listing_changed = settings != ListingSettings::default();
+
         if change == SourceChange::default() && withdraws.is_none() && !is_listing_changed {
             return Err(Error::usage("no setting to change was given").hint(
                 "pass at least one of --kind, --every, --grace, --strict, --lenient, --pause, \
                  --resume, --withdraw-files, --keep-files, --listed or --own",
             ));
         }
+
         let mut answer = client.change_source_with(&self.source, &change, &settings)?;
         if let Some(is_set) = withdraws {
             answer = client.set_source_withdraws_files(&self.source, is_set)?;
@@ -460,6 +466,7 @@ impl SetArgs {
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
         }
+
         show::source(&answer.value, output)?;
         let mut listing: Listing = answer.extension();
         if is_listing_changed {

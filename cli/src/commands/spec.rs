@@ -89,6 +89,7 @@ impl ListArgs {
                 list.next = page.next;
             }
         }
+
         if output.is_json() {
             let json = serde_json::to_string(&list).expect("a list has only strings and numbers");
             return Ok(output.json(&json)?);
@@ -102,6 +103,7 @@ impl ListArgs {
             output.suggest("`dela spec add SCHEMA.json --title TITLE` publishes one");
             return Ok(());
         }
+
         let mut table = Table::new([
             Left("ID"),
             Cut("TITLE"),

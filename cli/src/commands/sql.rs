@@ -59,6 +59,7 @@ impl SqlArgs {
         let format = Format::choose(self.format.or(flagged), self.output.as_deref(), output)?;
         let client = global.client();
         let mut query = self.query(&client)?;
+
         let options = [
             (self.complete, ("_complete", "true")),
             (self.strict, ("_strict", "true")),
@@ -66,6 +67,7 @@ impl SqlArgs {
         ];
         let options: Vec<_> =
             options.into_iter().filter_map(|(is_set, option)| is_set.then_some(option)).collect();
+
         // A program that reads the JSON gets the whole lists of sources.
         let is_whole = output.is_json() && format.is_none();
         let request = |options: &[(&str, &str)]| client.sql(&query, options);
@@ -77,6 +79,7 @@ impl SqlArgs {
             let hint = "name each table of the query, as in `--table t=DATASET` for `FROM t`";
             Error::from(error).hints(may_lack_table.then(|| hint.to_owned()))
         })?;
+
         let result = &answer.value;
         if let Some(format) = format {
             // A download has no place for the warnings, so it is a second query on the same editions.
@@ -95,6 +98,7 @@ impl SqlArgs {
                 result.rows.iter().map(|row| row.iter().map(|cell| shown(cell.get())).collect());
             print_table(&result.columns, rows.collect(), output)?;
         }
+
         output.say(&count(result.total, "row", "rows"));
         for warning in &result.warnings {
             output.warning(&localised(&warning.message, output.language()));
@@ -114,6 +118,7 @@ impl SqlArgs {
         } else {
             self.query.clone()
         };
+
         for table in &self.tables {
             let is_set = match table.split_once('=') {
                 Some((name, value)) if name.contains('.') => query.set(name, value),

@@ -69,6 +69,7 @@ impl StatusArgs {
         if let Some(recovery) = status.recovery {
             output.field("own catalogue", &progress(&recovery))?;
         }
+
         output.field("federation", &status.federation.name)?;
         let datasets = count(status.datasets, "dataset", "datasets");
         let agencies = count(status.agencies, "agency", "agencies");
@@ -81,6 +82,7 @@ impl StatusArgs {
         let absent = if is_recovering { "not recovered yet" } else { "nothing published yet" };
         output.field("position", position.as_deref().unwrap_or(absent))?;
         output.field("peers", &number(status.peers))?;
+
         if status.behind > 0 {
             output.field("behind on", &count(status.behind, "agency", "agencies"))?;
         }
@@ -91,6 +93,7 @@ impl StatusArgs {
         if status.sources.total > 0 {
             output.field("sources", &sources(status.sources))?;
         }
+
         for address in &status.addresses {
             output.field("address", address)?;
         }
@@ -98,6 +101,7 @@ impl StatusArgs {
         output.field("started", &moment(status.started_at))?;
         let backed_up = status.backed_up_at.map(moment);
         output.field("backed up", backed_up.as_deref().unwrap_or_default())?;
+
         for trouble in &status.troubles {
             output.suggest(&trouble.hint);
         }

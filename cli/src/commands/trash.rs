@@ -128,6 +128,7 @@ fn list(trash: &TrashList, output: &mut Output) -> Result<(), Error> {
         output.say("the trash is empty");
         return Ok(());
     }
+
     let mut table = Table::new([
         Left("ID"),
         Left("FILE"),
@@ -147,6 +148,7 @@ fn list(trash: &TrashList, output: &mut Output) -> Result<(), Error> {
         let cells = [&file.id, name, &bytes(file.bytes), &since, &file.reason, &dataset];
         table.row(cells.map(str::to_owned));
     }
+
     output.table(&table)?;
     output.suggest(
         "`dela trash restore ID` shares a file again; `dela trash empty` deletes all files",
@@ -163,11 +165,13 @@ impl RestoreArgs {
         if let Some(file) = &self.file {
             return self.restore(client, file, output);
         }
+
         let mut files = client.trash()?.value.files;
         let mut failed = 0;
         if files.is_empty() {
             output.say("the trash is empty");
         }
+
         files.retain(|file| {
             let why = match file.reason.as_str() {
                 "removed" => "it was removed or replaced; name it to restore it",
@@ -180,6 +184,7 @@ impl RestoreArgs {
             output.warning(&format!("{} ({}) stays in the trash: {why}", name_of(file), file.id));
             false
         });
+
         self.confirm_republishing(&files, output)?;
         for file in &files {
             if let Err(error) = self.restore(client, &file.id, output) {
@@ -188,6 +193,7 @@ impl RestoreArgs {
                 failed += 1;
             }
         }
+
         if failed > 0 {
             let failed = count(failed, "file was", "files were");
             return Err(Error::refused(format!("{failed} not restored")));

@@ -35,6 +35,7 @@ pub(crate) fn pretty_print(json: &str) -> String {
     let mut depth = 0_usize;
     let mut characters = json.chars().peekable();
     let mut in_text = false;
+
     while let Some(character) = characters.next() {
         if in_text {
             match character {
@@ -53,6 +54,7 @@ pub(crate) fn pretty_print(json: &str) -> String {
             }
             continue;
         }
+
         match character {
             c if c.is_whitespace() => {}
             '"' => {

@@ -80,6 +80,7 @@ impl<'n> Table<'n> {
                 widest.max(self.columns.get(index).map_or(0, |column| text::width(column.name())))
             })
             .collect();
+
         let gaps = 2 * widths.len().saturating_sub(1);
         let is_cut = |column: &Column<'_>| matches!(column, Column::Cut(_));
         let first = self.columns.iter().position(is_cut);

@@ -113,6 +113,7 @@ impl Conformance<'_> {
         let is_one_of_several = !table.source().is_empty();
         output.heading(&clean(if is_one_of_several { table.source() } else { name }))?;
         output.line(&format!("{rows} with {matched} of the specification's {all} columns"))?;
+
         let renamed = mapping.matched.iter().filter(|one| one.by != MatchedBy::Name);
         for one in renamed {
             output.field("alias", &format!("{} is read as {}", one.column, one.term))?;
@@ -123,6 +124,7 @@ impl Conformance<'_> {
             output.field("skipped", why)?;
             return output.line("");
         }
+
         output.field("absent", &mapping.absent.join(", "))?;
         if let Some((first, last)) = &report.period {
             output.field("period", &format!("{first} to {last}"))?;
@@ -134,6 +136,7 @@ impl Conformance<'_> {
         for warning in &report.warnings {
             output.field("warning", &self.text(&warning.message))?;
         }
+
         for deviation in &report.deviations {
             let column = clean(&deviation.column);
             let cells = count(deviation.cells, "row", "rows");
@@ -144,6 +147,7 @@ impl Conformance<'_> {
                 output.field(&format!("row {}", example.row), text)?;
             }
         }
+
         if report.deviating_rows == 0 && report.missing_required.is_empty() {
             output.done("No row deviates")?;
         }

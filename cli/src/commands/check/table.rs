@@ -98,10 +98,12 @@ impl<'a> DataFile<'a> {
         let shown = masked(self.path);
         let name = file_name(self.path);
         let language = output.language();
+
         let spinner = output.spinner(&format!("Checking {}", clean(&shown)));
         let tables = read(&self.bytes, Hint { name: Some(name), ..Hint::default() });
         let privacy = check_privacy(&self.bytes, name, &tables);
         spinner.finish_and_clear();
+
         let refusal = tables.as_ref().err().map(|Unreadable(refusal)| refusal);
         let tables = tables.as_deref().unwrap_or_default();
         if output.is_json() {
@@ -124,6 +126,7 @@ impl<'a> DataFile<'a> {
             }
             show_privacy(&shown, &privacy, language, output)?;
         }
+
         if let Some(refusal) = refusal
             && self.is_named_table()
         {

@@ -40,6 +40,7 @@ impl AdmitArgs {
             let motion = NewMotion::Admit { agency: agency.transpose()?, card, reason };
             return self.why.propose(&motion, global, output);
         }
+
         let client = global.writing_client(&self.why.token, output);
         let known = known_agencies(&client)?;
         let mut new = NewAdmissions::default();
@@ -47,6 +48,7 @@ impl AdmitArgs {
         new.agencies = named.collect::<Result<_, _>>()?;
         new.all = self.all;
         new.reason = reason;
+
         if self.why.confirm.can_ask() {
             let preview = client.admit(&new, true)?;
             let motions = &preview.value.motions;
@@ -62,6 +64,7 @@ impl AdmitArgs {
             new.agencies = motions.iter().filter_map(|it| Some(it.agency?.to_string())).collect();
             new.all = false;
         }
+
         output.json_or(&client.admit(&new, false)?, show_admissions)
     }
 }

@@ -211,9 +211,11 @@ fn await_restart(
         }
         sleep(POLL_INTERVAL);
     }
+
     if output.is_json() {
         return Ok(output.json(&moving.json)?);
     }
+
     let report = client.council()?.value;
     output.done(&format!("the node now belongs to {}", report.federation.name))?;
     if report.charter.is_none() && !report.is_open {

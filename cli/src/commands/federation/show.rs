@@ -22,6 +22,7 @@ pub(super) fn overview(report: &CouncilReport, output: &mut Output) -> Result<()
         output.say("the charter has not been received yet: no node that has it could be reached");
         return Ok(());
     };
+
     output.heading(&name)?;
     terms(charter, output)?;
     output.field("federation", &report.federation.id.to_string())?;
@@ -31,6 +32,7 @@ pub(super) fn overview(report: &CouncilReport, output: &mut Output) -> Result<()
     if let Some(reason) = &report.own.refused {
         output.warning(&format!("the council has refused its application: {reason}"));
     }
+
     if !report.is_founded {
         output.say("not founded yet: all founders must sign the charter first");
         return founders(charter, output);
@@ -42,6 +44,7 @@ pub(super) fn overview(report: &CouncilReport, output: &mut Output) -> Result<()
              see \"When nodes follow two charters\" in how-to/found-a-federation.md",
         );
     }
+
     applicants(&report.applications, output)?;
     waiting(report, output);
     Ok(())
@@ -220,6 +223,7 @@ pub(super) fn motions(
         output.say("there are no open motions");
         return Ok(());
     }
+
     let mut table = Table::new([
         Left("MOTION"),
         Cut("PROPOSAL"),
@@ -242,6 +246,7 @@ pub(super) fn motions(
             one.reason.clone(),
         ]);
     }
+
     output.table(&table)?;
     output.suggest("`dela federation motions MOTION` shows the details of a motion");
     Ok(())
@@ -311,6 +316,7 @@ pub(super) fn motion(
     for decision in &one.ends {
         output.field("would cancel", &ended(decision, output))?;
     }
+
     for (label, seats) in [
         ("for", &one.votes_for),
         ("next council", &one.votes_of_next),
@@ -321,6 +327,7 @@ pub(super) fn motion(
             output.field(label, &seat_line)?;
         }
     }
+
     if let Some(charter) = &one.charter {
         output.field("name", &clean(&charter.name))?;
         terms(charter, output)?;

@@ -59,11 +59,13 @@ pub(super) fn send(
     bar.finish_and_clear();
     hashed.map_err(|error| Error::cannot_read(path, &error))?;
     let hash = FileId::from_bytes(*hasher.finalize().as_bytes());
+
     let mut begun =
         client.begin_upload(&hash, length).map_err(|error| Error::from(error).in_file(path))?;
     if begun.offset > 0 {
         output.say(&format!("resuming: {} already uploaded", bytes(begun.offset)));
     }
+
     let bar = output.progress(length, &format!("Uploading {}", clean(name)), true);
     let mut pauses = RETRY_DELAYS_S.iter();
     while begun.offset < length {

@@ -114,6 +114,7 @@ impl CopiesArgs {
             output.suggest("`dela replicas` shows the space that it offers, and its rules");
             return Ok(());
         }
+
         let mut table = Table::new([
             Cut("FILE"),
             Left("EDITION"),
@@ -156,6 +157,7 @@ impl ShortfallsArgs {
             output.say("none of your agency's files is below the target");
             return Ok(());
         }
+
         files.sort_by_key(|file| file.replicas);
         let mut table = Table::new([
             Cut("FILE"),
@@ -173,6 +175,7 @@ impl ShortfallsArgs {
                 dataset_cell(file.dataset, &file.title),
             ]);
         }
+
         output.table(&table)?;
         let reasons = files.iter().filter_map(|it| it.shortfall.as_ref().zip(it.reason.as_ref()));
         for (shortfall, reason) in reasons.collect::<BTreeSet<_>>() {
@@ -270,6 +273,7 @@ impl RemovalsArgs {
             filters.push(("dataset", name.as_str()));
         }
         filters.extend(self.unconfirmed.then_some(("unconfirmed", "true")));
+
         let removals = self.list.fetch(
             ("removals", &filters),
             |query| client.replica_removals(query),
@@ -285,12 +289,14 @@ impl RemovalsArgs {
             });
             return Ok(());
         }
+
         for (place, removal) in removals.iter().enumerate() {
             if place > 0 {
                 output.line("")?;
             }
             show_removal(removal, output)?;
         }
+
         output.say("people who downloaded a file cannot confirm");
         // A reverse proxy hides the list of peers.
         let peers = client.peers().ok().map(|answer| answer.value.peers);

@@ -139,6 +139,7 @@ impl RowsArgs {
         let offset = self.offset.unwrap_or_default();
         let first = output.with_spinner("waiting for the node", || pages.first(offset))?;
         let caveats = self.print_caveats(client, table, &first, output)?;
+
         let RowDownload { stream, bytes, .. } = first;
         let total = stream.total;
         let limit = self.limit.unwrap_or(u64::MAX);
@@ -152,12 +153,14 @@ impl RowsArgs {
             (_, _, Some(bytes)) => (Meter::Bytes, output.progress(bytes, "downloading", true)),
             _ => (Meter::Unbounded, output.spinner("downloading")),
         };
+
         let body = stream.body;
         let next = stream.next;
         let all = AllPages { pages, body, after: offset, next, total, meter, bar: bar.clone() };
         let written = format.write(BufReader::with_capacity(READ_BYTES, all), self.path(), output);
         bar.finish_and_clear();
         written?;
+
         self.require_rows(table, if caveats.has_no_rows() { 0 } else { total.unwrap_or(1) })?;
         if let (Some(path), Some(rows)) = (self.path(), rows) {
             output.say(&format!("wrote {} to {}", count(rows, "row", "rows"), path.display()));

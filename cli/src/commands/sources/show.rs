@@ -8,7 +8,7 @@ use dela_protocol::api::{
 };
 
 use crate::commands::import::{show_counts, show_files};
-use crate::output::{Verdict, Cut, Left, Output, Right, Table, clean, count, moment, number};
+use crate::output::{Cut, Left, Output, Right, Table, Verdict, clean, count, moment, number};
 
 /// The warnings that the report of a harvest shows. `dela check URL` lists all of them.
 const SHOWN_RULES: [&str; 8] = [
@@ -64,6 +64,7 @@ pub(super) fn source(source: &Source, output: &mut Output) -> io::Result<()> {
         SourceKind::DcatApFeed => "DCAT-AP Feed",
     };
     output.field("kind", &output.label(source, "kind", kind))?;
+
     output.field("provides", &count(source.records, "record", "records"))?;
     output.field("harvested", &format!("every {}", minutes(source.every_minutes)))?;
     output.field("grace period", &hours(source.grace_hours))?;
@@ -76,6 +77,7 @@ pub(super) fn source(source: &Source, output: &mut Output) -> io::Result<()> {
     if let Some(waiting) = &source.waiting {
         output.field("waiting", &self::waiting(waiting))?;
     }
+
     if !source.runs.is_empty() {
         output.line("")?;
         let mut table = Table::new([
@@ -98,10 +100,17 @@ pub(super) fn source(source: &Source, output: &mut Output) -> io::Result<()> {
         }
         output.table(&table)?;
     }
+
     if let Some(error) = source.error.as_ref().filter(|error| !error.findings.is_empty()) {
         output.line("")?;
         output.heading("To fix in the source")?;
-        crate::source::findings(output, &source.address, &error.findings, usize::MAX, Verdict::Refused)?;
+        crate::source::findings(
+            output,
+            &source.address,
+            &error.findings,
+            usize::MAX,
+            Verdict::Refused,
+        )?;
     }
     warn(source, output);
     Ok(())
@@ -175,6 +184,7 @@ fn warn(source: &Source, output: &mut Output) {
             output.suggest(hint);
         }
     }
+
     let suspicion = source.waiting.as_ref().and_then(|waiting| waiting.suspicion);
     if let Some(suspicion) = suspicion {
         let what = match suspicion {

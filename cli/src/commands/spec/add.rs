@@ -71,6 +71,7 @@ impl AddArgs {
             }
             new.schema = Some(schema);
         }
+
         let client = global.writing_client(&self.token, output);
         if let Some(dataset) = &self.from {
             let dataset = dataset.resolve(&client)?;
@@ -81,6 +82,7 @@ impl AddArgs {
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
         }
+
         let view = &answer.value;
         let title = clean(&answer.value.title);
         output.done(&match view.change {
@@ -92,6 +94,7 @@ impl AddArgs {
         output.field("iri", &view.iri)?;
         output.field("columns", &number(view.columns.len() as u64))?;
         output.field("datasets", &view.datasets.map_or_default(number))?;
+
         tables::warn(&view.warnings, output);
         let id = view.id.short();
         output.suggest(&format!("a dataset joins it with `dela put FILE --conforms-to {id}`"));

@@ -34,6 +34,7 @@ fn show_candidates(list: &CandidateList, output: &mut Output) -> Result<(), Erro
         output.suggest("only copied files are compared; `dela links` shows the progress");
         return Ok(());
     };
+
     let mut table = Table::new([
         Left("DATASET"),
         Cut("TITLE"),
@@ -52,6 +53,7 @@ fn show_candidates(list: &CandidateList, output: &mut Output) -> Result<(), Erro
             format!("{} of {}", one.matched, one.columns),
         ]);
     }
+
     output.table(&table)?;
     output.suggest(&clean(&format!(
         "`dela spec attach {:.8} {:.8}` attaches the first",

@@ -63,6 +63,7 @@ pub(in crate::commands) fn show_conformance(
             };
             output.field("rows", &rows)?;
         }
+
         output.field("missing", &report.missing_required.join(", "))?;
         output.field("not used", &report.unmatched.join(", "))?;
         if report.usable {
@@ -72,6 +73,7 @@ pub(in crate::commands) fn show_conformance(
                 output.field("deviation", &text)?;
             }
         }
+
         let page = client.node().link_to(&format!("/specification/{}", report.specification));
         output.field("combined", &page)?;
         if !report.usable {

@@ -59,6 +59,7 @@ fn show(view: &SpecificationView, output: &mut Output) -> Result<(), Error> {
         output.prose(description)?;
     }
     output.line("")?;
+
     output.field("id", &view.id.to_string())?;
     for iri in &view.iris {
         output.field("iri", iri)?;
@@ -68,6 +69,7 @@ fn show(view: &SpecificationView, output: &mut Output) -> Result<(), Error> {
     output.field("signed", &moment(view.issued_at))?;
     output.field("key", &view.key.join(", "))?;
     output.line("")?;
+
     let mut table = Table::new([
         Left("COLUMN"),
         Left("TYPE"),
