@@ -169,6 +169,7 @@ impl Resource {
         let values = |predicate| values(objects_for(predicate));
         let texts = |predicate| texts(objects_for(predicate));
         let first = |predicate| first(objects_for(predicate));
+
         Self {
             title: texts(term::DCTERMS_TITLE),
             description: texts(term::DCTERMS_DESCRIPTION),

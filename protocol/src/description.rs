@@ -129,6 +129,7 @@ impl Description {
         let mut triples: Vec<Triple> = triples.into_iter().collect();
         triples.sort();
         triples.dedup();
+
         let mut subjects: Vec<Subject> = Vec::new();
         for (name, predicate, object) in triples {
             let predicate = Cow::Owned(predicate);
@@ -142,11 +143,13 @@ impl Description {
                 None => subject.properties.push(Property { predicate, objects: smallvec![object] }),
             }
         }
+
         let entity = subjects.iter().position(|subject| subject.name.iri() == Some(iri));
         let through_entity = entity.and_then(|entity| subjects.get_mut(..=entity));
         through_entity
             .ok_or_else(|| DescriptionError::NothingAbout(iri.to_owned()))?
             .rotate_right(1);
+
         let description = Self { subjects };
         description.within_limits()?;
         let bytes = codec::encoded_length(&description.subjects);

@@ -182,6 +182,7 @@ pub fn later_bodies(data: &[u8]) {
     if data.len() > DESCRIPTION_BYTES_MAX {
         return;
     }
+
     // A body counts only under the IRI that its fields give, so they are decoded here first.
     if let Ok((specification, title, description, deadline, is_municipal)) =
         codec::decode(data, RECORD_BYTES_MAX)
@@ -192,29 +193,34 @@ pub fn later_bodies(data: &[u8]) {
             assert_eq!(read.deadline.len(), "2027-03-31".len(), "the deadline is not a day");
         }
     }
+
     if let Ok((day, title, text)) = codec::decode(data, RECORD_BYTES_MAX) {
         let body = NoticeBody { day, title, text };
         if let Some(read) = read_signed(data, body.statement(), NoticeBody::of) {
             assert_eq!(read, body);
         }
     }
+
     if let Ok((month, figures, specifications)) = codec::decode(data, RECORD_BYTES_MAX) {
         let body = MonthlySummary { month, figures, specifications };
         let read = read_signed(data, body.statement(), MonthlySummary::of);
         assert!(read.is_none_or(|read| read == body && read.month.len() == "2026-12".len()));
     }
+
     if let Ok((iri, other, copy, accepts)) = codec::decode(data, RECORD_BYTES_MAX) {
         let body = Handover { iri, other, copy, accepts };
         let signer = FIXTURE.agency.id();
         let read = read_signed(data, body.statement(&signer), Handover::of);
         assert_eq!(read, (other != signer).then_some(body));
     }
+
     if let Ok(body) = FileGrouping::decode(data) {
         assert_eq!(read_signed(data, body.statement(), FileGrouping::of), Some(body));
     }
     if let Ok(body) = TableDetails::decode(data) {
         assert_eq!(read_signed(data, body.statement(), TableDetails::of), Some(body));
     }
+
     listing_body::<MarkBatch>(data);
     listing_body::<OrganisationDecisions>(data);
     listing_body::<Attachment>(data);

@@ -208,10 +208,12 @@ impl Note {
         let texts = |predicate| {
             description.objects(&entity, predicate).iter().filter_map(Text::of).collect()
         };
+
         let motivations = values(term::OA_MOTIVATED_BY);
         let has_motivation =
             |kind: &NoteKind| motivations.iter().any(|said| said == kind.motivation());
         let states = values(term::ADMS_STATUS);
+
         let result = description.objects(&entity, term::SCHEMA_RESULT).first();
         let benefit = result.and_then(Object::as_node).map(|node| {
             let said = |predicate| all(&node, predicate).into_iter().next();
@@ -222,6 +224,7 @@ impl Note {
                 measured: said(term::SCHEMA_MEASUREMENT_TECHNIQUE),
             }
         });
+
         Some(Self {
             kind: NoteKind::ALL.into_iter().find(has_motivation)?,
             about: values(term::OA_HAS_TARGET),
@@ -254,6 +257,7 @@ impl Note {
             triples.push((node.clone(), predicate.to_owned(), object));
         };
         let iri = |iri: &str| Object::Iri(iri.to_owned());
+
         add(&entity, term::RDF_TYPE, iri(term::OA_ANNOTATION));
         if let Some(class) = self.kind.class() {
             add(&entity, term::RDF_TYPE, iri(class));
@@ -262,6 +266,7 @@ impl Note {
         if let Some(state) = self.state {
             add(&entity, term::ADMS_STATUS, iri(state.iri()));
         }
+
         let iris = [
             (term::OA_HAS_TARGET, &self.about),
             (term::FOAF_PAGE, &self.page),
@@ -272,6 +277,7 @@ impl Note {
                 add(&entity, predicate, iri(value));
             }
         }
+
         let linked = [
             (term::SCHEMA_CODE_REPOSITORY, &self.code_repository),
             (term::DCTERMS_LICENSE, &self.license),
@@ -281,6 +287,7 @@ impl Note {
                 add(&entity, predicate, iri(value));
             }
         }
+
         for (predicate, texts) in
             [(term::DCTERMS_TITLE, &self.title), (term::DCTERMS_DESCRIPTION, &self.text)]
         {
@@ -288,6 +295,7 @@ impl Note {
                 add(&entity, predicate, text.to_object());
             }
         }
+
         let said = [(term::DC_CREATOR, &self.creator), (term::SCHEMA_ESTIMATED_COST, &self.cost)];
         for (predicate, value) in said {
             if let Some(value) = value {
@@ -297,6 +305,7 @@ impl Note {
         if let Some(day) = &self.created {
             add(&entity, term::DCTERMS_CREATED, Object::typed(day, [term::XSD, "date"].concat()));
         }
+
         if let Some(benefit) = &self.benefit {
             // The only blank node, so its number is the canonical one.
             let node = Node::Blank(0);

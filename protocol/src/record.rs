@@ -254,6 +254,7 @@ impl Record {
             return Err(CodecError::Invalid("a record before the first position").into());
         }
         let id = OnceLock::new();
+
         let payload = Payload(version, agency, entity, epoch, seq, key, kind, at, body.len());
         let payload_bytes = signed.len();
         Ok(Self(Arc::new(RecordParts { bytes, id, signature, payload, payload_bytes })))
@@ -271,11 +272,13 @@ impl Record {
         if self.agency() != agency.id() {
             return Err(RecordError::OtherAgency);
         }
+
         let key = agency
             .key(self.key_index())
             .ok_or_else(|| RecordError::UnknownKey(self.key_index()))?;
         let payload = self.end_of_payload(self.0.payload_bytes);
         cose::verify(key, Domain::Record, federation, payload, &self.0.signature)?;
+
         if let Some(iri) = self.iri()?
             && EntityId::of(&self.agency(), &iri) != self.entity()
         {

@@ -449,6 +449,7 @@ impl<S: Store> Replica<S> {
     ) -> Result<Self, S::Error> {
         let mut catalogues = Catalogues::from_stored(store.catalogues()?);
         federation.take_kept(&store.acts()?);
+
         let mut is_rekeyed = false;
         let own = match own {
             None => None,
@@ -461,6 +462,7 @@ impl<S: Store> Replica<S> {
                 if is_rekeyed && let Some(catalogue) = catalogues.change(&id) {
                     catalogue.rekey(agency, &federation.id());
                 }
+
                 let known = catalogues.get(&id);
                 let head = known.and_then(|catalogue| catalogue.head.as_ref());
                 let held = head.map_or(Position::START, Head::position);
@@ -471,6 +473,7 @@ impl<S: Store> Replica<S> {
                     let reserved = reserved.max(held).max(cursor);
                     store.set_high_water(HighWater { reserved, published: held })?;
                 }
+
                 let is_claimed = known.is_some_and(|catalogue| catalogue.claimed.is_some());
                 let is_unfinished = published > reserved;
                 let is_behind = held < published || is_claimed || is_unfinished;
@@ -478,6 +481,7 @@ impl<S: Store> Replica<S> {
                 Some(Own::new(signer, gate, known))
             }
         };
+
         let mut chance = Chance::new(seed);
         let next_round = now.after(chance.jittered(RECONCILE_INTERVAL));
         let mut fetches = Fetches::default();
@@ -486,6 +490,7 @@ impl<S: Store> Replica<S> {
         }
         let unchecked = catalogues.iter().filter(|catalogue| !catalogue.is_checked());
         let to_check = unchecked.map(Catalogue::id).collect();
+
         let mut replica = Self {
             store,
             federation: federation.id(),
@@ -514,6 +519,7 @@ impl<S: Store> Replica<S> {
             #[cfg(feature = "sim")]
             sabotage: None,
         };
+
         replica.resume_own(is_rekeyed)?;
         replica.enforce()?;
         replica.save()?;
@@ -540,18 +546,22 @@ impl<S: Store> Replica<S> {
         self.now = now;
         self.compensate_for_sleep();
         let cost = self.pending_cost(&input);
+
         match self.admit(input) {
             None => {}
             Some(input) => self.dispatch(input)?,
         }
+
         self.apply_pins()?;
         self.cut_overrun()?;
         self.settle_cost(cost);
+
         // This comes first, because the gate may open once nothing is left to verify.
         self.schedule_verification()?;
         self.check_gate()?;
         self.republish_rescued()?;
         self.save()?;
+
         self.advance_fetches();
         Ok(core::mem::take(&mut self.outputs))
     }
@@ -670,6 +680,7 @@ impl<S: Store> Replica<S> {
 
     fn wake(&mut self) -> Result<(), S::Error> {
         self.heartbeat_if_due()?;
+
         if self.next_round <= self.now {
             self.next_round = self.now.after(self.chance.jittered(RECONCILE_INTERVAL));
             let mut peer = self.random_peer();
@@ -681,12 +692,14 @@ impl<S: Store> Replica<S> {
                 self.begin_round(peer);
             }
         }
+
         let due = |peer: &Peer| peer.round_at.is_some_and(|at| at <= self.now);
         let due: Vec<NodeId> =
             self.peers.iter().filter(|(_, peer)| due(peer)).map(|(id, _)| *id).collect();
         for peer in due {
             self.begin_round(peer);
         }
+
         self.retry_own_head();
         Ok(())
     }
@@ -702,11 +715,13 @@ impl<S: Store> Replica<S> {
         if self.is_superseded() {
             return None;
         }
+
         let catalogue = self.catalogues.get(&own.signer.agency())?;
         let head = catalogue.head.as_ref().filter(|_| catalogue.claimed.is_none())?;
         if head.key_index() < own.signer.key_index {
             return Some(self.now); // The new key has not signed a head yet.
         }
+
         let issued_at = head.commitment().issued_at;
         if issued_at > self.now.after(CLOCK_SET_BACK) {
             // Our clock was ahead when the head was signed, so other nodes ignore it.
@@ -723,13 +738,16 @@ impl<S: Store> Replica<S> {
         let completed = catalogue.head.as_ref().map(Head::rank)
             != self.catalogues.get(&agency).and_then(|held| held.head.as_ref()).map(Head::rank);
         let position = catalogue.head.as_ref().map_or(Position::START, Head::position);
+
         self.accounts.note_received(from, batch.put.len());
         self.note_commit(&catalogue, batch.put.len().min(batch.remove.len()), completed);
         self.salvage(&batch)?;
         self.store.commit(batch)?;
+
         if !catalogue.is_checked() {
             self.to_check.insert(agency);
         }
+
         if records > 0 {
             self.outputs.push(Output::Event(Event::Changed { agency, records, from }));
         }
@@ -740,6 +758,7 @@ impl<S: Store> Replica<S> {
             self.outputs.push(Output::Event(Event::Completed { agency, position }));
         }
         self.catalogues.committed(catalogue);
+
         Ok(())
     }
 

@@ -149,6 +149,7 @@ impl Simulation {
         let mut chance = Rand64::new(u128::from(seed));
         let now = Timestamp::from_millis(1_800_000_000_000);
         let honest = faults.replicas - faults.dishonest();
+
         let mut liars = Liars::new(seed, federation);
         let nodes = (0..faults.replicas)
             .map(|index| {
@@ -164,6 +165,7 @@ impl Simulation {
             })
             .collect();
         let network = Network::new(&mut chance, faults.replicas, honest);
+
         let mut simulation = Self {
             faults,
             sabotage: None,
@@ -194,6 +196,7 @@ impl Simulation {
             tally: Tally::default(),
             trace: Trace::new(),
         };
+
         simulation.set_clocks();
         simulation.plan();
         simulation
@@ -229,6 +232,7 @@ impl Simulation {
         }
         let end = self.now.after(self.faults.chaos);
         self.run_until(end, None)?;
+
         self.heal()?;
         let healing = self.now;
         let end = healing.after(self.faults.healing);
@@ -236,16 +240,19 @@ impl Simulation {
         let healed_after = self.now.since(healing);
         self.check_agreement(Agencies::Honest)?;
         self.check_offers()?;
+
         self.publish_once_more()?;
         // Give the effects of lies during healing time to appear.
         let after = self.now.after(Duration::from_secs(20));
         self.run_until(after, None)?;
         self.run_until(end.max(self.now).after(self.faults.healing), Some(Agencies::All))?;
+
         self.check_agreement(Agencies::All)?;
         self.check_offers()?;
         self.check_equality()?;
         self.check_forks()?;
         self.check_fates()?;
+
         Ok(Outcome {
             root: self.check_agreement(Agencies::Honest)?,
             digest: self.trace.digest(),
@@ -355,6 +362,7 @@ impl Simulation {
         self.trace_of(&happening);
         let is_started =
             |node: usize, start: u64| self.nodes.get(node).is_some_and(|node| node.starts == start);
+
         match happening {
             Happening::Delivery { from, to, number, message } => {
                 if self.network.arrives(from, to, number) {

@@ -194,6 +194,7 @@ impl Gossip {
             let bytes_max = ANNOUNCEMENT_BYTES_MAX;
             return Err(CodecError::TooLarge { bytes, bytes_max });
         }
+
         let (kind, fields) = split(bytes)?;
         match kind {
             1 => {

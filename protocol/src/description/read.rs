@@ -94,6 +94,7 @@ pub(super) fn walk<'a>(
     let mut entity = None;
     let mut last_subject = None;
     let mut triples = 0_usize;
+
     for _ in 0..items.non_empty_array()? {
         items.expect_item(Item::Array(2))?;
         let ObjectRef::Node(subject) = object(&mut items)? else { return Err(items.malformed()) };
@@ -102,9 +103,11 @@ pub(super) fn walk<'a>(
             Some(entity) if entity == subject => return Err(CodecError::NotDeterministic),
             Some(_) => check_ascending(&mut last_subject, subject)?,
         }
+
         let properties = items.non_empty_array()?;
         let mut last_predicate = None;
         visit(Step::Subject(subject, properties));
+
         for _ in 0..properties {
             items.expect_item(Item::Array(2))?;
             let predicate = bounded(items.text()?)?;
@@ -115,6 +118,7 @@ pub(super) fn walk<'a>(
             if triples > TRIPLES_MAX {
                 return Err(BEYOND_LIMITS);
             }
+
             visit(Step::Predicate(predicate, objects));
             for _ in 0..objects {
                 let object = object(&mut items)?;
@@ -123,6 +127,7 @@ pub(super) fn walk<'a>(
             }
         }
     }
+
     items.end()?;
     let Some(NodeRef::Iri(iri)) = entity else { return Err(CodecError::NotDeterministic) };
     Ok(iri)

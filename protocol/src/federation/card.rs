@@ -112,6 +112,7 @@ impl Card {
             council_key,
             issued_at,
         ) = payload;
+
         let texts = [&name, &organisation_number, &domain];
         let refused = if version != VERSION {
             Some("a card of another version")
@@ -129,10 +130,12 @@ impl Card {
         if let Some(reason) = refused {
             return Err(CodecError::Invalid(reason).into());
         }
+
         let agency = Agency::open(statements.into_iter().map(ByteBuf::into_vec).collect())?;
         let key = &agency.current().key;
         let anywhere = &FederationId::ANY;
         cose::verify(key, Domain::Card, anywhere, &opened.payload, &opened.signature)?;
+
         let statement =
             CardStatement { federation, name, organisation_number, domain, council_key, issued_at };
         let resignation = MotionId::resignation(&bytes);

@@ -197,6 +197,7 @@ impl Charter {
             carried,
             (review_by, issued_at),
         ) = payload;
+
         if version != VERSION {
             return Err(CodecError::Invalid("a charter of another version").into());
         }
@@ -208,6 +209,7 @@ impl Charter {
         if seats.len() > SEATS_MAX || founders.len() > SEATS_MAX || carried.len() > CARRIED_MAX {
             return Err(CodecError::Invalid("a list longer than its limit").into());
         }
+
         let founders: Result<Vec<Card>, _> =
             founders.into_iter().map(|card| Card::decode(card.into_vec())).collect();
         let seat = |(agency, key, name)| Seat { agency, key, name };
@@ -225,6 +227,7 @@ impl Charter {
             review_by,
             issued_at,
         };
+
         check(&statement)?;
         let id = CharterId::of(&bytes);
         Ok(Self { bytes, id, statement })
@@ -283,6 +286,7 @@ fn check(statement: &CharterStatement) -> Result<(), CharterError> {
         let by = founders.iter().find(|card| card.id() == seat.agency);
         by.is_some_and(|card| card.statement().council_key == seat.key)
     };
+
     let reason = if name.trim().is_empty() {
         "has no name"
     } else if texts().any(|text| text.len() > CHARTER_TEXT_BYTES_MAX) {

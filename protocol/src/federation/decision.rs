@@ -228,6 +228,7 @@ impl Motion {
             }
             Decision::Amend(charter) => (5, 0, (0, 0), ByteBuf::from(charter.bytes()), None),
         };
+
         let payload = MotionPayload(
             VERSION,
             statement.charter,
@@ -262,6 +263,7 @@ impl Motion {
             reason,
             issued_at,
         ) = payload;
+
         if version != VERSION {
             return Err(CodecError::Invalid("a motion of another version").into());
         }
@@ -269,6 +271,7 @@ impl Motion {
             return Err(CodecError::Invalid("a reason too long or with control characters").into());
         }
         cose::verify(&mover, Domain::Motion, federation, &opened.payload, &opened.signature)?;
+
         let parts =
             Fields { kind, agency, generation, numbers, object: object.into_vec(), successor };
         let decision = parts.read(federation)?;
@@ -314,6 +317,7 @@ impl Fields {
         let unused = CodecError::Invalid("a motion with what its kind has no use for");
         let only = |is_only: bool| if is_only { Ok(()) } else { Err(unused) };
         let whom = || agency.ok_or(CodecError::Invalid("a motion that does not say about whom"));
+
         Ok(match kind {
             1 => {
                 only(agency.is_none() && successor.is_none() && numbers == (0, 0))?;

@@ -112,11 +112,13 @@ impl Federation {
         let Some(seat) = self.charter().and_then(|it| self.seat_of(it, &public)) else {
             return Ok(acts);
         };
+
         for agency in self.members.keys().filter(|agency| **agency != seat.agency) {
             let Some((kept, _)) = self.pinned(agency) else { continue };
             let Some(held) = held(agency).filter(|it| self.retains(Some(seat.agency), it)) else {
                 continue;
             };
+
             let mut is_proposed = false;
             for (motion, head, outcome) in self.renewals(*agency) {
                 // A person's motion may stay open for reasons of its own.
@@ -131,6 +133,7 @@ impl Federation {
                     acts.push(Act::Vote(Vote::sign(key, &self.id, motion.id(), true, now)));
                 }
             }
+
             if !is_proposed && !self.is_declined(Some(seat), &held) {
                 acts.push(Act::Motion(self.propose(
                     key,

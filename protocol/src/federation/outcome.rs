@@ -103,6 +103,7 @@ impl Federation {
         let statement = motion.statement();
         let is_stale = self.charter().is_some_and(|it| it.id() != statement.charter)
             && !self.breaks(RuleFlaw::NeverExpires);
+
         // A card that was proposed before its agency was expelled must not readmit it.
         let is_overtaken = |other: &Motion| {
             motion.admitted().is_some()
@@ -112,12 +113,14 @@ impl Federation {
                 )
                 && self.passed_at(other) > statement.issued_at
         };
+
         // A motion may repeat a decision that has been superseded, as when an agency takes its name back.
         let prevails = |other: &Motion| others.iter().all(|it| outranks(it, other).is_le());
         let is_settled = |other: &&Motion| {
             let rank = outranks(other, motion);
             rank.is_gt() || (rank.is_eq() && prevails(other)) || is_overtaken(other)
         };
+
         if self.signed_at(motion, motion.mover(), false).is_some()
             && !self.breaks(RuleFlaw::IgnoresWithdrawals)
         {
@@ -168,10 +171,12 @@ impl Federation {
             self.outcome(&motion.id()) == Some(Outcome::Open)
                 || (self.breaks(RuleFlaw::CountsClosed) && !self.has_passed(motion))
         };
+
         let mut open: BTreeMap<_, usize> = BTreeMap::new();
         for motion in self.motions.values().filter(|motion| is_open(motion)) {
             *open.entry(allowance(motion)).or_default() += 1;
         }
+
         let mut dropped = BTreeSet::new();
         for act in new.iter().rev() {
             let (AnyAct::Plain(Act::Motion(motion)) | AnyAct::ByRecoveredKey(Act::Motion(motion))) =
@@ -185,6 +190,7 @@ impl Federation {
                 dropped.insert(motion.id());
             }
         }
+
         let mut failed: Vec<&Motion> = self.motions.values().collect();
         failed.retain(|motion| !is_open(motion) && !self.has_passed(motion));
         failed.sort_by_key(|motion| Reverse(motion.statement().issued_at));
@@ -194,6 +200,7 @@ impl Federation {
             *bytes += motion.bytes().len();
             dropped.extend((*bytes > FAILED_MOTION_BYTES_MAX).then(|| motion.id()));
         }
+
         for id in &dropped {
             self.motions.remove(id);
             self.votes.remove(id);

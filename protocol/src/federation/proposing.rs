@@ -74,16 +74,19 @@ impl Federation {
     ) -> Result<Motion, ProposalError> {
         let charter = self.charter().ok_or(ProposalError::NotFounded)?.id();
         let public = key.public();
+
         let mut rivals = decision.agency().map_or_else(Vec::new, |it| self.rivals_of(&public, it));
         let issued_at = (rivals.iter().map(|it| it.statement().issued_at))
             .filter(|at| *at < now.after(CLOCK_SKEW_MAX))
             .map(|at| at.after(Duration::from_millis(1)))
             .fold(self.motion_time(decision.agency(), now), Timestamp::max);
+
         // One seat must not be able to use up the ids with a motion that nobody supports.
         rivals.retain(|it| {
             is_decided_by_id(&it.statement().decision, &decision)
                 && (self.is_bound_by(&public, it) || leaves_room(it.id()))
         });
+
         let mut statement = MotionStatement { charter, decision, reason, issued_at };
         let attempts = (0..TIMES_MAX).map(|millis| {
             statement.issued_at = issued_at.after(Duration::from_millis(millis));
@@ -93,6 +96,7 @@ impl Federation {
             Some(highest) => attempts.filter(|(id, _)| *id > highest).take(CANDIDATES).min(),
             None => attempts.into_iter().find(|(id, _)| leaves_room(*id)),
         };
+
         statement.issued_at = chosen.ok_or(ProposalError::Outranked)?.1;
         Ok(Motion::sign(key, &self.id, &statement)?)
     }

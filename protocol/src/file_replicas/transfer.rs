@@ -235,6 +235,7 @@ impl Transfer {
         let Some(source) = self.sources.iter_mut().find(|source| source.node == node) else {
             return Received::Nothing;
         };
+
         let sent = source.pending.remove(&checked.piece);
         match checked.verdict {
             Verdict::Wrong => {

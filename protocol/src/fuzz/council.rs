@@ -137,6 +137,7 @@ pub fn act(data: &[u8]) {
     if let Ok(charter) = Charter::decode(data.to_vec()) {
         assert_canonical(data, charter.bytes(), CHARTER_BYTES_MAX);
     }
+
     let mut script = Script(data);
     let mut federation = COUNCIL.founded.clone();
     for _ in 0..STEPS_MAX {
@@ -146,9 +147,11 @@ pub fn act(data: &[u8]) {
         let bytes = step(&mut script, &federation);
         act_as_sent(&bytes, &mut federation);
     }
+
     let acts = federation.encoded_acts(|_| true);
     let keys: BTreeSet<_> = federation.all_keys().into_iter().collect();
     assert_eq!(keys.len(), acts.len(), "an act that is named twice, or by nothing");
+
     let mut again = Federation::chartered(federation.id());
     let (taken, error) = again.take_encoded(&acts);
     assert!(error.is_none(), "a stored act is invalid: {error:?}");
@@ -156,6 +159,7 @@ pub fn act(data: &[u8]) {
     assert_eq!(again.digest(), federation.digest());
     assert!(again.members().eq(federation.members()), "other members after a restart");
     assert!(again.charters().eq(federation.charters()), "other charters after a restart");
+
     let mut waiting: BTreeMap<[u8; 32], usize> = BTreeMap::new();
     for state in federation.motions() {
         if state.progress != Progress::Passed {
@@ -199,6 +203,7 @@ fn step(script: &mut Script<'_>, federation: &Federation) -> Vec<u8> {
     let charters: Vec<&Charter> = federation.charters().map(|(charter, _)| charter).collect();
     let motions: Vec<MotionId> =
         federation.motions().into_iter().map(|state| state.motion.id()).collect();
+
     match kind % 9 {
         0 => script.chunk(),
         1 => {
@@ -251,6 +256,7 @@ fn decision(script: &mut Script<'_>, council: &Charter, motions: &[MotionId]) ->
     let (agency, card) = script.pick(agencies).zip(cards.first()).expect("there are five");
     let card = cards.iter().find(|card| card.id() == agency.id()).unwrap_or(card).clone();
     let agency = agency.id();
+
     match kind % 5 {
         0 => Decision::Admit { card, generation },
         1 => Decision::Suspend { agency, generation },

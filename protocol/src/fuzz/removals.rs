@@ -48,6 +48,7 @@ fn check_merging(kind: Kind, domain: Domain, payloads: &[Vec<u8>]) {
     let bundle = |removals| Bundle { removals, ..empty.bundle() };
     let mut set = empty.clone();
     let mut accepted = Vec::new();
+
     for payload in payloads {
         let sign = |key, domain| cose::sign(key, domain, &FederationId::ANY, payload);
         let signed = sign(&FIXTURE.key, domain);
@@ -56,6 +57,7 @@ fn check_merging(kind: Kind, domain: Domain, payloads: &[Vec<u8>]) {
             assert_eq!(set, before, "a rejected statement changed the set");
             continue;
         }
+
         accepted.insert(0, signed);
         for forged in [sign(&FIXTURE.foreign_key, domain), sign(&FIXTURE.key, Domain::Card)] {
             let merged = set.merge_kind(kind, &bundle(vec![forged]), false);
@@ -65,6 +67,7 @@ fn check_merging(kind: Kind, domain: Domain, payloads: &[Vec<u8>]) {
     if accepted.is_empty() {
         return;
     }
+
     let message = Message::new(Vec::new(), Some((FIXTURE.agency.id(), set.bundle_of(kind))));
     assert_eq!(Message::decode(&message.encode()), Ok(message));
     for received in [bundle(accepted), set.bundle_of(kind)] {
@@ -72,6 +75,7 @@ fn check_merging(kind: Kind, domain: Domain, payloads: &[Vec<u8>]) {
         assert_eq!(peer.merge_kind(kind, &received, false), Ok(()));
         assert_eq!(peer, set, "two nodes disagree");
     }
+
     // The time of the next statement is computed from those that were received.
     set.retract(&[], NOW);
     assert_storable(&set);

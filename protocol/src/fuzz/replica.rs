@@ -450,6 +450,7 @@ impl Scenario {
         if how & 0xf0 == 0xf0 {
             return Response::NotReady;
         }
+
         match request {
             Request::Status { .. } if more => Response::Same,
             Request::Membership(_) => Response::Membership(Answer::Denied),

@@ -41,6 +41,7 @@ impl<S: Store> Replica<S> {
             Ok(head) => head,
             Err(error) => return Ok(self.reject(from, error.to_string())),
         };
+
         let verdict =
             match self.receive_head(from, Channel::Gossip, announcement.statements, head.clone()) {
                 // The head is now known, but a blocked agency's records are not forwarded.
@@ -59,6 +60,7 @@ impl<S: Store> Replica<S> {
                 Ok(Judgement::Known | Judgement::Undecided) => return Ok(Verdict::Ignore),
                 Err(reason) => return Ok(self.reject(from, reason)),
             };
+
         self.cut_overrun()?;
         let mut records = Vec::new();
         for bytes in announcement.records {
@@ -71,6 +73,7 @@ impl<S: Store> Replica<S> {
         if let Err(reason) = distinct(&records) {
             return Ok(self.reject(from, reason));
         }
+
         self.apply_announced_records(from, &head, records)?;
         Ok(verdict)
     }
@@ -86,10 +89,12 @@ impl<S: Store> Replica<S> {
         let Some(fork) = Fork::between(one, other) else {
             return self.reject(from, "two heads that do not contradict each other");
         };
+
         let known = self.catalogues.get(&fork.agency());
         if known.and_then(|known| known.fork.as_ref()).is_some_and(|known| *known == fork) {
             return Verdict::Ignore;
         }
+
         let epoch = fork.position().epoch;
         let known = known.and_then(|known| known.fork.as_ref());
         let is_news = known.is_none_or(|known| known.position().epoch < epoch);
@@ -101,6 +106,7 @@ impl<S: Store> Replica<S> {
         if is_news && is_signed() && !self.spend_head(fork.agency()) {
             return Verdict::Ignore;
         }
+
         for head in heads {
             match self.receive_head(from, Channel::Gossip, proof.statements.clone(), head) {
                 Ok(Judgement::Newer | Judgement::Known) => {}
@@ -108,6 +114,7 @@ impl<S: Store> Replica<S> {
                 Err(reason) => return self.reject(from, reason),
             }
         }
+
         // Receiving the two heads may already have recorded the fork.
         self.record_fork(fork);
         if is_news { Verdict::Accept } else { Verdict::Ignore }
@@ -140,6 +147,7 @@ impl<S: Store> Replica<S> {
         if !follows {
             return Ok(());
         }
+
         let mut catalogue = catalogue.clone();
         let remove = self.remove_superseded(&mut catalogue, &records, Some(head))?;
         for record in &records {
@@ -148,6 +156,7 @@ impl<S: Store> Replica<S> {
         if !catalogue.completes(head) {
             return Ok(());
         }
+
         Self::adopt_head(&mut catalogue, head);
         let put = records.into_iter().map(|record| (record, Standing::Verified)).collect();
         let batch = Batch { remove, put, ..Batch::of(catalogue, self.now) };

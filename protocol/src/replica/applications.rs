@@ -184,6 +184,7 @@ impl<S: Store> Replica<S> {
         if card.statement().federation != self.federation {
             return Err("an application to another federation".to_owned());
         }
+
         let agency = card.id();
         let held = &mut self.applicants.applications;
         let known = held.get(&agency);
@@ -194,6 +195,7 @@ impl<S: Store> Replica<S> {
         {
             return Ok(false);
         }
+
         if known.is_none() && held.len() >= APPLICATIONS_MAX {
             let evicted = if is_fresh {
                 held.values().min_by_key(|it| it.since)
@@ -203,6 +205,7 @@ impl<S: Store> Replica<S> {
             let Some(evicted) = evicted.map(|it| it.card.id()) else { return Ok(false) };
             held.remove(&evicted);
         }
+
         held.insert(agency, new);
         self.accounts.note_news();
         self.outputs.push(Output::Event(Event::Applied { agency }));

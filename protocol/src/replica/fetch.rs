@@ -103,6 +103,7 @@ impl Fetch {
             self.sources.rotate_left(1);
         }
         self.untried = self.untried.saturating_sub(1);
+
         let doubled = |first: Duration, times: u32, most: Duration| {
             first.saturating_mul(1_u32.checked_shl(times).unwrap_or(u32::MAX)).min(most)
         };
@@ -110,6 +111,7 @@ impl Fetch {
             None => doubled(WAIT_MIN, self.waits, WAIT_MAX),
             Some(more) => doubled(WAIT_MAX, more + 1, WITHHELD_WAIT_MAX),
         };
+
         // Most of a hub's sources are leaves that know only the head, so all are tried in one backoff.
         let sources = if self.is_withheld() { 1 } else { self.sources.len().max(1) };
         let sources = u32::try_from(sources).unwrap_or(u32::MAX);
@@ -282,11 +284,13 @@ impl<S: Store> Replica<S> {
         if !claimed || self.is_blocked(&agency) {
             return;
         }
+
         // Start even if the peer has disconnected, because others may have the records.
         self.fetches.begin(agency);
         if !self.peers.contains_key(&peer) {
             return;
         }
+
         let soon = self.now.after(WAIT_MAX);
         self.fetches.change(&agency, |fetch| {
             // The claimed head may now be within the quota.
@@ -327,6 +331,7 @@ impl<S: Store> Replica<S> {
         {
             return;
         }
+
         for _ in 0..TRIES_MAX {
             if self.fetches.in_flight >= PULLS_MAX {
                 return;
@@ -337,6 +342,7 @@ impl<S: Store> Replica<S> {
                 self.advance_fetch(agency);
                 continue;
             }
+
             self.fetches.change(&agency, |fetch| {
                 fetch.is_parked = at == NEVER;
                 fetch.retry_at = if at == NEVER { fetch.retry_at } else { at };
@@ -352,6 +358,7 @@ impl<S: Store> Replica<S> {
             let picked = self.random_peer();
             self.fetches.change(&agency, |fetch| fetch.sources.extend(picked));
         }
+
         let Some(fetch) = self.fetches.get(&agency) else { return };
         let Some(catalogue) = self.catalogues.get(&agency) else { return };
         let has_room = |peer: &NodeId| {
@@ -373,6 +380,7 @@ impl<S: Store> Replica<S> {
                 None => return,
             },
         };
+
         let id = self.send_request(peer, Purpose::Catalogue(agency, part), request);
         self.fetches.change(&agency, |fetch| fetch.in_flight = Some(id));
     }
@@ -390,11 +398,13 @@ impl<S: Store> Replica<S> {
             self.back_off(agency);
             return Ok(());
         }
+
         let more = page.more;
         let read = self.read_page(peer, (agency, after), page);
         let Some((head, records)) = self.usable_response(peer, agency, read)? else {
             return Ok(());
         };
+
         let Some(held) = self.catalogues.get(&agency).cloned() else { return Ok(()) };
         let is_older = held.head.as_ref().is_some_and(|held| head.rank() <= held.rank());
         // The held head is claimed again when records that were dropped are wanted back.
@@ -403,11 +413,13 @@ impl<S: Store> Replica<S> {
             self.back_off(agency);
             return Ok(());
         }
+
         if !records.is_empty() {
             self.fetches.change(&agency, Fetch::progressed);
         }
         let last = records.last().map_or(held.cursor, Record::position);
         let SiftedRecords { good, bad } = self.sift(&held, records)?;
+
         let head = (!more).then_some(&head);
         if let Some(head) = head.filter(|_| !bad.is_empty()) {
             // The head may commit to records with invalid signatures.
@@ -422,6 +434,7 @@ impl<S: Store> Replica<S> {
                 return Ok(());
             }
         }
+
         let (mut batch, is_whole) = self.prepare_batch(&held, good, last, head)?;
         let Catalogue { live_count, withdrawal_count, .. } = batch.catalogue;
         if live_count.saturating_add(withdrawal_count) > RECORDS_PER_AGENCY_MAX {
@@ -429,6 +442,7 @@ impl<S: Store> Replica<S> {
             self.back_off(agency);
             return Ok(());
         }
+
         let Some(head) = head else { return self.commit(batch, Some(peer)) };
         if is_whole {
             Self::adopt_head(&mut batch.catalogue, head);
@@ -436,6 +450,7 @@ impl<S: Store> Replica<S> {
             self.on_complete(agency);
             return Ok(());
         }
+
         // Keep the received records during the repair.
         batch.catalogue.advance(head.position(), true);
         self.commit(batch, Some(peer))?;
@@ -494,6 +509,7 @@ impl<S: Store> Replica<S> {
         if page.more && page.records.is_empty() {
             return Err("an empty page that promises more".to_owned());
         }
+
         let mut last = after;
         let mut records = Vec::with_capacity(page.records.len());
         for bytes in page.records {
@@ -504,6 +520,7 @@ impl<S: Store> Replica<S> {
             last = record.position();
             records.push(record);
         }
+
         distinct(&records)?;
         Ok(Some((head, records)))
     }
@@ -545,10 +562,12 @@ impl<S: Store> Replica<S> {
             positions.extend(self.store.position(&agency, &record.entity())?);
             positions.insert(record.position());
         }
+
         let floor = head.map_or(0, |head| head.commitment().floor);
         if floor > catalogue.head.as_ref().map_or(0, |head| head.commitment().floor) {
             positions.extend(self.store.withdrawals_through(&agency, floor)?);
         }
+
         let mut replaced = Vec::new();
         for position in positions {
             if let Some(record) = self.store.record(&agency, position)? {

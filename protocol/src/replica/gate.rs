@@ -436,6 +436,7 @@ impl<S: Store> Replica<S> {
         if batch.catalogue.id() != agency || !own.gate.is_recovering() {
             return Ok(());
         }
+
         own.gate.progressed = Some(self.now);
         let put: BTreeMap<EntityId, &Record> =
             batch.put.iter().map(|(record, _)| (record.entity(), record)).collect();
@@ -558,6 +559,7 @@ impl<S: Store> Replica<S> {
             own.claimed = None;
             self.fetches.remove(&agency);
         }
+
         let gate = self.replace_gate(Gate::open());
         let held = self.catalogues.get(&agency).and_then(|catalogue| catalogue.head.as_ref());
         let is_doubtful = held.is_some_and(|head| self.is_doubtful(head));
@@ -576,12 +578,14 @@ impl<S: Store> Replica<S> {
         }
         let statements = self.statements_to_republish(&agency, records)?;
         let restated = if statements.is_empty() { 0 } else { self.republish(statements)? };
+
         if restated == 0 && is_claimed {
             // No peer has the records of the claimed head. Supersede it with a head in the new
             // epoch, or peers would keep presenting it.
             self.heartbeat()?;
         }
         self.heartbeat_if_due()?;
+
         let head = self.catalogues.get(&agency).and_then(|catalogue| catalogue.head.as_ref());
         let position = head.map_or(Position::START, Head::position);
         self.outputs.push(Output::Event(Event::Recovered { position, restated }));

@@ -71,11 +71,13 @@ impl<S: Store> Replica<S> {
         if head.verify(&held.agency, &self.federation).is_ok() {
             return false;
         }
+
         let Ok(theirs) = Agency::open(statements.to_vec()) else { return false };
         // Any chain of keys is accepted, because the council chose this head.
         if theirs.id() != id || head.verify(&theirs, &self.federation).is_err() {
             return false;
         }
+
         if let Some(held) = self.catalogues.change(&id) {
             held.rekey(theirs, &self.federation);
         }
@@ -133,6 +135,7 @@ impl<S: Store> Replica<S> {
                 Err(error) => return Err(error.to_string()),
             }
         }
+
         let is_whole =
             usize::try_from(head.key_index()).is_ok_and(|index| index < statements.len());
         if channel == Channel::Gossip && !is_whole {
@@ -167,6 +170,7 @@ impl<S: Store> Replica<S> {
         if let Some(judgement) = self.council_restriction(&head, channel) {
             return Ok(judgement);
         }
+
         self.check_statements(&statements, &head, channel)?;
         if !self.knows_signer(from, statements, &head)? {
             return Ok(Judgement::Undecided);
@@ -174,6 +178,7 @@ impl<S: Store> Replica<S> {
         if self.knows_head(from, &head) {
             return Ok(Judgement::Known);
         }
+
         if !self.is_valid(&head, channel)? {
             return Ok(Judgement::Undecided);
         }
@@ -223,6 +228,7 @@ impl<S: Store> Replica<S> {
             Err(_) if channel == Channel::Answer && head.key_index() > 0 => return Ok(false),
             Err(error) => return Err(error.to_string()),
         }
+
         let is_timely = head.commitment().issued_at <= self.now.after(CLOCK_SKEW_MAX);
         // Only the agency's current key may sign heads.
         let is_by_key = head.key_index() == catalogue.agency.key_index();
@@ -237,6 +243,7 @@ impl<S: Store> Replica<S> {
         let former = self.former.get(&agency).into_iter().flatten();
         let known = former.chain(&catalogue.head).chain(&catalogue.claimed);
         let fork = known.filter_map(|known| Fork::between(known, &head)).next_back();
+
         let best = catalogue.head.iter().chain(&catalogue.claimed).map(Head::rank).max();
         let is_newer = best.is_none_or(|best| head.rank() > best);
         let is_newer = is_newer || self.has(Sabotage::AcceptOlderHeads);
@@ -256,12 +263,14 @@ impl<S: Store> Replica<S> {
         let position = head.position();
         let is_blocked = self.is_blocked(&agency);
         self.accounts.note_news();
+
         let Some(catalogue) = self.catalogues.note(&agency) else { return };
         if position < catalogue.cursor {
             // The previous key signed records beyond this head. The set is not complete until they
             // have been removed.
             self.overrun.insert(agency);
         }
+
         let superseded = if catalogue.completes(&head) && !is_blocked {
             // The set already matches, whichever heads were missed in between.
             let Some(catalogue) = self.catalogues.change(&agency) else { return };
@@ -278,6 +287,7 @@ impl<S: Store> Replica<S> {
             self.add_origin(agency, from);
             superseded
         };
+
         self.former.entry(agency).or_default().extend(superseded);
         self.trim_former_heads(agency);
         self.recover_if_own(agency, position);
@@ -292,6 +302,7 @@ impl<S: Store> Replica<S> {
             let head = self.catalogues.get(agency).and_then(|held| held.claimed.clone());
             let Some(head) = head.filter(|_| !self.is_blocked(agency)) else { continue };
             self.remove_after(*agency, head.position())?;
+
             let Some(mut catalogue) = self.catalogues.get(agency).cloned() else { continue };
             let is_whole = catalogue.completes(&head);
             if is_whole {
@@ -318,6 +329,7 @@ impl<S: Store> Replica<S> {
         if known.is_some_and(|known| known.rank() >= fork.rank()) {
             return false;
         }
+
         let position = fork.position();
         let is_first = known.is_none_or(|known| known.position().epoch < position.epoch);
         let heads = fork.heads().map(Head::id);
@@ -325,6 +337,7 @@ impl<S: Store> Replica<S> {
             statements: catalogue.agency.statements().to_vec(),
             heads: fork.heads().map(|head| head.bytes().to_vec()),
         };
+
         self.rescue_fork(&fork);
         if let Some(catalogue) = self.catalogues.change(&agency) {
             catalogue.fork = Some(fork);
@@ -353,18 +366,21 @@ impl<S: Store> Replica<S> {
         if !self.has_room(&from, &statements) {
             return Ok(false);
         }
+
         let agency = match Agency::open(statements) {
             Ok(agency) if agency.id() == head.agency() => agency,
             Ok(_) => return Err("a head with the statements of another agency".to_owned()),
             Err(AgencyError::UnknownStatement) => return Ok(false),
             Err(error) => return Err(error.to_string()),
         };
+
         match head.verify(&agency, &self.federation) {
             Ok(()) => {}
             // Some of the agency's statements did not come with the head.
             Err(HeadError::UnknownKey(_)) => return Ok(false),
             Err(error) => return Err(error.to_string()),
         }
+
         self.take_slots(&from, agency.statements());
         self.catalogues.begin(Catalogue::new(agency));
         Ok(true)

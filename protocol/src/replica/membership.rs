@@ -128,12 +128,14 @@ impl<S: Store> Replica<S> {
         };
         let members = self.council.members().map(|(agency, _)| *agency);
         let expelled: Vec<AgencyId> = members.filter(|it| is_out(&self.council, it)).collect();
+
         let (new, refused) = self.council.take_encoded(acts);
         if !new.is_empty() {
             self.store.add_acts(&new)?;
             self.enforce()?;
             self.outputs.push(Output::Event(Event::Decided { acts: new.len() }));
         }
+
         if expelled.iter().any(|agency| !is_out(&self.council, agency)) {
             // A key that was replaced in the meantime can be accepted now.
             let unproven = self.peers.iter().filter(|(_, peer)| peer.agency.is_none());
@@ -179,6 +181,7 @@ impl<S: Store> Replica<S> {
                 Admittance::None => self.purge(agency)?,
             }
         }
+
         self.drop_admitted_applications();
         self.fetches.unpark();
         self.catalogues.clear_digests();
@@ -233,6 +236,7 @@ impl<S: Store> Replica<S> {
             // Either the head is invalid, or its key is not known yet.
             return Ok(());
         }
+
         if self.retains(held) {
             self.fetches.remove(&agency);
             if held.claimed.is_none() {
@@ -241,12 +245,14 @@ impl<S: Store> Replica<S> {
             return self
                 .commit(Batch::of(Catalogue { claimed: None, ..held.clone() }, self.now), None);
         }
+
         // Records without a head were hidden, and are quarantined.
         self.drop_orphans(agency)?;
         // Clear the heads first, because the set matches none of them during the removal.
         self.clear_heads(agency)?;
         self.fetches.remove(&agency);
         self.remove_after(agency, head.position())?;
+
         let Some(held) = self.catalogues.get(&agency) else { return Ok(()) };
         let mut catalogue = held.clone();
         if catalogue.completes(head) {
@@ -268,6 +274,7 @@ impl<S: Store> Replica<S> {
         }
         self.fetches.remove(&agency);
         self.cancel_verification(agency);
+
         let positions = self.store.positions(&agency)?;
         for part in positions.chunks(PURGED_AT_ONCE_MAX) {
             let Some(held) = self.catalogues.get(&agency) else { return Ok(()) };
@@ -352,6 +359,7 @@ impl<S: Store> Replica<S> {
         if held.agency.has_stated(&statements) {
             return Ok(());
         }
+
         let theirs = match Agency::open(statements) {
             Ok(theirs) if theirs.id() == agency => theirs,
             Ok(_) => return Err("a head with the statements of another agency".to_owned()),
@@ -361,6 +369,7 @@ impl<S: Store> Replica<S> {
         if theirs.preferred(&held.agency).is_le() {
             return Ok(());
         }
+
         let Some(held) = self.catalogues.change(&agency) else { return Ok(()) };
         let is_changed = held.rekey(theirs, &self.federation);
         let key_index = held.agency.key_index();
@@ -396,11 +405,13 @@ impl<S: Store> Replica<S> {
         let mut agency = held.agency.clone();
         agency.follow(statement)?;
         let signer = Signer::new(&agency, key).ok_or(ChangeKeyError::OtherKey)?;
+
         let published = self.store.high_water().map_err(ChangeKeyError::Store)?.published;
         let gate = self.own.as_ref().map(|own| &own.gate);
         if gate.is_some_and(|gate| gate.state() == GateState::Confirming) {
             return Err(ChangeKeyError::Unconfirmed);
         }
+
         // An open gate means that any earlier loss has been accepted.
         let is_open = gate.is_some_and(Gate::is_open);
         let is_whole = match &held.head {
@@ -411,12 +422,14 @@ impl<S: Store> Replica<S> {
         if !is_whole || !gate.is_some_and(Gate::was_open) {
             return Err(ChangeKeyError::Recovering);
         }
+
         let is_empty = held.head.is_none();
         if let Some(held) = self.catalogues.change(&own) {
             held.agency = agency;
             held.claimed = None;
         }
         self.fetches.remove(&own);
+
         self.renew_signer(own, signer).map_err(ChangeKeyError::Store)?;
         if !is_empty {
             self.heartbeat().map_err(ChangeKeyError::Store)?;
@@ -480,11 +493,13 @@ impl<S: Store> Replica<S> {
         if statements.is_empty() && certificate.is_empty() {
             return Ok(None);
         }
+
         let agency = match Agency::open(statements.clone()) {
             Ok(agency) => agency,
             Err(AgencyError::UnknownStatement) => return Ok(None),
             Err(error) => return Err(error.to_string()),
         };
+
         let id = agency.id();
         self.follow_keys(id, statements)?;
         let known = self.catalogues.get(&id).map_or(&agency, |held| &held.agency);
@@ -601,6 +616,7 @@ impl<S: Store> Replica<S> {
             self.blame(peer, error.to_string());
             return Ok(());
         }
+
         if self.take_applications(peer, acts) {
             self.begin_rounds();
         }

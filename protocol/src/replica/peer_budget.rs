@@ -270,17 +270,21 @@ impl PeerBudgets {
         if account.is_cut_off(now) {
             return false;
         }
+
         account.strikes_left.charge(1, now);
         account.totals.strikes = account.totals.strikes.saturating_add(1);
         self.totals.strikes = self.totals.strikes.saturating_add(1);
+
         let reason = reason.chars().take(STRIKE_REASON_CHARS_MAX).collect();
         account.strikes.push_back(Strike { at: now, reason });
         if account.strikes.len() > STRIKES_REMEMBERED {
             account.strikes.pop_front();
         }
+
         if !account.is_cut_off(now) {
             return false;
         }
+
         self.totals.cut_offs = self.totals.cut_offs.saturating_add(1);
         let strikes = account.strikes.iter().cloned().collect();
         self.cut_off.push_back(CutOff { node: peer, at: now, strikes });
@@ -390,6 +394,7 @@ impl<S: Store> Replica<S> {
             | Input::Verified { .. }
             | Input::Wake => return Some(input),
         };
+
         match admitted {
             Ok(()) => Some(input),
             Err(budget) => self.refuse(peer, budget, input),
@@ -421,6 +426,7 @@ impl<S: Store> Replica<S> {
                 self.outputs.push(Output::Event(Event::Throttled { peer, budget, until }));
             }
         }
+
         match input {
             Input::Announced { token, .. } => {
                 self.outputs.push(Output::Judge { token, verdict: Verdict::Ignore });
@@ -497,6 +503,7 @@ fn work(request: &Request, response: &Response) -> u64 {
         | Request::Since { .. }
         | Request::Map { .. } => 0,
     };
+
     let answered = match response {
         Response::Summaries(summaries) => summaries.len() / HEADS_PER_UNIT,
         Response::Map { positions, .. } => positions.len() / POSITIONS_PER_UNIT,

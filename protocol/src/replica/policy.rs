@@ -117,6 +117,7 @@ impl<S: Store> Replica<S> {
         };
         let signed = |head: &Head| head.verify(&held.agency, &self.federation).is_ok();
         let newest = newest.filter(signed);
+
         self.fetches.remove(&agency);
         let is_done = held.head.is_none() && held.claimed == newest && held.bytes == 0;
         if is_done {

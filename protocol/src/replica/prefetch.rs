@@ -43,6 +43,7 @@ impl<S: Store> Replica<S> {
         let goes_on = head.key_index() == key_index
             && after.epoch == until.epoch
             && (2..=PROMISED_POSITIONS_MAX).contains(&until.seq.saturating_sub(after.seq));
+
         let is_wanted = !self.is_short_of_room
             && !self.is_blocked(&agency)
             && self.own_agency() != Some(agency);
@@ -62,6 +63,7 @@ impl<S: Store> Replica<S> {
                     }
                 })
             };
+
             let Some(state) = self.peers.get_mut(&peer) else { return };
             if state.in_flight >= REQUESTS_PER_PEER_MAX || asked().count() >= PULLS_MAX {
                 if !state.prefetches.is_empty() && asked().all(|(to, _)| to != peer) {
@@ -69,6 +71,7 @@ impl<S: Store> Replica<S> {
                 }
                 return;
             }
+
             let Some(prefetch) = state.prefetches.pop() else { return };
             let Prefetch { agency, after, until } = prefetch;
             let held = self.catalogues.get(&agency).filter(|held| held.claimed.is_none());
@@ -111,6 +114,7 @@ impl<S: Store> Replica<S> {
                 return Ok(());
             }
         };
+
         if !was_fetching && self.fetches.get(&agency).is_some() {
             self.mark_found_by_round(agency);
             if self.may_fetch_at(&agency) <= self.now {
@@ -120,6 +124,7 @@ impl<S: Store> Replica<S> {
             // The head needed no records, so there is no fetch whose end would pass it on.
             self.begin_rounds();
         }
+
         if head.is_some_and(|head| head.position() >= until) {
             self.send_prefetches(peer);
         } else {

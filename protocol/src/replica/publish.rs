@@ -129,6 +129,7 @@ impl<S: Store> Replica<S> {
         if self.is_superseded() {
             return Err(PublishError::KeyReplaced);
         }
+
         let held = self.catalogues.get(&agency).ok_or(PublishError::NoAgency)?;
         let offered = statements.len();
         let (statements, replaced) = self.changed_statements(&agency, statements)?;
@@ -137,6 +138,7 @@ impl<S: Store> Replica<S> {
             let position = catalogue.head.as_ref().map_or(Position::START, Head::position);
             return Ok(Published { position, signed: 0, unchanged: offered });
         }
+
         for record in &replaced {
             catalogue.remove(record);
         }
@@ -147,12 +149,14 @@ impl<S: Store> Replica<S> {
         if records > records_max {
             return Err(PublishError::TooMany { records, records_max });
         }
+
         let length = |statement: &Statement| statement.body.len() + ENVELOPE_BYTES_MAX;
         let added: usize = statements.iter().map(length).sum();
         let bytes = catalogue.bytes.saturating_add(u64::try_from(added).unwrap_or(u64::MAX));
         if bytes > BYTES_PER_AGENCY_MAX {
             return Err(PublishError::TooMuch { bytes });
         }
+
         let remove = replaced.iter().map(Record::position).collect();
         let position = self.sign(catalogue, remove, &statements, 0)?;
         Ok(Published { position, signed, unchanged: offered - signed })
@@ -174,6 +178,7 @@ impl<S: Store> Replica<S> {
             remove.push(position);
             floor = position.seq;
         }
+
         match self.sign(catalogue, remove, &[], floor) {
             Err(PublishError::Store(error)) => Err(error),
             // If the key's range is exhausted, heartbeats resume with the next key.
@@ -195,6 +200,7 @@ impl<S: Store> Replica<S> {
             }
             last.insert(statement.entity(agency), (order, statement));
         }
+
         let mut news = Vec::new();
         let mut replaced = Vec::new();
         for (entity, (order, statement)) in last {
@@ -214,6 +220,7 @@ impl<S: Store> Replica<S> {
                 }
             }
         }
+
         news.sort_by_key(|(order, _)| *order);
         Ok((news.into_iter().map(|(_, statement)| statement).collect(), replaced))
     }
@@ -230,6 +237,7 @@ impl<S: Store> Replica<S> {
         let Some(signer) = self.own.as_ref().map(|own| own.signer.clone()) else {
             return Ok(Position::START);
         };
+
         let mark = self.store.high_water()?;
         let mut position = mark.reserved.max(mark.published).max(catalogue.cursor);
         let count = u64::try_from(statements.len()).unwrap_or(u64::MAX).saturating_add(1);
@@ -243,6 +251,7 @@ impl<S: Store> Replica<S> {
         if !self.has(Sabotage::ForgetPositions) {
             self.store.set_high_water(HighWater { reserved: last, ..mark })?;
         }
+
         let mut records = Vec::with_capacity(statements.len());
         for statement in statements {
             position = position.next();
@@ -250,6 +259,7 @@ impl<S: Store> Replica<S> {
             catalogue.add(&record);
             records.push(record);
         }
+
         let previous = catalogue.head.as_ref();
         let commitment = Commitment {
             position: last,
@@ -264,10 +274,12 @@ impl<S: Store> Replica<S> {
         };
         let head = Head::sign(&signer, &self.federation, &commitment);
         Self::adopt_head(&mut catalogue, &head);
+
         // Anyone can listen to gossip. If guests may not read, it carries no records, and members
         // request them.
         let gossiped: &[Record] = if self.federation().may_read(None) { &records } else { &[] };
         let announcement = announcement(&catalogue, &head, gossiped);
+
         let changed = records.len();
         let agency = signer.agency();
         let put = records.into_iter().map(|record| (record, Standing::Verified)).collect();
@@ -277,9 +289,11 @@ impl<S: Store> Replica<S> {
             self.store.flush()?;
         }
         self.store.set_high_water(HighWater { reserved: last, published: last })?;
+
         let before = self.catalogues.committed(catalogue).and_then(|before| before.head);
         self.former.entry(agency).or_default().extend(before);
         self.trim_former_heads(agency);
+
         if changed > 0 {
             let event = Event::Changed { agency, records: changed, from: None };
             self.outputs.push(Output::Event(event));
@@ -297,6 +311,7 @@ fn announcement(catalogue: &Catalogue, head: &Head, records: &[Record]) -> Vec<u
         head: head.bytes().to_vec(),
         records: Vec::new(),
     };
+
     let total: usize = records.iter().map(|record| record.bytes().len() + 8).sum();
     let without = announcement.encode();
     if without.len() + total > ANNOUNCEMENT_BYTES_MAX {

@@ -172,11 +172,13 @@ impl<S: Store> Replica<S> {
         if self.own_agency() == Some(agency) || (changes == 0 && !completed) {
             return;
         }
+
         let floor = |held: &Catalogue| held.head.as_ref().map_or(0, |head| head.commitment().floor);
         let is_pruned = floor(catalogue) > self.catalogues.get(&agency).map_or(0, floor);
         let records = catalogue.live_count.saturating_add(catalogue.withdrawal_count);
         let scanned = if is_pruned { records / SCANNED_RECORDS_PER_CHANGE } else { 0 };
         let changes = u64::try_from(changes).unwrap_or(u64::MAX).saturating_add(scanned);
+
         let usage = self.quotas.usage(agency, now);
         usage.changes.charge(changes, now);
         if completed {
@@ -195,12 +197,14 @@ impl<S: Store> Replica<S> {
         if self.own_agency() == Some(agency) || self.is_blocked(&agency) {
             return None;
         }
+
         if self.is_short_of_room {
             return Some((Quota::Disk, NEVER));
         }
         if let Some(quota) = exceeded_size_quota(claimed, self.records_max(&agency)) {
             return Some((quota, NEVER));
         }
+
         let held = catalogue.head.as_ref()?;
         let usage = self.quotas.0.get(&agency)?;
         let changes = (Quota::Changes, usage.changes.ready_at(1, now));

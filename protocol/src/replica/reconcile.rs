@@ -99,6 +99,7 @@ impl<S: Store> Replica<S> {
         }
         state.last_round = Some(now);
         state.round_at = None;
+
         if self.must_greet(&peer) {
             self.greet(peer);
             return;
@@ -140,6 +141,7 @@ impl<S: Store> Replica<S> {
         if malformed {
             self.blame(peer, "an answer that cannot be read");
         }
+
         match asked {
             Purpose::Catalogue(agency, _) => self.back_off(agency),
             Purpose::OwnHead => self.on_own_head_failed(peer),
@@ -150,6 +152,7 @@ impl<S: Store> Replica<S> {
             }
             Purpose::Status | Purpose::Summaries | Purpose::Heads | Purpose::Rescue { .. } => {}
         }
+
         let at = self.now.after(self.chance.jittered(RECONCILE_RETRY));
         self.plan_round(peer, at);
     }
@@ -264,6 +267,7 @@ impl<S: Store> Replica<S> {
                 buckets.push(bucket);
             }
         }
+
         if let Some(state) = self.peers.get_mut(&peer) {
             state.has_own_bucket = knows_own;
         }
@@ -286,6 +290,7 @@ impl<S: Store> Replica<S> {
         if held.iter().any(|held| held.claimed.is_some()) {
             return false;
         }
+
         let mut steps = Vec::new();
         for (index, catalogue) in held.iter().enumerate() {
             if !matches!(self.admittance(&catalogue.id()), Admittance::Full) {
@@ -296,6 +301,7 @@ impl<S: Store> Replica<S> {
             let replaced = replaced.take(BUCKET_STEPS_BACK_MAX);
             steps.extend(replaced.map(|(head, by)| (by.commitment().issued_at, index, head)));
         }
+
         steps.sort_by_key(|(at, ..)| core::cmp::Reverse(*at));
         steps.into_iter().take(BUCKET_STEPS_BACK_MAX).any(|(_, index, head)| {
             if let Some(known) = heads.get_mut(index) {
@@ -345,6 +351,7 @@ impl<S: Store> Replica<S> {
             self.rescue(peer, shown);
             let position = Position { epoch: *epoch, seq: *seq };
             self.await_if_newer_own(peer, agency, position);
+
             let known = self.catalogues.get(agency);
             let is_it = |head: &Head| first_eight(head.id().as_bytes()) == **id;
             let is_admitted =
@@ -352,6 +359,7 @@ impl<S: Store> Replica<S> {
             if !is_admitted && !self.has(Sabotage::AdmitByRound) {
                 continue;
             }
+
             let Some(known) = known else {
                 if self.may_introduce_agency(&peer) {
                     wanted.push(*agency);
@@ -364,6 +372,7 @@ impl<S: Store> Replica<S> {
                 self.add_source(*agency, peer);
                 continue;
             }
+
             if let Admittance::Pinned(pin) = self.admittance(agency)
                 && !self.has(Sabotage::IgnorePin)
             {
@@ -375,6 +384,7 @@ impl<S: Store> Replica<S> {
                 }
                 continue;
             }
+
             let former = self.former.get(agency).into_iter().flatten();
             let newest = known.head.iter().chain(&known.claimed).map(Head::rank).max();
             // A head with a lower key index may belong to a chain that overrules ours.
@@ -384,6 +394,7 @@ impl<S: Store> Replica<S> {
             if newest.is_some_and(is_earlier) {
                 continue;
             }
+
             let forked = known.open_fork().into_iter().flat_map(Fork::heads);
             if !former.chain(&known.head).chain(forked).any(is_it) {
                 match self.plan_prefetch(known, *key_index, position) {
@@ -392,6 +403,7 @@ impl<S: Store> Replica<S> {
                 }
             }
         }
+
         let Some(state) = self.peers.get_mut(&peer) else { return };
         // Two summaries for one agency indicate a fork, and a page would not include its proof.
         let has_fork = !theirs.is_sorted_by(|one, next| one.0 < next.0);
@@ -401,6 +413,7 @@ impl<S: Store> Replica<S> {
         {
             wanted.extend(prefetches.drain(..).map(|prefetch| prefetch.agency));
         }
+
         state.wanted = wanted;
         state.prefetches = prefetches;
         self.request_heads(peer);
@@ -459,6 +472,7 @@ impl<S: Store> Replica<S> {
                 }
             }
         }
+
         // A head that needs no records starts no fetch, whose end would pass it on.
         if has_missed_heartbeat {
             self.begin_rounds();

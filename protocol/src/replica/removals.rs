@@ -49,6 +49,7 @@ impl<S: Store> Replica<S> {
     ) -> Result<Vec<Output>, S::Error> {
         self.now = now;
         let Some(held) = self.catalogues.get(&agency) else { return Ok(Vec::new()) };
+
         let mut batch = Batch::of(held.clone(), now);
         for record in records {
             if self.store.record(&agency, record.position())?.as_ref() == Some(record) {
@@ -56,6 +57,7 @@ impl<S: Store> Replica<S> {
                 batch.remove.push(record.position());
             }
         }
+
         if !batch.remove.is_empty() {
             // A repair that is under way would blame its peer for the missing records.
             self.back_off(agency);

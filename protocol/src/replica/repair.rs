@@ -90,12 +90,14 @@ impl<S: Store> Replica<S> {
         let read = self.read_head(peer, agency, head);
         let Some(head) = self.usable_response(peer, agency, read)? else { return Ok(()) };
         let Some(repair) = self.repair(&agency) else { return Ok(()) };
+
         let is_first = repair.map.is_empty();
         if head.rank() < repair.head.rank() || (!is_first && head != repair.head) {
             // The set has changed since the first page of the map.
             self.back_off(agency);
             return Ok(());
         }
+
         let is_ahead = repair.map.last() < positions.first() || positions.is_empty();
         let count = u64::try_from(repair.map.len() + positions.len()).unwrap_or(u64::MAX);
         if !is_ahead
@@ -106,11 +108,13 @@ impl<S: Store> Replica<S> {
             self.blame(peer, "positions that are not those of the set its agency signed");
             return Ok(());
         }
+
         repair.map.extend(positions);
         repair.head = head;
         if more {
             return Ok(());
         }
+
         repair.map_is_whole = true;
         let held: BTreeSet<Position> = self.store.positions(&agency)?.into_iter().collect();
         let Some(repair) = self.repair(&agency) else { return Ok(()) };
@@ -132,11 +136,13 @@ impl<S: Store> Replica<S> {
             self.back_off(agency);
             return Ok(());
         }
+
         let head = repair.head.clone();
         if records.is_empty() {
             self.blame(peer, "no records for positions it said it holds");
             return Ok(());
         }
+
         for bytes in records {
             let record = match read_record(&head, bytes) {
                 Ok(record) => record,
@@ -145,6 +151,7 @@ impl<S: Store> Replica<S> {
                     return Ok(());
                 }
             };
+
             let held = self.store.record(&agency, record.position())?;
             let Some(repair) = self.repair(&agency) else { return Ok(()) };
             if !repair.wanted.remove(&record.position()) {
@@ -159,6 +166,7 @@ impl<S: Store> Replica<S> {
                 }
             }
         }
+
         self.advance_repair(agency)
     }
 
@@ -183,10 +191,12 @@ impl<S: Store> Replica<S> {
             }
             self.store_found(agency, records, peer)?;
         }
+
         let Some(repair) = self.repair(&agency) else { return Ok(()) };
         if !repair.wanted.is_empty() {
             return Ok(());
         }
+
         let map = repair.map.clone();
         let peer = repair.peer;
         let head = repair.head.clone();
@@ -195,11 +205,13 @@ impl<S: Store> Replica<S> {
             self.on_complete(agency);
             return Ok(());
         }
+
         let Some(repair) = self.repair(&agency) else { return Ok(()) };
         if repair.compares_all {
             self.blame(peer, "a set that does not have the digest its agency signed");
             return Ok(());
         }
+
         // The positions match but the digest does not, so some record differs.
         repair.compares_all = true;
         repair.wanted = map;
@@ -223,6 +235,7 @@ impl<S: Store> Replica<S> {
         let mut catalogue = held.clone();
         let records: Vec<Record> = found.iter().map(|(record, _)| record.clone()).collect();
         let replaced: BTreeSet<Position> = records.iter().map(Record::position).collect();
+
         let mut remove = BTreeSet::new();
         for position in self.store.positions(&agency)? {
             if (!map.contains(&position) || replaced.contains(&position))
@@ -232,6 +245,7 @@ impl<S: Store> Replica<S> {
                 remove.insert(position);
             }
         }
+
         for record in &records {
             let held = self.store.position(&agency, &record.entity())?;
             if held.is_some_and(|held| !remove.contains(&held)) {
@@ -242,6 +256,7 @@ impl<S: Store> Replica<S> {
         if !catalogue.fulfils(head) || distinct(&records).is_err() {
             return Ok(false);
         }
+
         let remove = remove.into_iter().collect();
         Self::adopt_head(&mut catalogue, head);
         let batch = Batch { remove, put: found, ..Batch::of(catalogue, self.now) };
@@ -265,6 +280,7 @@ impl<S: Store> Replica<S> {
                 put.insert(record.entity(), record);
             }
         }
+
         let put: Vec<Record> = put.into_values().collect();
         let remove = self.remove_superseded(&mut catalogue, &put, None)?;
         for record in &put {

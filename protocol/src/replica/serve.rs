@@ -43,6 +43,7 @@ impl<S: Store> Replica<S> {
             Request::Map { agency, after } => self.positions(agency, *after)?,
             Request::Records { agency, positions } => self.records(agency, positions)?,
         };
+
         self.accounts.note_served(from, request, &response, self.now);
         let records = response.records().len();
         self.outputs.push(Output::Respond { token, response });
@@ -98,6 +99,7 @@ impl<S: Store> Replica<S> {
                 head: head.bytes().to_vec(),
             })
         });
+
         let length = |one: &AgencyHead| {
             one.head.len()
                 + one.statements.iter().map(|statement| statement.len() + 8).sum::<usize>()
@@ -132,6 +134,7 @@ impl<S: Store> Replica<S> {
                 || missing_records(catalogue, head).is_some_and(|count| count > 0)
         });
         let Some(head) = head else { return Ok(Response::NotReady) };
+
         let records = self.store.records_after(agency, after, PAGE_BYTES)?;
         let more = match records.last() {
             Some(last) => !self.store.records_after(agency, last.position(), 0)?.is_empty(),

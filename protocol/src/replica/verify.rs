@@ -63,6 +63,7 @@ impl<S: Store> Replica<S> {
                 self.to_check.remove(&agency);
                 continue;
             };
+
             let records = self.store.unverified_after(&agency, catalogue.checked, CHECKS_BYTES)?;
             if records.is_empty() {
                 // Readers see only the store, so the end of verification must be saved.
@@ -74,6 +75,7 @@ impl<S: Store> Replica<S> {
                 self.to_check.remove(&agency);
                 continue;
             }
+
             let signed_by = Arc::new(catalogue.agency.clone());
             let check = |record: &Record| Check {
                 record: record.clone(),
@@ -81,6 +83,7 @@ impl<S: Store> Replica<S> {
                 federation: self.federation,
             };
             let checks = records.iter().map(check).collect();
+
             self.next_request += 1;
             let id = self.next_request;
             self.checking.insert(id, PendingChecks { agency, records });
@@ -104,16 +107,19 @@ impl<S: Store> Replica<S> {
         if holds.len() != records.len() {
             return Ok(()); // The agency is still queued, so the batch is retried.
         }
+
         let mut catalogue = held.clone();
         let is_whole = catalogue.head.as_ref().is_some_and(|head| catalogue.fulfils(head));
         let mut batch = Batch::of(catalogue.clone(), self.now);
         let mut refused = 0;
+
         for (record, holds) in records.into_iter().zip(holds) {
             catalogue.checked = catalogue.checked.max(record.position());
             if *holds {
                 batch.judged.push((record, Standing::Verified));
                 continue;
             }
+
             let held = self.store.record(&agency, record.position())?;
             if held.is_none_or(|held| held != record) {
                 continue; // Superseded meanwhile.
@@ -126,6 +132,7 @@ impl<S: Store> Replica<S> {
                 batch.remove.push(record.position());
             }
         }
+
         let records = batch.judged.len();
         batch.catalogue = catalogue;
         self.commit(batch, None)?;
@@ -152,6 +159,7 @@ impl<S: Store> Replica<S> {
     ) -> Result<SiftedRecords, S::Error> {
         let agency = catalogue.id();
         let is_short = records.len() <= CHECKED_AT_ONCE_MAX;
+
         let mut good = Vec::with_capacity(records.len());
         let mut bad = Vec::new();
         for record in records {

@@ -33,6 +33,7 @@ impl Simulation {
         let Some(held) = replica.catalogues().find(|one| one.id() == *agency) else {
             return Ok(());
         };
+
         if let Some(head) = self.outdated(held) {
             let what = format!("{index} takes {:?} of {agency} by an old key", head.position());
             return self.intruded(&what);
@@ -40,6 +41,7 @@ impl Simulation {
         if replica.own_agency() == Some(*agency) {
             return Ok(());
         }
+
         let heads = || held.head.iter().chain(&held.claimed);
         let is_sound = match replica.federation().admittance(agency) {
             Admittance::Full | Admittance::Frozen => true,
@@ -52,6 +54,7 @@ impl Simulation {
                     && positions.iter().all(|position| *position < pin.position())
             }
         };
+
         if is_sound {
             return Ok(());
         }

@@ -166,6 +166,7 @@ impl Simulation {
             .take(founders)
             .map(|(index, node)| card(seed, index, node, FederationId::ANY, now))
             .collect();
+
         let guests = if self.below(2) == 0 { Guests::Read } else { Guests::Apply };
         let seats: Vec<Seat> = cards.iter().take(SEATS).map(Seat::of).collect();
         let charter = Charter::write(&CharterStatement {
@@ -183,12 +184,14 @@ impl Simulation {
             issued_at: now,
         })
         .expect("the charter is valid");
+
         let id = charter.federation();
         let motion = MotionId::founding(&charter.id());
         let votes = (0..seats.len())
             .map(|index| Act::Vote(Vote::sign(&seat_key(seed, index), &id, motion, true, now)));
         let founding = core::iter::once(Act::Charter(charter)).chain(votes);
         let founding = founding.map(|act| act.encode()).collect();
+
         self.federation = id;
         self.liars.federation = id;
         let rotating = self.index(founders);
@@ -213,12 +216,14 @@ impl Simulation {
             simulation.schedule(Duration::from_millis(at), Happening::Move { number });
             steps.push(Step { node, change, generation, motion: None, is_carried: false });
         };
+
         let early = (0, chaos / 3);
         let middle = (chaos / 3, chaos / 2);
         let late = (chaos / 2, chaos);
         for node in founders..self.honest {
             plan(self, node, Change::Admit, 1, early);
         }
+
         // One honest agency is suspended or revoked for a while.
         let ending = match self.below(4) {
             0 => Change::Suspend,
@@ -230,11 +235,13 @@ impl Simulation {
             plan(self, self.honest - 1, ending, 1, middle);
             plan(self, self.honest - 1, Change::Admit, 2, late);
         }
+
         // Another resigns, and applies again.
         if founders + 1 < self.honest {
             plan(self, founders, Change::Resign, 1, middle);
             plan(self, founders, Change::Admit, 2, late);
         }
+
         let mut fate = self.below(6);
         let mut agencies = BTreeSet::new();
         for node in self.honest..self.nodes.len() {
@@ -257,6 +264,7 @@ impl Simulation {
             let when = if self.below(2) == 0 { middle } else { late };
             plan(self, node, ending, 1, when);
         }
+
         let at = chaos / 4 + self.below(chaos / 2);
         self.schedule(Duration::from_millis(at), Happening::Rotate);
         if let Some(charter) = &mut self.charter {
@@ -379,17 +387,20 @@ impl Simulation {
         let seed = self.seed;
         let federation = self.federation;
         let now = self.now;
+
         let charter = self.charter.as_ref()?;
         let step = charter.steps.get(number)?;
         let mut before = charter.steps.iter().take(number).filter(|one| one.node == step.node);
         if !before.all(|one| one.is_carried) {
             return None;
         }
+
         let node = self.nodes.get(step.node)?;
         let agency = node.agency.id();
         let replica = self.nodes.first()?.replica()?;
         let charter = replica.federation().charter()?.id();
         let generation = step.generation;
+
         let decision = match step.change {
             Change::Admit => {
                 Decision::Admit { card: card(seed, step.node, node, federation, now), generation }
@@ -408,6 +419,7 @@ impl Simulation {
                 Decision::Revoke { agency, generation, disposition, last_head, successor: None }
             }
         };
+
         if let Decision::Revoke { disposition, .. } = &decision {
             let change = Change::Revoke(*disposition);
             let steps = &mut self.charter.as_mut()?.steps;
@@ -475,6 +487,7 @@ impl Simulation {
         let seed = self.seed;
         let now = self.local(index);
         let Some(node) = self.nodes.get_mut(index) else { return Ok(()) };
+
         let mut agency = node.agency.clone();
         let key = Node::secret(seed, "simulated next key", index);
         let keys = Keys {
@@ -488,6 +501,7 @@ impl Simulation {
         };
         let statement = agency.sign_rotation(&keys, &node.signer.key, &key);
         agency.follow(statement.clone()).expect("the key that was committed to");
+
         let State::Up(replica) = &mut node.state else {
             self.schedule(LATER, Happening::Rotate);
             return Ok(());
@@ -497,6 +511,7 @@ impl Simulation {
             self.schedule(LATER, Happening::Rotate);
             return Ok(());
         }
+
         // The keys are saved before anything is announced.
         node.retired_keys = replica.retired_keys();
         let statements = [node.agency.statements().to_vec(), agency.statements().to_vec()];
@@ -504,12 +519,14 @@ impl Simulation {
         let old = core::mem::replace(&mut node.signer, signer);
         node.agency = agency;
         node.is_key_stolen = true;
+
         let agency = node.agency.id();
         let heads = BTreeSet::new();
         let records = BTreeSet::new();
         if let Some(charter) = &mut self.charter {
             charter.theft = Some(Theft { agency, signer: old, statements, heads, records });
         }
+
         self.forget_witnesses(index);
         self.tally.turn(Turn::KeyReplaced);
         self.note(|| format!("{index}: replaces its key"));

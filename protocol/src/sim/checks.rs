@@ -83,11 +83,13 @@ impl Simulation {
             }
             self.register.authentic.insert(record.id());
         }
+
         let author = self.nodes.iter().position(|node| node.agency.id() == record.agency());
         let Some(author) = author.filter(|author| *author < self.honest) else { return Ok(()) };
         if self.is_key_stolen(&record.agency()) {
             return Ok(()); // A thief may have signed it, and this node may not know yet.
         }
+
         let seen = self.nodes.get(index).and_then(|node| node.shown.get(&record.agency()));
         let gone = seen.and_then(|seen| seen.gone.get(&record.entity()));
         let newer = seen.and_then(|seen| seen.live.get(&record.entity()));
@@ -98,6 +100,7 @@ impl Simulation {
             let what = format!("{index} takes in {:?}, which was superseded", record.position());
             return Err(self.broken(Violation::Resurrected, &what));
         }
+
         let key = (record.agency(), record.position());
         let known = *self.register.signed.entry(key).or_insert(record.id());
         if known != record.id() && !self.register.forked.contains(&record.agency()) {
@@ -133,6 +136,7 @@ impl Simulation {
         let Some(catalogue) = replica.catalogues().find(|one| one.id() == *agency) else {
             return Ok(());
         };
+
         let checked = catalogue.checked;
         let unverified = replica.store().unverified_after(agency, Position::START, usize::MAX);
         let passed_over =
@@ -145,6 +149,7 @@ impl Simulation {
                 format!("{index} counts {:?} as checked, which is forged", record.position());
             return Err(self.broken(Violation::Forged, &what));
         }
+
         let Some(head) = head else { return Ok(()) };
         let Some(node) = self.nodes.get_mut(index) else { return Ok(()) };
         let super::node::State::Up(replica) = &node.state else { return Ok(()) };
@@ -158,6 +163,7 @@ impl Simulation {
             return Err(self.broken(Violation::RolledBack, &what));
         }
         seen.head = Some(rank);
+
         let records = records_of(replica.store(), agency);
         let mut set = SetDigest::empty();
         for record in &records {
@@ -167,6 +173,7 @@ impl Simulation {
             let what = format!("{index} calls a set complete that {agency} did not sign");
             return Err(self.broken(Violation::Omission, &what));
         }
+
         if is_author_honest && !is_key_stolen {
             if seen.heads.iter().any(|former| Fork::between(former, &head).is_some()) {
                 self.register.provable.insert(*agency);
@@ -326,12 +333,14 @@ impl Simulation {
                     replica.catalogues().any(|one| one.id() == agency && one.is_complete())
                 })
             };
+
             let is_withheld =
                 (0..self.honest).any(|index| !complete(index)) && !self.is_honest_agency(&agency);
             if is_withheld || !self.is_common(&agency) {
                 // The agency withholds its records, or is not a member.
                 continue;
             }
+
             if let Some(other) = (1..self.honest).find(|index| held(*index) != held(0)) {
                 let [one, two] = [held(0), held(other)].map(Option::unwrap_or_default);
                 let differing = one.iter().filter(|record| !two.contains(record));

@@ -186,6 +186,7 @@ impl Simulation {
         let most = people::dishonest_max(seats, Thresholds::usual(seats));
         let dishonest = if below(3) == 0 { most.saturating_sub(1) } else { most };
         let floods = dishonest > 0 && below(4) == 0;
+
         let everybody = people(seed, NODES, dishonest);
         let first = first_charter(&everybody, seats - dishonest, dishonest);
         let id = first.federation();
@@ -231,6 +232,7 @@ impl Simulation {
         self.people.iter_mut().for_each(|person| person.apply(&self.id, now));
         let first = Act::Charter(self.first.clone()).encode();
         self.submit_acts(0, &[first])?;
+
         while self.step < if self.lasting.is_some() { LASTING_STEPS } else { STEPS } {
             self.step += 1;
             self.deliver()?;
@@ -238,6 +240,7 @@ impl Simulation {
             self.honest_turn()?;
             self.honest_turn()?;
             self.lasting_turn()?;
+
             if self.per_mille(300) {
                 self.plot();
             }
@@ -254,6 +257,7 @@ impl Simulation {
             }
             self.check()?;
         }
+
         self.heal()?;
         self.settle_records()?;
         self.check_finality()?;
@@ -448,6 +452,7 @@ impl Simulation {
     fn heal(&mut self) -> Run {
         self.mail.clear();
         self.side = None;
+
         let mut is_changing = true;
         for _ in 0..ROUNDS_MAX {
             if !is_changing {
@@ -465,6 +470,7 @@ impl Simulation {
         if is_changing {
             return Err(self.broken(Violation::Livelock, "exchanges do not end"));
         }
+
         let reference = evaluation(self.node(0));
         for index in 0..NODES {
             let node = self.node(index);

@@ -33,6 +33,7 @@ impl Simulation {
         if !self.are_linked(from, to) {
             return Ok(());
         }
+
         let is_started = |start| self.nodes.get(to).is_some_and(|node| node.starts == start);
         match message {
             Message::Gossip { bytes } => self.gossip(from, to, &bytes),
@@ -269,10 +270,12 @@ impl Simulation {
         let Some(node) = self.nodes.get_mut(index) else { return Ok(()) };
         let unflushed = node.disk().unflushed();
         let copy = node.copy.take();
+
         self.tally.fault(Fault::Crash);
         if unflushed > 0 {
             self.tally.fault(Fault::UnflushedLoss);
         }
+
         let fault = match loss {
             Loss::Unflushed => None,
             Loss::Disk => Some(Fault::DiskLoss),
@@ -288,6 +291,7 @@ impl Simulation {
                 (Loss::Unflushed | Loss::OldCopy, _) => {}
             }
         })?;
+
         if let Some(fault) = fault {
             self.tally.fault(fault);
             if let Some(node) = self.nodes.get_mut(index) {
@@ -328,10 +332,12 @@ impl Simulation {
         let Some(node) = self.nodes.get_mut(index) else { return Ok(()) };
         let State::Down(disk) = &mut node.state else { return Ok(()) };
         let own = Some((node.agency.clone(), node.signer.clone()));
+
         // A publication whose very last step failed is still complete on the disk, and will be
         // served to peers.
         let whole = complete_at(&disk.flushed(), &node.agency.id());
         node.published = whole.map_or(node.published, |whole| node.published.max(whole));
+
         let opened = Replica::open((**disk).clone(), federation, own, seed, now);
         let opened = opened.and_then(|mut replica| {
             replica.set_retired_keys(node.retired_keys.clone()).map(|()| replica)
@@ -342,6 +348,7 @@ impl Simulation {
             self.schedule(Duration::from_millis(wait), Happening::Restart { node: index });
             return Ok(());
         };
+
         if let Some(sabotage) = self.sabotage.filter(|_| node.is_honest()) {
             replica.plant(sabotage);
         }
@@ -352,11 +359,13 @@ impl Simulation {
             // It may no longer have this head's set, if it was fetching a newer one.
             node.shown.insert(catalogue.id(), CatalogueHistory::at(catalogue.head.as_ref()));
         }
+
         node.state = State::Up(Box::new(replica));
         node.starts += 1;
         let id = node.id;
         let lost = node.lost.take();
         self.note(|| format!("{index}: start"));
+
         self.check_holdings(index)?;
         if let Some(loss) = lost {
             self.note_unaware_restart(index, loss);
@@ -365,6 +374,7 @@ impl Simulation {
         if !self.is_up(index) {
             return Ok(());
         }
+
         for other in self.neighbours(index) {
             self.handle_input(other, Input::Connected(id))?;
             let other = self.node_id(other);

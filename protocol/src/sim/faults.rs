@@ -112,7 +112,9 @@ impl Simulation {
                 self.schedule(Duration::from_millis(at + down), Happening::Restart { node });
             }
         }
+
         self.plan_crashes(chaos);
+
         for _ in 0..self.faults.partitions {
             let at = self.below(chaos * 3 / 4);
             let side = (0..self.nodes.len()).map(|_| self.below(2) == 0).collect();
@@ -120,6 +122,7 @@ impl Simulation {
             self.schedule(Duration::from_millis(at), Happening::Split { side });
             self.schedule(Duration::from_millis(at + length), Happening::Join);
         }
+
         for _ in 0..self.faults.deafnesses {
             let at = self.below(chaos * 3 / 4);
             let length = self.below(chaos / 4);
@@ -130,6 +133,7 @@ impl Simulation {
             self.schedule(Duration::from_millis(at), deaf(to_all));
             self.schedule(Duration::from_millis(at + length), Happening::Hear { node });
         }
+
         for _ in 0..self.faults.full_disks {
             let node = self.index(self.nodes.len());
             let at = self.below(chaos * 3 / 4);
@@ -143,16 +147,19 @@ impl Simulation {
             self.schedule(Duration::from_millis(at + length), Happening::Freed { node });
             self.schedule(Duration::from_millis(at + length + 30_000), publish());
         }
+
         for _ in 0..self.faults.clock_jumps {
             let node = self.index(self.nodes.len());
             let at = self.below(chaos);
             let by = self.below(millis(self.faults.skew_max));
             self.schedule(Duration::from_millis(at), Happening::Jump { node, by });
         }
+
         if self.below(1000) < self.faults.ages_per_mille {
             let at = chaos / 4 + self.below(chaos / 2);
             self.schedule(Duration::from_millis(at), Happening::Ages);
         }
+
         for node in self.faults.replicas - self.faults.dishonest()..self.faults.replicas {
             self.schedule(Duration::from_secs(1), Happening::Lie { node });
         }

@@ -44,6 +44,7 @@ impl Simulation {
             ..Faults::default()
         };
         let mut run = Self::new(seed, faults);
+
         let dishonest = if agencies > 500 { 3 } else { 2 };
         let hubs: Vec<usize> =
             (0..2 * dishonest).chain(run.honest..run.honest + dishonest).collect();
@@ -53,6 +54,7 @@ impl Simulation {
         };
         let leaves = leaves.map(|index| (index, choice(index))).collect();
         run.hubs = Some(Hubs { hubs, leaves });
+
         for node in 0..run.nodes.len() {
             let at = Duration::from_millis(run.below(millis(run.faults.chaos)));
             run.schedule(at, Happening::Publish { node, then_crash: false });

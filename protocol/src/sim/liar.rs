@@ -150,11 +150,13 @@ impl Simulation {
                 Duration::ZERO,
             ));
         }
+
         let truth = (response.encode(), Duration::ZERO);
         let Some(node) = self.nodes.get(from) else { return Some(truth) };
         if below(&mut self.liars.chance, 2) == 0 {
             return Some(truth);
         }
+
         for _ in 0..3 {
             let Some(lie) = self.liars.pick(&node.lies) else { break };
             let victim = self.nodes.get(below(&mut self.liars.chance, self.honest))?;
@@ -180,11 +182,13 @@ impl Simulation {
         let wait = pace * (1000 + self.liars.chance.rand_range(0..3000));
         self.schedule(Duration::from_millis(wait), Happening::Lie { node: index });
         self.restart_with_new_id(index)?;
+
         if self.uses_stolen_key()
             && let Some(bytes) = self.steal(index)
         {
             self.send_lie(index, Lie::StolenKey, &[Message::Gossip { bytes: bytes.into() }]);
         }
+
         let Some(node) = self.nodes.get(index).filter(|node| node.is_up()) else { return Ok(()) };
         let able: Vec<Lie> =
             node.lies.iter().filter(|lie| SPONTANEOUS.contains(lie)).copied().collect();
@@ -192,6 +196,7 @@ impl Simulation {
         let Some(victim) = self.nodes.get(below(&mut self.liars.chance, self.honest)) else {
             return Ok(());
         };
+
         // Dishonest agencies sign nothing new during healing, so that convergence on their
         // catalogues can be checked.
         let Liars { chance, loot, federation } = &mut self.liars;
@@ -204,6 +209,7 @@ impl Simulation {
         if is_signing && !self.chaotic {
             return Ok(());
         }
+
         let messages: Vec<Message> = match lie {
             Lie::FloodRequests => {
                 (0..FLOOD).map(|_| request(forger.question(chance, loot).encode())).collect()
@@ -226,6 +232,7 @@ impl Simulation {
             Lie::Oversize => vec![announcement(vec![0x83; 20_000]), request(forger.too_many())],
             _ => return Ok(()),
         };
+
         self.send_lie(index, lie, &messages);
         Ok(())
     }

@@ -113,6 +113,7 @@ impl Simulation {
     pub(super) fn send_late(&mut self, from: usize, to: usize, message: &Message, late: Duration) {
         self.messages += 1;
         self.bytes += u64::try_from(message.bytes().len()).unwrap_or(0);
+
         if !self.network.hears(to, from) {
             self.tally.fault(Fault::Deafness);
             return;
@@ -123,10 +124,12 @@ impl Simulation {
             self.note_lost_message(from, to);
             return;
         }
+
         let is_doubled = self.chaotic && self.below(1000) < self.faults.duplication_per_mille;
         if is_doubled {
             self.tally.fault(Fault::Duplication);
         }
+
         self.network.sent += 1;
         let number = self.network.sent;
         for _ in 0..=usize::from(is_doubled) {

@@ -124,6 +124,7 @@ impl Node {
         let agency = Agency::open(vec![inception.sign_inception(&key)])
             .expect("an inception we have just signed");
         let signer = Signer::new(&agency, key.clone()).expect("the key of the inception");
+
         Self {
             id: NodeId::from_bytes(hash("simulated node", &[&bytes(number)])),
             first_key: key,

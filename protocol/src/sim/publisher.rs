@@ -49,6 +49,7 @@ impl Simulation {
         let now = self.local(index);
         let Some(node) = self.nodes.get_mut(index) else { return Ok(false) };
         let State::Up(replica) = &mut node.state else { return Ok(false) };
+
         let result = replica.publish(statements.clone(), now);
         let is_store_failure = matches!(result, Err(PublishError::Store(_)));
         if result.is_ok() || is_store_failure {
@@ -66,6 +67,7 @@ impl Simulation {
                 node.offers.entry(entity).or_default().state(position, statement, is_acknowledged);
             }
         }
+
         match result {
             Ok((published, outputs)) => {
                 node.published = published.position;

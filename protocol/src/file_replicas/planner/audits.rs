@@ -108,6 +108,7 @@ impl Planner {
         let mut audited = Audited::default();
         let Some(peer) = self.peers.get_mut(agency) else { return audited };
         let Some(challenges) = peer.in_flight.take() else { return audited };
+
         let Some(answer) = answer.filter(|answer| answer.replies.len() == challenges.len()) else {
             if peer.missed(now, &timing) {
                 self.review_files_of(agency);
@@ -121,6 +122,7 @@ impl Planner {
             }
             return audited;
         };
+
         if peer.reached(now, &timing) {
             self.review_files_of(agency);
         }
@@ -129,6 +131,7 @@ impl Planner {
             self.distrust(*agency);
             return audited;
         }
+
         for (challenge, reply) in challenges.iter().zip(&answer.replies) {
             match self.judge(challenge, reply) {
                 Some(outcome) => {
@@ -138,6 +141,7 @@ impl Planner {
                 None => audited.failed += 1,
             }
         }
+
         if audited.failed > 0 && !self.has(Flaw::CountsFailedHolders) {
             self.distrust(*agency);
         }
@@ -241,12 +245,14 @@ impl Planner {
         if self.is_excluded(&key, &listing) {
             return Some(Reply::Declined);
         }
+
         let is_publisher = self.offers.get(&key.agency).is_some_and(|offer| offer.node == *from);
         let is_wanted =
             challenge.is_wanted && (is_publisher || self.offers.agency_of(from).is_some());
         if is_wanted && is_publisher {
             self.want(&key, &listing, Role::Replica).ok();
         }
+
         if let Some(copy) = self.copies.get(&key).copied() {
             if is_wanted && !is_publisher && copy.role == Role::SmallCopy && copy.is_stored() {
                 // It becomes a replica only if this node's own walk agrees, or its role would flap.
@@ -264,6 +270,7 @@ impl Planner {
                 State::Wanted(_) | State::Fetching => Some(self.progress(&copy)),
             };
         }
+
         if let Some(refusal) = self.refusal(&key, &listing) {
             return Some(refusal);
         }
@@ -272,6 +279,7 @@ impl Planner {
             let is_undecided = challenge.is_wanted || self.changed.contains(&key);
             return Some(if is_undecided { Reply::Unlisted } else { Reply::Absent });
         }
+
         self.watches.propose(key, now, now.after(2 * self.timing.audit_every));
         let watch = self.watches.get(&key);
         // The sender may know of a failure that this node's last walk did not see.

@@ -335,11 +335,13 @@ impl Planner {
         } else {
             self.watches.review_if_watched(*key, self.now);
         }
+
         let Some(listing) = listing else {
             self.copies.unlisted.extend(copy.map(|_| *key));
             return;
         };
         self.copies.unlisted.remove(key);
+
         match copy {
             Some(_) if self.is_excluded(key, &listing) => self.delete(key, Deletion::Excluded),
             Some(copy) if copy.bytes != listing.bytes => self.delete(key, Deletion::Removed),
@@ -436,6 +438,7 @@ impl Planner {
         if !core::mem::take(&mut self.copies.is_unbalanced) && is_same {
             return;
         }
+
         for key in displacing {
             if let (None, Some(listing)) = (self.copies.get(&key), self.listings.get(&key)) {
                 let wanted = State::Wanted(Timestamp::default());
@@ -444,6 +447,7 @@ impl Planner {
                 self.copies.insert(key, copy);
             }
         }
+
         let mut all = Vec::new();
         for (key, copy) in self.copies.iter() {
             let listing = self.listings.get(key);
@@ -454,6 +458,7 @@ impl Planner {
             all.push((is_later, role, due, copy.state == State::Leaving, *key));
         }
         all.sort_unstable();
+
         self.copies.agencies = agencies;
         self.copies.room = Room::new(self.rules.room_bytes, agencies);
         for (_, role, .., key) in all {
@@ -548,6 +553,7 @@ impl Planner {
         if copy.state != State::Fetching {
             return;
         }
+
         let (state, failures) = match outcome {
             FetchOutcome::Stored => (State::Held, 0),
             FetchOutcome::NoSource => {
@@ -561,6 +567,7 @@ impl Planner {
                 (State::Wanted(self.copies.paused_until), copy.failures.saturating_add(1))
             }
         };
+
         self.copies
             .update(key, |it| *it = LocalCopy { state, failures, checked_at: Some(now), ..copy });
         if state == State::Held {

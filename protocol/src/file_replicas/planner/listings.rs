@@ -60,6 +60,7 @@ impl Listings {
         for file in self.datasets.remove(&(agency, dataset)).unwrap_or_default() {
             before.extend(self.files.remove(&(key(file), dataset)).map(|entry| (file, entry)));
         }
+
         let others = self.counts.remove(&agency).unwrap_or(0) - before.len();
         let free = LISTED_FILES_PER_AGENCY_MAX.saturating_sub(others);
         let free = free.min(LISTED_FILES_MAX.saturating_sub(self.files.len()));
@@ -69,6 +70,7 @@ impl Listings {
                 after.entry(file).or_insert((bytes, false)).1 |= is_newest;
             }
         }
+
         self.files.extend(after.iter().map(|(file, entry)| ((key(*file), dataset), *entry)));
         if !after.is_empty() {
             self.datasets.insert((agency, dataset), after.keys().copied().collect());
@@ -76,6 +78,7 @@ impl Listings {
         if others + after.len() > 0 {
             self.counts.insert(agency, others + after.len());
         }
+
         let all: BTreeSet<&FileId> = before.keys().chain(after.keys()).collect();
         all.into_iter().filter(|it| before.get(it) != after.get(it)).map(|it| key(*it)).collect()
     }

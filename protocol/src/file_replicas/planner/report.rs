@@ -90,6 +90,7 @@ impl Planner {
             let shortfall = Some(Shortfall::InProgress);
             return Some(FileStatus { is_checking, shortfall, ..FileStatus::default() });
         };
+
         let mut status = FileStatus { is_exhaustive: watch.is_exhaustive, ..FileStatus::default() };
         let others = watch.checks.iter().filter(|(agency, _)| *agency != key.agency);
         let others = others.filter(|(agency, _)| self.offers.get(agency).is_some());
@@ -108,12 +109,14 @@ impl Planner {
                 }
             }
         }
+
         let is_first_check = status.is_checking && status.holders.is_empty();
         let oldest = status.holders.iter().map(|(_, at)| *at).min();
         let replies = watch.checks.iter().filter_map(|(_, check)| check.map(|check| check.at));
         status.checked_at =
             oldest.or_else(|| replies.min()).or(Some(reviewed_at)).filter(|_| !is_first_check);
         status.is_checking |= self.watches.is_due(key, self.now);
+
         let missing = REPLICAS_TARGET.saturating_sub(status.holders.len());
         status.shortfall = (missing > 0).then(|| Shortfall::of(missing, &status.others));
         Some(status)

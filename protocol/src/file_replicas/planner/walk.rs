@@ -86,12 +86,14 @@ impl Planner {
         if self.is_endangered(key, &watch) {
             watch.endangered_at = Some(now);
         }
+
         let is_stored = self.copies.get(key).is_some_and(|copy| match copy.state {
             State::Held => copy.role != Role::SmallCopy || !listing.is_small(),
             State::Leaving => true,
             State::Wanted(_) | State::Fetching => false,
         });
         let is_responsible = key.agency == self.own || is_stored;
+
         let mut walk = Walk {
             key: *key,
             listing,
@@ -104,6 +106,7 @@ impl Planner {
             expected: 0,
             is_needed_here: false,
         };
+
         let is_inspected = walk.is_before(walk.watch.inspected_until, now);
         let is_proposed = !is_stored
             && self
@@ -114,6 +117,7 @@ impl Planner {
         if !(is_responsible || is_inspected || is_proposed) {
             return;
         }
+
         let order = self.offers.order(key);
         self.fill_places(&mut walk, &order, is_responsible, is_proposed);
         if key.agency == self.own || is_inspected {
@@ -122,6 +126,7 @@ impl Planner {
         if is_stored {
             self.consider_release(&mut walk);
         }
+
         let Walk { mut watch, mut visited, wake, verified, is_needed_here, .. } = walk;
         let asked = |agency: &AgencyId| visited.iter().any(|(other, _)| other == agency);
         let mut all = order.iter().copied().chain(self.offers.pinning(key, &walk.listing.datasets));
@@ -163,6 +168,7 @@ impl Planner {
             {
                 return;
             }
+
             if *agency == self.own {
                 walk.is_needed_here = true;
                 if is_proposed {
@@ -179,6 +185,7 @@ impl Planner {
                 own_place = usize::from(copy.is_some_and(|copy| copy.state != State::Leaving));
                 continue;
             }
+
             match self.visit(walk, *agency, is_wanted) {
                 Standing::Verified => walk.verified += 1,
                 Standing::Expected => walk.expected += 1,
@@ -219,9 +226,11 @@ impl Planner {
         let check = walk.watch.check(&agency);
         let check = check.filter(|check| peer.failed_at.is_none_or(|failed| failed < check.at));
         walk.visited.push((agency, check));
+
         if peer.distrusted_until(now, &timing).is_some_and(|until| walk.is_before(until, now)) {
             return Standing::Skipped;
         }
+
         let is_first_request = is_wanted && check.is_none_or(|check| !check.was_wanted);
         let is_stale = |check: &Check| walk.releasing_since.is_some_and(|since| check.at < since);
         let current = check.filter(|check| !is_first_request && !is_stale(check));
@@ -229,12 +238,14 @@ impl Planner {
             peer.enqueue(walk.key, is_wanted);
             walk.is_waiting |= peer.away_since.is_none();
         }
+
         let has_lied = peer.failed_at.is_some_and(|at| now.since(at) < timing.probation());
         if agency != walk.key.agency
             && (has_lied || check.is_some_and(|check| check.keeps_losing(&timing)))
         {
             return Standing::Skipped;
         }
+
         let outcome = check.map(|check| check.outcome);
         let expected_until = match (outcome, peer.away_since) {
             (Some(Outcome::Passed), None) => return Standing::Verified,
@@ -259,6 +270,7 @@ impl Planner {
                 check.and_then(|check| check.promised_until(peer, walk.listing.bytes))
             }
         };
+
         let is_expected = expected_until.is_some_and(|until| walk.is_before(until, now));
         if is_expected { Standing::Expected } else { Standing::Skipped }
     }
@@ -273,6 +285,7 @@ impl Planner {
         if is_leaving && self.has(Flaw::ReleasesUnchecked) {
             return self.delete(&key, Deletion::Released);
         }
+
         let has_target = walk.verified >= REPLICAS_TARGET;
         let is_surplus = copy.role != Role::Pinned && !walk.is_needed_here && has_target;
         if !is_leaving && !is_surplus {
@@ -282,6 +295,7 @@ impl Planner {
             }
             return;
         }
+
         // A holder that has just come back may leave again, and the publisher's view prevails.
         let first_attempt = match copy.role {
             Role::Replica if !is_leaving => now.after(timing.replace_after),
@@ -296,6 +310,7 @@ impl Planner {
             walk.wake = walk.wake.min(release_at);
             return;
         }
+
         if is_surplus
             && !is_leaving
             && walk.listing.is_small()
@@ -303,6 +318,7 @@ impl Planner {
         {
             return;
         }
+
         let has_publisher = self.offers.get(&key.agency).is_some()
             && self.visit(walk, key.agency, false) == Standing::Verified;
         // The successors get time to fetch the file, for which this copy may be the best source.
@@ -311,6 +327,7 @@ impl Planner {
         if walk.is_waiting || is_handing_over {
             return;
         }
+
         let is_fresh = now.since(release_at) <= FRESH_FOR;
         let is_safe = has_publisher || (has_target && is_leaving && self.is_over_room());
         if is_safe && is_fresh {

@@ -33,6 +33,7 @@ impl Simulation {
                 about.partition(|it| lasting.renamings.contains(&it.id()));
             let in_force: Vec<&Motion> =
                 others.iter().copied().filter(|it| decided.contains(&it.id())).collect();
+
             for renaming in renamings.iter().filter(|it| decided.contains(&it.id())) {
                 let with = state(&[in_force.as_slice(), &[renaming]].concat());
                 let without = state(&in_force);
@@ -43,6 +44,7 @@ impl Simulation {
                     0,
                 )?;
             }
+
             for (council, _) in node.charters() {
                 let honest = |it: &&Motion| {
                     it.statement().reason != RENEWAL
@@ -54,6 +56,7 @@ impl Simulation {
                 self.check_order(&all.filter(honest).collect::<Vec<_>>())?;
             }
         }
+
         node.charters().try_for_each(|(council, _)| self.check_one_successor(council))
     }
 
@@ -80,6 +83,7 @@ impl Simulation {
                 }
                 _ => false,
             };
+
             if is_reversed && old.statement().issued_at < new.statement().issued_at {
                 let what = format!(
                     "no late vote reverses a decision: {} and {}",

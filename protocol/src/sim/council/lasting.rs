@@ -302,6 +302,7 @@ impl Simulation {
                 index,
             )?;
         }
+
         let terms = council.statement();
         let motions = node.motions();
         let can_amend = terms.seats.iter().skip(1).count() >= terms.thresholds.amend.into();
@@ -310,6 +311,7 @@ impl Simulation {
             "a fragile council is reported",
             index,
         )?;
+
         for state in &motions {
             let outcome = node.outcome(&state.motion.id());
             self.require(
@@ -323,6 +325,7 @@ impl Simulation {
                 index,
             )?;
         }
+
         let own = self.people.get(index).map(|person| person.agency.id());
         let supported = motions.iter().filter(|it| {
             it.progress == Progress::Open

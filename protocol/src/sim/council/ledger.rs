@@ -245,6 +245,7 @@ impl<'a> NodeActs<'a> {
         let Some((at, council)) = at.and_then(|at| Some((at, self.chain.get(at)?))) else {
             return false;
         };
+
         let id = motion.id();
         let passes = |it: &Charter| {
             count(&self.supporters, id, it) >= self.ledger.needed(&motion.statement().decision, it)
@@ -253,6 +254,7 @@ impl<'a> NodeActs<'a> {
         if self.ledger.lasting.is_none() {
             return passes(council) && self.chain.get(at + 1).is_none_or(lists);
         }
+
         let ends = |(old, new): (&&Charter, &&Charter)| {
             let omitting =
                 self.closings.iter().filter(|it| it.charter == new.id() && !it.kept.contains(&id));
@@ -267,6 +269,7 @@ impl<'a> NodeActs<'a> {
                     .iter()
                     .all(|it| count(&by, id, it) >= it.statement().thresholds.amend.into())
         };
+
         let mut successions = self.chain.iter().zip(self.chain.iter().skip(1)).skip(at);
         passes(council) && (self.chain.iter().any(lists) || !successions.any(ends))
     }
@@ -313,6 +316,7 @@ pub(super) fn expected(
     let admissions = founder.map(|card| (0, None, card)).into_iter().chain(admissions);
     let last = admissions.max_by_key(|(generation, by, _)| (*generation, *by));
     let generation = last.map_or(0, |(generation, ..)| generation);
+
     for motion in about {
         match &motion.statement().decision {
             Decision::Suspend { generation: of, .. } if *of >= generation => {
@@ -336,6 +340,7 @@ pub(super) fn expected(
             | Decision::Amend(_) => {}
         }
     }
+
     let has_left = last.is_some_and(|(.., card)| has_resigned(supporters, card));
     let harshness = if has_left { ending.1.max(2) } else { ending.1 };
     (generation, harshness, quota.map_or(usual, |(_, max)| max))

@@ -158,6 +158,7 @@ impl Simulation {
             .filter(|state| state.progress == Progress::Open)
             .map(|state| (state.motion.clone(), state.council.clone()))
             .collect();
+
         for (motion, council) in waiting {
             let keys = self.keys_for(index, &motion, &council);
             let has_voted = |person: &Person| person.voted.contains(&motion.id());
@@ -166,6 +167,7 @@ impl Simulation {
             if keys.is_empty() || (self.people.get(index).is_some_and(has_voted) && !reconsiders) {
                 continue;
             }
+
             let is_for = self.is_convinced(index, &motion);
             if self.lasting.is_some() && !self.may_vote(index, &keys, &motion, is_for) {
                 continue;
@@ -173,6 +175,7 @@ impl Simulation {
             if self.per_mille(150) {
                 continue;
             }
+
             self.has_voted(index, motion.id());
             if is_for && matches!(motion.statement().decision, Decision::Amend(_)) {
                 self.choose(index, &motion);
@@ -243,6 +246,7 @@ impl Simulation {
         let Some(council) = self.node(index).charter().cloned() else { return Ok(()) };
         let key = self.people.get(index).and_then(|person| person.key_on(&council)).cloned();
         let Some(key) = key else { return Ok(()) };
+
         let is_amendment = self.per_mille(250);
         let decision = if is_amendment {
             let chosen = self.people.get(index).map(|person| &person.chosen);
@@ -259,6 +263,7 @@ impl Simulation {
             self.decision(index)
         };
         let Some(decision) = decision else { return Ok(()) };
+
         if self.lasting.is_some() {
             return self.propose_at(index, &key, decision).map(drop);
         }
@@ -289,11 +294,13 @@ impl Simulation {
         let back = self.people.iter().position(|person| ended.contains(&person.id()));
         let back = back.filter(|_| self.per_mille(700));
         let about = back.unwrap_or_else(|| self.index(self.people.len()));
+
         let kind = self.below(6);
         let serial = u32::try_from(self.below(4)).unwrap_or(0);
         let records_max = 1 + self.below(9);
         let disposition = [Disposition::Hide, Disposition::Purge];
         let disposition = disposition.get(self.index(2)).copied().unwrap_or(Disposition::Hide);
+
         let person = self.people.get(about)?;
         let agency = person.id();
         let member = self.node(index).member(&agency);
@@ -302,6 +309,7 @@ impl Simulation {
             member.filter(|it| self.lasting.is_some() && it.standing != Standing::Resigned);
         let listed = listed.map(|it| &it.card).filter(|it| it.statement().federation == self.id);
         let card = listed.or(person.application.as_ref())?.clone();
+
         Some(match (member, kind) {
             (None, _) => Decision::Admit { card, generation: 1 },
             (Some(member), _) if member.standing != Standing::Member => {
@@ -330,6 +338,7 @@ impl Simulation {
         let bad = seats.iter().position(|seat| self.is_dishonest(&seat.key));
         let kind = self.below(4);
         let somebody = self.index(NODES);
+
         match (kind, bad) {
             (0, _) => {
                 let person = self.people.iter().find(|person| person.owns(&seat.key))?;
@@ -357,10 +366,12 @@ impl Simulation {
             }
             _ => {}
         }
+
         let thresholds = Thresholds::usual(seats.len());
         if seats.is_empty() || !self.is_sound(&seats, thresholds) {
             return None;
         }
+
         let carried = carried(self.node(index), council);
         // A council rarely changes before it has decided anything.
         if carried.is_empty() && self.per_mille(900) {
@@ -405,9 +416,11 @@ impl Simulation {
                 Standing::Revoked { .. } => Deed::Revocation,
             });
         }
+
         let is_given = |max: u64| max < 1000;
         let quotas = node.members().filter(|(_, member)| is_given(member.records_max)).count();
         deeds.extend(core::iter::repeat_n(Deed::Quota, quotas));
+
         let chain: Vec<&Charter> = node.charters().map(|(charter, _)| charter).collect();
         for (old, new) in chain.iter().zip(chain.iter().skip(1)) {
             deeds.push(Deed::Amendment);
@@ -425,6 +438,7 @@ impl Simulation {
             let ended = self.ledger.ended(old.id(), carried);
             deeds.extend(core::iter::repeat_n(Deed::Ended, ended));
         }
+
         for deed in deeds {
             self.tally.did(deed);
         }

@@ -51,11 +51,13 @@ impl Simulation {
             self.schedule(TIMEOUT, Happening::Answer(audit));
             return Ok(());
         }
+
         self.connect(from, to)?;
         let question = Question::Audit(core::mem::take(&mut audit.challenges)).encode();
         let Ok(Question::Audit(challenges)) = Question::decode(&question) else {
             unreachable!("a planner's question decodes as itself");
         };
+
         let mut replies = Vec::new();
         for challenge in &challenges {
             let (reply, is_true) = match self.nodes[to].lie {
@@ -68,11 +70,13 @@ impl Simulation {
         if !challenges.is_empty() {
             self.step(to)?;
         }
+
         audit.challenges = challenges;
         if self.is_lost() {
             self.schedule(TIMEOUT, Happening::Answer(audit));
             return Ok(());
         }
+
         audit.answer = Some(Answer { agency: self.nodes[to].agency, replies }.encode());
         let latency = self.latency();
         self.schedule(latency, Happening::Answer(audit));
@@ -115,11 +119,13 @@ impl Simulation {
         if self.nodes[from].starts != audit.start || self.nodes[from].planner.is_none() {
             return Ok(());
         }
+
         let answer = audit.answer.as_ref().map(|bytes| {
             Answer::decode(bytes).unwrap_or_else(|_| unreachable!("an answer decodes as itself"))
         });
         let asked = self.by_agency[&agency];
         self.note(from, || describe(audit, asked, answer.as_ref()));
+
         if let Some(answer) = &answer {
             self.nodes[from].unanswered.remove(&agency);
             if asked != to {
@@ -143,6 +149,7 @@ impl Simulation {
         } else {
             self.nodes[from].unanswered.insert(agency);
         }
+
         if let Some(planner) = &mut self.nodes[from].planner {
             planner.answered(&agency, answer.as_ref(), self.now);
         }

@@ -177,6 +177,7 @@ impl Simulation {
         let key = download.key;
         let source = self.nodes[request.to].id;
         let Request { to, question, served, .. } = *request;
+
         let content = &self.contents[&key.file];
         let mut answer =
             matches!(served, Served::Right | Served::Wrong).then(|| content.answer(&question));
@@ -184,6 +185,7 @@ impl Simulation {
             let at = self.chance.index(bytes.len());
             bytes[at] ^= 1;
         }
+
         let received = download.transfer.on_answer(source, &question, answer.as_deref(), self.now);
         if let Received::Piece(piece) = received {
             download.pieces.insert(piece);
@@ -192,6 +194,7 @@ impl Simulation {
                 return Err(self.broken(Violation::WrongBytes, what));
             }
         }
+
         self.note(node, || format!("requested {question:?} from {to}: {served:?}"));
         if matches!(received, Received::Wrong) {
             self.tally.event(Event::WrongPiece);
@@ -213,6 +216,7 @@ impl Simulation {
             let what = format!("node {node} completed {key:?} with pieces {:?}", download.pieces);
             return Err(self.broken(Violation::WrongBytes, what));
         }
+
         let is_disk_full = self.now < self.nodes[node].disk_full_until;
         match purpose {
             Purpose::Replica if !is_complete => {

@@ -84,6 +84,7 @@ impl Simulation {
         if fault != Fault::FullDisk {
             self.tally.fault(fault);
         }
+
         match fault {
             Fault::Disconnection => self.disconnect(node),
             Fault::Restart => self.interrupt(node, SECOND, MINUTE),
@@ -165,6 +166,7 @@ impl Simulation {
             0 => Scope::Agency(dataset.agency),
             _ => Scope::Dataset(dataset.id),
         });
+
         let used = self.space_of(self.nodes[index].copies.keys());
         let rules = &mut self.nodes[index].rules;
         match (fault, scope) {
@@ -181,12 +183,14 @@ impl Simulation {
             }
             _ => {}
         }
+
         let rules = rules.clone();
         self.note(index, || format!("has {rules:?}"));
         self.nodes[index].changed_at = self.now;
         if let Some(planner) = &mut self.nodes[index].planner {
             planner.set_rules(rules);
         }
+
         self.publish_offers();
         self.step(index)?;
         self.hear(index, News::Roster)?;

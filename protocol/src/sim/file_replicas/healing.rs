@@ -73,6 +73,7 @@ impl Simulation {
                 None | Some(_) => days += 1,
             }
         }
+
         for key in self.listed_files() {
             if let Some(node) = self.pick_node(Node::is_sound) {
                 self.download(node, key, Purpose::Visit);
@@ -92,6 +93,7 @@ impl Simulation {
         let publisher = self.by_agency[&key.agency];
         let holds = |node: &Node| node.intact(&key.file).is_some() && node.must_serve(key);
         let holders: Vec<usize> = self.holders(&key.file).collect();
+
         // Bytes that are held only for another publisher do not count as a copy of this one's file.
         // Small copies leave the repair to a publisher that is up, which a dishonest one may
         // neglect.
@@ -103,9 +105,11 @@ impl Simulation {
         if !holders.iter().any(is_watched) {
             return None;
         }
+
         if self.nodes[publisher].is_sound() && !holders.contains(&publisher) {
             return Some(format!("node {publisher} has not recovered its own {key:?}"));
         }
+
         let others = (0..self.nodes.len()).filter(|index| *index != publisher);
         let counts = |index: &usize| {
             let node = &self.nodes[*index];
@@ -113,6 +117,7 @@ impl Simulation {
                 || (node.is_up && !node.is_expelled && self.passes_audits(*index, &key.file))
         };
         let counted: Vec<usize> = others.clone().filter(counts).collect();
+
         let is_short = counted.len() < REPLICAS_TARGET;
         let free = others.into_iter().find(|index| {
             let node = &self.nodes[*index];

@@ -102,6 +102,7 @@ impl Simulation {
         if self.nodes[node].own.contains_key(file) {
             return Served::Right;
         }
+
         // The true leaves earn a liar the requests for pieces.
         let is_bait = matches!(question, PieceQuestion::Leaves(_)) && self.chance.per_mille(700);
         match lie {

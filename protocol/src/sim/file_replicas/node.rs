@@ -122,9 +122,11 @@ impl Simulation {
         if node.is_up || node.is_dead || node.is_expelled {
             return Ok(());
         }
+
         node.is_up = true;
         node.starts += 1;
         node.changed_at = self.now;
+
         if node.is_honest() {
             let rules = node.rules.clone();
             let timing = self.timing;
@@ -143,9 +145,11 @@ impl Simulation {
             }
             self.catch_up(index);
         }
+
         let Node { agency, lie, ref rules, .. } = self.nodes[index];
         let rules = rules.clone();
         self.note(index, || format!("starts: {agency:?}, lie {lie:?}, {rules:?}"));
+
         for _ in 0..NEIGHBOURS {
             let peer = self.chance.index(AGENCIES);
             if peer != index && self.nodes[peer].is_up {
@@ -262,6 +266,7 @@ impl Simulation {
         let (Some(role), Some(planner)) = (node.fetching.remove(&key), &mut node.planner) else {
             return Ok(());
         };
+
         planner.fetched(&key, outcome, self.now);
         if matches!(outcome, FetchOutcome::Stored) {
             node.replicas.entry(key.file).or_insert(Stored::new(self.now));
@@ -278,6 +283,7 @@ impl Simulation {
         } else {
             self.activity.failed_fetch(index, key);
         }
+
         self.step(index)?;
         self.check_deletions(index)
     }

@@ -63,6 +63,7 @@ impl Simulation {
             self.nodes[node].is_member = true;
             self.schedule_within(10 * MINUTE, Happening::Start { node });
         }
+
         let honest: Vec<usize> = (0..founders).filter(|at| self.nodes[*at].is_honest()).collect();
         for node in 0..AGENCIES {
             match self.nodes[node].lie {
@@ -75,6 +76,7 @@ impl Simulation {
                 None => self.schedule_within(DAY, Happening::Upkeep { node }),
             }
         }
+
         let has_large_file = self.seed.is_multiple_of(8);
         if has_large_file {
             for node in honest.iter().rev().take(4) {
@@ -83,12 +85,14 @@ impl Simulation {
             }
         }
         self.publish_offers();
+
         for publisher in honest.iter().take(PUBLISHERS) {
             for _ in 0..self.chance.between(1, 2) {
                 let editions = (0..self.chance.between(1, 2)).map(|_| self.any_file()).collect();
                 self.add_dataset(*publisher, editions);
             }
         }
+
         if has_large_file {
             let length = self.chance.between(PIECE_BYTES + 1, 2 * PIECE_BYTES + 9 * KIB);
             let file = self.new_file(length);
@@ -98,6 +102,7 @@ impl Simulation {
             let editions = (0..2).map(|_| self.new_file(3 * KIB)).collect();
             self.add_dataset(pusher, editions);
         }
+
         self.schedule(HOUR, Happening::Visit);
     }
 

@@ -239,6 +239,7 @@ pub(super) fn put_forged(
     let Some(previous) = catalogue.head.clone().filter(|head| catalogue.fulfils(head)) else {
         return Ok(());
     };
+
     let mark = disk.high_water()?;
     let position = mark.reserved.max(mark.published).max(catalogue.cursor).next();
     let iri = format!("https://example.org/forged/{}", position.seq);
@@ -250,6 +251,7 @@ pub(super) fn put_forged(
     }
     let Ok(record) = Record::decode(bytes) else { return Ok(()) };
     catalogue.add(&record);
+
     let commitment = Commitment {
         position: position.next(),
         live_count: catalogue.live_count,
@@ -263,6 +265,7 @@ pub(super) fn put_forged(
     };
     catalogue.head = Some(Head::sign(signer, federation, &commitment));
     catalogue.advance(commitment.position, true);
+
     disk.set_high_water(HighWater {
         reserved: commitment.position,
         published: commitment.position,
@@ -288,6 +291,7 @@ pub(in crate::sim) fn stolen(
         1 => position.epoch = position.epoch.saturating_add(9),
         _ => {}
     }
+
     let number = chance.rand_u64();
     let statement = Statement {
         iri: format!("https://example.org/stolen/{number}"),
@@ -295,6 +299,7 @@ pub(in crate::sim) fn stolen(
         body: b"not what the agency says".to_vec(),
     };
     let record = Record::sign(&theft.signer, federation, position, &statement, before.issued_at);
+
     let mut set = held.clone();
     set.add(&record);
     let commitment = Commitment {
@@ -306,6 +311,7 @@ pub(in crate::sim) fn stolen(
         ..before
     };
     let head = Head::sign(&theft.signer, federation, &commitment);
+
     let [old, new] = &theft.statements;
     let statements = if below(chance, 2) == 0 { old.clone() } else { new.clone() };
     let records = vec![record.bytes().to_vec()];

@@ -157,6 +157,7 @@ fn resurrect(
 ) -> Option<Response> {
     let until = |head: &[u8]| Head::decode(head.to_vec()).map_or(LAST, |head| head.position());
     let bytes = |record: &Record| record.bytes().to_vec();
+
     match (question, &mut response) {
         (Request::Since { agency, after }, Response::Page(page)) => {
             let until = until(&page.head);
@@ -235,6 +236,7 @@ fn replace(
         heads.push(AgencyHead { statements, head: head.bytes().to_vec() });
         return Some(response);
     }
+
     let (Response::Page(Page { records, .. }) | Response::Records { records, .. }) = &mut response
     else {
         return None;
@@ -242,6 +244,7 @@ fn replace(
     let place = below(chance, records.len());
     let old = records.get_mut(place)?;
     let position = Record::decode(old.clone()).ok()?.position();
+
     let record = if is_graft {
         forger.grafted_record(position)
     } else {

@@ -33,8 +33,10 @@ impl Planner {
         {
             return None;
         }
+
         let mut earlier: Vec<_> = self.copies.earlier.iter().collect();
         earlier.sort_by_key(|(other, since)| (other.agency != key.agency, **since));
+
         let mut room = self.copies.room.clone();
         let mut displaced = Vec::new();
         for (other, _) in earlier {
@@ -42,6 +44,7 @@ impl Planner {
             else {
                 continue;
             };
+
             let lacking = room.lacking(&key.agency, listing.bytes);
             room.release(copy.role, &other.agency, copy.bytes);
             match room.lacking(&key.agency, listing.bytes) {
