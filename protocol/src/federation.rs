@@ -378,7 +378,8 @@ impl Federation {
         acts: &[Vec<u8>],
         mut decode: impl FnMut(&[u8], &FederationId) -> Result<AnyAct, FederationError>,
     ) -> (Vec<AnyAct>, Option<FederationError>) {
-        let (mut new, mut deferred) = (Vec::new(), Vec::new());
+        let mut new = Vec::new();
+        let mut deferred = Vec::new();
         let mut take = |bytes: &Vec<u8>| match decode(bytes, &self.id) {
             Err(error) if error.is_from_later_version() => Ok(()),
             act => self.take_or_defer(act?, &mut new, &mut deferred),
@@ -574,12 +575,14 @@ impl Federation {
             let founded = self.first.as_ref().filter(|first| self.is_founded(first));
             self.chain.extend(founded.cloned());
         }
-        while let Some(council) = self.chain.last().filter(|_| self.chain.len() < CHARTERS_MAX) {
+        while self.chain.len() < CHARTERS_MAX
+            && let Some(council) = self.chain.last()
+        {
             let passed =
                 self.motions.values().filter(|motion| self.is_approved_successor(motion, council));
             let Some(chosen) = passed.max_by_key(|motion| motion.id()) else { break };
-            let (by, Some(next)) = (chosen.id(), proposed(chosen).cloned()) else { break };
-            self.amendments.push(by);
+            let Some(next) = proposed(chosen).cloned() else { break };
+            self.amendments.push(chosen.id());
             self.carried.extend(&next.statement().carried);
             self.chain.push(next);
         }

@@ -717,7 +717,10 @@ impl<S: Store> Replica<S> {
         }
 
         let catalogue = self.catalogues.get(&own.signer.agency())?;
-        let head = catalogue.head.as_ref().filter(|_| catalogue.claimed.is_none())?;
+        if catalogue.claimed.is_some() {
+            return None;
+        }
+        let head = catalogue.head.as_ref()?;
         if head.key_index() < own.signer.key_index {
             return Some(self.now); // The new key has not signed a head yet.
         }

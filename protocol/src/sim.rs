@@ -277,9 +277,10 @@ impl Simulation {
 
     /// Returns the root over the honest agencies, if all honest replicas agree.
     fn agreed(&self, scope: Agencies) -> Option<Digest> {
-        self.common_root().filter(|_| self.agree_on_members()).filter(|_| {
-            scope == Agencies::Honest || (self.agree_on_dishonest() && self.is_all_checked())
-        })
+        let root = self.common_root()?;
+        let is_agreed = self.agree_on_members()
+            && (scope == Agencies::Honest || (self.agree_on_dishonest() && self.is_all_checked()));
+        is_agreed.then_some(root)
     }
 
     fn broken(&self, violation: Violation, what: &str) -> Failure {

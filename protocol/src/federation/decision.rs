@@ -229,13 +229,15 @@ impl Motion {
             Decision::Amend(charter) => (5, 0, (0, 0), ByteBuf::from(charter.bytes()), None),
         };
 
+        // A card already identifies its agency.
+        let agency =
+            if matches!(decision, Decision::Admit { .. }) { None } else { decision.agency() };
         let payload = MotionPayload(
             VERSION,
             statement.charter,
             key.public(),
             kind,
-            // A card already identifies its agency.
-            decision.agency().filter(|_| kind != 1),
+            agency,
             generation,
             numbers,
             bytes,

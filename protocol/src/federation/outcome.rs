@@ -87,9 +87,13 @@ impl Federation {
     }
 
     fn judge_passed(&self, motion: &Motion, others: &[&Motion]) -> (Outcome, Progress) {
+        if self.breaks(RuleFlaw::ShowsVoteCount) {
+            return (Outcome::Passed, Progress::Passed);
+        }
+
         let winners = others.iter().filter(|other| outranks(other, motion).is_gt());
         let first = winners.map(|other| other.statement().issued_at).min();
-        match first.filter(|_| !self.breaks(RuleFlaw::ShowsVoteCount)) {
+        match first {
             None => (Outcome::Passed, Progress::Passed),
             // It lost to a concurrent motion, and may never have had an effect.
             Some(moved) if moved < self.passed_at(motion) => {
@@ -153,7 +157,11 @@ impl Federation {
         key: &PublicKey,
         meant: Option<MotionId>,
     ) -> Option<MotionId> {
-        let council = self.charter().filter(|_| !self.breaks(RuleFlaw::IgnoresCompetitors))?;
+        if self.breaks(RuleFlaw::IgnoresCompetitors) {
+            return None;
+        }
+
+        let council = self.charter()?;
         let competes = |motion: &&Motion| {
             let Some(next) = proposed(motion) else { return false };
             let seat = self.seat_of(council, key).or_else(|| self.seat_of(next, key));

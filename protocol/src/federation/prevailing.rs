@@ -124,8 +124,9 @@ impl<'a> Prevailing<'a> {
     pub(super) fn decisions(&self) -> impl Iterator<Item = MotionId> {
         let ending = self.ending.map(|(_, motion)| motion.id());
         let quota = self.quota.map(|quota| quota.motion);
-        let all = [self.admission, ending, quota];
-        all.into_iter().flatten().filter(|_| self.card.is_some())
+        let was_admitted = self.card.is_some();
+        let decisions = if was_admitted { [self.admission, ending, quota] } else { [None; 3] };
+        decisions.into_iter().flatten()
     }
 
     /// Returns the agency's current or former membership, or `None` if it was never admitted.

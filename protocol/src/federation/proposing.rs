@@ -127,7 +127,9 @@ impl Federation {
             Standing::Suspended | Standing::Revoked { .. } => !member.card.has_same_entry(card),
             Standing::Resigned => false,
         });
-        if let Some(member) = updated.filter(|_| !self.breaks(RuleFlaw::CardPardons)) {
+        if let Some(member) = updated
+            && !self.breaks(RuleFlaw::CardPardons)
+        {
             return member.generation;
         }
         let endings = rivals.iter().filter_map(|it| ending(&it.statement().decision));

@@ -53,10 +53,13 @@ impl Federation {
         if self.does_more_than_rename(motion) && !self.breaks(RuleFlaw::CardPardons) {
             return Some(Objection::TwoDecisions);
         }
+        if self.breaks(RuleFlaw::IgnoresRivals) {
+            return None;
+        }
+
         let mut binding = self.motions_about(agency).filter(|other| self.is_bound_by(key, other));
         binding
             .find(|other| self.reverses(other, motion) || self.reverses(motion, other))
-            .filter(|_| !self.breaks(RuleFlaw::IgnoresRivals))
             .map(|other| Objection::OutOfOrder(other.id()))
     }
 

@@ -231,9 +231,14 @@ impl Federation {
         let seats = council.statement().seats.iter();
         seats
             .filter_map(|seat| {
-                let is_for = cast(seat, true);
-                let when =
-                    if in_favour { is_for } else { cast(seat, false).filter(|_| is_for.is_none()) };
+                let voted_for_at = cast(seat, true);
+                let when = if in_favour {
+                    voted_for_at
+                } else if voted_for_at.is_some() {
+                    None
+                } else {
+                    cast(seat, false)
+                };
                 when.map(|when| (seat, when))
             })
             .collect()

@@ -86,7 +86,10 @@ impl Inquiry {
         cose::verify(&key, Domain::Confirmation, federation, payload, &signature).ok()?;
         let (digest, answer): (Digest, ByteBuf) =
             codec::decode(payload, CONFIRMATION_BYTES_MAX).ok()?;
-        Answer::decode(&answer).ok().filter(|_| digest == self.digest())
+        if digest != self.digest() {
+            return None;
+        }
+        Answer::decode(&answer).ok()
     }
 }
 

@@ -74,18 +74,20 @@ impl<S: Store> Replica<S> {
         !self.is_short_of_room && self.has_share(from, 1)
     }
 
-    fn has_share(&self, from: &NodeId, room: usize) -> bool {
-        let share = self.peers.get(from).and_then(|peer| {
-            // Node identities are free too, so the allowance for a node's first agency is limited.
-            let shares = if peer.has_introduced_agency { 1 } else { 2 };
-            Some((peer.network?, shares * AGENCIES_PER_NETWORK_MAX))
-        });
-        let share = share.filter(|_| self.council.is_open());
-        let has_share = share.is_none_or(|(network, share)| {
-            let taken = self.slots.taken.get(&network).copied().unwrap_or_default();
-            taken + room <= share
-        });
-        has_share && self.catalogues.len() < AGENCIES_MAX
+    fn has_share(&self, from: &NodeId, slots: usize) -> bool {
+        if self.catalogues.len() >= AGENCIES_MAX {
+            return false;
+        }
+        if !self.council.is_open() {
+            return true;
+        }
+        let Some(peer) = self.peers.get(from) else { return true };
+        let Some(network) = peer.network else { return true };
+
+        // Node identities are free too, so the allowance for a node's first agency is limited.
+        let shares = if peer.has_introduced_agency { 1 } else { 2 };
+        let taken = self.slots.taken.get(&network).copied().unwrap_or_default();
+        taken + slots <= shares * AGENCIES_PER_NETWORK_MAX
     }
 
     /// Charges an accepted agency to the network of `from`.

@@ -85,8 +85,10 @@ impl<S: Store> Replica<S> {
     /// Records that a peer knows all kinds of act, and can reconcile applications.
     #[doc(hidden)]
     pub fn offer_later_acts(&mut self, peer: NodeId) {
-        let state = self.peers.get_mut(&peer).filter(|it| !it.knows_later_acts);
-        if let Some(state) = state.filter(|_| !self.council.is_open()) {
+        if !self.council.is_open()
+            && let Some(state) = self.peers.get_mut(&peer)
+            && !state.knows_later_acts
+        {
             state.knows_later_acts = true;
             self.plan_round(peer, self.now);
         }

@@ -421,7 +421,9 @@ impl<S: Store> Replica<S> {
         let SiftedRecords { good, bad } = self.sift(&held, records)?;
 
         let head = (!more).then_some(&head);
-        if let Some(head) = head.filter(|_| !bad.is_empty()) {
+        if let Some(head) = head
+            && !bad.is_empty()
+        {
             // The head may commit to records with invalid signatures.
             let bad = bad.into_iter().map(|record| (record, Standing::Quarantined));
             let mut all: Vec<(Record, Standing)> = good.iter().cloned().chain(bad).collect();

@@ -67,7 +67,10 @@ impl<S: Store> Replica<S> {
     fn learn_pin_keys(&mut self, from: NodeId, statements: &[Vec<u8>], head: &Head) -> bool {
         let id = head.agency();
         let is_pin = matches!(self.admittance(&id), Admittance::Pinned(pin) if pin == head);
-        let Some(held) = self.catalogues.get(&id).filter(|_| is_pin) else { return false };
+        if !is_pin {
+            return false;
+        }
+        let Some(held) = self.catalogues.get(&id) else { return false };
         if head.verify(&held.agency, &self.federation).is_ok() {
             return false;
         }
@@ -299,8 +302,11 @@ impl<S: Store> Replica<S> {
     pub(super) fn cut_overrun(&mut self) -> Result<bool, S::Error> {
         let overrun = core::mem::take(&mut self.overrun);
         for agency in &overrun {
-            let head = self.catalogues.get(agency).and_then(|held| held.claimed.clone());
-            let Some(head) = head.filter(|_| !self.is_blocked(agency)) else { continue };
+            if self.is_blocked(agency) {
+                continue;
+            }
+            let claimed = self.catalogues.get(agency).and_then(|held| held.claimed.clone());
+            let Some(head) = claimed else { continue };
             self.remove_after(*agency, head.position())?;
 
             let Some(mut catalogue) = self.catalogues.get(agency).cloned() else { continue };

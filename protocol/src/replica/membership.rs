@@ -353,9 +353,10 @@ impl<S: Store> Replica<S> {
         statements: Vec<Vec<u8>>,
     ) -> Result<(), String> {
         // The keys of a frozen or pinned agency must not change.
-        let is_full = self.admittance(&agency) == Admittance::Full;
-        let held = self.catalogues.get(&agency).filter(|_| is_full);
-        let Some(held) = held else { return Ok(()) };
+        if self.admittance(&agency) != Admittance::Full {
+            return Ok(());
+        }
+        let Some(held) = self.catalogues.get(&agency) else { return Ok(()) };
         if held.agency.has_stated(&statements) {
             return Ok(());
         }

@@ -152,7 +152,7 @@ impl Account {
 
     /// Returns when the current throttling began, or `None` if the peer is not throttled.
     pub fn throttled_since(&self, now: Timestamp) -> Option<Timestamp> {
-        self.throttled_since.filter(|_| self.is_throttled(now))
+        if self.is_throttled(now) { self.throttled_since } else { None }
     }
 
     /// Returns the number of unexpired strikes.

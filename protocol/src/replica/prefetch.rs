@@ -37,7 +37,11 @@ impl<S: Store> Replica<S> {
         key_index: u32,
         until: Position,
     ) -> Option<Prefetch> {
-        let head = held.head.as_ref().filter(|_| held.claimed.is_none())?;
+        if held.claimed.is_some() {
+            return None;
+        }
+
+        let head = held.head.as_ref()?;
         let agency = held.id();
         let after = head.position();
         let goes_on = head.key_index() == key_index

@@ -209,9 +209,11 @@ impl<S: Store> Replica<S> {
         let usage = self.quotas.0.get(&agency)?;
         let changes = (Quota::Changes, usage.changes.ready_at(1, now));
         let heads = (Quota::Heads, usage.completed.ready_at(1, now));
-        let over = [changes, heads].into_iter().filter(|(_, at)| *at > now);
+        let exceeded = [changes, heads].into_iter().filter(|(_, at)| *at > now);
+        let longest_delay = exceeded.max_by_key(|(_, at)| *at)?;
+
         // A fetch in progress is always finished. This is checked last because it computes a hash.
-        over.max_by_key(|(_, at)| *at).filter(|_| catalogue.fulfils(held))
+        catalogue.fulfils(held).then_some(longest_delay)
     }
 
     /// Returns whether an agency's claimed head exceeds its quota, so that its records are not

@@ -20,7 +20,7 @@ pub(super) fn missing_records(catalogue: &Catalogue, head: &Head) -> Option<u64>
     let is_fetched = catalogue.cursor == head.position()
         && catalogue.is_checked()
         && catalogue.withdrawal_count == signed.withdrawal_count;
-    signed.live_count.checked_sub(catalogue.live_count).filter(|_| is_fetched)
+    if is_fetched { signed.live_count.checked_sub(catalogue.live_count) } else { None }
 }
 
 impl<S: Store> Replica<S> {
@@ -110,8 +110,8 @@ impl<S: Store> Replica<S> {
     #[doc(hidden)]
     pub fn recover_without_dropped(&mut self, now: Timestamp) -> Result<Vec<Output>, S::Error> {
         self.now = now;
-        let own = self.own_agency().filter(|_| self.unrecovered_records().is_some());
-        if let Some(own) = own
+        if let Some(own) = self.own_agency()
+            && self.unrecovered_records().is_some()
             && let Some(catalogue) = self.catalogues.change(&own)
         {
             // The next head follows this one, and keeps its floor.
@@ -124,9 +124,14 @@ impl<S: Store> Replica<S> {
     /// Opens the replica of another federation, for the same agency.
     #[doc(hidden)]
     pub fn open_other(&self, store: S, federation: Federation) -> Result<Self, S::Error> {
-        let own = self.own.as_ref().filter(|_| !self.is_superseded()).and_then(|own| {
-            Some((self.catalogues.get(&own.signer.agency())?.agency.clone(), own.signer.clone()))
-        });
+        let own = if !self.is_superseded()
+            && let Some(own) = &self.own
+            && let Some(catalogue) = self.own_catalogue()
+        {
+            Some((catalogue.agency.clone(), own.signer.clone()))
+        } else {
+            None
+        };
         Self::open(store, federation, own, 0, self.now)
     }
 }

@@ -120,7 +120,11 @@ impl<S: Store> Replica<S> {
     /// Returns an agency's head if its catalogue may be served, and `is_ready` for that.
     fn head_if(&self, agency: &AgencyId, is_ready: fn(&Catalogue, &Head) -> bool) -> Option<&Head> {
         let is_served = self.is_compared(agency) && !self.is_blocked(agency);
-        let catalogue: &Catalogue = self.catalogues.get(agency).filter(|_| is_served)?;
+        if !is_served {
+            return None;
+        }
+
+        let catalogue = self.catalogues.get(agency)?;
         let (counted, _) = self.counted_heads(catalogue);
         let head = catalogue.head.as_ref().filter(|head| Some(*head) == counted);
         head.filter(|head| is_ready(catalogue, head))

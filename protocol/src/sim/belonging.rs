@@ -19,7 +19,10 @@ use crate::wire::{AgencyHead, Gossip, Response};
 impl Simulation {
     fn honest_replica(&self, index: usize) -> Option<&Replica<Disk>> {
         let is_checked = self.charter.is_some() && self.is_honest(index);
-        self.nodes.get(index).filter(|_| is_checked)?.replica()
+        if !is_checked {
+            return None;
+        }
+        self.nodes.get(index)?.replica()
     }
 
     fn intruded(&self, what: &str) -> Run {
@@ -229,9 +232,13 @@ impl Simulation {
     /// Describes each case in which an honest node's view of an agency differs from the council's
     /// decision.
     pub(super) fn council_differences(&self) -> Vec<String> {
+        if self.charter.is_none() {
+            return Vec::new();
+        }
+
         let fates = self.fates();
         let mut lines = Vec::new();
-        for index in (0..self.honest).filter(|_| self.charter.is_some()) {
+        for index in 0..self.honest {
             let Some(replica) = self.honest_replica(index) else {
                 lines.push(format!("{index} is down"));
                 continue;

@@ -200,7 +200,10 @@ impl Simulation {
 
     /// Records that a node has throttled a peer.
     fn throttled(&mut self, index: usize, peer: NodeId) {
-        let Some(other) = self.index_of(peer).filter(|_| self.is_honest(index)) else { return };
+        if !self.is_honest(index) {
+            return;
+        }
+        let Some(other) = self.index_of(peer) else { return };
         if self.is_honest(other) {
             self.tally.honest_throttled += 1;
         } else {
@@ -349,7 +352,9 @@ impl Simulation {
             return Ok(());
         };
 
-        if let Some(sabotage) = self.sabotage.filter(|_| node.is_honest()) {
+        if let Some(sabotage) = self.sabotage
+            && node.is_honest()
+        {
             replica.plant(sabotage);
         }
         if node.starts > 0 && node.is_honest() {

@@ -141,8 +141,9 @@ impl Simulation {
     /// Lets a leaf prefer a hub that has delivered an overdue head, as the real driver does.
     pub(super) fn note_delivery(&mut self, index: usize, agency: AgencyId, peer: NodeId) {
         let now = self.local(index);
-        if let Some(choice) =
-            self.hubs.as_mut().filter(|_| !self.chaotic).and_then(|it| it.leaves.get_mut(&index))
+        if !self.chaotic
+            && let Some(hubs) = &mut self.hubs
+            && let Some(choice) = hubs.leaves.get_mut(&index)
             && let Some(replica) = self.nodes.get(index).and_then(|node| node.replica())
             && replica.head_age(&agency, now).is_some_and(|age| age >= OVERDUE_AFTER)
         {

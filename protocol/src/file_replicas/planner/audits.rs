@@ -64,7 +64,10 @@ impl Planner {
     }
 
     pub(super) fn next_audit(&self) -> Option<Timestamp> {
-        self.askable().map(|(at, _)| at).min().filter(|_| self.free_audit_slots() > 0)
+        if self.free_audit_slots() == 0 {
+            return None;
+        }
+        self.askable().map(|(at, _)| at).min()
     }
 
     pub(super) fn start_audits(&mut self) {
@@ -75,7 +78,8 @@ impl Planner {
         for (_, agency) in ready {
             let Some(peer) = self.peers.get_mut(&agency) else { continue };
             let is_needed = now <= peer.needed_until;
-            let Some(offer) = self.offers.get(&agency).filter(|_| is_needed) else {
+            let offer = if is_needed { self.offers.get(&agency) } else { None };
+            let Some(offer) = offer else {
                 self.peers.remove(&agency);
                 continue;
             };

@@ -113,8 +113,8 @@ impl Planner {
         let is_first_check = status.is_checking && status.holders.is_empty();
         let oldest = status.holders.iter().map(|(_, at)| *at).min();
         let replies = watch.checks.iter().filter_map(|(_, check)| check.map(|check| check.at));
-        status.checked_at =
-            oldest.or_else(|| replies.min()).or(Some(reviewed_at)).filter(|_| !is_first_check);
+        let checked_at = oldest.or_else(|| replies.min()).unwrap_or(reviewed_at);
+        status.checked_at = if is_first_check { None } else { Some(checked_at) };
         status.is_checking |= self.watches.is_due(key, self.now);
 
         let missing = REPLICAS_TARGET.saturating_sub(status.holders.len());
@@ -150,7 +150,11 @@ impl Planner {
 
     /// Returns this node's own state as a holder, or `None` if it is not a candidate.
     fn own_state(&self, key: &FileKey) -> Option<Result<Timestamp, HolderState>> {
-        let listing = self.listings.get(key).filter(|_| key.agency != self.own)?;
+        if key.agency == self.own {
+            return None;
+        }
+
+        let listing = self.listings.get(key)?;
         let reply = match self.copies.get(key) {
             Some(copy) if copy.state == State::Held => {
                 let is_recent = |at: &Timestamp| self.now.since(*at) <= 2 * self.timing.audit_every;

@@ -169,7 +169,11 @@ impl Federation {
                     challenge.chunk,
                     content,
                 );
-                proof.filter(|_| member.has_file).map_or(Reply::Absent, Reply::Proof)
+                if member.has_file {
+                    proof.map_or(Reply::Absent, Reply::Proof)
+                } else {
+                    Reply::Absent
+                }
             })
         });
         Some(Answer { agency: agency(to), replies: replies.collect() })

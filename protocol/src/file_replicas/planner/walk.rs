@@ -302,7 +302,8 @@ impl Planner {
             Role::Pinned | Role::Replica | Role::SmallCopy => now,
         };
         let requested_until = copy.requested_at.map(|at| at.after(2 * timing.audit_every));
-        let earliest = requested_until.filter(|_| !is_leaving).unwrap_or_default();
+        let earliest =
+            if is_leaving { Timestamp::default() } else { requested_until.unwrap_or_default() };
         let release_at = walk.watch.release_at.unwrap_or(first_attempt).max(earliest);
         walk.watch.release_at = Some(release_at);
         if walk.releasing_since != Some(release_at) {

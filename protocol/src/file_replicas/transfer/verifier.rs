@@ -62,7 +62,11 @@ impl Verifier {
             PieceQuestion::Leaves(file) => (file, None),
             PieceQuestion::Piece(file, number) => (file, Some(number)),
         };
-        let verdict = match (answer.filter(|_| file == self.file), piece) {
+        if file != self.file {
+            return Checked { piece, verdict: Verdict::Absent };
+        }
+
+        let verdict = match (answer, piece) {
             (None, _) => Verdict::Absent,
             (Some(answer), None) => self.check_leaves(answer),
             (Some(answer), Some(number)) => self.check_piece(number, answer),

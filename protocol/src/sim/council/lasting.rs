@@ -176,7 +176,11 @@ impl Simulation {
         let peer = (index + 1) % NODES;
         let present = self.node(index).clone();
         let backup = self.lasting.as_mut().and_then(|it| it.backups.insert(index, present));
-        let Some(backup) = backup.filter(|_| !self.floods) else { return Ok(()) };
+        let Some(backup) = backup else { return Ok(()) };
+        if self.floods {
+            return Ok(());
+        }
+
         self.exchange(index, peer)?;
         self.note(|_| format!("node {index} is restored from a backup"));
         let missed = lacking(self.node(peer), &backup);
@@ -214,8 +218,11 @@ impl Simulation {
             .lasting
             .as_mut()
             .is_none_or(|it| core::mem::replace(&mut it.has_old_motions, true));
-        let Some(agency) = self.people.last().map(|it| it.agency.id()).filter(|_| !is_repeated)
-        else {
+        if is_repeated {
+            return Ok(());
+        }
+
+        let Some(agency) = self.people.last().map(|person| person.agency.id()) else {
             return Ok(());
         };
         for generation in (100..).take(MOTIONS_PER_SEAT_MAX + 1) {
@@ -293,7 +300,9 @@ impl Simulation {
         let Some((lasting, node)) = self.lasting.as_mut().zip(self.nodes.get(index)) else {
             return Ok(());
         };
-        let (now, Some(council)) = (in_force(node), node.charter()) else { return Ok(()) };
+        let Some(council) = node.charter() else { return Ok(()) };
+
+        let now = in_force(node);
         let before = lasting.in_force.insert(index, now.clone()).unwrap_or_default();
         for ended in before.difference(&now).filter_map(|id| self.ledger.motions().get(id)) {
             self.require(

@@ -105,7 +105,12 @@ impl Person {
     /// Returns the key with which it sits on a council.
     pub(super) fn key_on(&self, council: &Charter) -> Option<&SecretKey> {
         let at = self.seat_keys.iter().position(|key| council.seat(&key.public()).is_some())?;
-        self.recovered.as_ref().filter(|_| at == 0).or(self.seat_keys.get(at))
+        if at == 0
+            && let Some(recovered) = &self.recovered
+        {
+            return Some(recovered);
+        }
+        self.seat_keys.get(at)
     }
 
     pub(super) fn owns(&self, key: &PublicKey) -> bool {

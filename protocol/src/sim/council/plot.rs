@@ -178,7 +178,11 @@ impl Simulation {
         let replaced: Vec<Charter> =
             self.node(node).charters().map(|(charter, _)| charter.clone()).collect();
         let at = self.index(replaced.len().saturating_sub(1));
-        let Some(council) = replaced.get(at).filter(|_| replaced.len() > 1) else { return };
+        if replaced.len() <= 1 {
+            return;
+        }
+        let Some(council) = replaced.get(at) else { return };
+
         self.tally.did(Deed::Stale);
         let about = self.index(self.people.len());
         if let Some(agency) = self.people.get(about).map(Person::id) {
@@ -214,11 +218,11 @@ impl Simulation {
 
     fn flood(&mut self, key: &SecretKey) {
         let Some(council) = self.some_charter() else { return };
-        let agency = self.people.first().map(Person::id);
-        let Some(agency) = agency.filter(|_| council.seat(&key.public()).is_some()) else { return };
-        if self.tally.deeds.contains_key(&Deed::Flood) {
+        let Some(agency) = self.people.first().map(Person::id) else { return };
+        if council.seat(&key.public()).is_none() || self.tally.deeds.contains_key(&Deed::Flood) {
             return;
         }
+
         self.tally.did(Deed::Flood);
         let acts: Vec<Vec<u8>> = (0..MOTIONS_PER_SEAT_MAX + 16)
             .map(|serial| {

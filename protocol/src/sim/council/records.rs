@@ -38,7 +38,11 @@ impl Simulation {
     /// Sometimes lets an agency publish, whatever its standing. Most nodes hear of it.
     pub(super) fn publish(&mut self) {
         let author = self.index(DISPUTED * 10);
-        let person = self.people.get(author).filter(|_| author < DISPUTED);
+        if author >= DISPUTED {
+            return;
+        }
+
+        let person = self.people.get(author);
         let Some(head) = person.and_then(|it| it.head(&self.id, self.step, self.now())) else {
             return;
         };
@@ -60,7 +64,11 @@ impl Simulation {
         let is_new = self.held(index, &agency).is_none_or(|held| held.rank() < head.rank());
         // The agency's own node is shut down in the end, so its copy does not count.
         let is_own = self.people.get(index).is_some_and(|it| it.id() == agency);
-        if let Some(lasting) = self.lasting.as_mut().filter(|_| is_allowed && is_new && !is_own) {
+        if is_allowed
+            && is_new
+            && !is_own
+            && let Some(lasting) = &mut self.lasting
+        {
             lasting.records.held.insert((index, agency), head.clone());
             lasting.records.received.insert((index, agency), head.clone());
         }

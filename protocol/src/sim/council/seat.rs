@@ -34,7 +34,11 @@ impl Simulation {
         let Some(member) = self.node(index).member(&person.id()) else { return Ok(()) };
         let subject = member.card.resignation();
         let key = person.key(&member.card.statement().council_key).cloned();
-        let Some(key) = key.filter(|_| member.standing == Standing::Member) else { return Ok(()) };
+        let Some(key) = key else { return Ok(()) };
+        if member.standing != Standing::Member {
+            return Ok(());
+        }
+
         let vote = self.voted(&key, subject, true);
         if let Some(person) = self.people.get_mut(index) {
             person.apply(&id, now);
@@ -291,9 +295,14 @@ impl Simulation {
         let ended = self.node(index).members();
         let ended = ended.filter(|(_, member)| member.standing != Standing::Member);
         let ended: Vec<AgencyId> = ended.map(|(agency, _)| *agency).collect();
-        let back = self.people.iter().position(|person| ended.contains(&person.id()));
-        let back = back.filter(|_| self.per_mille(700));
-        let about = back.unwrap_or_else(|| self.index(self.people.len()));
+        let former_member = self.people.iter().position(|person| ended.contains(&person.id()));
+        let about = if let Some(former_member) = former_member
+            && self.per_mille(700)
+        {
+            former_member
+        } else {
+            self.index(self.people.len())
+        };
 
         let kind = self.below(6);
         let serial = u32::try_from(self.below(4)).unwrap_or(0);
