@@ -36,7 +36,9 @@ pub(crate) async fn page(app: App, request: PageRequest) -> PageResult {
         query
             .tables
             .append(&mut take_query(&mut TableRequest::read(&add.unwrap_or_default())?).tables);
-        if let Some(name) = query.tables.keys().next().filter(|_| query.sql.trim().is_empty()) {
+        if query.sql.trim().is_empty()
+            && let Some(name) = query.tables.keys().next()
+        {
             query.sql = format!("SELECT *\nFROM {name}\nLIMIT 100");
         }
         return Ok(

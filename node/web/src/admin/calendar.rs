@@ -97,7 +97,7 @@ pub(super) fn strip(ui: &AdminUi<'_>, calendar: &Calendar) -> Html {
 
 fn cell(ui: &AdminUi<'_>, period: &CalendarPeriod<'_>, row: &str) -> Html {
     let label = period_label(period.days);
-    let first = label.split('/').next().filter(|_| !row.is_empty());
+    let first = if row.is_empty() { None } else { label.split('/').next() };
     let short =
         first.and_then(|first| first.strip_prefix(row)?.strip_prefix('-')).unwrap_or(&label);
     let files: Vec<&str> = period.parts.iter().map(|part| part.file.as_str()).collect();

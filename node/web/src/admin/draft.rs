@@ -270,7 +270,10 @@ impl SavedDraft {
         if is_unknown && draft.publisher_name.trim().is_empty() {
             faults.push(FieldFault::new("publisher_name", Fault::Missing));
         }
-        Ok(made.filter(|_| faults.is_empty()).unwrap_or(Err(EditError::Fields(faults))))
+        Ok(match made {
+            Some(made) if faults.is_empty() => made,
+            _ => Err(EditError::Fields(faults)),
+        })
     }
 }
 

@@ -143,7 +143,7 @@ fn all(ui: &AdminUi<'_>, index: &Index, council: &Council, state: &State) -> Htm
         }
         section.more-tasks {
             h2 { (text(msg::MORE_TASKS)) }
-            @if let Some(charter) = report.charter.as_ref().filter(|_| may_move) {
+            @if may_move && let Some(charter) = report.charter.as_ref() {
                 (amend(ui, report, charter, amendments > 0, state.typed("amend", "")))
             }
             (hiding(ui, &index.hidden().list().hidden, state.typed("hide", "")))

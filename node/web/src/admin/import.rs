@@ -101,9 +101,9 @@ pub(super) async fn form(app: App, signed: SignedIn) -> Response {
         let staged = workspace.import.as_ref()?;
         Some((staged.name.clone(), staged.fault.clone()?))
     });
-    let failed = failed.flatten().filter(|_| fault == "unreadable");
+    let failed = if fault == "unreadable" { failed.flatten() } else { None };
     let typed = app.with_workspace(&signed.key, |workspace| workspace.typed.address.clone());
-    let typed = typed.filter(|_| fault == "address").unwrap_or_default();
+    let typed = if fault == "address" { typed.unwrap_or_default() } else { String::new() };
     signed.show(app, move |_, ui| Ok(form_page(ui, &fault, &typed, failed))).await
 }
 

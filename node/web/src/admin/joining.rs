@@ -133,7 +133,10 @@ impl Following {
         file: &WaitingFile,
     ) -> PageResult<Self> {
         let is_settled = file.placement != Placement::Undecided && !file.is_misfit();
-        let Some(table) = file.schemas.first().filter(|_| is_settled).cloned() else {
+        if !is_settled {
+            return Ok(Self::default());
+        }
+        let Some(table) = file.schemas.first().cloned() else {
             return Ok(Self::default());
         };
         let mut specifications = stated(app, signed, target).await?;

@@ -99,15 +99,16 @@ fn new_note(fields: &Fields, language: Language) -> NewNote {
         None => kind_of(fields),
     };
     let state = state_of(fields);
-    let address = |name| some(name).map(|address| address_meant(&address));
-    let is_tool = kind == NoteKind::Tool;
+    let address = some("page").map(|address| address_meant(&address));
+    let (page, code_repository) =
+        if kind == NoteKind::Tool { (None, address) } else { (address, None) };
     NewNote {
         title: in_language("title"),
         text: in_language("text"),
         about: answers.or_else(|| some("about")).into_iter().collect(),
         creator: some("creator"),
-        page: address("page").filter(|_| !is_tool).into_iter().collect(),
-        code_repository: address("page").filter(|_| is_tool),
+        page: page.into_iter().collect(),
+        code_repository,
         cost: some("cost"),
         state,
         dataset: some("dataset").into_iter().collect(),

@@ -54,9 +54,9 @@ pub(super) async fn page(
 }
 
 fn overview(app: &App, ui: &AdminUi<'_>, uploads: Vec<Html>, done: &str) -> Html {
-    let council = app.council.as_ref().filter(|_| ui.may_open(govern::PATH));
+    let council = if ui.may_open(govern::PATH) { app.council.as_ref() } else { None };
     let council = council.map(|council| (council, council.report()));
-    let details = app.own_details.as_ref().filter(|_| ui.may_open(setup::PATH));
+    let details = if ui.may_open(setup::PATH) { app.own_details.as_ref() } else { None };
     let has_sources = app.reporter().sources_status().total > 0;
     let steps = details.and_then(|details| details.first_steps(has_sources));
     let file = entrance::form(ui.frame, ui.csrf_token, Chosen::Draft(""), done == "none");
@@ -167,10 +167,18 @@ fn membership(ui: &AdminUi<'_>, report: &CouncilReport) -> Html {
 
 /// Counts the applications that this agency could take up, and that no council member has yet.
 fn new_applications(report: &CouncilReport) -> usize {
+    if !report.own.has_seat {
+        return 0;
+    }
+
     let has_motion = |agency| {
         let mut motions = report.motions.iter();
-        motions.any(|one| one.progress == MotionProgress::Open && one.agency == Some(agency))
+        motions
+            .any(|motion| motion.progress == MotionProgress::Open && motion.agency == Some(agency))
     };
-    let waiting = report.applications.iter().filter(|_| report.own.has_seat);
-    waiting.filter(|one| one.refused.is_none() && !has_motion(one.agency)).count()
+    report
+        .applications
+        .iter()
+        .filter(|application| application.refused.is_none() && !has_motion(application.agency))
+        .count()
 }

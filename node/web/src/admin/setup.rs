@@ -71,7 +71,7 @@ pub(super) async fn page(app: App, signed: SignedIn) -> Response {
 fn portal_urls(form: &DetailsForm<'_>) -> Html {
     let delivers = form.values.get(Field::Licence) != Some(national::NO_PORTAL);
     html! {
-        @if let Some(urls) = national::urls_at_hubs(form.details.index()).filter(|_| delivers) {
+        @if delivers && let Some(urls) = national::urls_at_hubs(form.details.index()) {
             h2 #portal { (form.ui.text(msg::PORTAL_URL)) }
             p { (form.ui.text(msg::PORTAL_URL_TEXT)) }
             ul { @for url in &urls { li { code.id { (url) } } } }
@@ -120,7 +120,8 @@ pub(super) async fn save(app: App, request: Request) -> PageResult {
         Err(error) => return Err(ApiError::internal_for_operator(&error).into()),
     };
     let make = move |_: &_, ui: &AdminUi<'_>| {
-        let (details, values) = (&details, &typed.over(&details.current()));
+        let details = &details;
+        let values = &typed.over(&details.current());
         let form = DetailsForm { ui, details, values, faults: &faults, is_in_guide: is_from_guide };
         let is_logo_lost = had_logo && !faults.iter().any(|(field, _)| *field == Field::Logo);
         Ok(around(&form, &errors(ui, &faults, is_logo_lost)))

@@ -67,7 +67,10 @@ pub(super) async fn list(app: App, signed: SignedIn) -> Response {
     let done = signed.param("done");
     let fault = signed.param("fault");
     let typed = app.with_workspace(&signed.key, |workspace| workspace.typed.clone());
-    let typed = typed.filter(|_| !fault.is_empty()).unwrap_or_default();
+    let typed = match typed {
+        Some(typed) if !fault.is_empty() => typed,
+        _ => RejectedInput::default(),
+    };
     signed.show(app, move |_, ui| Ok(page(ui, &listed, &done, &fault, &typed))).await
 }
 

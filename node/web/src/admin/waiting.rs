@@ -342,8 +342,10 @@ impl WaitingFile {
     /// Adapts a schema that may describe the redacted file, so that it holds when columns return.
     fn fit_to_original(&self, schema: &mut TableSchema, originals: &[SourceTable], is_whole: bool) {
         let named = originals.iter().find(|table| table.name == schema.source);
-        let original = named.or(originals.first().filter(|_| originals.len() == 1));
-        let headers = original.filter(|_| !schema.columns.is_empty()).map(|table| &table.columns);
+        let only = if originals.len() == 1 { originals.first() } else { None };
+        let original = named.or(only);
+        let headers =
+            if schema.columns.is_empty() { None } else { original.map(|table| &table.columns) };
         let stated = SourceTable::from_schema(schema).columns;
         for (place, header) in headers.into_iter().flatten().enumerate() {
             if !stated.contains(header) {
@@ -472,7 +474,9 @@ impl WaitingFile {
         let mut options = self.options(schemas.clone(), language);
         options.anyway = anyway;
         // A draft names its specifications in its description.
-        options.conforms_to.extend(self.joins.clone().filter(|_| options.dataset.is_some()));
+        if options.dataset.is_some() {
+            options.conforms_to.extend(self.joins.clone());
+        }
         let plan = self.prepare(publisher, options).await?;
         let is_superseded = plan.replaced_edition() != self.replaced_edition
             && plan.replaced_edition() != Some(self.read.edition.file);

@@ -70,10 +70,14 @@ pub(crate) fn group_of<'r>(
     request: &'r Request,
     field: &Field,
 ) -> Option<&'r GroupBy> {
-    let is_its = |group: &&GroupBy| {
-        table.field(&group.column).is_some_and(|source| source.key() == field.key())
-    };
-    request.groups.iter().find(is_its).filter(|_| field.aggregate().is_none())
+    if field.aggregate().is_some() {
+        return None;
+    }
+
+    request
+        .groups
+        .iter()
+        .find(|group| table.field(&group.column).is_some_and(|source| source.key() == field.key()))
 }
 
 /// Returns the filters for the rows that have a group's value in one of its columns.

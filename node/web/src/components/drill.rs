@@ -97,8 +97,11 @@ impl Drill {
         }
         let fixed = chart.only.iter().filter(|(key, _)| is_column(key));
         let mut fixed: Vec<_> = fixed.map(|(key, value)| (equal_to(key), value.clone())).collect();
-        let summed = chart.measure.clone().filter(|_| chart.operation == Operation::Sum);
-        fixed.extend(summed.map(|column| (TOTAL.to_owned(), column)));
+        if chart.operation == Operation::Sum
+            && let Some(column) = &chart.measure
+        {
+            fixed.push((TOTAL.to_owned(), column.clone()));
+        }
         let of_label = |label: &String| {
             if !is_value(label) {
                 return Self::default();

@@ -232,7 +232,7 @@ impl Failure {
                     | Cause::Known(Situation::NoDataset | Situation::BadId)
             )
         );
-        if let Some((id, true)) = self.dataset().filter(|_| !lacks_dataset) {
+        if !lacks_dataset && let Some((id, true)) = self.dataset() {
             links.push((to(&format!("/dataset/{id}")), msg::TO_DATASET));
         }
         if let Some(entry) = withdrawn {

@@ -178,9 +178,11 @@ pub(crate) fn roles(frame: &Frame, roles: &NetworkRoles) -> Html {
         @if roles.role.is_some() {
             p #role {
                 (frame.text(hubs::role(roles)))
-                @for (number, hub) in roles.hubs.iter().filter(|_| roles.leaves > 0).enumerate() {
-                    @if number == 0 { " " (frame.text(council::HUBS)) ": " } @else { ", " }
-                    (hub.name) @if hub.is_down { " (" (frame.text(council::HUB_DOWN)) ")" }
+                @if roles.leaves > 0 {
+                    @for (number, hub) in roles.hubs.iter().enumerate() {
+                        @if number == 0 { " " (frame.text(council::HUBS)) ": " } @else { ", " }
+                        (hub.name) @if hub.is_down { " (" (frame.text(council::HUB_DOWN)) ")" }
+                    }
                 }
             }
         }

@@ -142,7 +142,8 @@ async fn dataset_page(app: App, name: DatasetName, request: PageRequest) -> Resp
             frame.with_preview(description.map_or("", |(text, _)| text), &format!("/dataset/{id}"));
         let is_own =
             view.summary.agency == index.own() && view.summary.kind == DatasetKind::Dataset;
-        let offer = secret.filter(|_| is_own).map(|secret| admin::offer(&frame, &secret, &view));
+        let offer =
+            if is_own { secret.map(|secret| admin::offer(&frame, &secret, &view)) } else { None };
         let tables = dataset::files::Tables::load(&loader, &view, table, &frame, &files_from)?;
         let used = index.used(&view.summary.agency, Some(&id), Day::of(now()))?;
         let same = related::same_data(&frame, index, &view, tables.main_schema(&view));

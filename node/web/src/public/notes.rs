@@ -216,10 +216,14 @@ pub(crate) fn rows(frame: &Frame, list: &NoteList) -> Html {
 
 /// Shows a note in a list. An answer is headed by the note that it answers.
 fn row(frame: &Frame, summary: &NoteSummary) -> Html {
-    let answered = summary.subjects.iter().find(|subject| subject.kind == SubjectKind::Note);
-    let answered = answered.filter(|_| summary.note.kind == NoteKind::Answer);
+    let answered = if summary.note.kind == NoteKind::Answer {
+        summary.subjects.iter().find(|subject| subject.kind == SubjectKind::Note)
+    } else {
+        None
+    };
     let (title, lang) = title(frame, summary);
     let text = frame.language.choose_text(&summary.note.text);
+    let has_excerpt = !summary.note.title.is_empty() || answered.is_some();
     html! {
         article.hit {
             h3 {
@@ -232,13 +236,15 @@ fn row(frame: &Frame, summary: &NoteSummary) -> Html {
                 }
             }
             (by(frame, summary))
-            @if let Some((text, lang)) = text.filter(|_| !summary.note.title.is_empty() || answered.is_some()) {
+            @if has_excerpt && let Some((text, lang)) = text {
                 p lang=[lang] { (cut(text, EXCERPT_CHARS_MAX)) }
             }
             p.tags {
                 (standing(frame, summary))
-                @for subject in summary.subjects.iter().take(SUBJECTS_SHOWN).filter(|_| answered.is_none()) {
-                    (tag(frame, subject))
+                @if answered.is_none() {
+                    @for subject in summary.subjects.iter().take(SUBJECTS_SHOWN) {
+                        (tag(frame, subject))
+                    }
                 }
             }
         }

@@ -273,14 +273,14 @@ fn notes_link(frame: &Frame, query: &SearchRequest, found: &SearchPage) -> Html 
     let kinds = found.facets.iter().find(|facet| facet.name == Term::Kind.name());
     let note = kind_name(DatasetKind::Note);
     let notes = kinds.and_then(|kinds| kinds.values.iter().find(|kind| kind.value == note));
-    let is_narrowed = |term| !query.filters.of(term).is_empty();
-    let notes = notes.filter(|_| !query.words.is_empty() || is_narrowed(Term::Theme));
+    let has_topic = !query.words.is_empty() || !query.filters.of(Term::Theme).is_empty();
+
     let about = query.filters.of(Term::Theme).iter().map(|theme| ("about", theme.as_str()));
     let agencies = query.filters.of(Term::Agency).iter().map(|id| ("agency", id.as_str()));
     let words = Some(("q", query.words.as_str())).filter(|(_, words)| !words.is_empty());
     let pairs: Vec<_> = words.into_iter().chain(about).chain(agencies).collect();
     html! {
-        @if let Some(notes) = notes {
+        @if has_topic && let Some(notes) = notes {
             p.meant {
                 a href=(notes::address(frame, &pairs)) {
                     (frame.counted(notes.count, [msg::ONE_FOUND, msg::FOUND]))

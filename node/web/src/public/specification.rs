@@ -79,9 +79,12 @@ struct Layout<'a> {
 impl Layout<'_> {
     fn link(&self, frame: &Frame, tab: Tab) -> String {
         let path = tab.path(self.specification);
-        match self.sheet.filter(|_| matches!(tab, Tab::Rows | Tab::Comparison)) {
-            Some(sheet) => sheet.link_to(&path, frame, |name, _| sheet.selects_rows(name), None),
-            None => frame.path(&path),
+        let shares_filters = matches!(tab, Tab::Rows | Tab::Comparison);
+        match self.sheet {
+            Some(sheet) if shares_filters => {
+                sheet.link_to(&path, frame, |name, _| sheet.selects_rows(name), None)
+            }
+            _ => frame.path(&path),
         }
     }
 
@@ -105,7 +108,7 @@ impl Layout<'_> {
                     }
                 }
                 (content)
-                @if let Some(text) = description.filter(|_| self.tab != Tab::Columns) {
+                @if self.tab != Tab::Columns && let Some(text) = description {
                     div.measure { (beginning(text, DESCRIPTION_BYTES_MAX)) }
                 }
             }

@@ -155,7 +155,7 @@ fn place(frame: &Frame, sql: &str, error: &SqlError) -> Html {
 fn described(frame: &Frame, source: &SqlSource, table: &OpenTable, is_open: bool) -> Html {
     let all = &source.rows;
     let columns = typed_columns(table.fields());
-    let file = all.editions.first().filter(|_| source.specification.is_none());
+    let file = if source.specification.is_none() { all.editions.first() } else { None };
     let path = source
         .specification
         .map(|id| format!("/specification/{id}/coverage"))

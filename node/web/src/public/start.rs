@@ -211,11 +211,11 @@ fn form(frame: &Frame) -> Html {
 
 /// Links to all datasets, and to those of the site's own agency.
 fn shortcuts(frame: &Frame, front: &StartPage) -> Html {
-    let own = frame.agency().filter(|_| front.own > 0 && front.agencies > 1);
+    let has_own_and_others = front.own > 0 && front.agencies > 1;
     html! {
         p.shortcuts {
             a href=(frame.path("/search")) { (frame.text(msg::EVERYTHING)) }
-            @if let Some(name) = own {
+            @if has_own_and_others && let Some(name) = frame.agency() {
                 a href=(of_agency(frame, &front.agency.to_string())) {
                     (frame.text(msg::ONLY_OWN)) " " (name)
                 }

@@ -63,7 +63,7 @@ pub(crate) fn tabs(frame: &Frame, view: View, agency: Option<&str>) -> Html {
         }
         @if page == View::Report { nav.options aria-label=(frame.text(msg::VIEWS)) {
             @for (of, path, name) in parts {
-                @let agency = agency.filter(|_| of != View::FailedSearches);
+                @let agency = if of == View::FailedSearches { None } else { agency };
                 a href=(frame.url(path, agency.map(|id| ("agency", id))))
                     aria-current=[(of == view).then_some("page")] { (frame.text(name)) }
             }

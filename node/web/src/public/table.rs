@@ -316,8 +316,11 @@ pub(crate) fn paging(
     let pin = paging_pin(&sheet.table);
     pages(frame, shown, total, step, |after| {
         let value = after.to_string();
-        let added = [(PAGED_FROM, pin.as_str()), ("_after", value.as_str())];
-        let added = added.into_iter().filter(|_| after > 0);
+        let added = if after > 0 {
+            vec![(PAGED_FROM, pin.as_str()), ("_after", value.as_str())]
+        } else {
+            Vec::new()
+        };
         format!("{}#rows", sheet.link(frame, |_, _| true, added))
     })
 }

@@ -148,7 +148,7 @@ impl Quoted {
     /// Returns the periods to choose from, unless the figure is a line over all of them.
     fn period_choice(&self) -> Option<&Snapshots> {
         let is_line = matches!(self.picture.figures.first(), Some(Figure::Lines(_)));
-        self.sheet.snapshots.as_ref().filter(|_| !is_line)
+        if is_line { None } else { self.sheet.snapshots.as_ref() }
     }
 
     fn page(&self) -> String {

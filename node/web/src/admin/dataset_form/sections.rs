@@ -113,7 +113,7 @@ pub(super) fn contact(fields: &Fields<'_>, draft: &Draft) -> Html {
 /// Shows the publisher. Its name is required in a new dataset, and `is_fixed` if there are several.
 pub(super) fn publisher(fields: &Fields<'_>, draft: &Draft, is_new: bool, is_fixed: bool) -> Html {
     let kept = fields.kept.iter().find(|kept| kept.property == term::DCTERMS_PUBLISHER);
-    if let Some(kept) = kept.filter(|_| is_fixed) {
+    if is_fixed && let Some(kept) = kept {
         return fields.unchanged("publisher_name", general::PUBLISHER, kept);
     }
     let tag = fields.language.tag();

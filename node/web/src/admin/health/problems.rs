@@ -74,7 +74,7 @@ pub(super) fn all(ui: &AdminUi<'_>, problems: &[NodeProblem]) -> Html {
 fn control(ui: &AdminUi<'_>, problem: &NodeProblem) -> Option<(String, Words)> {
     let page = PAGES.into_iter().find(|(path, _)| Some(*path) == remedy_page(problem));
     let page = page.or_else(|| page_for(problem.id.strip_prefix("health-")?));
-    let dataset = problem.dataset.filter(|_| ui.may_open(files::PATH));
+    let dataset = if ui.may_open(files::PATH) { problem.dataset } else { None };
     let of_dataset = dataset.map(|id| ui.path_with(files::PATH, [("dataset", &*id.to_string())]));
     match (page, of_dataset) {
         (Some((held::PATH, _)), Some(href)) => Some((href, REVIEW)),

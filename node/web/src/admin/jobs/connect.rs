@@ -140,7 +140,10 @@ pub(super) async fn begin(app: App, Submitted { signed, fields }: Submitted) -> 
     let read = async move {
         let Fetched { received, declared, is_paged, name, .. } =
             jobs.preview(job.clone(), handle).await?;
-        let name = name.filter(|_| job.is_every_file()).unwrap_or_else(|| job.file.clone());
+        let name = match name {
+            Some(name) if job.is_every_file() => name,
+            _ => job.file.clone(),
+        };
         let placement = if job.is_every_file() {
             Placement::by_name(index, dataset, &name).await?
         } else {

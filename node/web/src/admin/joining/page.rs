@@ -186,8 +186,11 @@ impl Mapped {
         let is_current = is_mappable(&file)
             && review::is_current(&file, fields.one("shown"))
             && fields.sent("definition").is_none_or(|shown| shown == digest);
-        let table = file.schemas.first().filter(|_| is_current);
-        let table = table.ok_or_else(|| again("look-again"))?;
+        if !is_current {
+            return Err(again("look-again"));
+        }
+
+        let table = file.schemas.first().ok_or_else(|| again("look-again"))?;
         let definition = &specification.definition;
         let choices = Choices::read(fields, definition, table).ok_or_else(|| again("twice"))?;
         let mapped = file.mapped(&app.publisher, |table| choices.apply(definition, table));

@@ -81,7 +81,8 @@ pub(in crate::admin) async fn save(
         match run_to_completion(Box::pin(publish)).await {
             Ok(_) => {
                 // An answer is shown below its question.
-                let question = found.subjects.first().filter(|_| note.kind == NoteKind::Answer);
+                let is_answer = note.kind == NoteKind::Answer;
+                let question = if is_answer { found.subjects.first() } else { None };
                 let shown = question.and_then(|question| question.id.clone());
                 let path = format!("/note/{}", shown.unwrap_or_else(|| found.id.to_string()));
                 return redirect(signed.language(), &path, [], "");

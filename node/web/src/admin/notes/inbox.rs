@@ -31,7 +31,7 @@ const NOTES_SHOWN: usize = 10;
 
 /// Shows the inbox, or with `id` one message.
 pub(in crate::admin) async fn list(app: App, signed: SignedIn) -> Response {
-    let inbox = app.inbox.clone().filter(|_| signed.holder.role >= SEES_SUBMISSIONS);
+    let inbox = if signed.holder.role >= SEES_SUBMISSIONS { app.inbox.clone() } else { None };
     let chosen = inbox.as_ref().and_then(|inbox| inbox.find(&signed.param("id")));
     let from: usize = signed.param("from").parse().unwrap_or_default();
     let notice = match &*signed.param("done") {

@@ -177,7 +177,9 @@ pub(in crate::admin) async fn change(app: App, submitted: Submitted) -> PageResu
         (RuleChange::Set(known), "")
     };
     let is_agency = word("scope", scope, &[("agency", true), ("dataset", false)])?;
-    let names: Vec<SubjectName> = if is_agency {
+    let names: Vec<SubjectName> = if subject.is_empty() {
+        Vec::new()
+    } else if is_agency {
         vec![SubjectName::Agency(subject.clone())]
     } else {
         // A dataset's own IRI may look like the URL of a page, so it is tried first.
@@ -192,7 +194,7 @@ pub(in crate::admin) async fn change(app: App, submitted: Submitted) -> PageResu
         rule: rule.to_owned(),
     };
     let mut outcome = rejected(msg::NOT_FOUND);
-    for name in names.into_iter().filter(|_| !subject.is_empty()) {
+    for name in names {
         outcome = match app.change_replica_rule(name, change, language).await {
             Ok(report) => Outcome::Done(Box::new(report)),
             // Somebody else has removed the rule already.

@@ -250,7 +250,8 @@ pub(super) struct Controls {
 /// Returns the controls of the column at a position in the table in view. Reads the disk.
 pub(super) fn controls(form: &Form<'_>, place: usize) -> Option<Controls> {
     let shown = ColumnView::new(form.schema()?, form.table, place)?;
-    let (name, field) = (shortened(&shown.schema.name), shown.field("name"));
+    let name = shortened(&shown.schema.name);
+    let field = shown.field("name");
     let label = |words| format!("{}: {name}", form.text(words));
     let unit = shortened(shown.schema.unit.as_deref().unwrap_or_default());
     let more = html! { (form.text(msg::MORE)) span.hidden { " " (name) } };

@@ -33,8 +33,8 @@ pub(super) fn apply(schema: &mut TableSchema, fields: &Fields, effect: &mut Effe
     };
     let crs = Crs::parse(chosen).map(|crs| crs.to_string());
     for column in &mut schema.columns {
-        column.meaning.crs =
-            crs.clone().filter(|_| fields.pairs().any(|it| it == ("located", &column.name)));
+        let is_located = fields.pairs().any(|pair| pair == ("located", &column.name));
+        column.meaning.crs = if is_located { crs.clone() } else { None };
     }
     effect.needs_look = true;
 }

@@ -190,8 +190,8 @@ fn grid(form: &Form<'_>, sheet: &Sheet) -> Result<Html, QueryError> {
 
 fn table(form: &Form<'_>, sheet: &Sheet, body: &Html) -> Html {
     let controls = |column: &SheetColumn| {
-        let place = column.place.filter(|_| form.is_editable());
-        place.and_then(|place| columns::controls(form, place))
+        let place = column.place?;
+        if form.is_editable() { columns::controls(form, place) } else { None }
     };
     let all: Vec<_> = shown_columns(form, sheet).map(|(at, it)| (at, it, controls(it))).collect();
     html! {

@@ -148,7 +148,7 @@ impl RowChoices {
         let next = head.iter().map(|row| row.number).find(|number| *number > above);
         Self {
             header: header.first().copied(),
-            header_end: header.last().copied().filter(|_| header.len() > 1),
+            header_end: if header.len() > 1 { header.last().copied() } else { None },
             units: dialect.unit_row,
             first: dialect.first_row.filter(|first| next.is_none_or(|next| *first > next)),
             footer: dialect.footer_rows,
@@ -226,7 +226,7 @@ fn set_rows(schema: &mut TableSchema, read: &Dialect, table: Option<&TableFile>,
     }
     let dialect = &mut schema.dialect;
     let is_same_header = (chosen.header, chosen.header_end) == (before.header, before.header_end);
-    let same = read.header_rows.clone().filter(|_| is_same_header);
+    let same = if is_same_header { read.header_rows.clone() } else { None };
     dialect.header_rows = Some(same.unwrap_or_else(|| chosen.header_rows(head)));
     dialect.unit_row = chosen.units;
     dialect.first_row = chosen.first;

@@ -99,7 +99,7 @@ pub(super) fn warnings(form: &Form<'_>) -> Html {
         Some((position, sheet, schema))
     });
     html! {
-        @if let Some(refusal) = contents.refusal.as_ref().filter(|_| !form.file.is_unredactable()) {
+        @if let Some(refusal) = contents.refusal.as_ref() && !form.file.is_unredactable() {
             (reading::no_table(frame, refusal))
             p { (form.text(words::CAN_BE_DOWNLOADED)) }
         }

@@ -76,7 +76,8 @@ pub(super) fn all(file: &WaitingFile) -> Vec<Sheet> {
             let is_new = |table: &usize| sources.iter().all(|it| it.name != source_of(*table));
             unpaired.iter().position(is_new)
         };
-        let table = named.or_else(renamed).filter(|_| is_kept).map(|at| unpaired.remove(at));
+        let position = if is_kept { named.or_else(renamed) } else { None };
+        let table = position.map(|position| unpaired.remove(position));
         let columns = match table.and_then(|table| file.schemas.get(table)) {
             Some(schema) => merged(&source.columns, schema),
             None => source

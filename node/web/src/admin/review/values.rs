@@ -42,7 +42,7 @@ fn notable<'a>(
     index: usize,
     table: &'a TableFile,
 ) -> Result<Vec<Notable<'a>>, QueryError> {
-    let difference = file.read.difference.as_ref().filter(|_| index == 0);
+    let difference = if index == 0 { file.read.difference.as_ref() } else { None };
     let added = difference.map_or(&[][..], |difference| &difference.columns_added);
     let fields = table.fields().iter().enumerate();
     let mut found = Vec::new();

@@ -82,7 +82,11 @@ impl StagedSpecification {
 
     /// Returns the specification to sign, unless the form has a fault.
     pub(super) fn draft(&self) -> Option<SpecificationDraft> {
-        let definition = self.definition.as_deref().filter(|_| self.faults.is_empty())?.clone();
+        if !self.faults.is_empty() {
+            return None;
+        }
+
+        let definition = self.definition.as_deref()?.clone();
         // The IRI of its record keeps the id, whatever the title and the addresses become.
         let record = self.of.iter().map(|of| of.entity_iri());
         Some(SpecificationDraft {

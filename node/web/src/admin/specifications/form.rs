@@ -30,10 +30,10 @@ pub(super) async fn show(app: App, signed: SignedIn) -> PageResult {
     let of = signed.param("of");
     let is_again = !signed.param("again").is_empty();
     let staged = app.with_workspace(&signed.key, |workspace| workspace.specification.clone());
-    let staged = match staged.flatten().filter(|_| is_again) {
-        Some(staged) => staged,
-        None if of.is_empty() => StagedSpecification::default(),
-        None => StagedSpecification::revising(find_own(&app, &of).await?),
+    let staged = match staged.flatten() {
+        Some(staged) if is_again => staged,
+        _ if of.is_empty() => StagedSpecification::default(),
+        _ => StagedSpecification::revising(find_own(&app, &of).await?),
     };
     let make = move |index: &Index, ui: &AdminUi<'_>| {
         let chosen = staged.definition.as_ref().map(|it| population::value_of(&it.population));

@@ -91,7 +91,10 @@ pub(super) fn summary(
     chosen: &PopulationTable,
 ) -> Result<Html, ApiError> {
     let name = index.population_dataset(&chosen.dataset)?;
-    let Some(name) = name.filter(|_| !chosen.dataset.is_empty()) else { return Ok(html! {}) };
+    let Some(name) = name else { return Ok(html! {}) };
+    if chosen.dataset.is_empty() {
+        return Ok(html! {});
+    }
     Ok(html! {
         p {
             strong { (ui.text(LABEL)) ": " }

@@ -167,8 +167,9 @@ pub(super) async fn publish(app: App, Submitted { signed, fields }: Submitted) -
     let Some(staged) = staged(&app, &signed) else {
         return redirect(language, super::PATH, [], "");
     };
-    let Some(draft) = staged.draft().filter(|_| staged.fingerprint() == fields.one("shown")) else {
-        return redirect(language, PATH, [("done", "look-again")], "");
+    let draft = match staged.draft() {
+        Some(draft) if staged.fingerprint() == fields.one("shown") => draft,
+        _ => return redirect(language, PATH, [("done", "look-again")], ""),
     };
     let publisher = app.publisher.clone();
     let added =

@@ -50,7 +50,8 @@ pub(super) fn section(
 
 fn item(ui: &AdminUi<'_>, user: &UserAccess, viewer: Actor<'_>) -> Html {
     let text = |words| ui.text(words);
-    let (actor, name) = (Actor::parse(&user.who), audit_sentence::actor(&user.who, ui.language()));
+    let actor = Actor::parse(&user.who);
+    let name = audit_sentence::actor(&user.who, ui.language());
     let is_own =
         viewer.id() == user.id || user.tokens.iter().any(|one| Actor::Token(one) == viewer);
     html! {

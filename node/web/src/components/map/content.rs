@@ -146,7 +146,7 @@ impl MapData {
 
     /// Returns the view, unless it is the fitted one.
     pub(super) fn chosen_view(&self) -> Option<View> {
-        self.view.filter(|_| self.is_chosen)
+        if self.is_chosen { self.view } else { None }
     }
 
     pub(super) fn new(

@@ -41,7 +41,7 @@ pub(crate) fn figure(frame: &Frame, data: &MapData, links: Option<&Links>) -> Ht
         return html! { div #map { (undrawn) } };
     };
     let (title, details) = data.texts(frame);
-    let offered = frame.site().tiles().zip(links).filter(|_| data.regions.is_none());
+    let offered = if data.regions.is_none() { frame.site().tiles().zip(links) } else { None };
     let tiles = offered.filter(|(_, links)| links.has_streets).map(|(tiles, _)| tiles);
     let is_list = data.needs_streets() && offered.is_none();
     let has_links = links.is_some();

@@ -112,7 +112,10 @@ impl Links {
 
     /// Returns the URL of the figure without a mark. An embed shows what its author chose.
     pub(crate) fn without(&self, drill: &Drill) -> Option<String> {
-        let filter = drill.excluding.clone().filter(|_| self.window.is_none())?;
+        if self.window.is_some() {
+            return None;
+        }
+        let filter = drill.excluding.clone()?;
         Some(self.figure(&[filter], "result"))
     }
 

@@ -70,7 +70,9 @@ impl Path {
     /// Returns the data of an area, or of a small square if the area is too small to have a shape.
     pub(super) fn at_least_a_dot(view: &View, rings: &[Line], vertices_max: usize) -> String {
         let mut data = Self::new(view, rings, vertices_max).data;
-        if let Some(ring) = rings.first().filter(|_| data.is_empty()) {
+        if data.is_empty()
+            && let Some(ring) = rings.first()
+        {
             let (x, y) = view.pixel(ring.area.centre());
             write_line(&mut data, &[(x - 1.0, y), (x, y - 1.0), (x + 1.0, y), (x, y + 1.0)], true);
         }
@@ -119,7 +121,7 @@ fn clip(line: &Line, bounds: Area) -> Vec<Point> {
         &|(_, y)| bounds.greatest.1 - y,
     ];
     for inside in edges {
-        let mut previous = points.last().copied().filter(|_| line.is_ring());
+        let mut previous = if line.is_ring() { points.last().copied() } else { None };
         for to in core::mem::take(&mut points) {
             if let Some(from) = previous.replace(to)
                 && (inside(from) >= 0.0) != (inside(to) >= 0.0)

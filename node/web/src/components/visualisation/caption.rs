@@ -180,7 +180,8 @@ impl Caption {
     fn subject(&self) -> String {
         let chart = &self.chart;
         let has_quarters = chart.labels.iter().any(|label| label.contains("-Q"));
-        let period = match chart.step.filter(|_| self.names_periods) {
+        let step = if self.names_periods { chart.step } else { None };
+        let period = match step {
             Some(Step::Hour) => Some(msg::BY_HOUR),
             Some(Step::Day) => Some(msg::BY_DAY),
             Some(Step::Month | Step::Year) if has_quarters => Some(msg::BY_QUARTER),
@@ -250,7 +251,7 @@ impl Caption {
         let mixed = chart.mixed_periods.iter().map(|(column, first, last)| (column, first, last));
         // Bars of sums have no other word about time.
         let is_undated = chart.step.is_none() && chart.mixed_periods.is_none() && self.has_sums;
-        let observed = self.observed_periods.as_ref().filter(|_| is_undated);
+        let observed = if is_undated { self.observed_periods.as_ref() } else { None };
         if let Some(periods) = self.stated_periods.as_ref().or(observed) {
             sentences.push(format!("{} {periods}.", self.text(multi_file::PERIODS)));
         } else {

@@ -141,7 +141,7 @@ impl Source<'_> {
                 } else {
                     Drill::default()
                 },
-                total: total.filter(|_| is_meaningful),
+                total: if is_meaningful { total } else { None },
                 value,
             }
         };

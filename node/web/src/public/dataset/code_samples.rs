@@ -290,8 +290,10 @@ pub(super) fn examples_of(
     read: Option<&DataFile>,
 ) -> Html {
     let address = vocabulary::web_address(address).unwrap_or_default();
-    let recipe = recipe_for(&address, format).filter(|_| !address.is_empty());
-    let Some(recipe) = recipe else { return html! {} };
+    if address.is_empty() {
+        return html! {};
+    }
+    let Some(recipe) = recipe_for(&address, format) else { return html! {} };
     let address = vocabulary::table_of_version_2(&address).unwrap_or(&address);
     let question = question_of(&read.and_then(question).unwrap_or_default());
     let fill = |code: &str| filled(code, address).replace(EMPTY_QUERY, &question);

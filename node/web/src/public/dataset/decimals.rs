@@ -110,7 +110,8 @@ impl Decimals {
 
     /// Returns a cell of the named column as the page shows it.
     pub(crate) fn show<'a>(&self, column: &str, value: &'a str, is_odd: bool) -> Cow<'a, str> {
-        let converted = self.styles.get(column).filter(|_| !is_odd).and_then(|style| {
+        let style = if is_odd { None } else { self.styles.get(column) };
+        let converted = style.and_then(|style| {
             // A number without a comma or a point has one reading.
             let mark = style.mark.or_else(|| (!value.contains(['.', ','])).then_some('.'))?;
             Some(
@@ -184,8 +185,10 @@ impl Decimals {
     /// Returns the table's notation of a number that was typed in the page's notation. Returns
     /// `None` if the table lacks it, or if a column that is shown as written has the typed text.
     fn look_up(&self, table: &OpenTable, typed: &str) -> Result<Option<String>, QueryError> {
-        let number = Number::typed(typed, self.language);
-        let Some(number) = number.filter(|_| !is_digits(typed)) else { return Ok(None) };
+        if is_digits(typed) {
+            return Ok(None);
+        }
+        let Some(number) = Number::typed(typed, self.language) else { return Ok(None) };
         let Some(written) = self.written(table, &number)?.filter(|it| it != typed) else {
             return Ok(None);
         };

@@ -179,10 +179,11 @@ fn site(language: Language, view: &DatasetView, address: &str) -> String {
     let homepages = publisher.iter().flat_map(|one| &one.homepage);
     // The contact belongs to the describing agency, which may not be the publisher.
     let is_passed_on = !view.summary.publisher.is_empty();
-    let contacts = resource.contact_point.iter().filter(|_| !is_passed_on);
-    let emails = contacts.flat_map(|one| &one.email).filter_map(|email| email.split_once('@'));
+    let contacts = resource.contact_point.iter();
+    let emails =
+        contacts.flat_map(|contact| &contact.email).filter_map(|email| email.split_once('@'));
     let is_own = homepages.map(|page| self::host(page)).any(is_here)
-        || emails.map(|(_, host)| host).any(is_here);
+        || (!is_passed_on && emails.map(|(_, host)| host).any(is_here));
     if !is_own {
         return host.to_owned();
     }
@@ -235,7 +236,7 @@ fn distribution(frame: &Frame, one: &Distribution) -> Html {
             div.distribution {
                 div {
                     h3 { (name) }
-                    @if let Some(title) = title.filter(|_| is_table_api(one)) { p { (title) } }
+                    @if let Some(title) = title && is_table_api(one) { p { (title) } }
                     @if let Some(text) = Text::in_languages(&one.description, &preferred) { (prose(text)) }
                     p.tags {
                         @for format in &formats { span.tag { (format.label) } }

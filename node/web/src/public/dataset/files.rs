@@ -360,8 +360,8 @@ pub(super) fn files(frame: &Frame, view: &DatasetView, tables: &Tables) -> Shown
         let link_name = tables.addresses.get(&file.name).unwrap_or(&file.name);
         let glance = Glance {
             name: &file.name,
-            outline: edition.tables.first().filter(|_| has_rows),
-            schema: schema.and_then(|schema| schema.tables.first()).filter(|_| has_rows),
+            outline: if has_rows { edition.tables.first() } else { None },
+            schema: if has_rows { schema.and_then(|schema| schema.tables.first()) } else { None },
             chart: computed.as_ref().or(schema.map(|it| &it.chart)).and_then(Option::as_ref),
             table: leading.and(tables.main.as_deref()),
         };

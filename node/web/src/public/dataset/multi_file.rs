@@ -120,7 +120,7 @@ fn figures(
     };
     let has_map = loaded.is_some() && table.locator()?.is_some();
     let figures = html! {
-        @if let Some(latest) = table.snapshot_periods()?.last().filter(|_| has_map) {
+        @if let Some(latest) = table.snapshot_periods()?.last() && has_map {
             p.quiet { (frame.text(msg::LATEST_MAPPED)) " " (latest) "." }
         }
         (glance.figures(frame, Some(page)))

@@ -250,7 +250,8 @@ impl View<'_> {
     /// Names the operation, the column and its unit.
     fn measured(&self) -> String {
         let name = aggregate::name(self.frame.language, &self.sheet.table, self.measure);
-        let field = self.sheet.table.field(&self.measure.column).filter(|_| self.has_column());
+        let field =
+            if self.has_column() { self.sheet.table.field(&self.measure.column) } else { None };
         match field.and_then(|field| field.column().unit()).map(cut) {
             Some(unit) if !name.contains(&format!("({unit})")) => format!("{name} ({unit})"),
             _ => name,

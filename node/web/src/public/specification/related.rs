@@ -42,7 +42,9 @@ fn links(
     let agency = view.summary.agency;
     let dataset = view.summary.id;
     let joined = index.specifications_of(&agency, &dataset)?;
-    if let Some(table) = table.filter(|_| joined.is_empty()) {
+    if joined.is_empty()
+        && let Some(table) = table
+    {
         return similar(frame, index, table);
     }
     let mut links = Vec::new();

@@ -308,7 +308,7 @@ impl Candidate<'_> {
             p.onward {
                 a href=(url::in_language(&table, frame.language.tag())) {
                     (frame.text(msg::WHOLE_TABLE)) span.hidden { ": " (cut(title)) }
-                    @if let Some(outline) = edition.tables.first().filter(|_| !is_part) { " (" (rows(frame, outline.rows)) ")" }
+                    @if !is_part && let Some(outline) = edition.tables.first() { " (" (rows(frame, outline.rows)) ")" }
                 }
             }
         }

@@ -60,8 +60,8 @@ pub(crate) fn uses(frame: &Frame, report: &CountReport, agency_name: Option<&str
             (heading(frame, msg::TITLE, id.as_deref().zip(agency_name)))
             p.lede { (frame.text(msg::LEDE)) }
             (tabs(frame, View::Uses, id.as_deref()))
-            @if let Some(one) = report.datasets.first().filter(|_| is_of_one) {
-                h2 { (frame.dataset_link(one.dataset, &one.title)) }
+            @if is_of_one && let Some(dataset) = report.datasets.first() {
+                h2 { (frame.dataset_link(dataset.dataset, &dataset.title)) }
             }
             @if report.uses.total() == 0 {
                 p { (frame.text(msg::NOTHING)) }

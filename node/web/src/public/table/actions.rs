@@ -54,7 +54,8 @@ impl Picture {
     ) -> Option<String> {
         let view = self.figures.first()?.view();
         let place = self.state.parameter();
-        let place = place.as_deref().filter(|_| view == View::Map && without != map::PARAMETER);
+        let keeps_place = view == View::Map && without != map::PARAMETER;
+        let place = if keeps_place { place.as_deref() } else { None };
         let added = [(VIEW, view.word())].into_iter().chain(place.map(|it| (map::PARAMETER, it)));
         Some(sheet.link_to(
             &format!("{}/{form}", sheet.quote_path()?),
@@ -100,8 +101,9 @@ impl Picture {
 
     /// Returns a frame whose link preview is its first figure.
     pub(crate) fn previewed(&self, frame: &Frame, sheet: &TableView) -> Frame {
-        frame
-            .with_image(self.link(frame, sheet, "chart.png", "").filter(|_| !self.is_cross_table()))
+        let image =
+            if self.is_cross_table() { None } else { self.link(frame, sheet, "chart.png", "") };
+        frame.with_image(image)
     }
 
     /// Links to its first figure as a file: a picture, or the numbers of a cross-table.

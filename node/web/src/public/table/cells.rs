@@ -48,7 +48,8 @@ pub(super) fn table(frame: &Frame, sheet: &TableView, listing: &Listing, options
         columns.push(Column::new(html! { span.hidden { (frame.text(words::OPEN)) } }, Flow::Text));
     }
 
-    let open = sheet.open_row.filter(|_| !is_grouped).and_then(|open| {
+    let open_row = if is_grouped { None } else { sheet.open_row };
+    let open = open_row.and_then(|open| {
         let number = open.checked_sub(listing.after)?;
         Some((number, opened::values(frame, sheet, listing, listing.rows.get(number)?)))
     });
@@ -96,7 +97,9 @@ fn row(
             )),
         };
         let value = reading::cell(frame, &text, cell.is_odd);
-        if let Some(link) = link.filter(|_| linked == Some(index)) {
+        if linked == Some(index)
+            && let Some(link) = link
+        {
             let content = html! {
                 a href=(link) rel="nofollow" { span.hidden { (frame.text(groups::SHOW_ROWS)) " " } (value) }
             };

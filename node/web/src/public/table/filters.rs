@@ -65,8 +65,11 @@ pub(crate) fn active(frame: &Frame, sheet: &TableView) -> Html {
             let text = format!("{}: {}", frame.text(general::SEARCH_BUTTON), cut(value));
             return Some((name, value, text));
         }
-        let is_filter = name != "_edition" && !is_sort(name) && !sheet.is_grouping(name);
-        let filter = Query::parse([(name, value)]).ok()?.filters.pop().filter(|_| is_filter)?;
+        if name == "_edition" || is_sort(name) || sheet.is_grouping(name) {
+            return None;
+        }
+
+        let filter = Query::parse([(name, value)]).ok()?.filters.pop()?;
         let text = sheet.combined().and_then(|source| combined::condition(frame, source, &filter));
         let text =
             text.unwrap_or_else(|| condition(frame.language, &sheet.labelled(&request, &filter)));

@@ -102,8 +102,9 @@ impl Listing {
             first.query.after = 0;
             first.query.limit = usize::MAX;
         }
-        let combined = sheet.combined().filter(|_| !request.is_grouped());
-        let added = combined.map_or(0, |_| combined::add_origin(table, &mut first.query.columns));
+        let shows_origins = sheet.combined().is_some() && !request.is_grouped();
+        let added =
+            if shows_origins { combined::add_origin(table, &mut first.query.columns) } else { 0 };
         let answer = |request| table.answer(request, &sheet.conditions);
         let Answer { mut cursor, basis, .. } = match answer(&first) {
             // One page of groups may be within the limits, without a chart.

@@ -64,10 +64,10 @@ pub(super) fn values(frame: &Frame, sheet: &TableView, listing: &Listing, row: &
 pub(super) fn text(sheet: &TableView, field: &Field, cell: &Cell) -> String {
     let shown = sheet.decimals.show(field.key(), sheet.wording(field, &cell.text), cell.is_odd);
     let is_bare_number = shown.ends_with(|last: char| last.is_ascii_digit()) && !cell.is_odd;
-    match field.column().unit().filter(|_| is_bare_number) {
-        Some(unit) => format!("{shown} {unit}"),
-        None if cell.is_whole => shown.trim().to_owned(),
-        None => format!("{shown}…"),
+    match field.column().unit() {
+        Some(unit) if is_bare_number => format!("{shown} {unit}"),
+        _ if cell.is_whole => shown.trim().to_owned(),
+        _ => format!("{shown}…"),
     }
 }
 

@@ -39,7 +39,10 @@ impl Picker {
                 && (2..=VALUES_MAX).contains(&it.distinct())
         };
         let found = keys.filter_map(|key| sheet.table.field(key)).find(has_names);
-        let Some(field) = found.filter(|_| sheet.quote_path().is_some()) else { return Ok(None) };
+        let Some(field) = found else { return Ok(None) };
+        if sheet.quote_path().is_none() {
+            return Ok(None);
+        }
         let mut values = sheet.table.values(field.key(), VALUES_MAX)?;
         values.retain(|it| !it.trim().is_empty());
         let fits = values.iter().map(String::len).sum::<usize>() <= BYTES_MAX;

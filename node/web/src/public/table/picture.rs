@@ -448,7 +448,10 @@ impl Picture {
         let others = sheet.fields().filter(|it| it.role() == Role::Category).map(Field::key);
         self.picker =
             Picker::new(sheet, shown.into_iter().chain(municipal).chain(others), Some(chart))?;
-        let Some(key) = municipal.filter(|_| !self.has_places) else { return Ok(()) };
+        if self.has_places {
+            return Ok(());
+        }
+        let Some(key) = municipal else { return Ok(()) };
         self.views.push(View::Map);
         if sheet.chart.view() == Some(View::Map) {
             let mut spec = chart.spec();
@@ -471,7 +474,10 @@ impl Picture {
 /// Returns the filters behind the bars of a chart.
 fn drills(sheet: &TableView, chart: &Chart) -> Result<Vec<Drill>, TableError> {
     let table = &sheet.table;
-    let Some(along) = table.field(&chart.along).filter(|_| chart.step.is_none()) else {
+    if chart.step.is_some() {
+        return Ok(Vec::new());
+    }
+    let Some(along) = table.field(&chart.along) else {
         return Ok(Vec::new());
     };
     let mut values = Vec::new();

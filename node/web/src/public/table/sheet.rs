@@ -195,8 +195,10 @@ impl TableView {
     /// those of a combined table have their titles.
     pub(crate) fn label(&self, key: &str) -> String {
         let has_title = self.combined().is_some() || key == columns::FILE;
-        let field = self.table.field(key).filter(|_| has_title);
-        field.map_or_else(|| key.to_owned(), |field| self.title(field))
+        if has_title && let Some(field) = self.table.field(key) {
+            return self.title(field);
+        }
+        key.to_owned()
     }
 
     /// Returns a value as people read it. A combined table stores yes and no as `true` and `false`.

@@ -99,8 +99,9 @@ impl Snapshots {
     /// States which period is shown, in a form that chooses another at `action`.
     pub(crate) fn form(&self, frame: &Frame, sheet: &TableView, action: &str) -> Html {
         let is_replaced = |name: &str| {
-            let filter = name.strip_prefix(&self.column).filter(|_| !sheet.is_grouping(name));
-            name == PERIOD || filter.is_some_and(|rest| rest.is_empty() || rest.starts_with("__"))
+            let suffix = name.strip_prefix(&self.column);
+            let names_column = suffix.is_some_and(|rest| rest.is_empty() || rest.starts_with("__"));
+            name == PERIOD || (names_column && !sheet.is_grouping(name))
         };
         let kept = sheet.non_empty_pairs().filter(|(name, _)| !is_replaced(name));
         let selected = self.period().unwrap_or(sheet.given(&self.parameter));

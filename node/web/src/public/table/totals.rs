@@ -78,9 +78,13 @@ fn other_spelling(sheet: &TableView, sums: &Listing) -> Result<Option<Spelling>,
     // A very long name is refused as a pattern.
     let Ok(all) = keep_refusal(Listing::of(sheet, request))? else { return Ok(None) };
     let rows = all.matching_rows.saturating_sub(sums.matching_rows);
+    if rows == 0 {
+        return Ok(None);
+    }
+
     let cell = all.fields.first().zip(all.rows.first().and_then(|row| row.first()));
     let sum = cell.and_then(|(field, cell)| cells::aggregate_text(sheet, field, &cell.text));
-    Ok(sum.filter(|_| rows > 0).map(|sum| Spelling { column, rows, sum, any_case }))
+    Ok(sum.map(|sum| Spelling { column, rows, sum, any_case }))
 }
 
 impl Totals {

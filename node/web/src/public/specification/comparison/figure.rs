@@ -69,7 +69,8 @@ impl super::View<'_> {
     /// States the value of that publisher, if its bar may be out of sight.
     pub(super) fn home_line(&self) -> Html {
         let all = &self.figures.all;
-        let home = self.home().filter(|_| bars_shown(all.len()) < all.len());
+        let has_hidden_bars = bars_shown(all.len()) < all.len();
+        let home = if has_hidden_bars { self.home() } else { None };
         html! { @if let Some(own) = all.iter().find(|figure| Some(&*figure.publisher) == home) {
             p.total #home { (cut(&own.publisher)) ": " strong { (self.text(own)) } }
         } }
