@@ -71,6 +71,7 @@ fn register(rows: impl Iterator<Item = usize>) -> String {
 fn each_rule_finds_its_fault_and_can_be_relaxed() {
     let (contract, held) = replay((0..8).map(|night| ledger(0..100 + night)));
     assert!(held.is_empty());
+
     let next = ledger(0..110);
     let changed = |change: fn(&mut [String; 5])| ledger_with(0..110, change);
     let faults = [
@@ -94,12 +95,14 @@ fn each_rule_finds_its_fault_and_can_be_relaxed() {
         (ledger(120..230), Rule::Period, "up to 2020-06-07"),
     ];
     assert_eq!(faults.each_ref().map(|(_, rule, _)| *rule), Rule::ALL);
+
     for (text, rule, words) in faults {
         let found = contract.check(&profile(&text));
         let is_first = found
             .first()
             .is_some_and(|first| first.rule == rule && first.message.english.contains(words));
         assert!(is_first, "{rule:?}: {found:#?}");
+
         let mut relaxed = contract.clone();
         relaxed.relaxed.insert(rule);
         assert!(!broken(&relaxed, &text).contains(&rule));
@@ -278,6 +281,10 @@ fn placeholders_and_other_damage_to_a_whole_column_are_found() {
     ] {
         assert_eq!(broken_after(&first, &next), [rule], "{next:.200}");
     }
+}
+
+#[test]
+fn coordinates_that_are_swapped_or_in_another_system_are_found() {
     let places = |x: &str, y: &str| {
         let rows: Vec<_> =
             (0..12).map(|row| format!("P{row};POINT({x}.{row} {y}.{row})\n")).collect();

@@ -119,6 +119,7 @@ fn write(rows: &[Vec<String>], random: &mut Random) -> String {
     // Without a quotation mark, nothing shows that backslashes are escapes.
     let escapes = random.one_in(3) && rows.iter().flatten().any(|cell| cell.contains('"'));
     let separator = if delimiter == "," && random.one_in(4) { ", " } else { delimiter };
+
     let field = |cell: &str| {
         let is_plain = !cell.contains(delimiter) && !cell.contains(['"', '\n', '\\']);
         match (is_plain && !quotes_all, escapes) {
@@ -127,6 +128,7 @@ fn write(rows: &[Vec<String>], random: &mut Random) -> String {
             (false, false) => format!("\"{}\"", cell.replace('"', "\"\"")),
         }
     };
+
     // A spreadsheet fills titles and blank rows with delimiters.
     let padding = separator.repeat(if random.one_in(2) { rows[0].len() - 1 } else { 0 });
     let mut lines = Vec::new();
@@ -137,13 +139,16 @@ fn write(rows: &[Vec<String>], random: &mut Random) -> String {
         lines.extend((0..=random.below(2)).map(|_| field(random.pick(&TITLES)) + &padding));
         lines.extend(random.one_in(2).then(|| padding.clone()));
     }
+
     for row in rows {
         lines.push(row.iter().map(|cell| field(cell)).collect::<Vec<_>>().join(separator));
     }
+
     if random.one_in(3) {
         lines.push(padding.clone());
         lines.extend((0..=random.below(3)).map(|_| field(random.pick(&NOTES)) + &padding));
     }
+
     lines.extend((!random.one_in(4)).then(String::new));
     lines.join(random.pick(&["\n", "\r\n", "\r"]))
 }

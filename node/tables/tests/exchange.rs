@@ -362,6 +362,10 @@ fn ignored_properties_are_listed() {
             "“format” is neither applied nor checked, in field “E” of the schema.",
         ]
     );
+}
+
+#[test]
+fn a_long_list_of_ignored_properties_ends_with_a_count() {
     let many: Vec<Value> =
         (0..100).map(|number| json!({"name": format!("t{number}"), "type": "time"})).collect();
     let last = ignored(&json!({"fields": many})).pop().unwrap();

@@ -422,9 +422,11 @@ fn a_file_with_blocks_of_facts_is_read_by_its_largest_block() {
 fn random_table(random: &mut Rand32) -> Table {
     let mut chance = |one_in: u32| random.rand_range(0..one_in) == 0;
     let [is_ledger, has_totals, is_stated, has_gaps, is_long] = [2, 2, 2, 2, 4].map(&mut chance);
+
     let mut places = vec!["Aby", "Beby", "Region Ceby län"];
     places.extend(["Deby", "Eby", "Feby", "Geby", "Heby"].iter().filter(|_| is_long));
     places.extend(has_totals.then_some("Riket"));
+
     let mut text = "Tid;Ort;Kön;Antal\n".to_owned();
     for step in 0..random.rand_range(3..14) {
         for place in &places {
@@ -441,9 +443,11 @@ fn random_table(random: &mut Rand32) -> Table {
             }
         }
     }
+
     if !is_stated {
         return inferred(&text);
     }
+
     let summing = ["always", "within_periods", "never"][random.rand_range(0..3) as usize];
     let totals = if random.rand_range(0..2) == 0 { json!(["Riket"]) } else { json!([]) };
     let columns = json!([
@@ -467,6 +471,7 @@ fn check_marks(table: &Table, filter: &str, chart: &Chart) -> usize {
         (Operation::Median, Some(measure)) => format!("{measure}__median"),
         _ => "__count".to_owned(),
     });
+
     let named: Vec<&str> = chart.series.iter().filter_map(|line| line.name.as_deref()).collect();
     let mut checked = 0;
     for line in &chart.series {
@@ -475,6 +480,7 @@ fn check_marks(table: &Table, filter: &str, chart: &Chart) -> usize {
             (Some(by), None) => format!("{by}__notin={}", named.join(",")),
             (None, _) => String::new(),
         };
+
         for (label, value) in chart.labels.iter().zip(&line.values) {
             let Some(value) = value else { continue };
             let query = format!("{}&{of_line}&{}={label}", common.join("&"), chart.along);

@@ -127,6 +127,7 @@ fn files_give_the_expected_tables() {
         let tables = read(&bytes, Hint { name: Some(name), media_type: None });
         let tables = tables.unwrap_or_else(|error| panic!("{name}: {error}"));
         let table = tables.iter().max_by_key(|table| table.columns().len()).unwrap();
+
         println!("{name}: {:?}", table.title());
         for column in table.columns() {
             println!("    {:?} {:?}", column.kind(), column.key());
@@ -134,6 +135,7 @@ fn files_give_the_expected_tables() {
         for note in table.notes() {
             println!("    {}", note.swedish);
         }
+
         let column =
             table.column(key).or_else(|| table.columns().first().filter(|_| key.is_empty()));
         let found = column.map_or("no such column", |column| column.value(row));
@@ -144,10 +146,12 @@ fn files_give_the_expected_tables() {
                 table.columns().len()
             ));
         }
+
         for finding in findings(&tables) {
             println!("    finding: {}", finding.message.swedish);
         }
     }
+
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 

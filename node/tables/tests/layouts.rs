@@ -311,8 +311,16 @@ fn stated_rows_are_used_and_misfits_reported() {
         let table = read_by(REPORT, dialect);
         assert_eq!((&*cells(&table), &*codes(&table)), (expected, warning), "{dialect}");
     }
+}
+
+#[test]
+fn a_stated_first_row_may_look_like_a_comment() {
     let table = read_by("//a;1\nb;2\n", r#"{"header_rows":[],"first_row":1}"#);
     assert_eq!(cells(&table), "column_1|column_2 / //a|1 / b|2");
+}
+
+#[test]
+fn a_stated_footer_row_is_left_out_without_a_warning() {
     let table = read_by("a;b\nx;1\ny;2\nSumma;3\n", r#"{"footer_rows":1}"#);
     assert_eq!((&*cells(&table), &*codes(&table)), ("a|b / x|1 / y|2", ""));
 }

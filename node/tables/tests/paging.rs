@@ -548,6 +548,7 @@ fn arcgis_times_keep_the_day_of_the_layers_zone() {
             assert_eq!(lines(Api::ArcGis, LAYER, &dialogue), format!("tid {expected}"));
         }
     }
+
     described.1["dateFieldsTimeReference"] = json!({ "timeZone": "Provby Standard Time" });
     assert_refused(Api::ArcGis, LAYER, &[described], "time zone is unknown: Provby Standard Time");
 }

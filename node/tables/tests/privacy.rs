@@ -158,6 +158,7 @@ fn ledgers_and_measurements_pass() {
             (0..rows).map(|n| format!("{:02}{:02}{:02}", 1 + n / 1440, n / 60 % 24, n % 60));
         let minutes: Vec<String> = minutes.collect();
         let organisations = map(&random(seed, 6, rows), |digits| luhn(&format!("556{digits}")));
+
         for (name, values) in [
             ("Leverantör", organisations.clone()),
             ("Referens", [organisations.clone(), random(seed, 10, rows / 10)].concat()),
@@ -197,6 +198,10 @@ fn text_outside_tables_is_searched() {
     assert_finding(wide, "utf16.txt", "personal identity number");
     assert_finding(b"F\xf6r 121212\x961212", "windows.txt", "personal identity number");
     assert_finding("Beslutet gäller 121212-\r\n1212 i Provby.", "wrapped.txt", "at line 1.");
+}
+
+#[test]
+fn identity_numbers_are_found_anywhere_in_json() {
     for json in [
         r#"{"a":[{"x":1},{"x":2}],"b":{"y":"121212\u20131212"}}"#,
         r#"{"a":[{"x":1},{"x":2}],"b":[7,191212121212]}"#,
@@ -205,6 +210,10 @@ fn text_outside_tables_is_searched() {
     ] {
         assert_finding(json, "a.json", "1 personal identity number");
     }
+}
+
+#[test]
+fn identity_numbers_are_found_anywhere_in_markup() {
     for markup in [
         "<a><b>7</b><c>1212121212</c></a>",
         "<a id='191212121212'/>",
@@ -346,6 +355,7 @@ fn parquet_json_stat_and_shapefiles_are_fully_checked() {
             "dimension":{{"a":{{"category":{{"index":["x","y"],"label":{{"x":"{label}"}}}}}}}}}}"#
         )
     };
+
     let files = |value: &str| {
         let table = parquet(&["Provby", value]);
         let shapes = packed_vectors(&shapefile(value));
@@ -360,13 +370,19 @@ fn parquet_json_stat_and_shapefiles_are_fully_checked() {
             ("b.zip", shapes),
         ]
     };
+
     for (name, file) in files("Exempelby") {
         assert_eq!(report(&file, name), PrivacyReport::default(), "{name}");
     }
+
     for (name, file) in files(NUMBER) {
         assert_finding(&file, name, "personal identity number");
         assert_eq!(report(&file, name).warnings, [], "{name}");
     }
+}
+
+#[test]
+fn a_truncated_parquet_file_gives_a_privacy_warning() {
     let cut = report(&parquet(&["Provby"])[..40], "a.parquet");
     assert_eq!(cut.warnings.len(), 1, "{cut:?}");
 }

@@ -271,14 +271,17 @@ fn three_hundred_thousand_rows_are_queried_at_once() {
         )
         .unwrap();
     }
+
     let begin = Instant::now();
     let table = &tables(file.as_bytes())[0];
     println!("{} MB read in {:?}", file.len() >> 20, begin.elapsed());
     assert_eq!(table.rows(), 300_000);
+
     let begin = Instant::now();
     let bytes = table.encode();
     let table = Table::decode(&bytes).unwrap();
     println!("kept as {} MB and taken up again in {:?}", bytes.len() >> 20, begin.elapsed());
+
     let mut slowest = core::time::Duration::ZERO;
     for question in [
         "_sort=Belopp&Kommun__differs=Stad 7&Belopp__greater=500",

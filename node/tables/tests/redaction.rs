@@ -338,10 +338,12 @@ fn private_values_that_reach_a_public_column_are_in_doubt() {
         });
         format!("leverantör;orgnr;adress;notering;belopp\n{}", lines.collect::<String>())
     }
+
     let next = after(usual(), &ledger(60, |_| {}));
     for healthy in [ledger(200, |_| {}), ledger(66, |cells| cells[3].clear())] {
         assert_eq!(run(&next, healthy).doubts(), "");
     }
+
     for (faulty, source) in [
         (ledger(66, |cells| cells.swap(0, 2)), "leverantör"),
         (ledger(66, |cells| cells[2] = std::mem::take(&mut cells[3])), "notering"),

@@ -145,6 +145,10 @@ fn headers_are_found_below_titles_facts_and_group_names() {
     ] {
         assert_eq!(ends(text), expected);
     }
+}
+
+#[test]
+fn a_second_table_below_the_first_gives_a_warning_and_no_chart() {
     let stacked = inferred(
         "Gröda;A;B;C\nVete;1;2;3\nRåg;4;5;6\nKorn;7;8;9\nDjur;Gårdar;Antal;Vikt\nKor;1;2;3\n",
     );

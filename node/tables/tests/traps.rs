@@ -187,6 +187,7 @@ fn files_made_to_harm_are_read_or_refused() {
         ),
         "A(\"".repeat(200_000) + "=DATA",
     ];
+
     for file in files {
         if let Ok(tables) = read(file.as_bytes(), Hint::default()) {
             let cells = tables.iter().map(|table| table.rows() * table.columns().len());

@@ -19,6 +19,7 @@ pub(crate) fn packed(files: &[(&str, &[u8])]) -> Vec<u8> {
             flate2::write::DeflateEncoder::new(Vec::new(), flate2::Compression::best());
         encoder.write_all(content).unwrap();
         let content_packed = encoder.finish().unwrap();
+
         let lengths = [content_packed.len(), content.len()]
             .map(|length| u32::try_from(length).unwrap().to_le_bytes());
         let name_length = u16::try_from(name.len()).unwrap().to_le_bytes();
@@ -33,9 +34,11 @@ pub(crate) fn packed(files: &[(&str, &[u8])]) -> Vec<u8> {
             &[0, 0],
         ]
         .concat();
+
         bytes.extend([b"PK\x03\x04", &*shared, name.as_bytes(), &content_packed].concat());
         list.extend([b"PK\x01\x02\x14\0", &*shared, &[0; 10], &at, name.as_bytes()].concat());
     }
+
     let count = u16::try_from(files.len()).unwrap().to_le_bytes();
     let length = u32::try_from(list.len()).unwrap();
     let at = u32::try_from(bytes.len()).unwrap();

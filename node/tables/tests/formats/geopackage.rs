@@ -207,6 +207,7 @@ fn the_privacy_check_covers_all_tables_and_deleted_rows() {
     assert_eq!(report(&file(&add_rows(500, "'Bad ' || n")), "a.gpkg"), PrivacyReport::default());
     let adjacent = file("INSERT INTO bad (namn, kod) VALUES ('Bad 121212', '-1212')");
     assert_eq!(report(&adjacent, "a.gpkg"), PrivacyReport::default());
+
     // The code follows the number without a delimiter, so a search of the bytes would miss it.
     let row = "INSERT INTO bad (namn, kod) VALUES ('19121212-1212', '1480');";
     let few = add_rows(3, "'Bad'");
@@ -227,10 +228,15 @@ fn the_privacy_check_covers_all_tables_and_deleted_rows() {
             assert!(found.iter().any(|it| it.contains("identity number")), "{changes}: {found:?}");
         }
     }
+
     let deleted = format!("{many} DELETE FROM bad WHERE fid > 2;");
     let found = messages(&file(&deleted), "a.gpkg");
     assert_eq!(found, ["The file contains deleted rows that can be recovered."]);
     assert_eq!(report(&file(&format!("{deleted} VACUUM")), "a.gpkg"), PrivacyReport::default());
+}
+
+#[test]
+fn a_picture_in_a_geopackage_gives_a_privacy_warning() {
     let picture = report(&file("UPDATE prov SET bilaga = X'89504E470D0A1A0A0000'"), "a.gpkg");
     assert_eq!((picture.findings.len(), picture.warnings.len()), (0, 1));
 }

@@ -149,6 +149,7 @@ fn values_are_exact_and_have_their_declared_kind() {
         ("binary a (STRING)", bytes(&["1480", "1,250"]), ["1480", "1,250"], text),
         ("binary a", bytes(&["Åsa".as_bytes(), b"\0\xff"]), ["Åsa", "0x00ff"], text),
     ];
+
     for (field, leaf, expected, kind) in cases {
         let table = table(write(&format!("required {field};"), &[leaf]));
         assert_eq!(lines(&table)[1..], expected, "{field}");
@@ -168,10 +169,12 @@ fn encoded(rows: usize) -> Vec<(Vec<u8>, Vec<String>)> {
     let present = levels.iter().filter(|level| **level == 1);
     let numbers: Vec<i64> =
         present.map(|_| i64::from(random.rand_i32() >> random.rand_range(0..32))).collect();
+
     let texts = |format: fn(&i64) -> String| numbers.iter().map(format).collect::<Vec<_>>();
     let plain = texts(i64::to_string);
     let words = texts(|number| format!("Prov {number}"));
     let bits: Vec<i64> = numbers.iter().map(|number| number & 1).collect();
+
     let integer = [PLAIN, DELTA_BINARY_PACKED, BYTE_STREAM_SPLIT];
     let columns = [
         ("int32 a", integers(&numbers), plain.clone(), &integer[..]),
@@ -184,12 +187,14 @@ fn encoded(rows: usize) -> Vec<(Vec<u8>, Vec<String>)> {
         ),
         ("binary a", bytes(&words), words, &[PLAIN, DELTA_LENGTH_BYTE_ARRAY, DELTA_BYTE_ARRAY]),
     ];
+
     let mut files = Vec::new();
     for (field, leaf, texts, encodings) in columns {
         let mut texts = texts.into_iter();
         let cell = |level: &i16| if *level == 1 { texts.next().unwrap() } else { String::new() };
         let cells: Vec<String> = levels.iter().map(cell).collect();
         let leaves = [leaf.defined(&levels)];
+
         for version in [WriterVersion::PARQUET_1_0, WriterVersion::PARQUET_2_0] {
             for encoding in encodings.iter().map(Some).chain([None]) {
                 let properties = WriterProperties::builder()

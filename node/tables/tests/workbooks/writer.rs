@@ -92,6 +92,7 @@ pub(crate) fn xlsx(sheets: &[Sheet<'_>], path: &str) -> Vec<u8> {
     let relation = |id: &str, kind: &str, target: &str| {
         format!(r#"<Relationship Id="{id}" Type="{TYPES}/{kind}" Target="{target}"/>"#)
     };
+
     let (folder, file) = path.split_at(path.rfind('/').map_or(0, |slash| slash + 1));
     let mut members = Vec::new();
     let mut list = String::new();
@@ -103,12 +104,14 @@ pub(crate) fn xlsx(sheets: &[Sheet<'_>], path: &str) -> Vec<u8> {
         relations += &relation(&id, "worksheet", &part);
         members.push((format!("{folder}{part}"), xlsx_sheet(rows)));
     }
+
     let mut codes = String::new();
     let mut styles = String::new();
     for (id, (code, ..)) in (164..).zip(FORMATS) {
         write!(codes, r#"<numFmt numFmtId="{id}" formatCode="{}"/>"#, escape(code)).unwrap();
         write!(styles, r#"<xf numFmtId="{id}"/>"#).unwrap();
     }
+
     let list_of = |relations: &str| format!("<Relationships>{relations}</Relationships>");
     members.extend([
         ("_rels/.rels".to_owned(), list_of(&relation("w", "officeDocument", path))),
@@ -207,6 +210,7 @@ fn ods(sheets: &[Sheet<'_>]) -> Vec<u8> {
         .unwrap();
     }
     xml += "</office:automatic-styles><office:body><office:spreadsheet>";
+
     for (name, rows) in sheets {
         write!(xml, r#"<table:table table:name="{name}">"#).unwrap();
         for cells in rows {
@@ -222,6 +226,7 @@ fn ods(sheets: &[Sheet<'_>]) -> Vec<u8> {
         }
         xml += "</table:table>";
     }
+
     xml += "</office:spreadsheet></office:body></office:document-content>";
     zip(&[
         ("mimetype".to_owned(), "application/vnd.oasis.opendocument.spreadsheet".to_owned()),
