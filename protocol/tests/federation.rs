@@ -367,16 +367,19 @@ fn superseded_decisions_need_not_be_carried_over() {
         quota(founder, 0, 1, 80),
         quota(founder, 0, 2, 90),
     ];
+
     for decision in decisions.clone() {
         federation.take(&hall.decided(&hall.first, decision, 4)).unwrap();
     }
     let all = federation.in_force(&hall.first);
     let carried = federation.effective(&hall.first);
     assert_eq!((all.len(), carried.len()), (decisions.len(), 7));
+
     let next = successor(&hall.first, &hall.seats, carried.clone());
     assert!(federation.ended_by(&carried, &next).is_empty());
     let empty = successor(&hall.first, &hall.seats, Vec::new());
     assert_eq!(federation.ended_by(&carried, &empty).len(), 7);
+
     let members = |federation: &Federation| evaluation(federation).0;
     let before = members(&federation);
     federation.take(&hall.decided(&hall.first, Decision::Amend(next.clone()), 5)).unwrap();
@@ -562,6 +565,7 @@ fn charters_that_could_not_decide_are_refused_with_the_reason() {
         }),
         ("names a founder twice", |charter| charter.founders.push(charter.founders[0].clone())),
     ];
+
     let seats: Vec<Party> = (0..5).map(Party::new).collect();
     for (reason, change) in changes {
         let mut statement = first_statement(&seats);
@@ -570,6 +574,11 @@ fn charters_that_could_not_decide_are_refused_with_the_reason() {
         assert!(matches!(refused, CharterError::Unsound(_)), "{reason}: {refused:?}");
         assert!(refused.to_string().contains(reason), "{reason}: {refused}");
     }
+}
+
+#[test]
+fn only_the_first_charter_may_name_founders() {
+    let seats: Vec<Party> = (0..5).map(Party::new).collect();
     let later = CharterStatement {
         number: 2,
         previous: Some(CharterId::from_bytes([1; 32])),

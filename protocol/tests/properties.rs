@@ -86,15 +86,18 @@ fn specimens() -> Vec<Vec<u8>> {
     let mut catalogue = Catalogue::new(scribe.agency.clone());
     catalogue.add(&record);
     catalogue.head = Some(head.clone());
+
     let agency = scribe.agency.id();
     let positions = vec![at(1), Position { epoch: 3, seq: 1 << 40 }];
     let bytes = head.bytes().to_vec();
     let statements = scribe.agency.statements().to_vec();
     let signed = vec![record.bytes().to_vec()];
     let summary = Summary(agency, 0, 1, 2, ByteArray::new([3; 8]));
+
     let node = node_record(1, START, &["/dns/node.example.se/tcp/4801".to_owned()]);
     let known = vec![Known::of(&node)];
     let of_nodes = vec![node.bytes().to_vec()];
+
     vec![
         node.bytes().to_vec(),
         NodesRequest::Compare { root: Digest::from_bytes([1; 32]) }.encode(),

@@ -206,6 +206,7 @@ fn a_fork_whose_loser_is_gone_is_shown_until_the_winner_publishes() {
     town.connect(LUFT, SKOG);
     town.publish(LUFT, vec![dataset("a", "A")]);
     town.settle();
+
     let skog = scribe(LUFT);
     // Someone else signed a head for the same position, long ago.
     let record = skog.record(1, &dataset("x", "X"));
@@ -216,13 +217,16 @@ fn a_fork_whose_loser_is_gone_is_shown_until_the_winner_publishes() {
         statements: skog.agency.statements().to_vec(),
         heads: [other.bytes().to_vec(), ours.bytes().to_vec()],
     };
+
     town.stranger_connects(SKOG);
     town.announced(SKOG, proof.encode());
     town.pass(Duration::from_secs(200));
+
     let told = |town: &Town, index| {
         town.events(index).filter(|event| matches!(event, Event::Forked { .. })).count()
     };
     assert_eq!((told(&town, LUFT), told(&town, SKOG)), (1, 1));
+
     let position = town.publish(LUFT, vec![dataset("a", "A2")]);
     assert_eq!(position.epoch, 1);
     town.settle();

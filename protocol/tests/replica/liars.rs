@@ -113,6 +113,7 @@ fn a_committed_record_with_a_bad_signature_is_quarantined_on_every_path() {
         for is_repaired in [false, true] {
             let mut town = Town::of(1);
             town.stranger_connects(LUFT);
+
             let skog = scribe(SKOG);
             let mut records: Vec<Record> = (1..=count)
                 .map(|number: u64| skog.record(number, &dataset(&number.to_string(), "Skog")))
@@ -120,6 +121,7 @@ fn a_committed_record_with_a_bad_signature_is_quarantined_on_every_path() {
             records[1] = Record::decode(forged(&records[1])).unwrap();
             let signed = skog.head(900, HeadId::NONE, &records);
             let head = signed.bytes().to_vec();
+
             town.announced(LUFT, skog.announcement(&signed, &[]));
             let all: Vec<&Record> = records.iter().collect();
             let sent = if is_repaired { bytes(&all[2..]) } else { bytes(&all) };
@@ -132,6 +134,7 @@ fn a_committed_record_with_a_bad_signature_is_quarantined_on_every_path() {
                 let records = bytes(&all[..2]);
                 town.stranger_answers(Response::Records { head, records });
             }
+
             assert_eq!(town.held(LUFT, SKOG), records, "{count} {is_repaired}");
             assert_eq!(town.head(LUFT, SKOG), Some(signed));
             assert_eq!(town.blamed(LUFT), []);
@@ -169,6 +172,7 @@ fn a_peer_that_withholds_records_is_blamed_and_another_supplies_them() {
         town.disconnect(VATTEN, LUFT);
         town.publish(LUFT, (0..5).map(|n| dataset(&n.to_string(), "Luft")).collect());
         town.settle();
+
         // Withhold the second record from every response.
         town.lie(SKOG, move |response| match response {
             Response::Page(mut page) => {
@@ -187,6 +191,7 @@ fn a_peer_that_withholds_records_is_blamed_and_another_supplies_them() {
             }
             other => Some(other),
         });
+
         town.clear_log();
         town.connect(VATTEN, SKOG);
         town.settle();
@@ -194,6 +199,7 @@ fn a_peer_that_withholds_records_is_blamed_and_another_supplies_them() {
         assert!(town.blamed(VATTEN).iter().all(|(peer, _)| *peer == node(SKOG)));
         assert!(!town.blamed(VATTEN).is_empty());
         assert_eq!(town.head(VATTEN, LUFT), None, "it is not complete, and says so");
+
         town.connect(VATTEN, LUFT);
         town.pass(Duration::from_secs(90));
         assert_eq!(town.held(VATTEN, LUFT), town.held(LUFT, LUFT));
@@ -357,6 +363,7 @@ fn a_head_that_commits_to_later_records_is_never_complete() {
 fn concurrent_repairs_from_one_peer_are_limited() {
     let mut town = Town::of(1);
     town.stranger_connects(LUFT);
+
     let mut mended = BTreeSet::new();
     let heads: BTreeMap<AgencyId, Vec<u8>> = (100..120)
         .map(|number| {
@@ -368,6 +375,7 @@ fn concurrent_repairs_from_one_peer_are_limited() {
             (liar.agency.id(), head.bytes().to_vec())
         })
         .collect();
+
     for _ in 0..heads.len() {
         let asked = core::mem::take(&mut town.asked);
         for (asker, id, request) in asked {
@@ -384,5 +392,6 @@ fn concurrent_repairs_from_one_peer_are_limited() {
             }
         }
     }
+
     assert_eq!(mended.len(), REPAIRS_PER_PEER_MAX);
 }

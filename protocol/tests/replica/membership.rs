@@ -319,6 +319,7 @@ fn a_kept_catalogue_has_what_was_published_during_the_vote_and_nothing_later() {
     town.publish(BERG, vec![dataset("berg", "Berg"), dataset("dal", "Dal")]);
     town.pass(MINUTES);
     let pinned = town.head(LUFT, BERG).unwrap();
+
     // LUFT is offline while BERG keeps publishing. The council then pins LUFT's head.
     for other in [SKOG, VATTEN, BERG] {
         town.disconnect(LUFT, other);
@@ -326,10 +327,12 @@ fn a_kept_catalogue_has_what_was_published_during_the_vote_and_nothing_later() {
     town.publish(BERG, vec![dataset("mer", "Mer"), dataset("dal", "Ändrad")]);
     town.pass(MINUTES);
     assert_eq!(town.live(VATTEN, BERG).len(), 3);
+
     for other in [SKOG, VATTEN, BERG] {
         town.connect(LUFT, other);
     }
     town.settle();
+
     let agency = scribe(BERG).agency.id();
     let revoke = Decision::Revoke {
         agency,
@@ -342,6 +345,7 @@ fn a_kept_catalogue_has_what_was_published_during_the_vote_and_nothing_later() {
     decide(&mut town, revoke);
     town.publish(BERG, vec![dataset("sedan", "Sedan")]);
     town.pass(MINUTES);
+
     for seat in [SKOG, VATTEN] {
         let now = town.now;
         let due = town.replicas[seat].federation().sign_due_renewals(
@@ -355,6 +359,7 @@ fn a_kept_catalogue_has_what_was_published_during_the_vote_and_nothing_later() {
         town.carry_out(seat, outputs);
         town.pass(MINUTES);
     }
+
     town.restart(VATTEN, MemoryStore::lose);
     town.connect(VATTEN, LUFT);
     town.pass(MINUTES);
@@ -550,6 +555,7 @@ pub(super) fn rotate(town: &mut Town, index: usize) -> Agency {
 #[test]
 fn a_thief_of_a_key_that_was_replaced_adds_nothing_however_far_it_runs_ahead() {
     let mut town = town_with_dataset(Guests::Read);
+
     let thief = scribe(LUFT);
     let far = Position::last_of_key(0);
     let federation = town.replicas[LUFT].federation().id();
@@ -562,10 +568,12 @@ fn a_thief_of_a_key_that_was_replaced_adds_nothing_however_far_it_runs_ahead() {
             records: Vec::new(),
         }
     };
+
     // SKOG accepts the thief's head before the key is replaced.
     let token = 1_000_000;
     let bytes = forged(HeadId::NONE).encode();
     town.handle(SKOG, Input::Announced { from: node(VATTEN), token, bytes: bytes.clone() });
+
     rotate(&mut town, LUFT);
     town.pass(MINUTES);
     for index in [SKOG, VATTEN] {
@@ -573,6 +581,7 @@ fn a_thief_of_a_key_that_was_replaced_adds_nothing_however_far_it_runs_ahead() {
         assert_eq!(shown(&town, index, LUFT), 1, "old records stay valid");
     }
     assert!(town.agrees());
+
     assert_eq!(town.announced_by(node(VATTEN), SKOG, bytes), Verdict::Ignore);
     town.publish(LUFT, vec![dataset("nytt", "Nytt")]);
     town.pass(MINUTES);
@@ -586,18 +595,21 @@ fn the_old_key_adds_nothing_even_where_the_new_one_is_not_known_yet() {
         town.disconnect(LUFT, other);
     }
     let rotated = rotate(&mut town, LUFT);
+
     let thief = scribe(LUFT);
     let before = town.head(VATTEN, LUFT).unwrap();
     let next = Position { seq: before.position().seq + 1, ..before.position() };
     let commitment = thief.commitment(next, before.id(), &[]);
     let federation = town.replicas[LUFT].federation().id();
     let head = Head::sign(&thief.signer, &federation, &commitment);
+
     // The thief only needs the agency's later key statements.
     let told = Announcement {
         statements: rotated.statements().to_vec(),
         head: head.bytes().to_vec(),
         records: Vec::new(),
     };
+
     town.clear_log();
     town.handle(
         VATTEN,
@@ -605,6 +617,7 @@ fn the_old_key_adds_nothing_even_where_the_new_one_is_not_known_yet() {
     );
     assert_eq!(town.head(VATTEN, LUFT), Some(before));
     assert_eq!(town.replicas[VATTEN].behind(), 0, "nothing of it is waited for");
+
     town.connect(LUFT, VATTEN);
     town.pass(MINUTES);
     assert_eq!(town.head(VATTEN, LUFT).unwrap().key_index(), 1);
@@ -698,6 +711,7 @@ fn a_hello_with_an_invalid_certificate_grants_no_access() {
     let mut town = town(3, Guests::Apply);
     town.publish(SKOG, vec![dataset("skog", "Skog")]);
     town.pass(MINUTES);
+
     let here = town.replicas[LUFT].federation().id();
     let now = town.now;
     let skog = scribe(SKOG);
@@ -713,15 +727,18 @@ fn a_hello_with_an_invalid_certificate_grants_no_access() {
         ("that has ended", sign(&here, stranger(), START)),
         ("that is none", vec![1, 2, 3]),
     ];
+
     for (what, certificate) in forged {
         town.handle(LUFT, Input::Connected(stranger()));
         let statements = skog.agency.statements().to_vec();
         let hello = Question::Hello(Introduction { statements, certificate });
         drop(town.requested(stranger(), LUFT, Request::Membership(hello)));
+
         let asked = Request::Since { agency: skog.agency.id(), after: Position::START };
         let told = town.requested(stranger(), LUFT, asked);
         let is_refused = matches!(told, Response::Membership(Answer::Denied) | Response::NotReady);
         assert!(is_refused, "a certificate {what} was believed: {told:?}");
+
         town.handle(LUFT, Input::Disconnected(stranger()));
         // Let the strikes expire.
         town.now = town.now.after(Duration::from_secs(3 * 3600));

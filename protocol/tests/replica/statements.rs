@@ -103,6 +103,7 @@ fn a_saved_catalogue_opens_without_the_heads_of_an_overruled_chain() {
         recovery_keys: vec![secret(203).public()],
         issued_at: Timestamp::from_millis(1),
     };
+
     let began = Agency::open(vec![keys(&secret(201)).sign_inception(&secret(201))]).unwrap();
     let follow = |statement| {
         let mut agency = began.clone();
@@ -112,6 +113,7 @@ fn a_saved_catalogue_opens_without_the_heads_of_an_overruled_chain() {
     let rotation = began.sign_rotation(&keys(&secret(202)), &secret(201), &secret(202));
     let rotated = follow(rotation);
     let recovered = follow(began.sign_recovery(&keys(&secret(204)), &[secret(203)]));
+
     let federation = FederationId::open("prov");
     let signer = Signer::new(&rotated, secret(202)).unwrap();
     let head = |seq| {
@@ -128,6 +130,7 @@ fn a_saved_catalogue_opens_without_the_heads_of_an_overruled_chain() {
         };
         Head::sign(&signer, &federation, &commitment)
     };
+
     let fork = Fork::between(&head(1), &head(2)).unwrap();
     let held = Catalogue {
         agency: recovered,
@@ -135,6 +138,7 @@ fn a_saved_catalogue_opens_without_the_heads_of_an_overruled_chain() {
         fork: Some(fork),
         ..Catalogue::new(rotated)
     };
+
     let opened = Catalogue::decode(&held.encode(), &federation).unwrap();
     assert_eq!((opened.agency, opened.head, opened.fork), (held.agency, None, None));
 }
