@@ -195,6 +195,7 @@ fn the_small_catalogues_give_the_expected_counts() {
         (file, (entities, imported.not_carried.triples, [report.errors, report.warnings]))
     });
     assert_eq!(found, SMALL);
+
     let all_there_is = BTreeSet::from([
         "entity-iri",
         "iri-characters",
@@ -303,6 +304,7 @@ fn unchanged_entries_have_the_same_bytes_across_versions() {
             found.push((one.entries.len(), other.entries.len(), named, equal));
         }
     }
+
     // The counts are entries before, after, with the same IRI, and with the same bytes. The first
     // committed catalogue has no dataset IRIs. One dataset was removed, one added and one changed.
     // Then all changed, and three that have no other key got new IRIs.
@@ -324,6 +326,7 @@ fn unchanged_entries_have_the_same_bytes_across_versions() {
         (155, 153, 153, 151),
         (5, 13, 4, 0),
     ];
+
     let (made_up, others) = found.split_at(small.len());
     assert_eq!(made_up, small);
     assert!(others.is_empty() || others == real, "{others:?}");
