@@ -424,7 +424,9 @@ fn random_table(random: &mut Rand32) -> Table {
     let [is_ledger, has_totals, is_stated, has_gaps, is_long] = [2, 2, 2, 2, 4].map(&mut chance);
 
     let mut places = vec!["Aby", "Beby", "Region Ceby län"];
-    places.extend(["Deby", "Eby", "Feby", "Geby", "Heby"].iter().filter(|_| is_long));
+    if is_long {
+        places.extend(["Deby", "Eby", "Feby", "Geby", "Heby"]);
+    }
     places.extend(has_totals.then_some("Riket"));
 
     let mut text = "Tid;Ort;Kön;Antal\n".to_owned();

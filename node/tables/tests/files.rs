@@ -136,8 +136,10 @@ fn files_give_the_expected_tables() {
             println!("    {}", note.swedish);
         }
 
-        let column =
-            table.column(key).or_else(|| table.columns().first().filter(|_| key.is_empty()));
+        let column = match table.column(key) {
+            None if key.is_empty() => table.columns().first(),
+            named => named,
+        };
         let found = column.map_or("no such column", |column| column.value(row));
         if (table.rows(), table.columns().len(), found) != (rows, columns, value) {
             wrong.push(format!(
