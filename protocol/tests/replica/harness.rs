@@ -237,7 +237,9 @@ impl Town {
                     Some(lie) => lie(response),
                     None => Some(response),
                 };
-                if let Some(response) = heard.filter(|_| self.links.contains(&(from, to))) {
+                if let Some(response) = heard
+                    && self.links.contains(&(from, to))
+                {
                     let response = Response::decode(&response.encode()).unwrap();
                     self.handle(to, Input::Answered { id, response });
                 }
