@@ -221,16 +221,19 @@ impl World {
         let after = self.machine.public();
         let is_new_edition =
             ["submit", "job", "link", "accept", "revert", "mask", "restore"].contains(&name);
-        for file in before.iter().filter(|_| is_new_edition) {
-            let gone = file.editions.iter().skip(EDITIONS_MAX - 1).map(|edition| edition.hash);
-            for hash in gone {
-                let is_public = hashes(&after).contains(&hash);
-                if self.local.spared.contains(&hash) && name != "mask" {
-                    self.noted
-                        .extend((is_public && after != before).then_some("spare a kept edition"));
-                } else if !is_public {
-                    self.released.insert(hash);
-                    self.noted.push("expire");
+        if is_new_edition {
+            for file in &before {
+                let gone = file.editions.iter().skip(EDITIONS_MAX - 1).map(|edition| edition.hash);
+                for hash in gone {
+                    let is_public = hashes(&after).contains(&hash);
+                    if self.local.spared.contains(&hash) && name != "mask" {
+                        self.noted.extend(
+                            (is_public && after != before).then_some("spare a kept edition"),
+                        );
+                    } else if !is_public {
+                        self.released.insert(hash);
+                        self.noted.push("expire");
+                    }
                 }
             }
         }
@@ -379,7 +382,10 @@ impl World {
         // A file that was not public when the edition was held may have returned since.
         let facts = self.editions[&hold.hash];
         let is_first = self.editions.values().filter(|it| it.lineage == facts.lineage).count() == 1;
-        let lineage = self.lineage_of(&name).filter(|_| is_first).unwrap_or(facts.lineage);
+        let lineage = match self.lineage_of(&name) {
+            Some(public_lineage) if is_first => public_lineage,
+            _ => facts.lineage,
+        };
         let lineage = if self.machine.state().public_file(&name).is_some() {
             lineage
         } else {
@@ -592,7 +598,9 @@ impl World {
     }
 
     fn back_up_or_restore(&mut self) {
-        let Some((disk, local)) = self.backup.clone().filter(|_| !self.chance(3)) else {
+        let restores = self.backup.is_some() && !self.chance(3);
+        let backup = if restores { self.backup.clone() } else { None };
+        let Some((disk, local)) = backup else {
             self.log.push(("back up", Vec::new()));
             self.erased_names.clear();
             self.owners_since_backup.clear();
