@@ -121,7 +121,10 @@ async fn a_released_script_may_empty_a_table_or_change_its_columns() {
         let answer = nightly.put(content, "").await;
         assert_eq!(answer.status, 200, "{}", answer.text());
         assert!(answer.text().contains(r#""rule":"sharp-change""#), "{}", answer.text());
-        assert_eq!(nightly.rows().await.filter(|_| rows.is_some()), rows);
+        let public_rows = nightly.rows().await;
+        if rows.is_some() {
+            assert_eq!(public_rows, rows);
+        }
         let (path, _) = only_waiting(&nightly.node).await;
         assert_eq!(write(&nightly.node, "DELETE", &path, JSON, "").await.status, 200);
         assert_eq!((nightly.rows().await, waiting(&nightly.node).await.len()), (Some(50), 0));
