@@ -87,8 +87,10 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
     };
     for (question, found) in &scores.missed {
         crate::print(question);
-        for title in found.iter().take(3).filter(|_| arguments.missed) {
-            crate::print(&format!("    {title}"));
+        if arguments.missed {
+            for title in found.iter().take(3) {
+                crate::print(&format!("    {title}"));
+            }
         }
     }
     let Scores { questions, plain, .. } = scores;

@@ -231,9 +231,11 @@ fn run_councils(arguments: &Arguments) -> anyhow::Result<()> {
         }
     })?;
     let tally = tally.into_inner().unwrap_or_else(std::sync::PoisonError::into_inner);
-    for deed in council::Deed::ALL.iter().filter(|_| !arguments.quiet) {
-        let count = tally.deeds.get(deed).copied().unwrap_or(0);
-        crate::print(&format!("{:<36} {count:>12}", deed.to_string()));
+    if !arguments.quiet {
+        for deed in council::Deed::ALL {
+            let count = tally.deeds.get(deed).copied().unwrap_or(0);
+            crate::print(&format!("{:<36} {count:>12}", deed.to_string()));
+        }
     }
     match broken.into_inner() {
         0 => crate::print(&format!("{} seeds from {} pass", arguments.seeds, arguments.from)),
@@ -349,8 +351,10 @@ impl Summary {
         for lie in Lie::ALL {
             rows.push((format!("lie: {lie}"), count(tally.lies.get(lie))));
         }
-        for turn in Turn::ALL.iter().filter(|_| !tally.turns.is_empty()) {
-            rows.push((format!("council: {turn}"), count(tally.turns.get(turn))));
+        if !tally.turns.is_empty() {
+            for turn in Turn::ALL {
+                rows.push((format!("council: {turn}"), count(tally.turns.get(turn))));
+            }
         }
         for (name, value) in rows {
             crate::print(&format!("{name:<36} {value:>12}"));

@@ -99,7 +99,9 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
 fn file(settings: &Settings) -> anyhow::Result<(Vec<u8>, String)> {
     let found = corpus(&settings.corpus, &["swedish"]).into_iter();
     let mut found = found.filter(|path| path.file_name().is_some_and(|name| name == FILE));
-    if let Some(path) = found.next().filter(|_| !settings.quick) {
+    if !settings.quick
+        && let Some(path) = found.next()
+    {
         let bytes = fs::read(&path)?;
         let note = format!("the real file {FILE}, {} bytes", bytes.len());
         return Ok((bytes, note));

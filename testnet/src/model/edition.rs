@@ -77,9 +77,11 @@ impl Edition {
     /// Returns the content that is uploaded or exported.
     pub fn original(&self) -> String {
         let text = self.plain_text();
-        let Some((_, rows)) = text.split_once('\n').filter(|_| self.is_redacted) else {
+        if !self.is_redacted {
             return text;
-        };
+        }
+        let Some((_, rows)) = text.split_once('\n') else { return text };
+
         let secret = marker(REDACTED);
         let rows = rows.lines().map(|row| match row.strip_prefix("Plats 1") {
             Some(amount) => format!("{secret}{amount};121212-1212;{secret}\n"),

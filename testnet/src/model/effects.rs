@@ -557,7 +557,7 @@ impl Model {
             if node.local.source.is_some() {
                 node.catalogue.harvested = Harvested::Unknown;
             }
-            let export = node.export().filter(|_| node.export() != node.local.last_export);
+            let export = node.export().filter(|export| Some(*export) != node.local.last_export);
             match (node.local.job, export) {
                 (None | Some(Job::Stopped), _) => {}
                 (_, Some(export)) => node.local.job = Some(Job::Behind { export, is_due: false }),

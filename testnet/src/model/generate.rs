@@ -34,7 +34,9 @@ pub fn generate(seed: u64, length: usize, topology: Option<Topology>, kinds: &[K
             let is_repeated = operations.last().is_some_and(|last| last.kind == *kind);
             let targets = allowed_targets(&model, *kind, favourite);
             let target = targets.get(chance.index(targets.len()));
-            if let Some(operation) = target.filter(|_| !is_repeated || *kind == Kind::Upload) {
+            if let Some(operation) = target
+                && (!is_repeated || *kind == Kind::Upload)
+            {
                 lots.extend(std::iter::repeat_n(*operation, weight(*kind, &operations)));
             }
         }

@@ -72,10 +72,13 @@ pub fn figure_in(path: &str, body: &[u8]) -> String {
 
 /// Returns the newest editions of the table that a file is a part of, or of the multi-file table.
 pub fn latest_editions(dataset: &Dataset, file: Option<usize>) -> BTreeSet<EditionId> {
+    if dataset.access != Access::Public {
+        return BTreeSet::new();
+    }
+
     let files = dataset.files.iter().enumerate();
     let parts = files.filter(|(index, _)| dataset.is_one_table || Some(*index) == file);
-    let is_public = dataset.access == Access::Public;
-    parts.filter_map(|(_, file)| file.editions.last().copied()).filter(|_| is_public).collect()
+    parts.filter_map(|(_, file)| file.editions.last().copied()).collect()
 }
 
 impl Link {
@@ -128,7 +131,11 @@ impl Links {
 
     /// Collects the URLs of each table that has changed, at its publisher's node.
     pub fn collect(&mut self, system: &System, model: &Model) -> anyhow::Result<()> {
-        for (&(publisher, index), id) in system.datasets.iter().filter(|_| model.is_calm()) {
+        if !model.is_calm() {
+            return Ok(());
+        }
+
+        for (&(publisher, index), id) in &system.datasets {
             let agency = &model.nodes[publisher];
             // Such a job may publish at any time.
             if matches!(agency.local.job, Some(Job::Behind { .. })) {
@@ -185,7 +192,10 @@ impl Visit<'_> {
         turn: usize,
     ) -> anyhow::Result<Vec<(String, Promise)>> {
         let id = self.id;
-        let name = self.table.file.as_ref().map(|(_, name)| name.as_str()).filter(|_| !is_only);
+        let name = match &self.table.file {
+            Some((_, name)) if !is_only => Some(name.as_str()),
+            _ => None,
+        };
         let query = name.map_or_else(|| QUERY.to_owned(), |name| format!("_file={name}&{QUERY}"));
         let result = self.show(&format!("/api/v1/datasets/{id}/rows?{query}"))?.json()?;
         let quote = String::from_utf8(self.show(&format!("/dataset/{id}/quote?{query}"))?.body)?;

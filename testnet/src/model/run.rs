@@ -30,8 +30,11 @@ impl Run {
         let mounts = sequence.operations.iter().any(|operation| operation.kind.mounts());
         let system = System::start(settings, model.nodes.len(), mounts)?;
         let has_events = system.apis[0].get("/api/v1/events/batch")?.status != 404;
-        let mirrors =
-            system.apis.iter().filter(|_| has_events).map(|_| Mirror::default()).collect();
+        let mirrors = if has_events {
+            system.apis.iter().map(|_| Mirror::default()).collect()
+        } else {
+            Vec::new()
+        };
         let description = String::from_utf8(system.apis[0].get("/api/v1/openapi.json")?.body)?;
         let links = description.contains("citation_url").then(Links::default);
         let reports = description.contains("left_members").then(Reports::default);

@@ -27,7 +27,8 @@ pub(super) struct CombinedPage {
 /// members at these indices. The nodes must have converged, and the first member must have its
 /// sample catalogue if it is among them. Returns the number of new datasets.
 pub fn publish_specifications(cluster: &Cluster, indices: &[usize]) -> anyhow::Result<u64> {
-    let member = |index: usize| cluster.members.get(index).filter(|_| indices.contains(&index));
+    let member =
+        |index: usize| if indices.contains(&index) { cluster.members.get(index) } else { None };
     let Some(author) = indices.first().and_then(|index| member(*index)) else { return Ok(0) };
     for specification in [BATHING_PLACES, LEDGER] {
         if find(author, &specification)?.is_none() {

@@ -282,9 +282,11 @@ impl Federation {
                 let reply = |challenge: &Challenge| {
                     member.planner.reply(&node, challenge, now).unwrap_or_else(|| {
                         let key = challenge.key;
-                        let has = key.agency == agency || member.held.contains(&key);
-                        let file = self.files.get(&key).filter(|_| has);
-                        file.map_or(Reply::Absent, |file| Reply::Proof(file.proof.clone()))
+                        let is_held = key.agency == agency || member.held.contains(&key);
+                        match self.files.get(&key) {
+                            Some(file) if is_held => Reply::Proof(file.proof.clone()),
+                            _ => Reply::Absent,
+                        }
                     })
                 };
                 let answer =

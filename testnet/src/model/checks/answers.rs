@@ -28,8 +28,12 @@ impl Check<'_> {
     /// Checks that no figure shows an earlier edition. This also fills the node's cache, which the
     /// check of private editions reads later.
     pub(super) fn figures(self) -> anyhow::Result<()> {
+        if !self.model.is_calm() {
+            return Ok(());
+        }
+
         let publishers = (0..self.model.nodes.len()).filter(|node| self.is_current(*node));
-        for publisher in publishers.filter(|_| self.model.is_calm()) {
+        for publisher in publishers {
             for id in self.model.nodes[publisher].catalogue.newest_editions() {
                 let edition = &self.model.editions[id];
                 let dataset = &self.system.datasets[&(edition.publisher, edition.dataset)];
@@ -62,8 +66,12 @@ impl Check<'_> {
 
     /// Checks that a search finds each agency's datasets, with their latest titles.
     pub(super) fn titles(self) -> anyhow::Result<()> {
+        if !self.has_space() {
+            return Ok(());
+        }
+
         let publishers = (0..self.model.nodes.len()).filter(|node| self.has_records(*node));
-        for publisher in publishers.filter(|_| self.has_space()) {
+        for publisher in publishers {
             let catalogue = &self.model.nodes[publisher].catalogue;
 
             let listed = catalogue.datasets.iter().filter(|dataset| dataset.is_listed());
@@ -244,8 +252,11 @@ impl Check<'_> {
     /// Checks that last month's summary is true, if the node has signed one.
     pub(super) fn summary(self) -> anyhow::Result<()> {
         let agency = &self.model.nodes[self.node];
-        let expected = agency.catalogue.last_month.filter(|_| agency.standing == Standing::Member);
-        let Some(expected) = expected else { return Ok(()) };
+        if agency.standing != Standing::Member {
+            return Ok(());
+        }
+        let Some(expected) = agency.catalogue.last_month else { return Ok(()) };
+
         self.system.wait(|| {
             let month = self.system.finished_month(self.node, self.node)?;
             let is_true = month["basis"] != "signed" || month["datasets"] == expected;

@@ -42,7 +42,11 @@ impl Check<'_> {
 
     /// Checks that the old URL of a dataset that was handed over leads to its successor's files.
     pub(super) fn redirects(self) -> anyhow::Result<()> {
-        for &(former, index) in self.system.datasets.keys().filter(|_| self.model.is_calm()) {
+        if !self.model.is_calm() {
+            return Ok(());
+        }
+
+        for &(former, index) in self.system.datasets.keys() {
             let dataset = |node: usize| &self.model.nodes[node].catalogue.datasets[index];
             let mut publisher = former;
             while dataset(publisher).access == Access::HandedOver && self.has_records(publisher) {
