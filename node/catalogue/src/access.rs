@@ -298,18 +298,21 @@ impl Marks {
             let iri = description.iri().to_owned();
             let hold = finder.hold(finder.entity(), "its catalogue or series");
             marked.extend(hold.map(|hold| (iri.clone(), hold)));
+
             for parent in finder.parents() {
                 members.entry(parent.to_owned()).or_default().insert(iri.clone());
             }
             let texts = |property| finder.objects(property).iter().filter_map(Object::text);
             let parts = texts(SERIES_MEMBER).chain(texts(term::DCTERMS_HAS_PART));
             members.entry(iri.clone()).or_default().extend(parts.map(str::to_owned));
+
             for dataset in texts(term::DCAT_SERVES_DATASET) {
                 marks.services.entry(dataset.to_owned()).or_default().push(iri.clone());
             }
-            let endpoints = texts(term::DCAT_ENDPOINT_URL).filter_map(|it| it.split('?').next());
+            let endpoints = texts(term::DCAT_ENDPOINT_URL).filter_map(|url| url.split('?').next());
             marks.endpoints.insert(iri, endpoints.map(str::to_owned).collect());
         }
+
         // The strictest marks are taken first, and reach all members before any other.
         marked.sort_by_key(|(_, hold)| hold.mark);
         while let Some((iri, hold)) = marked.pop() {
@@ -325,22 +328,27 @@ impl Marks {
     pub fn held_links(&self, dataset: &Description) -> BTreeMap<String, Hold> {
         const SERVICE: &str = "its data service";
         let mut finder = MarkFinder::new(dataset);
-        let above = finder.parents().chain([dataset.iri()]).map(|it| self.holds.get(it).cloned());
-        let of_dataset = strictest(above.chain([finder.hold(finder.entity(), "the dataset")]));
+        let inherited =
+            finder.parents().chain([dataset.iri()]).map(|iri| self.holds.get(iri).cloned());
+        let dataset_hold =
+            strictest(inherited.chain([finder.hold(finder.entity(), "the dataset")]));
         let services = self.services.get(dataset.iri()).into_iter().flatten();
         let services: Vec<(&Hold, &Vec<String>)> =
-            services.filter_map(|it| self.holds.get(it).zip(self.endpoints.get(it))).collect();
+            services.filter_map(|iri| self.holds.get(iri).zip(self.endpoints.get(iri))).collect();
+
         let mut held = BTreeMap::new();
         for distribution in finder.distributions() {
-            let own = finder.hold(Some(distribution), "the distribution");
-            let of_services = distribution.objects(term::DCAT_ACCESS_SERVICE).iter().map(|it| {
-                let published = it.text().and_then(|iri| self.holds.get(iri).cloned());
-                strictest([published, finder.hold(finder.subject(it), "")])
-            });
-            let of_services = strictest(of_services).map(|hold| hold.at(SERVICE));
-            let hold = strictest([of_dataset.clone(), of_services, own]);
+            let own_hold = finder.hold(Some(distribution), "the distribution");
+            let service_hold =
+                distribution.objects(term::DCAT_ACCESS_SERVICE).iter().map(|service| {
+                    let published = service.text().and_then(|iri| self.holds.get(iri).cloned());
+                    strictest([published, finder.hold(finder.subject(service), "")])
+                });
+            let service_hold = strictest(service_hold).map(|hold| hold.at(SERVICE));
+            let hold = strictest([dataset_hold.clone(), service_hold, own_hold]);
+
             let urls = [term::DCAT_DOWNLOAD_URL, term::DCAT_ACCESS_URL];
-            let urls = urls.into_iter().flat_map(|it| distribution.objects(it));
+            let urls = urls.into_iter().flat_map(|property| distribution.objects(property));
             for url in urls.filter_map(|url| web_address(url.text()?)) {
                 let serving = services.iter().map(|(hold, endpoints)| {
                     let is_served = endpoints.iter().any(|endpoint| url.starts_with(endpoint));

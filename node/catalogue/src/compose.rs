@@ -86,12 +86,14 @@ pub fn description(
         Some(iri) => absolute("iri", iri)?,
         None => derive_iri(required("title", &new.title)?, agency),
     };
+
     let mut graph = Composer { triples: Vec::new(), iri: iri.clone() };
     let dataset = Node::Iri(iri.clone());
     graph.iri(&dataset, RDF_TYPE, term::DCAT_CLASS_DATASET);
     graph.texts(&dataset, term::DCTERMS_TITLE, required("title", &new.title)?);
     graph.texts(&dataset, term::DCTERMS_DESCRIPTION, required("description", &new.description)?);
     graph.texts(&dataset, term::DCAT_KEYWORD, texts("keyword", &new.keyword)?);
+
     for theme in &new.theme {
         graph.iri(&dataset, term::DCAT_THEME, &theme_iri(theme)?);
     }
@@ -102,6 +104,7 @@ pub fn description(
         graph.publisher(&dataset, publisher)?;
     }
     graph.contact(&dataset, new)?;
+
     let licence = given(new.licence.as_deref()).map(licence_iri).transpose()?;
     if new.distribution.is_empty()
         && let Some(licence) = &licence

@@ -25,12 +25,14 @@ pub fn allows(file: &[u8], path: &str) -> bool {
     let path = normalise(path.as_bytes());
     let file = evaluated_part(file);
     let file = file.strip_prefix("\u{feff}".as_bytes()).unwrap_or(file);
+
     // The outer option is set once a group names Dela. The groups for `*` then do not apply.
     let mut own: Option<Verdict> = None;
     let mut common: Verdict = None;
     let mut is_own = false;
     let mut is_common = false;
     let mut has_rules = false;
+
     for (key, value) in file.split(is_line_end).filter_map(record) {
         let is_allow = key.eq_ignore_ascii_case(b"allow");
         if key.eq_ignore_ascii_case(b"user-agent") {
@@ -55,6 +57,7 @@ pub fn allows(file: &[u8], path: &str) -> bool {
             }
         }
     }
+
     path == "/robots.txt" || own.unwrap_or(common).is_none_or(|(_, is_allowed)| is_allowed)
 }
 

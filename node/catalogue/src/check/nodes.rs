@@ -54,23 +54,25 @@ fn by_class(kind: RecordKind, description: &Description) -> BTreeMap<Class, Vec<
         | RecordKind::Counts
         | RecordKind::Later(_) => return BTreeMap::new(),
     };
+
     let entity = [description.entity()];
-    let from = |nodes: &[Node], predicate: &str| -> Vec<Node> {
+    let linked = |nodes: &[Node], predicate: &str| -> Vec<Node> {
         nodes
             .iter()
             .flat_map(|node| description.objects(node, predicate))
             .filter_map(Object::as_node)
             .collect()
     };
-    let distributions = from(&entity, term::DCAT_DISTRIBUTION);
-    let checksums = from(&distributions, term::SPDX_CHECKSUM);
+
+    let distributions = linked(&entity, term::DCAT_DISTRIBUTION);
+    let checksums = linked(&distributions, term::SPDX_CHECKSUM);
     let mut nodes = BTreeMap::from([
-        (Class::Contact, from(&entity, term::DCAT_CONTACT_POINT)),
+        (Class::Contact, linked(&entity, term::DCAT_CONTACT_POINT)),
         (Class::Distribution, distributions),
         (Class::Checksum, checksums),
     ]);
     if class != Class::Agent {
-        nodes.insert(Class::Agent, from(&entity, term::DCTERMS_PUBLISHER));
+        nodes.insert(Class::Agent, linked(&entity, term::DCTERMS_PUBLISHER));
     }
     nodes.insert(class, entity.to_vec());
     nodes
@@ -81,16 +83,17 @@ fn paths(description: &Description) -> BTreeMap<Node, String> {
     let entity = description.entity();
     let by_name: BTreeMap<&Node, _> =
         description.subjects().iter().map(|subject| (&subject.name, subject)).collect();
+
     let mut paths = BTreeMap::from([(entity.clone(), String::new())]);
-    let mut to_do = VecDeque::from([entity]);
-    while let Some(node) = to_do.pop_front() {
+    let mut queue = VecDeque::from([entity]);
+    while let Some(node) = queue.pop_front() {
         let Some(subject) = by_name.get(&node) else { continue };
         let prefix = paths.get(&node).cloned().unwrap_or_default();
         if prefix.len() > PATH_BYTES_MAX {
             continue;
         }
         for property in &subject.properties {
-            let several = property.objects.len() > 1;
+            let has_several = property.objects.len() > 1;
             for (index, object) in (1..).zip(&property.objects) {
                 let Some(next) = object.as_node().filter(|next| by_name.contains_key(next)) else {
                     continue;
@@ -98,11 +101,12 @@ fn paths(description: &Description) -> BTreeMap<Node, String> {
                 if paths.contains_key(&next) {
                     continue;
                 }
+
                 let slash = if prefix.is_empty() { "" } else { "/" };
-                let which = if several { format!("[{index}]") } else { String::new() };
+                let position = if has_several { format!("[{index}]") } else { String::new() };
                 let step = rdf::shortened(&property.predicate);
-                paths.insert(next.clone(), format!("{prefix}{slash}{step}{which}"));
-                to_do.push_back(next);
+                paths.insert(next.clone(), format!("{prefix}{slash}{step}{position}"));
+                queue.push_back(next);
             }
         }
     }

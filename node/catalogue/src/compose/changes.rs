@@ -61,9 +61,10 @@ pub fn lost_properties(changes: &DescriptionChanges) -> Vec<String> {
 }
 
 fn values(description: &Description) -> Counts {
-    let mut found = Counts::new();
+    let mut counts = Counts::new();
     let mut visited = BTreeSet::from([description.entity()]);
     let mut queue = VecDeque::from([(description.entity(), PropertyValue::default())]);
+
     while let Some((node, parent)) = queue.pop_front() {
         let properties = description.subject(&node).into_iter().flat_map(|part| &part.properties);
         for property in properties.filter(|property| property.predicate != term::RDF_TYPE) {
@@ -75,6 +76,7 @@ fn values(description: &Description) -> Counts {
                 let part = object.as_node().filter(|part| description.subject(part).is_some());
                 // The IRI of such a part only names it. Other IRIs, such as a theme's, are values.
                 let is_own_part = part.is_some() && PARTS.contains(&&*property.predicate);
+
                 if let Some(part) = part.filter(|part| visited.insert(part.clone())) {
                     if is_distribution {
                         let url = urls_of(description, &part).first().copied();
@@ -85,12 +87,12 @@ fn values(description: &Description) -> Counts {
                 if !is_own_part && let Some(text) = object.text() {
                     text.clone_into(&mut value.value);
                     value.language = tag_of(object).map(str::to_owned);
-                    *found.entry(value).or_default() += 1;
+                    *counts.entry(value).or_default() += 1;
                 }
             }
         }
     }
-    found
+    counts
 }
 
 /// Returns the API's name for a property, or else its local name.

@@ -25,6 +25,7 @@ pub fn note(new: &NewNote, agency: &AgencyId) -> Result<Note, ComposeError> {
     let title =
         if is_answer { texts("title", &new.title)? } else { required("title", &new.title)? };
     let text = texts("text", &new.text)?;
+
     // An answer needs a text if it declines the request or names no dataset.
     let needs_text =
         is_answer && (new.dataset.is_empty() || new.state == Some(RequestState::Declined));
@@ -41,8 +42,10 @@ pub fn note(new: &NewNote, agency: &AgencyId) -> Result<Note, ComposeError> {
             "allowed except in an answer to a data request",
         ));
     }
-    title.iter().try_for_each(|one| check_length("title", &one.text, LINE_CHARS_MAX))?;
-    text.iter().try_for_each(|one| check_length("text", &one.text, TEXT_CHARS_MAX))?;
+
+    title.iter().try_for_each(|value| check_length("title", &value.text, LINE_CHARS_MAX))?;
+    text.iter().try_for_each(|value| check_length("text", &value.text, TEXT_CHARS_MAX))?;
+
     let mut note = Note {
         about: parse_each("about", &new.about, absolute)?,
         dataset: parse_each("dataset", &new.dataset, absolute)?,

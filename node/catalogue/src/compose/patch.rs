@@ -187,23 +187,26 @@ impl<'a> Editor<'a> {
         changed: &[Text],
     ) -> Result<(), ComposeError> {
         let mut values = self.values(&self.entry, property);
-        let stated = |text: &Text| given(text.language.as_deref()).map(str::to_lowercase);
+
+        let stated_language = |text: &Text| given(text.language.as_deref()).map(str::to_lowercase);
         // A text without a language is not in one for which the change has another text.
         let main_language = main_language(&values).filter(|main| {
             let mut written = changed.iter().filter(|text| given(Some(&text.text)).is_some());
-            !written.any(|text| stated(text).as_ref() == Some(main))
+            !written.any(|text| stated_language(text).as_ref() == Some(main))
         });
         let with_language = |text: &Text| Text {
             text: text.text.clone(),
-            language: stated(text).or_else(|| main_language.clone()),
+            language: stated_language(text).or_else(|| main_language.clone()),
         };
         let changed: Vec<Text> = changed.iter().map(with_language).collect();
+
         let untagged = changed.iter().find(|text| text.language.is_none());
         let all_are_tagged = values.len() > 1 && values.iter().all(|old| tag_of(old).is_some());
         if all_are_tagged && let Some(text) = untagged {
             let expected = "marked with a language, and the dataset has several translations";
             return Err(invalid(field, &text.text, expected));
         }
+
         let earlier = values.clone();
         for text in &changed {
             let language = text.language.as_deref();
@@ -217,6 +220,7 @@ impl<'a> Editor<'a> {
             }
         }
         values.extend(texts(field, &changed)?.iter().map(Text::to_object));
+
         if values.is_empty() || changed.is_empty() {
             return Err(ComposeError::Missing { field });
         }
@@ -258,6 +262,7 @@ impl<'a> Editor<'a> {
             (Some(name), _) => ("contact_name", name),
             (None, Some(address)) => ("contact_email", address),
         };
+
         let contact = match self.parts(link).as_slice() {
             [] => {
                 let new = self.graph.part(&self.entry, link, term::VCARD_ORGANIZATION, "contact");
@@ -274,6 +279,7 @@ impl<'a> Editor<'a> {
                 return Err(invalid(field, value, expected));
             }
         };
+
         if let Some(name) = &patch.contact_name {
             self.set_on(&contact, term::VCARD_FN, given(Some(name)).map(Object::plain));
         }
@@ -281,6 +287,7 @@ impl<'a> Editor<'a> {
             let iri = given(Some(address)).map(mailto).transpose()?;
             self.set_on(&contact, term::VCARD_HAS_EMAIL, iri.map(Object::Iri));
         }
+
         let mut triples = self.graph.triples.iter();
         if !triples.any(|(node, property, _)| *node == contact && property != term::RDF_TYPE) {
             self.set(link, []);
@@ -299,6 +306,7 @@ impl<'a> Editor<'a> {
         if kept != earlier {
             self.set(term::DCAT_DISTRIBUTION, kept.iter().map(object_of));
         }
+
         let common_licence = self.common_licence(&earlier);
         for new in patch.distribution.iter().flatten().chain(&patch.add_distribution) {
             if self.keep_distributions(new, &earlier, patch.add_distribution.contains(new))? {
@@ -309,6 +317,7 @@ impl<'a> Editor<'a> {
                 self.set_on(&node, term::DCTERMS_LICENSE, common_licence.clone());
             }
         }
+
         let mut licensed = self.parts(term::DCAT_DISTRIBUTION);
         let licence = match &patch.licence {
             Some(typed) => given(Some(typed)).map(licence_iri).transpose()?.map(Object::Iri),

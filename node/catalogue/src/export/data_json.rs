@@ -124,11 +124,13 @@ impl Entity<'_> {
         fields.one("identifier", Some(identifiers.name(&resource.iri)));
         fields.one("title", self.text(term::DCTERMS_TITLE));
         fields.one("description", self.text(term::DCTERMS_DESCRIPTION));
+
         let keywords: BTreeSet<String> =
             resource.keyword.iter().map(|keyword| keyword.text.clone()).collect();
         fields.list("keyword", keywords.into_iter().collect());
         fields.one("modified", resource.modified.clone().or_else(|| resource.issued.clone()));
         fields.one("issued", resource.issued.clone());
+
         let publisher = self.children(term::DCTERMS_PUBLISHER).next();
         let publisher = publisher.and_then(|publisher| publisher.organization(0));
         fields.one("publisher", Some(publisher.unwrap_or_else(|| organization(agency))));
@@ -137,11 +139,13 @@ impl Entity<'_> {
         fields.one("license", licence(&resource));
         fields.one("spatial", place(&resource));
         fields.one("temporal", self.temporal(&resource.temporal));
+
         let updated = resource.accrual_periodicity.first();
         fields.one("accrualPeriodicity", updated.map(|raw| interval(raw)));
         fields.list("language", resource.language.iter().map(|raw| language(raw)).collect());
         fields.one("landingPage", resource.landing_page.first().cloned());
         fields.list("references", self.texts_of(REFERENCES));
+
         let theme = |raw: String| {
             vocabulary::published::theme(&raw).map_or(raw, |theme| theme.english.to_owned())
         };
@@ -149,6 +153,7 @@ impl Entity<'_> {
         let wholes = [term::DCTERMS_IS_PART_OF, term::DCAT_IN_SERIES];
         let whole = wholes.iter().flat_map(|property| self.texts_of(property)).next();
         fields.one("isPartOf", whole.map(|whole| identifiers.name(&whole).to_owned()));
+
         let distributions = self.children(term::DCAT_DISTRIBUTION).zip(&resource.distribution);
         let is_imported = !self.texts_of(&format!("{POD}accessLevel")).is_empty();
         let distributions = distributions.flat_map(|(node, form)| {
@@ -157,6 +162,7 @@ impl Entity<'_> {
                 .map(move |index| node.distribution(form, index, is_imported))
         });
         fields.list("distribution", distributions.collect());
+
         self.shared(&mut fields);
         Value::Object(fields.0)
     }

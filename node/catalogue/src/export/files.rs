@@ -40,6 +40,7 @@ pub fn add(description: &mut Description, files: &[DataFile], site: &str, datase
     if files.is_empty() {
         return;
     }
+
     let resource = Resource::of(description);
     let effective = with_files_at(&resource, files, |file| url(site, dataset, file)).into_owned();
     let entity = Node::Iri(description.iri().to_owned());
@@ -47,6 +48,7 @@ pub fn add(description: &mut Description, files: &[DataFile], site: &str, datase
     let mut triples: Vec<Triple> = known
         .map(|(subject, predicate, object)| (subject.clone(), predicate.to_owned(), object.clone()))
         .collect();
+
     if let Some(at) = effective.modified.filter(|at| Some(&**at) != vocabulary::changed(&resource))
     {
         triples.retain(|(subject, predicate, _)| {
@@ -55,41 +57,49 @@ pub fn add(description: &mut Description, files: &[DataFile], site: &str, datase
         let at = Object::typed(at, format!("{}dateTime", term::XSD));
         triples.push((entity.clone(), term::DCTERMS_MODIFIED.to_owned(), at));
     }
-    for one in effective.distribution.into_iter().skip(resource.distribution.len()) {
-        let address = one.iri.unwrap_or_default();
+
+    for distribution in effective.distribution.into_iter().skip(resource.distribution.len()) {
+        let address = distribution.iri.unwrap_or_default();
         let subject = Node::Iri(address.clone());
-        let mut say = |predicate: &str, object: Object| {
+        let mut add_property = |predicate: &str, object: Object| {
             triples.push((subject.clone(), predicate.to_owned(), object));
         };
-        say(term::RDF_TYPE, Object::Iri(term::DCAT_CLASS_DISTRIBUTION.to_owned()));
-        let bytes = one.byte_size.unwrap_or_default();
-        let number = format!("{}nonNegativeInteger", term::XSD);
-        say(term::DCAT_BYTE_SIZE, Object::typed(bytes, number));
+        add_property(term::RDF_TYPE, Object::Iri(term::DCAT_CLASS_DISTRIBUTION.to_owned()));
+
+        let bytes = distribution.byte_size.unwrap_or_default();
+        let datatype = format!("{}nonNegativeInteger", term::XSD);
+        add_property(term::DCAT_BYTE_SIZE, Object::typed(bytes, datatype));
         for law in description.objects(&entity, term::DCATAP_APPLICABLE_LEGISLATION) {
-            say(term::DCATAP_APPLICABLE_LEGISLATION, law.clone());
+            add_property(term::DCATAP_APPLICABLE_LEGISLATION, law.clone());
         }
-        for title in one.title {
-            say(term::DCTERMS_TITLE, Object::plain(title.text));
+
+        for title in distribution.title {
+            add_property(term::DCTERMS_TITLE, Object::plain(title.text));
         }
-        for format in one.format {
-            say(term::DCTERMS_FORMAT, format_object(format));
+        for format in distribution.format {
+            add_property(term::DCTERMS_FORMAT, format_object(format));
         }
-        if let Some(at) = one.modified {
-            say(term::DCTERMS_MODIFIED, Object::typed(at, format!("{}dateTime", term::XSD)));
+        if let Some(at) = distribution.modified {
+            add_property(
+                term::DCTERMS_MODIFIED,
+                Object::typed(at, format!("{}dateTime", term::XSD)),
+            );
         }
+
         let iri = |name: &String| format!("{MEDIA_TYPES}{}", name.trim_start_matches(MEDIA_TYPES));
         for (predicate, addresses) in [
             (term::DCAT_ACCESS_URL, vec![format!("{site}/dataset/{dataset}")]),
-            (term::DCAT_DOWNLOAD_URL, one.download_url),
-            (term::DCAT_MEDIA_TYPE, one.media_type.iter().map(iri).collect()),
-            (term::DCTERMS_LICENSE, one.license),
+            (term::DCAT_DOWNLOAD_URL, distribution.download_url),
+            (term::DCAT_MEDIA_TYPE, distribution.media_type.iter().map(iri).collect()),
+            (term::DCTERMS_LICENSE, distribution.license),
         ] {
             for iri in addresses {
-                say(predicate, Object::Iri(iri));
+                add_property(predicate, Object::Iri(iri));
             }
         }
         triples.push((entity.clone(), term::DCAT_DISTRIBUTION.to_owned(), Object::Iri(address)));
     }
+
     if let Ok(with_files) = Description::new(description.iri(), triples) {
         *description = with_files;
     }

@@ -30,6 +30,7 @@ impl Document<'_> {
                 self.triples.push((subject, predicate, object));
                 continue;
             }
+
             let literal = match &*object {
                 Object::Literal(_) => object.clone().into_owned(),
                 Object::Iri(iri) => Object::plain(iri.clone()),
@@ -41,6 +42,7 @@ impl Document<'_> {
             if literal.text() == entry {
                 continue;
             }
+
             let blank = self.blanks;
             self.blanks = blank.wrapping_add(1);
             let node: Cow<'_, Node> = Cow::Owned(Node::Blank(blank));
@@ -51,6 +53,7 @@ impl Document<'_> {
                 (node, Cow::Borrowed(SKOS_NOTATION), Cow::Owned(literal)),
             ]);
         }
+
         for iri in entries {
             self.say(iri, term::DCTERMS_IDENTIFIER, Object::plain(iri));
         }

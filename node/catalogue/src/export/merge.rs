@@ -25,6 +25,7 @@ pub(super) fn merge<'a>(
     let mut triples: Vec<Triple<'a>> = Vec::new();
     let mut shared: HashMap<Hash, u32> = HashMap::new();
     let mut next = 0_u32;
+
     for description in descriptions {
         let mut trees = BlankTrees::new(description);
         let names = name_blanks(description, &mut trees);
@@ -37,6 +38,7 @@ pub(super) fn merge<'a>(
             };
             *number.or_insert_with(|| take(&mut next))
         };
+
         for (subject, predicate, object) in description.triples() {
             let subject = match subject {
                 Node::Iri(_) => Cow::Borrowed(subject),
@@ -55,6 +57,7 @@ pub(super) fn merge<'a>(
             triples.push((subject, Cow::Borrowed(predicate), object));
         }
     }
+
     let mut document = Document { triples, blanks: next };
     document.tidy();
     document
@@ -155,6 +158,7 @@ impl<'a> BlankTrees<'a> {
                 statements.push(bytes);
             }
         }
+
         statements.sort_unstable();
         let mut hasher = blake3::Hasher::new();
         for bytes in statements {

@@ -105,16 +105,22 @@ impl Export {
             let id = EntityId::of(&self.agency.id, description.iri());
             files::add(description, shared, &self.site, &id);
         }
+
         let mut document = portal::catalogue(descriptions, &self.agency);
         document.tidy();
         let publisher = self.unify_publisher(&mut document);
         document.absorb(self.defaults(&document, descriptions, &publisher));
-        let is_part = |it: &&str| {
-            document
-                .triples()
-                .any(|(_, by, part)| by == term::DCTERMS_HAS_PART && part.text() == Some(it))
+
+        let is_part = |catalogue: &&str| {
+            document.triples().any(|(_, predicate, part)| {
+                predicate == term::DCTERMS_HAS_PART && part.text() == Some(catalogue)
+            })
         };
-        let main = document.instances(term::DCAT_CLASS_CATALOG).into_iter().find(|it| !is_part(it));
+        let main = document
+            .instances(term::DCAT_CLASS_CATALOG)
+            .into_iter()
+            .find(|catalogue| !is_part(catalogue));
+
         let mut services = Document::default();
         let mut high_value = Vec::new();
         for (description, shared) in descriptions.iter().zip(shared) {
@@ -126,6 +132,7 @@ impl Export {
                 high_value.extend(service.into_iter().chain([description.iri().to_owned()]));
             }
         }
+
         document.absorb(services);
         document.triples.extend(classes(&document, high_value).triples);
         document
@@ -139,10 +146,11 @@ impl Export {
             self.number.as_deref(),
             self.agency.kind.as_deref(),
         );
-        let named = document.triples().filter(|it| it.1 == term::DCTERMS_PUBLISHER);
-        let mut same: BTreeSet<String> =
-            named.filter_map(|it| Some(it.2.as_node()?.iri()?.to_owned())).collect();
-        same.retain(|publisher| {
+
+        let named = document.triples().filter(|triple| triple.1 == term::DCTERMS_PUBLISHER);
+        let mut aliases: BTreeSet<String> =
+            named.filter_map(|triple| Some(triple.2.as_node()?.iri()?.to_owned())).collect();
+        aliases.retain(|publisher| {
             // A department can have an IRI of its own at the portal.
             if official.is_some() && publisher.starts_with(ORGANISATION) {
                 return official.as_ref() == Some(publisher);
@@ -151,41 +159,49 @@ impl Export {
             let names: Vec<Text> = names.iter().filter_map(Text::of).collect();
             Organisation::of_agency(&names, Some(publisher), None).is_same_body(&agency)
         });
-        let best = same.iter().min_by_key(|it| {
-            (!it.starts_with(ORGANISATION), it.starts_with("urn:"), **it != self.agency.iri)
+
+        let best = aliases.iter().min_by_key(|candidate| {
+            (
+                !candidate.starts_with(ORGANISATION),
+                candidate.starts_with("urn:"),
+                **candidate != self.agency.iri,
+            )
         });
         let own = official.or(best.cloned()).unwrap_or_else(|| self.agency.iri.clone());
-        same.retain(|it| *it != own && !it.starts_with(ORGANISATION));
+        aliases.retain(|candidate| *candidate != own && !candidate.starts_with(ORGANISATION));
+
         let mut added = Document::default();
         added.say(&own, term::RDF_TYPE, iri(term::FOAF_AGENT));
-        let single: [(_, Vec<Object>); 3] = [
+        let single_valued: [(_, Vec<Object>); 3] = [
             (term::FOAF_NAME, self.agency.name.iter().map(Text::to_object).collect()),
             (term::DCTERMS_TYPE, self.agency.kind.iter().map(iri).collect()),
             (term::DCTERMS_IDENTIFIER, self.number.iter().map(Object::plain).collect()),
         ];
-        for (predicate, of_profile) in single.clone() {
-            let others = same.iter().map(|it| document.values(it, predicate));
+        for (predicate, profile_values) in single_valued.clone() {
+            let others = aliases.iter().map(|alias| document.values(alias, predicate));
             let mut sources =
-                [document.values(&own, predicate), of_profile].into_iter().chain(others);
-            for value in sources.find(|it| !it.is_empty()).unwrap_or_default() {
+                [document.values(&own, predicate), profile_values].into_iter().chain(others);
+            for value in sources.find(|values| !values.is_empty()).unwrap_or_default() {
                 added.say(&own, predicate, value);
             }
         }
+
         document.triples.retain_mut(|(subject, predicate, object)| {
             // An IRI may also be the agency's home page, which must stay.
             let is_agent = ["/publisher", "/creator", "/rightsHolder", "#agent"]
                 .iter()
-                .any(|it| predicate.ends_with(it));
-            if is_agent && object.text().is_some_and(|it| same.contains(it)) {
+                .any(|suffix| predicate.ends_with(suffix));
+            if is_agent && object.text().is_some_and(|name| aliases.contains(name)) {
                 *object = Cow::Owned(iri(&own));
             }
-            let is_merged = subject.iri().is_some_and(|it| same.contains(it));
+            let is_merged = subject.iri().is_some_and(|name| aliases.contains(name));
             if is_merged {
                 *subject = Cow::Owned(Node::Iri(own.clone()));
             }
-            !is_merged || single.iter().all(|(name, _)| name != predicate)
+            !is_merged || single_valued.iter().all(|(name, _)| name != predicate)
         });
-        for former in same {
+
+        for former in aliases {
             added.say(&own, SAME_AS, iri(former));
         }
         document.absorb(added);
@@ -210,7 +226,7 @@ impl Export {
             let is_own = document
                 .values(entry, term::DCTERMS_PUBLISHER)
                 .iter()
-                .all(|it| it.text() == Some(publisher));
+                .all(|value| value.text() == Some(publisher));
             let is_main_catalogue = entry == self.agency.address;
             for (predicate, value) in [
                 (term::DCTERMS_PUBLISHER, Some(iri(publisher))),
@@ -252,9 +268,10 @@ impl Export {
     ) -> Option<String> {
         let mut tables = shared
             .iter()
-            .filter(|file| file.newest().is_some_and(|it| !it.tables.is_empty()))
+            .filter(|file| file.newest().is_some_and(|edition| !edition.tables.is_empty()))
             .peekable();
         tables.peek()?;
+
         let site = &self.site;
         let id = EntityId::of(&self.agency.id, dataset);
         let endpoint = format!("{site}/api/v1/datasets/{id}/rows");
@@ -269,6 +286,7 @@ impl Export {
         ] {
             added.say(&service, predicate, value);
         }
+
         for predicate in [
             term::DCTERMS_TITLE,
             term::DCTERMS_PUBLISHER,
@@ -284,9 +302,10 @@ impl Export {
                 added.say(&service, predicate, value);
             }
         }
+
         for file in tables
-            .map(|it| files::url(site, &id, it))
-            .filter(|it| document.about(it).next().is_some())
+            .map(|file| files::url(site, &id, file))
+            .filter(|url| document.about(url).next().is_some())
         {
             added.say(&file, term::DCAT_ACCESS_SERVICE, iri(&service));
             for licence in document.values(&file, term::DCTERMS_LICENSE) {

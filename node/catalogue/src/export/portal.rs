@@ -83,6 +83,7 @@ pub(super) fn name_blanks(
         if names.contains_key(blank) {
             continue;
         }
+
         let mut content = match kind {
             "distribution" => addresses(description, subject, *blank),
             _ => trees.content(*blank, 0).map(|hash| hash.to_vec()),
@@ -91,6 +92,7 @@ pub(super) fn name_blanks(
         {
             content = None;
         }
+
         // A duplicate, or a node that is not a tree, is identified by its number instead. The
         // importer derived that number from the node's content.
         let content =
@@ -133,11 +135,11 @@ fn drop_records(document: &mut Document<'_>) {
 /// there.
 fn separate_contacts(document: &mut Document<'_>, agency: &AgencyId) {
     let values = |wanted: &[&str]| -> BTreeSet<String> {
-        let of = |(_, predicate, object): &Triple<'_>| match &**object {
+        let iri_value = |(_, predicate, object): &Triple<'_>| match &**object {
             Object::Iri(iri) if wanted.contains(&&**predicate) => Some(iri.clone()),
             _ => None,
         };
-        document.triples.iter().filter_map(of).collect()
+        document.triples.iter().filter_map(iri_value).collect()
     };
     let agents = values(&[term::DCTERMS_PUBLISHER, term::DCTERMS_CREATOR]);
     let contacts = values(&[term::DCAT_CONTACT_POINT]);
@@ -148,6 +150,7 @@ fn separate_contacts(document: &mut Document<'_>, agency: &AgencyId) {
     if renamed.is_empty() {
         return;
     }
+
     let mut copied = Vec::new();
     document.triples.retain_mut(|(subject, predicate, object)| {
         if **predicate == *term::DCAT_CONTACT_POINT
@@ -171,23 +174,24 @@ fn separate_contacts(document: &mut Document<'_>, agency: &AgencyId) {
         }
         true
     });
+
     for name in renamed.into_values() {
         let has = |triples: &[Triple<'_>], wanted: &str| {
-            let is = |(subject, predicate, _): &Triple<'_>| {
+            let is_match = |(subject, predicate, _): &Triple<'_>| {
                 subject.iri() == Some(&name) && **predicate == *wanted
             };
-            triples.iter().any(is)
+            triples.iter().any(is_match)
         };
         // Copy only the properties that the contact lacks.
-        let lacks: Vec<&str> = [term::VCARD_FN, term::VCARD_HAS_EMAIL, term::RDF_TYPE]
+        let missing: Vec<&str> = [term::VCARD_FN, term::VCARD_HAS_EMAIL, term::RDF_TYPE]
             .into_iter()
             .filter(|wanted| !has(&document.triples, wanted))
             .collect();
         let wanted = copied.iter().filter(|(subject, predicate, _)| {
-            subject.iri() == Some(&name) && lacks.contains(&&**predicate)
+            subject.iri() == Some(&name) && missing.contains(&&**predicate)
         });
         document.triples.extend(wanted.cloned());
-        if lacks.contains(&term::RDF_TYPE) {
+        if missing.contains(&term::RDF_TYPE) {
             document.say(&name, term::RDF_TYPE, Object::Iri(term::VCARD_KIND.to_owned()));
         }
     }

@@ -151,6 +151,7 @@ impl<'a> Translation<'a, '_> {
             self.output.push(triple.clone());
             return;
         };
+
         let class = NODES.iter().find(|(property, _)| **predicate == **property);
         let is_node = class.is_some() || ADDRESSES.contains(&&**predicate);
         if is_node && let Some(iri) = node_named(&literal.text) {

@@ -133,34 +133,37 @@ fn dataset(graph: &Graph, triples: &[[TermId; 3]]) -> Dataset {
 /// permutation of similar references.
 fn steps(graph: &Graph, triples: &[[TermId; 3]]) -> u64 {
     let signatures = signatures(graph, triples);
-    let mut alike: HashMap<u64, u32> = HashMap::new();
+    let mut signature_counts: HashMap<u64, u32> = HashMap::new();
     for signature in signatures.values() {
-        *alike.entry(*signature).or_default() += 1;
+        *signature_counts.entry(*signature).or_default() += 1;
     }
-    let tied = |term: &TermId| {
+
+    let is_tied = |term: &TermId| {
         signatures
             .get(term)
-            .and_then(|signature| alike.get(signature))
+            .and_then(|signature| signature_counts.get(signature))
             .is_some_and(|number| *number > 1)
     };
+
     let mut neighbours: BTreeMap<TermId, Vec<(u64, TermId)>> = BTreeMap::new();
     for [subject, predicate, object] in triples {
-        if subject != object && tied(subject) && tied(object) {
-            let there = signatures.get(object);
-            let back = signatures.get(subject);
+        if subject != object && is_tied(subject) && is_tied(object) {
+            let object_signature = signatures.get(object);
+            let subject_signature = signatures.get(subject);
             let edge =
                 |direction: u8, signature: Option<&u64>| hash(&(direction, predicate, signature));
-            neighbours.entry(*subject).or_default().push((edge(0, there), *object));
-            neighbours.entry(*object).or_default().push((edge(1, back), *subject));
+            neighbours.entry(*subject).or_default().push((edge(0, object_signature), *object));
+            neighbours.entry(*object).or_default().push((edge(1, subject_signature), *subject));
         }
     }
+
     let mut seen = BTreeSet::new();
     let mut steps = 0_u64;
     for start in neighbours.keys() {
         let mut nodes = 0_u64;
         let mut orders = 1_u64;
-        let mut to_do = vec![*start];
-        while let Some(node) = to_do.pop() {
+        let mut stack = vec![*start];
+        while let Some(node) = stack.pop() {
             if !seen.insert(node) {
                 continue;
             }
@@ -170,11 +173,12 @@ fn steps(graph: &Graph, triples: &[[TermId; 3]]) -> u64 {
                 let number = groups.entry(*edge).or_default();
                 *number += 1;
                 orders = orders.saturating_mul(*number);
-                to_do.push(*other);
+                stack.push(*other);
             }
         }
-        let each = nodes.saturating_mul(nodes).saturating_mul(nodes);
-        steps = steps.saturating_add(each.saturating_mul(orders));
+
+        let steps_per_order = nodes.saturating_mul(nodes).saturating_mul(nodes);
+        steps = steps.saturating_add(steps_per_order.saturating_mul(orders));
     }
     steps
 }

@@ -149,51 +149,59 @@ fn whole(
     options: &HarvestOptions,
     known: Option<&Validators>,
 ) -> Result<Option<WholeCatalogue>, HarvestError> {
-    let many = |page| WholeCatalogue { page, validators: Validators::default(), body: Vec::new() };
+    let from_pages =
+        |page| WholeCatalogue { page, validators: Validators::default(), body: Vec::new() };
     let is_auto = options.kind == SourceKind::Auto;
     if let Some(page) = csw::by_address(session, address, options.kind)? {
-        return Ok(Some(many(page)));
+        return Ok(Some(from_pages(page)));
     }
+
     if options.kind == SourceKind::Ckan || (is_auto && ckan::is_api(address)) {
         let page = ckan::harvest(session, address, address)?;
-        return page.map(|page| Some(many(page))).ok_or_else(|| HarvestError::Answer {
+        return page.map(|page| Some(from_pages(page))).ok_or_else(|| HarvestError::Answer {
             address: address.to_owned(),
             what: "is not a CKAN site: there is no API at /api/3/action/status_show".to_owned(),
             hint: "use the URL of the site's front page",
         });
     }
+
     ckan::refuse_ignored_filter(session, address)?;
     // With content negotiation, CKAN answers its front page with DCAT and ignores the facets.
     if is_auto
         && ckan::has_facet(address)
         && let Some(page) = ckan::harvest(session, address, address)?
     {
-        return Ok(Some(many(page)));
+        return Ok(Some(from_pages(page)));
     }
+
     let accept = if options.kind == SourceKind::DcatApFeed { feed::ACCEPT } else { ACCEPT };
     let mut response = match session.get(address, accept, known) {
         Ok(Some(response)) => response,
         Ok(None) => return Ok(None),
-        Err(error) if is_auto => return Ok(Some(many(csw::after_error(session, address, error)?))),
+        Err(error) if is_auto => {
+            return Ok(Some(from_pages(csw::after_error(session, address, error)?)));
+        }
         Err(error) => return Err(error),
     };
+
     let document = &mut response.document;
     if is_auto && let Some(page) = csw::by_response(session, address, document)? {
-        return Ok(Some(many(page)));
+        return Ok(Some(from_pages(page)));
     }
     if is_auto
         && (rdf::is_web_page(&document.body) || ckan::is_api(&document.address))
         && let Some(page) = ckan::harvest(session, address, &document.address)?
     {
-        return Ok(Some(many(page)));
+        return Ok(Some(from_pages(page)));
     }
     if is_feed(session, document, options)? {
-        return Ok(Some(many(feed::follow(session, response.document)?)));
+        return Ok(Some(from_pages(feed::follow(session, response.document)?)));
     }
-    let (page, alone) = pages::follow(session, address, options, response)?;
-    Ok(Some(match alone {
+
+    let (page, only_document) = pages::follow(session, address, options, response)?;
+    Ok(Some(match only_document {
         Some(first) => WholeCatalogue { page, validators: first.validators, body: first.body },
-        None => many(page),
+        None => from_pages(page),
     }))
 }
 

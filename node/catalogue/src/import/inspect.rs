@@ -200,6 +200,7 @@ fn of_terms(graph: &Graph, parts: &SplitGraph) -> Vec<Notice> {
             Object::Iri(_) | Object::Blank(_) => None,
         })
     };
+
     let signs = text::Signs {
         question_marks: texts().all(|(_, text)| text.is_ascii()),
         // A half character in JSON has its own warning.
@@ -207,6 +208,7 @@ fn of_terms(graph: &Graph, parts: &SplitGraph) -> Vec<Notice> {
     };
     let mut damaged: HashMap<TermId, (&'static NoticeKind, &str)> =
         texts().filter_map(|(id, text)| Some((id, text::damage(text, signs)?))).collect();
+
     let mut is_checked = vec![false; graph.term_count()];
     let mut notices = Vec::new();
     for part in &parts.entries {
@@ -215,12 +217,13 @@ fn of_terms(graph: &Graph, parts: &SplitGraph) -> Vec<Notice> {
             let about = |kind| Notice::new(kind, name(graph, part.entity));
             if is_checked
                 .get_mut(*predicate as usize)
-                .is_some_and(|is| !core::mem::replace(is, true))
+                .is_some_and(|checked| !core::mem::replace(checked, true))
                 && let Some(iri) = graph.iri(*predicate).filter(|iri| !rdf::is_xml_name(iri))
                 && !iri.starts_with(INVENTORY)
             {
                 notices.push(about(&NOT_IN_XML).with(iri));
             }
+
             if !damaged.is_empty()
                 && let Some((kind, word)) = damaged.remove(object)
                 && !reported.contains(&kind.rule)

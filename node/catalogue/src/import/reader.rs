@@ -83,6 +83,7 @@ fn text_page(text: &str, options: &ImportOptions) -> Result<Page, ImportError> {
     if let Some(page) = csw::page(bytes, base, &[])? {
         return Ok(page);
     }
+
     let looks = Format::sniff(bytes);
     let format = match options.format {
         Some(Form::DcatUs) => return Ok(dcat_us::read(bytes, base)?),
@@ -93,6 +94,7 @@ fn text_page(text: &str, options: &ImportOptions) -> Result<Page, ImportError> {
         Some(Form::Rdf(format)) => format,
         None => looks,
     };
+
     if looks == Format::JsonLd {
         match json::shape(bytes) {
             json::Shape::DcatUs => return Ok(dcat_us::read(bytes, base)?),
@@ -102,6 +104,7 @@ fn text_page(text: &str, options: &ImportOptions) -> Result<Page, ImportError> {
             json::Shape::Broken(_) | json::Shape::Other => {}
         }
     }
+
     let (format, named) = match rdf::parse_named(bytes, format, base) {
         Err(error) if format != looks => match rdf::parse_named(bytes, looks, base) {
             // Turtle is the fallback for unrecognised content, so its error counts only if it is
@@ -111,6 +114,7 @@ fn text_page(text: &str, options: &ImportOptions) -> Result<Page, ImportError> {
         },
         read => (format, read?),
     };
+
     if feed::is_feed(&named.graph) {
         return feed::whole(&named);
     }

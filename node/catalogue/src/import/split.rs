@@ -311,10 +311,14 @@ impl SplitGraph {
                 *class = graph.iri(*object);
             }
         }
+
         // A subject that is referred to but not included is a vocabulary: see `follows`.
         let carried = self.entries.iter().flat_map(|part| &part.triples);
-        let referred: BTreeSet<TermId> =
-            carried.map(|[.., object]| *object).filter(|one| classes.contains_key(one)).collect();
+        let referred: BTreeSet<TermId> = carried
+            .map(|[.., object]| *object)
+            .filter(|object| classes.contains_key(object))
+            .collect();
+
         let mut subjects: Vec<String> = classes
             .into_iter()
             .map(|(subject, class)| {
@@ -329,6 +333,7 @@ impl SplitGraph {
                 format!("{name}: no catalogue entry refers to this {class}")
             })
             .collect();
+
         subjects.sort_unstable();
         subjects.dedup();
         subjects.truncate(SUBJECTS_NAMED_MAX);

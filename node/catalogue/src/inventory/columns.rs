@@ -231,23 +231,28 @@ pub(super) fn recognise(header: &str) -> Option<Heading> {
     if header.len() > HEADER_BYTES_MAX {
         return None;
     }
+
     let find = |name: &str| NAMES.get(&fold(name)).copied();
     if let Some(heading) = find(header) {
         return Some(heading);
     }
+
     let header = header.trim();
     let (name, hint) = header.split_once(['(', '[']).unwrap_or((header, ""));
     let hint = fold(hint.split([')', ']', ',']).next().unwrap_or_default());
     let words: Vec<String> = name.split([' ', '_', '-', '@', '.', '\n']).map(fold).collect();
     let is_language = |word: &&str| SWEDISH.contains(word) || ENGLISH.contains(word);
     let stated = words.iter().chain([&hint]).map(String::as_str).find(is_language);
+
     let is_filler = |word: &&str| ["pa", "in", "dct", "dcterms", "dcat"].contains(word);
     let rest = words.iter().map(String::as_str);
     let rest: String = rest.filter(|word| !is_language(word) && !is_filler(word)).collect();
-    let unprefixed = || find(name.split_once(':').filter(|(it, _)| it.starts_with("dc"))?.1);
+    let unprefixed =
+        || find(name.split_once(':').filter(|(prefix, _)| prefix.starts_with("dc"))?.1);
     let first_line = || find(name.lines().next()?);
     let heading = find(&rest).or_else(unprefixed).or_else(first_line)?;
-    let pair = TRANSLATED.iter().find(|(one, other)| [*one, *other].contains(&heading.field));
+
+    let pair = TRANSLATED.iter().find(|(main, english)| [*main, *english].contains(&heading.field));
     match (pair, stated) {
         (Some((main, english)), Some(language)) => {
             let field = if ENGLISH.contains(&language) { *english } else { *main };

@@ -49,6 +49,7 @@ fn iso_day(text: &str) -> Result<String, CellFault> {
         text.split(|c: char| !c.is_alphanumeric()).filter(|part| !part.is_empty()).collect();
     let number = |part: &str| part.parse::<u32>().map_err(|_| CellFault::InvalidDate);
     let month = |part: &str| month_named(part).map_or_else(|| number(part), Ok);
+
     let (year, month, day) = match *parts.as_slice() {
         [serial] if serial.len() == 5 => {
             let days = serial
@@ -75,16 +76,21 @@ fn iso_day(text: &str) -> Result<String, CellFault> {
             (number(year)?, month(name)?, number(day)?)
         }
         [first, second, year] if year.len() == 4 => {
-            let one = month(first)?;
-            let other = month(second)?;
+            let first_number = month(first)?;
+            let second_number = month(second)?;
             let is_day_first = match (month_named(first), month_named(second)) {
                 (Some(_), _) => false,
                 (None, Some(_)) => true,
-                _ if one > 12 || one == other || (text.contains('.') && other <= 12) => true,
-                _ if other > 12 => false,
+                _ if first_number > 12 || first_number == second_number => true,
+                _ if text.contains('.') && second_number <= 12 => true,
+                _ if second_number > 12 => false,
                 _ => return Err(CellFault::AmbiguousDate),
             };
-            if is_day_first { (number(year)?, other, one) } else { (number(year)?, one, other) }
+            if is_day_first {
+                (number(year)?, second_number, first_number)
+            } else {
+                (number(year)?, first_number, second_number)
+            }
         }
         _ => return Err(CellFault::InvalidDate),
     };

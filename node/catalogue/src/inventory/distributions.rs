@@ -106,6 +106,7 @@ fn wanted<'a>(
         editor.problems.cell(editor.row, Field::DownloadUrl, message);
         return None;
     }
+
     // One URL may offer several formats. Formats that were left behind by removed URLs do not count.
     let is_one_page = ADDRESSES.iter().all(|field| {
         let old = lines(editor.before, *field);
@@ -114,13 +115,14 @@ fn wanted<'a>(
     if count == 1 && (is_one_page || editor.edited(Field::Format).is_some()) {
         count = formats.len().max(1);
     }
-    let at = |values: &[&'a str], index: usize| match values {
+
+    let value_at = |values: &[&'a str], index: usize| match values {
         [only] => *only,
         _ => values.get(index).copied().unwrap_or_default(),
     };
     let line = |index| Wanted {
-        addresses: addresses.map(|values| Some(at(values?, index))),
-        format: (formats.len() == count).then(|| at(formats, index)),
+        addresses: addresses.map(|values| Some(value_at(values?, index))),
+        format: (formats.len() == count).then(|| value_at(formats, index)),
     };
     Some((0..count).map(line).collect())
 }
@@ -130,28 +132,32 @@ fn pair(editor: &Editor<'_>, nodes: &[Node], wanted: &[Wanted<'_>]) -> Vec<Optio
     let fields = [Field::AccessUrl, Field::DownloadUrl, Field::Format];
     let of_node = |node| fields.map(|field| key(field, &line(editor.before, node, field)));
     let old: Vec<_> = nodes.iter().map(of_node).collect();
+
     let mut candidates = Vec::new();
-    for (index, line) in wanted.iter().enumerate() {
+    for (new_index, line) in wanted.iter().enumerate() {
         let [access, download] = line.addresses;
         let texts = fields.into_iter().zip([access, download, line.format]);
         let new: Vec<_> = texts.map(|(field, text)| key(field, text?)).collect();
-        for (at, old) in old.iter().enumerate() {
+        for (old_index, old) in old.iter().enumerate() {
             let same = old.iter().zip(&new).map(|(old, new)| old.is_some() && old == new);
             let same: Vec<bool> = same.collect();
             let addresses = same.iter().take(2).filter(|same| **same).count();
-            if addresses > 0 || at == index {
-                candidates.push(((addresses, same.last().copied(), at == index), index, at));
+            let is_same_position = old_index == new_index;
+            if addresses > 0 || is_same_position {
+                let likeness = (addresses, same.last().copied(), is_same_position);
+                candidates.push((likeness, new_index, old_index));
             }
         }
     }
+
     candidates.sort_by_key(|(likeness, ..)| core::cmp::Reverse(*likeness));
     let mut pairs = vec![None; wanted.len()];
     let mut is_taken = vec![false; nodes.len()];
-    for (_, index, at) in candidates {
+    for (_, new_index, old_index) in candidates {
         if let (Some(pair @ None), Some(taken @ false)) =
-            (pairs.get_mut(index), is_taken.get_mut(at))
+            (pairs.get_mut(new_index), is_taken.get_mut(old_index))
         {
-            *pair = Some(at);
+            *pair = Some(old_index);
             *taken = true;
         }
     }
@@ -169,6 +175,7 @@ fn set_addresses(editor: &mut Editor<'_>, nodes: &[Node], wanted: &[Wanted<'_>])
     let emptied = ADDRESSES.map(|field| editor.row.text(field).map(|_| ""));
     let unpaired = (0..nodes.len()).filter(|at| !pairs.contains(&Some(*at)));
     let lines = pairs.iter().zip(wanted).map(|(at, line)| (*at, line.addresses));
+
     let mut result = Vec::new();
     for (at, [access, download]) in lines.chain(unpaired.map(|at| (Some(at), emptied))) {
         let old = at.and_then(|at| nodes.get(at));
@@ -179,6 +186,7 @@ fn set_addresses(editor: &mut Editor<'_>, nodes: &[Node], wanted: &[Wanted<'_>])
             editor.graph.attach(&dataset, term::DCAT_DISTRIBUTION, &node, class);
             node
         });
+
         // DCAT-AP requires an access URL, and the download URL serves as one.
         let is_stand_in = line(&editor.graph, &node, Field::AccessUrl)
             == line(&editor.graph, &node, Field::DownloadUrl);
@@ -188,15 +196,18 @@ fn set_addresses(editor: &mut Editor<'_>, nodes: &[Node], wanted: &[Wanted<'_>])
             set(editor, &mut node, Field::DownloadUrl, download);
         }
         let file = line(&editor.graph, &node, Field::DownloadUrl);
-        if let Some(access) = if stands_in { Some(file.as_str()) } else { access } {
+        let access = if stands_in { Some(file.as_str()) } else { access };
+        if let Some(access) = access {
             set(editor, &mut node, Field::AccessUrl, access);
         }
+
         let never_had_one = old.is_some_and(|old| !has_address(editor.before, old));
         if !has_address(&editor.graph, &node) && !never_had_one {
             editor.graph.remove(&dataset, term::DCAT_DISTRIBUTION, &object_of(&node));
         }
         result.push(node);
     }
+
     if !wanted.is_empty() {
         result.truncate(wanted.len());
     }
@@ -222,10 +233,12 @@ fn set_values(editor: &mut Editor<'_>, nodes: &mut [Node], field: Field, values:
         }
         return;
     }
+
     if values.len() > 1 && values.len() != nodes.len() {
         let message = CellFault::UnequalValues.with(&[&values.len(), &nodes.len()]);
         return editor.problems.cell(row, field, message);
     }
+
     let only = values.first().copied().unwrap_or_default();
     if field == Field::Licence && values.len() <= 1 {
         let is_on_dataset = !first(editor.before, &dataset, field, Language::English).is_empty();
@@ -233,6 +246,7 @@ fn set_values(editor: &mut Editor<'_>, nodes: &mut [Node], field: Field, values:
             editor.set(&dataset, field, only);
         }
     }
+
     let old = editor.before.parts(term::DCAT_DISTRIBUTION);
     for (index, node) in nodes.iter_mut().enumerate().filter(|(_, node)| attached.contains(node)) {
         let text = values.get(index).copied().unwrap_or(only);

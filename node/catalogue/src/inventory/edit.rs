@@ -108,11 +108,17 @@ pub(super) fn shown(
         (Object::Literal(text), None) if field.is_english() => is_in(&text.kind, "en"),
         _ => main.is_none() && !field.is_english(),
     };
-    let objects = values::predicates(field).iter().flat_map(|it| graph.objects(node, it));
-    let words = |it: &Object| Some((it.clone(), values::show(graph, field, it, language)?));
+
+    let objects =
+        values::predicates(field).iter().flat_map(|predicate| graph.objects(node, predicate));
+    let words =
+        |object: &Object| Some((object.clone(), values::show(graph, field, object, language)?));
     let mut all: Vec<_> = objects.filter(is_shown).filter_map(words).collect();
+
     if let Some(main) = &main {
-        all.sort_by_key(|(object, _)| !matches!(object, Object::Literal(it) if it.kind == *main));
+        all.sort_by_key(
+            |(object, _)| !matches!(object, Object::Literal(literal) if literal.kind == *main),
+        );
     }
     if field == Field::ContactName {
         // A contact without a name is published with its address as the name.
@@ -402,12 +408,16 @@ impl<'a> Editor<'a> {
         if part.fields.iter().all(|field| self.edited(*field).is_none()) {
             return;
         }
-        let cell = |field: &Field| Some((*field, row.text(*field).filter(|it| *it != TOO_LONG)?));
+
+        let cell =
+            |field: &Field| Some((*field, row.text(*field).filter(|text| *text != TOO_LONG)?));
         let cells: Vec<(Field, &str)> = part.fields.iter().filter_map(cell).collect();
         // Of several contacts or periods, the row describes the one that is most like it.
-        let differences =
-            |node: &Node| cells.iter().filter(|(it, text)| !self.has(node, *it, text)).count();
+        let differences = |node: &Node| {
+            cells.iter().filter(|(field, text)| !self.has(node, *field, text)).count()
+        };
         let closest = self.graph.parts(part.predicate).into_iter().min_by_key(differences);
+
         let dataset = self.graph.dataset();
         let node = match &closest {
             Some(node) if differences(node) == 0 => return,
@@ -418,6 +428,7 @@ impl<'a> Editor<'a> {
                 node
             }
         };
+
         let words = |graph: &Graph, field| first(graph, &node, field, Language::English);
         let stand_in = Object::plain(words(&self.graph, Field::ContactEmail));
         let had_stand_in = self.graph.objects(&node, term::VCARD_FN).contains(&&stand_in);
@@ -425,11 +436,13 @@ impl<'a> Editor<'a> {
         for (field, text) in cells {
             self.set(&node, field, text);
         }
+
         let email = words(&self.graph, Field::ContactEmail);
         let is_unnamed = self.graph.objects(&node, term::VCARD_FN).is_empty();
         if is_unnamed && !email.is_empty() && (had_stand_in || closest.is_none()) {
             self.graph.add(&node, term::VCARD_FN, Object::plain(email));
         }
+
         let start = words(&self.graph, Field::Start);
         let end = words(&self.graph, Field::End);
         if ends_before_it_begins(&start, &end) {

@@ -186,14 +186,18 @@ pub(super) fn assign<'a>(
     ordered.sort_by_key(|(identity, row)| {
         (identity.map(|(field, _)| field.min(Field::Title)), row.is_private())
     });
+
     let mut targets = Vec::new();
     let mut private = Vec::new();
     for (identity, row) in ordered {
         if row.is_private() {
             let target = identity.and_then(|(field, text)| register.claim(row, field, text).ok());
-            private.extend(target.filter(|it| it.published.is_some()).map(|it| (row, it)));
+            private.extend(
+                target.filter(|target| target.published.is_some()).map(|target| (row, target)),
+            );
             continue;
         }
+
         let claimed = identity.and_then(|(field, text)| {
             let report = |why| {
                 let message = format!("\"{}\" {why}", excerpt(text));
@@ -204,6 +208,7 @@ pub(super) fn assign<'a>(
         let stand_in = || Target { iri: "urn:dela:invalid".to_owned(), published: None };
         targets.push((row, claimed.unwrap_or_else(stand_in)));
     }
+
     targets.sort_by_key(|(row, _)| row.number);
     let assignment = Assignment { targets, private };
     report_shifts(&assignment, published, problems);
@@ -227,6 +232,7 @@ fn keeps_title(row: &Row, dataset: &Description) -> bool {
 fn report_shifts(assignment: &Assignment<'_>, published: &Published, problems: &mut Problems) {
     let all = || assignment.targets.iter().chain(&assignment.private);
     let rows: BTreeMap<&str, &Row> = all().map(|(row, target)| (&*target.iri, *row)).collect();
+
     // The titles that their datasets lose, and whether that is to a row with another title.
     let mut lost = BTreeMap::new();
     for entry in published.entries.iter().filter(|entry| entry.kind == RecordKind::Dataset) {
@@ -242,6 +248,7 @@ fn report_shifts(assignment: &Assignment<'_>, published: &Published, problems: &
             }
         }
     }
+
     for (row, target) in all().filter(|(row, _)| row.value(Field::Iri).is_none()) {
         let Some((field, text)) = title(row) else { continue };
         let Some((owner, is_renamed)) = lost.get(&key(field, text)) else { continue };

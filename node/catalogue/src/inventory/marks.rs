@@ -74,13 +74,17 @@ impl MarkColumn {
         if header.starts_with('#') {
             return None;
         }
+
         let name = words(header.split(['(', '[', '\n']).next().unwrap_or_default());
         let has = |parts: &[&str]| parts.iter().any(|part| name.concat().contains(part));
-        let ends = |word: &String| STATUS_ENDS.iter().any(|end| word.ends_with(end));
+        let has_status_ending = |word: &String| STATUS_ENDS.iter().any(|end| word.ends_with(end));
         let is_negated = has_negation(&name);
-        let is_status =
-            name.iter().rfind(|word| !has_negation(&[(*word).clone()])).is_some_and(ends)
-                || name.first().is_some_and(|word| word == "status");
+        let is_status = name
+            .iter()
+            .rfind(|word| !has_negation(&[(*word).clone()]))
+            .is_some_and(has_status_ending)
+            || name.first().is_some_and(|word| word == "status");
+
         let is_secrecy = has(&SECRECY_PARTS);
         let is_reviewed = has(&["provad", "granskad", "bedomd"]);
         let holding_answer = if is_secrecy || has(&WARNING_PARTS) {
@@ -88,6 +92,7 @@ impl MarkColumn {
         } else {
             is_status.then_some(is_negated)
         };
+
         let mut column = Self { holding_answer, has_statuses: true, needs_value: false };
         let mut rows = 0_usize;
         let mut filled = 0_usize;
@@ -96,6 +101,7 @@ impl MarkColumn {
         let mut has_published = false;
         let mut is_brief = true;
         let mut has_doubt = false;
+
         for cell in cells {
             rows += 1;
             if !is_none(cell) {
@@ -108,6 +114,7 @@ impl MarkColumn {
                 is_brief &= cell.split_whitespace().count() <= STATUS_WORDS_MAX;
             }
         }
+
         column.has_statuses = is_status
             || is_secrecy
             || (has_published && is_brief)

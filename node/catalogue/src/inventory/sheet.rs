@@ -165,6 +165,7 @@ impl<'a> Sheet<'a> {
         headings.sort_by_key(|(_, heading)| (heading.is_vague, !heading.has_language));
         let has_email = headings.iter().any(|(_, heading)| heading.field == Field::ContactEmail);
         let mut chosen: BTreeMap<Field, (usize, Heading)> = BTreeMap::new();
+
         for (column, heading) in headings {
             let mut field = heading.field;
             let is_stated =
@@ -179,6 +180,7 @@ impl<'a> Sheet<'a> {
             if field == Field::ContactName && !has_email && self.has_only_emails(column) {
                 field = Field::ContactEmail;
             }
+
             match chosen.get(&field) {
                 None => drop(chosen.insert(field, (column, heading))),
                 Some((_, first)) if heading.is_vague && !first.is_vague => {}
@@ -188,6 +190,7 @@ impl<'a> Sheet<'a> {
                 }
             }
         }
+
         chosen.into_iter().map(|(field, (column, _))| (field, column)).collect()
     }
 
@@ -254,6 +257,7 @@ impl<'a> Sheet<'a> {
         let marking = self.mark_columns(&fields);
         let columns: Vec<_> =
             fields.iter().map(|(field, at)| (*field, *at, self.name(*at))).collect();
+
         let mut written = 0;
         let mut left_out = 0_usize;
         let mut held = Vec::new();
@@ -267,11 +271,13 @@ impl<'a> Sheet<'a> {
                 }
                 row.insert(*field, name.clone(), text);
             }
+
             let answer = row.value(Field::Publish).and_then(cells::yes_or_no);
             let is_published = take_marks(&mut row, &mut problems);
             if row.is_empty() {
                 continue;
             }
+
             let mark = self.mark(index, &marking, answer == Some(true));
             let is_private = answer == Some(false) || matches!(mark, Some((Mark::Closed, _)));
             let is_wanted = is_published && mark.is_none();
@@ -281,11 +287,13 @@ impl<'a> Sheet<'a> {
                 let kind = if is_private { &problems::MARKED } else { &problems::UNCLEAR };
                 held.push(Notice::new(kind, "").with(detail).at_line(count(row.number)));
             }
+
             if is_private {
                 row.make_private();
             } else if !is_wanted {
                 continue;
             }
+
             if written == ROWS_MAX {
                 let message = format!("the inventory has {MORE_THAN_LIMIT} of {ROWS_MAX} rows");
                 let hint = "import a catalogue of this size as RDF";
@@ -294,6 +302,7 @@ impl<'a> Sheet<'a> {
             written += 1;
             row.write(builder)?;
         }
+
         problems.refuse()?;
         if written == 0 {
             return Err(no_rows(held.first().map(|notice| notice.finding(Language::English))));

@@ -204,10 +204,12 @@ pub(super) fn parse(field: Field, text: &str, tag: &LiteralKind) -> Result<Objec
         }
         Ok(object)
     };
+
     let is_text = matches!(field, Field::Description | Field::DescriptionEn);
     if !is_text && text.chars().count() > compose::draft::ADDRESS_CHARS_MAX {
         return Err(CellFault::ValueTooLong);
     }
+
     match field {
         Field::Title | Field::Description | Field::Keywords => literal(tag),
         Field::TitleEn | Field::DescriptionEn | Field::KeywordsEn => {

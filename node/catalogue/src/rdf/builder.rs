@@ -279,6 +279,7 @@ impl Builder {
             return *id;
         }
         let Object::Iri(text) = object else { return self.id(object) };
+
         if let Some((_, meant)) = MISSPELT.iter().find(|(wrong, _)| *wrong == text) {
             let notice = Notice::new(&PROPERTY_SPELLING, shortened(&text)).with(shortened(meant));
             self.annotations.notice(notice);
@@ -286,20 +287,23 @@ impl Builder {
             self.ids.insert(Arc::new(Object::Iri(text)), id);
             return id;
         }
+
         let relative = iri::reference(&text).map(Cow::into_owned);
         if relative.is_none() && Iri::parse(text.as_str()).is_ok() {
             self.warn_if_executable(&text);
             return self.new_term(Object::Iri(text));
         }
+
         let reference = relative.as_deref().unwrap_or(&text);
         let id = if iri::is_media_type(reference) {
             let id = self.id(Object::Iri(iri::resolve(reference, self.base())));
             self.media_types.insert(id, reference.to_owned());
             id
         } else {
-            let read = self.read(reference);
-            self.id(Object::Iri(read))
+            let repaired = self.read(reference);
+            self.id(Object::Iri(repaired))
         };
+
         // Cache the repair under the original text, which cannot collide with a final IRI.
         self.text_bytes = self.text_bytes.saturating_add(text.len());
         self.ids.insert(Arc::new(Object::Iri(text)), id);

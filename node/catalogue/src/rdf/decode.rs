@@ -85,26 +85,29 @@ pub(crate) fn decode<'a>(
         let message = format!("the file is {kind}, but text is expected");
         return Err(ParseError::new(None, message, *hint));
     }
-    let certain = |text| Decoded { text, notice: None };
+
+    let without_notice = |text| Decoded { text, notice: None };
     if let Some(text) = wide(bytes) {
-        return Ok(certain(Cow::Owned(text?)));
+        return Ok(without_notice(Cow::Owned(text?)));
     }
+
     let mut bytes = bytes;
     while let Some(rest) = bytes.strip_prefix(b"\xEF\xBB\xBF") {
         bytes = rest;
     }
     let error = match core::str::from_utf8(bytes) {
-        Ok(text) => return Ok(certain(Cow::Borrowed(text))),
+        Ok(text) => return Ok(without_notice(Cow::Borrowed(text))),
         Err(error) => error,
     };
     let line = line_at(bytes, error.valid_up_to());
+
     if bytes.contains(&0) {
         let hint = "use a catalogue file, such as RDF/XML, Turtle or data.json";
         return Err(ParseError::new(None, "the file is binary data, but text is expected", hint));
     }
     if let Some(encoding) = labelled(bytes, media_type, line)? {
         let text = encoding.decode_without_bom_handling_and_without_replacement(bytes);
-        return text.map(certain).ok_or_else(|| {
+        return text.map(without_notice).ok_or_else(|| {
             let message = format!("the text is not valid {}, which it declares", encoding.name());
             ParseError::new(None, message, HINT_UTF_8)
         });
@@ -140,10 +143,12 @@ fn wide(bytes: &[u8]) -> Option<Result<String, ParseError>> {
         [0xFE, 0xFF, ..] | [0, 1..=0x7F, ..] => (2, false),
         _ => return None,
     };
+
     let push = |unit: u32, byte: &u8| (unit << 8) | u32::from(*byte);
     let units = bytes.chunks_exact(width).map(|unit| {
         if is_little_endian { unit.iter().rfold(0, push) } else { unit.iter().fold(0, push) }
     });
+
     let mut text = String::with_capacity(bytes.len() / width);
     let mut add = |character: Option<char>| {
         let character = character.filter(|character| *character != '\0');
@@ -156,6 +161,7 @@ fn wide(bytes: &[u8]) -> Option<Result<String, ParseError>> {
     } else {
         units.map(char::from_u32).all(&mut add)
     };
+
     let line = line_at(text.as_bytes(), text.len());
     Some(if !is_valid {
         let message = format!("the file begins as UTF-{}, but this line is not", width * 8);
@@ -217,6 +223,7 @@ pub(super) fn declared_encoding(bytes: &[u8]) -> Option<Range<usize>> {
 fn guess(bytes: &[u8], first: usize, line: u64) -> Result<Decoded<'_>, ParseError> {
     /// Enough of a word to recognise it.
     const AROUND_BYTES_MAX: usize = 24;
+
     let is_word = |byte: &&u8| byte.is_ascii_alphabetic() || !byte.is_ascii();
     let (before, after) = bytes.split_at_checked(first).unwrap_or_default();
     let start = first - before.iter().rev().take(AROUND_BYTES_MAX).take_while(is_word).count();
@@ -226,6 +233,7 @@ fn guess(bytes: &[u8], first: usize, line: u64) -> Result<Decoded<'_>, ParseErro
         let message = format!("{problem}: {}", String::from_utf8_lossy(word));
         Err(ParseError::new(Some(line), message, hint))
     };
+
     let mut valid = 0;
     let mut invalid = 0;
     for chunk in bytes.utf8_chunks() {
@@ -237,6 +245,7 @@ fn guess(bytes: &[u8], first: usize, line: u64) -> Result<Decoded<'_>, ParseErro
         let hint = "retype the characters on this line, and save the file as UTF-8";
         return refuse("the file mixes UTF-8 with another encoding", hint);
     }
+
     // DOS and old Mac encodings have their letters where Windows-1252 has symbols. Its
     // apostrophe, ellipsis and dashes do occur between letters.
     let is_misplaced = |window: &&[u8]| {
@@ -247,6 +256,7 @@ fn guess(bytes: &[u8], first: usize, line: u64) -> Result<Decoded<'_>, ParseErro
     if bytes.windows(3).filter(is_misplaced).count() > letters {
         return refuse("the file is neither UTF-8 nor Windows-1252", HINT_UTF_8);
     }
+
     let word = WINDOWS_1252.decode_without_bom_handling(word).0;
     Ok(Decoded {
         text: WINDOWS_1252.decode_without_bom_handling(bytes).0,

@@ -99,10 +99,12 @@ fn rdf_xml<'a>(mut text: Cow<'a, str>, base: Option<&str>) -> Result<Checked<'a>
         }
         text = Cow::Owned(repaired);
     }
+
     geodata::refuse(&text, base)?;
     if stray_text.is_empty() {
         return Ok(Checked { text, remarks: Vec::new(), notices, open_elements });
     }
+
     let remarks = remarks(&text, &stray_text, |place| {
         Remark::new(Noticed::StrayText, one_line(text.get(place.clone()).unwrap_or_default()))
     });

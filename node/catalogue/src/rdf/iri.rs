@@ -53,6 +53,7 @@ pub(super) fn reference(iri: &str) -> Option<Cow<'_, str>> {
     {
         return Some(after.into());
     }
+
     let depth = file.matches(FOLDER).count() - 1;
     let mut name = path;
     let mut folders = 0;
@@ -60,8 +61,9 @@ pub(super) fn reference(iri: &str) -> Option<Cow<'_, str>> {
         && let Some(inside) = name.strip_prefix(FOLDER).filter(|rest| rest.starts_with('/'))
     {
         name = inside;
-        folders = folders + 1;
+        folders += 1;
     }
+
     let name = name.strip_prefix('/').unwrap_or(name);
     Some(match depth - folders {
         // A first segment with a colon would be mistaken for a scheme.

@@ -176,6 +176,7 @@ fn rdf_xml(triples: impl Iterator<Item = Triple>) -> io::Result<Vec<u8>> {
         serializer = serializer.with_prefix(prefix, namespace).map_err(io::Error::other)?;
     }
     let mut writer = serializer.for_writer(Vec::new());
+
     // The serialiser uses a subject's first type as the element name. A type that is not an XML
     // name is therefore deferred until another triple has opened the element.
     let mut waiting: Vec<Triple> = Vec::new();
@@ -186,22 +187,25 @@ fn rdf_xml(triples: impl Iterator<Item = Triple>) -> io::Result<Vec<u8>> {
             left_out.insert(triple.predicate.into_string());
             continue;
         }
-        let first = subject.as_ref() != Some(&triple.subject);
+
+        let is_first = subject.as_ref() != Some(&triple.subject);
         if waiting.first().is_some_and(|early| early.subject != triple.subject) {
             left_out.extend(waiting.drain(..).map(|early| early.object.to_string()));
         }
-        let nameless_type = triple.predicate.as_str() == RDF_TYPE
+        let is_nameless_type = triple.predicate.as_str() == RDF_TYPE
             && !matches!(&triple.object, Term::NamedNode(class) if is_xml_name(class.as_str()));
-        if first && nameless_type {
+        if is_first && is_nameless_type {
             waiting.push(triple);
             continue;
         }
+
         subject = Some(triple.subject.clone());
         writer.serialize_triple(&for_xml(triple))?;
         for late in waiting.drain(..) {
             writer.serialize_triple(&for_xml(late))?;
         }
     }
+
     left_out.extend(waiting.into_iter().map(|early| early.object.to_string()));
     Ok(with_comment(with_returns(writer.finish()?), &left_out))
 }

@@ -168,21 +168,25 @@ fn read(raw: &str) -> Format {
     let plain = plain.unwrap_or(last);
     // `application/hal+json` is JSON.
     let suffix = last.rsplit_once('+').map_or("", |(_, suffix)| suffix);
+
     // Try the whole name first, because `RDF/XML` is not XML.
-    let ways = [name, last, plain, suffix];
-    let key = ways.iter().find_map(|way| known(&squeezed(way))).or_else(|| among(last));
-    let one = |key: &str| Format { label: key.to_owned(), key: key.to_owned() };
+    let spellings = [name, last, plain, suffix];
+    let key =
+        spellings.iter().find_map(|spelling| known(&squeezed(spelling))).or_else(|| among(last));
+    let from_key = |key: &str| Format { label: key.to_owned(), key: key.to_owned() };
     if let Some(key) = key {
-        return one(key);
+        return from_key(key);
     }
+
     let written = written(raw);
     let code = written.split_once("/authority/file-type/").map(|(_, code)| code);
     if let Some(code) = code.filter(|code| is_code(code)) {
-        return one(code);
+        return from_key(code);
     }
     if plain.is_empty() || NONE.contains(&squeezed(plain).as_str()) {
-        return one("");
+        return from_key("");
     }
+
     if name == OTHER {
         return Format { label: format_label(OTHER, Language::Swedish), key: OTHER.to_owned() };
     }

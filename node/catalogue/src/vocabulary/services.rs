@@ -85,6 +85,7 @@ pub fn service(address: &str) -> Option<Service> {
         return None;
     }
     let has_route = PxWebRoute::of(&address).is_some_and(|route| route.is_likely_table());
+
     let address = address.to_lowercase();
     let (_, rest) = address.split_once(':')?;
     let rest = rest.strip_prefix("//")?;
@@ -92,10 +93,12 @@ pub fn service(address: &str) -> Option<Service> {
     let place = place.split('#').next().unwrap_or_default().trim_end_matches('/');
     let (host, path) = place.split_once('/').unwrap_or((place, ""));
     let parts: Vec<&str> = path.split('/').collect();
+
     let last = parts.last().copied().unwrap_or_default();
     let has = |part: &str| parts.contains(&part);
     let has_parameter = |wanted: &str| query.split('&').any(|pair| pair == wanted);
     let is_file = last.contains('.');
+
     let is_pxweb =
         has("doris") || (has("pxweb") && has("api")) || (host == "data.ssb.no" && has("table"));
     let is_pxweb = is_pxweb || is_pxweb_2 || has_route;

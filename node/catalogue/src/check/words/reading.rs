@@ -54,6 +54,7 @@ fn sentences(remark: &Remark, language: Language) -> FindingText {
         Noticed::Unnamed { .. } => BY_KEY,
     }
     .sentences(language);
+
     // The position of the quoted value is the same in both languages.
     let message = text.message;
     text.message = match &remark.what {

@@ -106,14 +106,17 @@ impl Existing {
         for subject in self.description.subjects() {
             let node = &subject.name;
             let name = name_of(node);
-            let number = draft.distributions.iter().position(|one| one.node == name);
+            let number =
+                draft.distributions.iter().position(|distribution| distribution.node == name);
             let is_part = [&parts.contact, &parts.period, &parts.place]
                 .iter()
                 .any(|part| part.as_ref() == Some(node));
             if node.iri() != Some(self.description.iri()) && !is_part && number.is_none() {
                 continue;
             }
-            for property in subject.properties.iter().filter(|one| one.predicate != term::RDF_TYPE)
+
+            for property in
+                subject.properties.iter().filter(|property| property.predicate != term::RDF_TYPE)
             {
                 let is_hidden = |object: &&Object| {
                     let triple =
@@ -122,12 +125,14 @@ impl Existing {
                 };
                 let overflow = |object: &Object| {
                     let found = self.read.overflow.iter();
-                    let mut found = found.filter(|one| one.has(node, &property.predicate, object));
-                    found.next().map(|one| match number {
-                        Some(number) => format!("d{number}.{}", one.field),
-                        None => one.field.to_owned(),
+                    let mut found =
+                        found.filter(|extra| extra.has(node, &property.predicate, object));
+                    found.next().map(|extra| match number {
+                        Some(number) => format!("d{number}.{}", extra.field),
+                        None => extra.field.to_owned(),
                     })
                 };
+
                 let mut by_field: BTreeMap<Option<String>, Vec<Text>> = BTreeMap::new();
                 for object in property.objects.iter().filter(is_hidden) {
                     by_field.entry(overflow(object)).or_default().push(self.words(object));

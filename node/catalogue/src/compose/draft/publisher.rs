@@ -42,10 +42,12 @@ impl PublisherFields {
             [only] => only.as_node().filter(|node| *node != entity)?,
             _ => return None,
         };
+
         let objects = |predicate| description.objects(&node, predicate);
         let names = objects(term::FOAF_NAME).iter().filter(|name| name.as_node().is_none());
         let shown_name = names.min_by_key(|name| !is_swedish(name)).cloned();
         let name = values::cleaned(shown_name.as_ref().and_then(Object::text).unwrap_or_default());
+
         let identifiers = objects(term::DCTERMS_IDENTIFIER).iter().filter_map(Object::text);
         let mut numbers = identifiers.filter_map(|text| values::organisation_number(text).ok());
         let number = numbers.find(|number| is_named_by(&node, number)).unwrap_or_default();
@@ -53,6 +55,7 @@ impl PublisherFields {
             let iri = vocabulary::publisher_type_iri(code).map(Object::Iri);
             iri.is_some_and(|iri| objects(term::DCTERMS_TYPE).contains(&iri))
         });
+
         let triples = description
             .owned_triples()
             .filter(|(subject, _, object)| *subject == node && !matches!(object, Object::Blank(_)))
@@ -107,18 +110,21 @@ impl PublisherFields {
 
     /// Returns the triples about the publisher after an edit, each without its subject.
     fn edited(&self, typed: &Self, description: &Description) -> Vec<(String, Object)> {
-        let is_other = !self.number.is_empty() && self.number != typed.number;
+        let is_other_organisation = !self.number.is_empty() && self.number != typed.number;
         let is_renamed = self.name != typed.name;
         let is_stale = |predicate: &str, object: &Object| match predicate {
-            term::FOAF_NAME => is_renamed && (is_other || Some(object) == self.shown_name.as_ref()),
+            term::FOAF_NAME => {
+                is_renamed && (is_other_organisation || Some(object) == self.shown_name.as_ref())
+            }
             term::DCTERMS_TYPE => self.kind != typed.kind,
             term::DCTERMS_IDENTIFIER => {
                 let is_number = |text| values::organisation_number(text).is_ok();
                 self.number != typed.number && object.text().is_some_and(is_number)
             }
             term::RDF_TYPE => false,
-            _ => is_other && is_renamed,
+            _ => is_other_organisation && is_renamed,
         };
+
         let mut facts: Vec<_> = description
             .owned_triples()
             .filter(|(subject, ..)| Some(subject) == self.node.as_ref())
@@ -128,6 +134,7 @@ impl PublisherFields {
         if facts.iter().all(|(predicate, _)| predicate != term::RDF_TYPE) {
             facts.push((term::RDF_TYPE.to_owned(), Object::Iri(term::FOAF_AGENT.to_owned())));
         }
+
         if is_renamed {
             let mut name = self.shown_name.clone().unwrap_or_else(|| Object::plain(""));
             if let Object::Literal(literal) = &mut name {

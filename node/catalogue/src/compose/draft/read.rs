@@ -115,10 +115,11 @@ impl<'a> Reader<'a> {
         typed: impl Fn(&str) -> String,
         read: impl Fn(&str) -> Result<Object, Fault>,
     ) -> String {
-        let empty = |object: &Object| object.text().is_some_and(|text| text.trim().is_empty());
-        let found: Vec<_> = found.iter().filter(|(_, object)| !empty(object)).collect();
+        let is_empty = |object: &Object| object.text().is_some_and(|text| text.trim().is_empty());
+        let found: Vec<_> = found.iter().filter(|(_, object)| !is_empty(object)).collect();
         let texts = found.iter().map(|(_, object)| object.text().map(&typed));
         let mut texts: BTreeSet<Option<String>> = texts.collect();
+
         match (texts.pop_first(), texts.is_empty()) {
             (None, _) => String::new(),
             (Some(Some(text)), true) if values::given(&text).is_some() => {
@@ -245,6 +246,7 @@ impl<'a> Reader<'a> {
             },
             |code| Some(format!("{LANGUAGE}{code}")),
         );
+
         self.read.draft.access_rights = self.single(
             (&entity, term::DCTERMS_ACCESS_RIGHTS, "access_rights"),
             |raw| code_or(raw, vocabulary::published::access_right(raw)),
@@ -260,6 +262,7 @@ impl<'a> Reader<'a> {
             |raw| code_or(raw, vocabulary::published::high_value_category(raw)),
             values::chosen(vocabulary::high_value_iri),
         );
+
         self.read.draft.landing_page = self.first_address(term::DCAT_LANDING_PAGE);
         self.read.draft.conforms_to = self.first_address(term::DCTERMS_CONFORMS_TO);
     }

@@ -163,6 +163,7 @@ impl Writer<'_> {
             let read = values::chosen(vocabulary::place_iri);
             self.value(&dataset, term::DCTERMS_SPATIAL, "places", place, read);
         }
+
         let field = "access_rights";
         let read = values::chosen(vocabulary::access_right_iri);
         self.value(&dataset, term::DCTERMS_ACCESS_RIGHTS, field, &draft.access_rights, read);
@@ -175,6 +176,7 @@ impl Writer<'_> {
         if given(&draft.high_value).is_some() {
             self.add_iri(&dataset, term::DCATAP_APPLICABLE_LEGISLATION, HIGH_VALUE_REGULATION);
         }
+
         let page = &draft.landing_page;
         let standard = &draft.conforms_to;
         self.value(&dataset, term::DCAT_LANDING_PAGE, "landing_page", page, values::address);
@@ -185,6 +187,7 @@ impl Writer<'_> {
         let dataset = self.dataset.clone();
         self.value(&dataset, term::DCTERMS_ISSUED, "issued", &draft.issued, values::date);
         self.value(&dataset, term::DCTERMS_MODIFIED, "modified", &draft.modified, values::date);
+
         let start = given(&draft.period_start);
         let end = given(&draft.period_end);
         if start.is_some() || end.is_some() {
@@ -201,11 +204,13 @@ impl Writer<'_> {
         {
             self.fault("period_end", Fault::EndsBeforeItBegins);
         }
+
         let Some(place) = given(&draft.place_other) else { return };
         if place.contains("://") {
             let field = "place_other";
             return self.value(&dataset, term::DCTERMS_SPATIAL, field, place, values::address);
         }
+
         // The place is a blank node with a label, because this dataset should not define its IRI.
         let existing = self.target.parts.place.clone();
         if existing.is_none() {
@@ -246,6 +251,7 @@ impl Writer<'_> {
         if name.is_none() && email.is_none() && telephone.is_none() {
             return;
         }
+
         let dataset = self.dataset.clone();
         let existing = self.target.parts.contact.clone();
         let class = term::VCARD_ORGANIZATION;
@@ -260,6 +266,7 @@ impl Writer<'_> {
                 self.value(&contact, term::VCARD_HAS_EMAIL, field, email, values::email);
             }
         }
+
         let Some(telephone) = telephone else { return };
         let link = term::VCARD_HAS_TELEPHONE;
         let field = "contact_telephone";
@@ -281,6 +288,7 @@ impl Writer<'_> {
             }
             Issuer::Asked { iri, .. } => iri,
         };
+
         let number = given(&draft.publisher_number).map(values::organisation_number);
         let agent = match &number {
             Some(Ok(number)) => format!("http://dataportal.se/organisation/SE{number}"),
@@ -289,17 +297,19 @@ impl Writer<'_> {
         self.add_iri(&dataset, term::DCTERMS_PUBLISHER, &agent);
         let agent = Node::Iri(agent);
         self.add_iri(&agent, RDF_TYPE, term::FOAF_AGENT);
+
         match number {
             Some(Ok(number)) => self.add(&agent, term::DCTERMS_IDENTIFIER, Object::plain(number)),
             Some(Err(fault)) => self.fault("publisher_number", fault),
             None => {}
         }
-        let needed =
+
+        let required =
             [("publisher_name", &draft.publisher_name), ("publisher_type", &draft.publisher_type)];
-        for (field, _) in needed.into_iter().filter(|(_, typed)| given(typed).is_none()) {
+        for (field, _) in required.into_iter().filter(|(_, typed)| given(typed).is_none()) {
             self.fault(field, Fault::Missing);
         }
-        let [(field, name), (kind_field, kind)] = needed;
+        let [(field, name), (kind_field, kind)] = required;
         self.value(&agent, term::FOAF_NAME, field, name, values::name);
         let read = values::chosen(vocabulary::publisher_type_iri);
         self.value(&agent, term::DCTERMS_TYPE, kind_field, kind, read);
@@ -354,35 +364,42 @@ impl Writer<'_> {
     fn distribution(
         &mut self,
         number: usize,
-        one: &DraftDistribution,
+        distribution: &DraftDistribution,
         node: &Node,
         licence: Option<&Object>,
     ) {
         let field = |part: &str| format!("d{number}.{part}");
         // The download URL also serves as the access URL.
-        let access = given(&one.access_url).or(given(&one.download_url)).unwrap_or_default();
+        let access = given(&distribution.access_url)
+            .or(given(&distribution.download_url))
+            .unwrap_or_default();
         if access.is_empty() {
             self.fault(field("access_url"), Fault::Missing);
         }
         let read = values::address;
         self.value(node, term::DCAT_ACCESS_URL, &field("access_url"), access, read);
-        let download = &one.download_url;
+        let download = &distribution.download_url;
         self.value(node, term::DCAT_DOWNLOAD_URL, &field("download_url"), download, read);
-        if given(&one.format).is_some_and(|text| text.chars().count() > LINE_CHARS_MAX) {
+
+        if given(&distribution.format).is_some_and(|text| text.chars().count() > LINE_CHARS_MAX) {
             self.fault(field("format"), Fault::TooLong(LINE_CHARS_MAX));
         }
         let format = |text: &str| Ok(values::format(text));
-        self.value(node, term::DCTERMS_FORMAT, &field("format"), &one.format, format);
-        let own = self.licence(&one.licence, &one.licence_other, &field(""));
-        if let Some(licence) = own.as_ref().or(licence) {
+        self.value(node, term::DCTERMS_FORMAT, &field("format"), &distribution.format, format);
+
+        let own_licence =
+            self.licence(&distribution.licence, &distribution.licence_other, &field(""));
+        if let Some(licence) = own_licence.as_ref().or(licence) {
             self.add(node, term::DCTERMS_LICENSE, licence.clone());
         }
-        let titles = [("sv", &one.title_sv), ("en", &one.title_en)];
-        let descriptions = [("sv", &one.description_sv), ("en", &one.description_en)];
+
+        let titles = [("sv", &distribution.title_sv), ("en", &distribution.title_en)];
+        let descriptions =
+            [("sv", &distribution.description_sv), ("en", &distribution.description_en)];
         self.add_texts(node, &field(""), titles, descriptions);
         let read = values::chosen(vocabulary::availability_iri);
         let field = field("availability");
-        let availability = &one.availability;
+        let availability = &distribution.availability;
         self.value(node, term::DCATAP_AVAILABILITY, &field, availability, read);
     }
 

@@ -53,14 +53,17 @@ pub(super) fn harvest(
     if address != redirected {
         scope.inherit(original);
     }
+
     let mut sites = scope.sites();
     let Some(site) = sites.find_map(|site| find(session, site).transpose()).transpose()? else {
         return Ok(None);
     };
+
     let unsupported = |filter: &str| {
         refusal(address, filter, "cannot be passed on to CKAN's package search", HINT_SUPPORTED)
     };
     let mut filter = scope.filter().map_err(|parameter| unsupported(&parameter))?;
+
     let mut package = None;
     match &scope.subject {
         Subject::Site => {}
@@ -215,22 +218,23 @@ fn search(
 ) -> Result<bool, HarvestError> {
     let mut seen = BTreeSet::new();
     let mut total = None;
-    let mut rows = ROWS.into_iter();
-    let mut row = rows.next().unwrap_or(1);
+    let mut page_sizes = ROWS.into_iter();
+    let mut page_size = page_sizes.next().unwrap_or(1);
     let mut last: Option<String> = None;
     loop {
         // Pages overlap by one package, which reveals a deletion that an addition hides in the count.
-        let can_overlap = row > 1 && total > Some(crate::import::count(seen.len()));
+        let can_overlap = page_size > 1 && total > Some(crate::import::count(seen.len()));
         let overlap = if can_overlap { last.clone() } else { None };
         let start = seen.len() - usize::from(overlap.is_some());
-        let query = format!("?{}&rows={row}&start={start}&sort=id+asc", filter.query());
+        let query = format!("?{}&rows={page_size}&start={start}&sort=id+asc", filter.query());
         let result = match action(session, site, "package_search", &query) {
             Err(HarvestError::Fetch(error @ FetchError::TooLong { .. })) => {
-                row = rows.next().ok_or(error)?;
+                page_size = page_sizes.next().ok_or(error)?;
                 continue;
             }
             other => other?,
         };
+
         let count = result.get("count").and_then(Value::number);
         let Some(count) = count else {
             return Err(bad_response(site, "package_search", "has no count"));
@@ -238,17 +242,23 @@ fn search(
         if *total.get_or_insert(count) != count {
             return Ok(false);
         }
+
         let packages = result.get("results").map_or_default(Value::items);
         check_filter(site, filter, count, packages)?;
-        last =
-            packages.iter().skip(1).next_back().and_then(|it| it.text_of("id")).map(str::to_owned);
-        let packages = match (overlap, packages.first().and_then(|it| it.text_of("id"))) {
+        last = packages
+            .iter()
+            .skip(1)
+            .next_back()
+            .and_then(|package| package.text_of("id"))
+            .map(str::to_owned);
+        let packages = match (overlap, packages.first().and_then(|package| package.text_of("id"))) {
             (Some(expected), Some(first)) if expected == first => {
                 packages.get(1..).unwrap_or_default()
             }
             (Some(_), Some(first)) if !seen.contains(first) => return Ok(false),
             _ => packages,
         };
+
         let before = seen.len();
         for (at, package) in packages.iter().enumerate() {
             let Some(id) = package.text_of("id") else {
@@ -259,10 +269,11 @@ fn search(
                 reader.package(package, &path).map_err(|error| unreadable(site, error))?;
             }
         }
+
         let came = crate::import::count(seen.len());
-        let repeated = seen.len() - before < packages.len();
+        let has_repeats = seen.len() - before < packages.len();
         // Some sites return the last page again for an offset past the end.
-        if packages.is_empty() || (repeated && came == count) {
+        if packages.is_empty() || (has_repeats && came == count) {
             return match came.cmp(&count) {
                 core::cmp::Ordering::Less => {
                     Err(HarvestError::Half { address: site.to_owned(), came, total: count })
@@ -271,11 +282,12 @@ fn search(
                 core::cmp::Ordering::Greater => Ok(false),
             };
         }
+
         if seen.len() == before {
             let what = "repeated the same packages, so its paging does not work";
             return Err(bad_response(site, "package_search", what));
         }
-        if repeated {
+        if has_repeats {
             return Ok(false);
         }
     }

@@ -78,6 +78,7 @@ pub(super) fn by_response(
             let record = session.document(&address::record(&endpoint, &id), ACCEPT_XML)?;
             return file(&record, &owners).map(Some);
         }
+
         if view.contains('=') {
             return Err(HarvestError::Answer {
                 address,
@@ -88,6 +89,7 @@ pub(super) fn by_response(
         }
         return harvest(session, &endpoint, &owners);
     }
+
     let is_csw = xml::root(&document.body).is_some_and(|root| match root.name.as_str() {
         "Capabilities" => root.attributes.iter().any(|(_, value)| value.contains("/cat/csw")),
         "ExceptionReport" => address::parameter(&address, "service").is_none(),
@@ -186,26 +188,29 @@ fn request(
         ) => Failure::Load(error),
         _ => Failure::Fatal(error),
     })?;
-    let failed = |error: ParseError| Failure::Records(unreadable(address, error));
-    let answer = |what: &str| HarvestError::Answer {
+
+    let invalid = |error: ParseError| Failure::Records(unreadable(address, error));
+    let bad_response = |what: &str| HarvestError::Answer {
         address: address.to_owned(),
         what: what.to_owned(),
         hint: "open the URL in a browser, and report the problem to the catalogue's operator",
     };
+
     let root = xml::root(&document.body).map(|root| root.name);
     let text = String::from_utf8_lossy(&document.body);
     let base = Some(Url::new(address).base);
     if root.as_deref() == Some("ExceptionReport") {
-        rdf::refuse_geodata(&text, base).map_err(failed)?;
+        rdf::refuse_geodata(&text, base).map_err(invalid)?;
     }
     if root.as_deref() != Some("GetRecordsResponse") {
-        return Err(Failure::Foreign(answer("did not return a CSW response")));
+        return Err(Failure::Foreign(bad_response("did not return a CSW response")));
     }
-    let records = csw::records(&text, base).map_err(failed)?;
+
+    let records = csw::records(&text, base).map_err(invalid)?;
     match records.matched {
-        None => Err(Failure::Fatal(answer("does not state numberOfRecordsMatched"))),
+        None => Err(Failure::Fatal(bad_response("does not state numberOfRecordsMatched"))),
         Some(1..) if records.items.is_empty() => {
-            Err(Failure::Records(answer("reports matching records but returned none")))
+            Err(Failure::Records(bad_response("reports matching records but returned none")))
         }
         Some(matched) => Ok((records.items, matched)),
     }
@@ -252,15 +257,17 @@ fn read_all(
     let mut last = None;
     for size in PAGE_SIZES {
         last = read_once(session, address, query, owners, size)?;
-        let accounted =
+        let is_complete =
             |pass: &Pass| count(pass.received.len() + pass.broken.len()) == pass.matched;
-        if last.as_ref().is_some_and(accounted) {
+        if last.as_ref().is_some_and(is_complete) {
             break;
         }
     }
+
     let Some(Pass { mut collection, received, matched, broken }) = last else {
         return Err(HarvestError::Changing { address: address.to_owned() });
     };
+
     let came = count(received.len());
     if came != matched {
         if came == 0 || matched.abs_diff(came) > MISSING_MAX {
@@ -290,12 +297,14 @@ fn read_once(
     let mut total = None;
     let mut start = 1_u64;
     let mut size = size_max;
+
     while total.is_none_or(|total| start <= total) {
         match request(session, address, &query.page(start, size)) {
             Ok((items, matched)) => {
                 if *total.get_or_insert(matched) != matched {
                     return Ok(None);
                 }
+
                 let known = received.len();
                 for item in &items {
                     let before = received.len();
@@ -306,6 +315,7 @@ fn read_once(
                     // `nextRecord` is often wrong, and a server may send fewer than requested.
                     start = start.saturating_add(count(item.keys.len()));
                 }
+
                 // A server that ignores `startPosition` sends the same page for ever.
                 if received.len() == known && start > count(known).saturating_mul(2) + size_max {
                     break;

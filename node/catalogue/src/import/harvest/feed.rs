@@ -23,10 +23,11 @@ pub(super) fn follow(session: &mut Session<'_>, first: Document) -> Result<Page,
     let requested = first.address.clone();
     let mut feed = Feed::default();
     let mut seen = BTreeSet::from([bare(&requested)]);
-    let mut to_do = VecDeque::new();
+    let mut queue = VecDeque::new();
     let mut document = first;
     let mut number = 0;
     let mut empty_pages = 0;
+
     loop {
         let import = |error| unreadable(&document.address, error);
         let format = format(&document);
@@ -34,12 +35,13 @@ pub(super) fn follow(session: &mut Session<'_>, first: Document) -> Result<Page,
         for link in feed.add(&page, number).map_err(import)? {
             let next = rebased(&link, &document.address, &requested)?;
             if seen.insert(bare(&next)) {
-                to_do.push_back(next);
+                queue.push_back(next);
             }
         }
+
         number += 1;
         let member = "https://w3id.org/tree#member";
-        let is_empty = to_do.len() == 1 && page.graph.find(&[member]).is_empty();
+        let is_empty = queue.len() == 1 && page.graph.find(&[member]).is_empty();
         empty_pages = if is_empty { empty_pages + 1 } else { 0 };
         if empty_pages > EMPTY_PAGES_MAX {
             return Err(HarvestError::Answer {
@@ -48,7 +50,8 @@ pub(super) fn follow(session: &mut Session<'_>, first: Document) -> Result<Page,
                 hint: "ask the feed's operator to remove the relation from its last page",
             });
         }
-        let Some(next) = to_do.pop_front() else { break };
+
+        let Some(next) = queue.pop_front() else { break };
         document = session.document(&next, ACCEPT)?;
     }
     feed.finish().map_err(|error| unreadable(&requested, error))

@@ -35,6 +35,7 @@ impl Merger {
     pub(super) fn add(&mut self, page: &Page) -> Result<(), ParseError> {
         let graph = &page.graph;
         let trees = BlankTrees::of(graph);
+
         let mut repeated = BTreeSet::new();
         let mut seen = Vec::new();
         for [subject, predicate, object] in graph.ids() {
@@ -52,9 +53,11 @@ impl Merger {
             seen.push(hash);
         }
         self.seen.extend(seen);
+
         let triples: Vec<[TermId; 3]> =
             graph.ids().iter().filter(|triple| !repeated.contains(*triple)).copied().collect();
         self.builder.append(graph, &triples)?;
+
         for remark in graph.warnings() {
             // The line numbers refer to a page that the user cannot see.
             self.builder.report(Remark { line: None, ..remark.clone() });
@@ -65,6 +68,7 @@ impl Merger {
         for notice in graph.annotations.notices() {
             annotations.notice(Notice { line: None, ..notice.clone() });
         }
+
         self.items = page.paging.items.map(|items| items.saturating_add(self.items.unwrap_or(0)));
         self.left_out.triples = self.left_out.triples.saturating_add(page.left_out.triples);
         self.left_out.subjects.extend(page.left_out.subjects.iter().cloned());

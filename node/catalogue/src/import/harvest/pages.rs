@@ -79,22 +79,25 @@ fn read_once(
     let requested = first.address.clone();
     let form = page.form;
     let mut total = page.paging.total;
-    let mut link_to = link(&page, &requested, &requested)?;
-    if link_to.is_none() {
+    let mut next_link = link(&page, &requested, &requested)?;
+    if next_link.is_none() {
         return without_link(session, first, page).map(Some);
     }
+
     let mut seen = Seen::default();
     seen.page(&requested, &first.body);
     let mut merger = Merger::default();
     merger.add(&page).map_err(|error| unreadable(&requested, error))?;
     let mut progress = Progress::default();
     progress.add(&page);
+
     let mut stopped = None;
     let mut last = page.paging.last;
-    while let Some(next) = link_to.take() {
+    while let Some(next) = next_link.take() {
         if seen.addresses.contains(&next) {
             return end_at_loop(&requested, merger, form, total, next);
         }
+
         let response = session.response(&next, ACCEPT)?;
         let document = &response.document;
         let mut page = response.with_links(later_page(document, form, &requested)?);
@@ -102,22 +105,25 @@ fn read_once(
         if page.paging.total.is_some() && page.paging.total != total {
             return Ok(None);
         }
+
         progress.add(&page);
         if !seen.page(&next, &document.body) && progress.empty_pages == 0 {
             return end_at_loop(&requested, merger, form, total, next);
         }
         merger.add(&page).map_err(|error| unreadable(&document.address, error))?;
-        link_to = link(&page, &document.address, &requested)?;
+
+        next_link = link(&page, &document.address, &requested)?;
         last = page.paging.last.take().or(last);
         page.paging.last.clone_from(&last);
-        if link_to.is_none() && total.is_none() && page.paging.has_later_page() {
+        if next_link.is_none() && total.is_none() && page.paging.has_later_page() {
             return Err(without_next(&next));
         }
-        if link_to.is_some() && progress.has_ended(total) && !page.paging.has_later_page() {
+        if next_link.is_some() && progress.has_ended(total) && !page.paging.has_later_page() {
             stopped = total.is_none().then(|| Notice::new(&EMPTY_PAGES, "").with(next));
             break;
         }
     }
+
     let mut page = merger.finish(form);
     page.graph.annotations.extend(stopped);
     check_complete(&requested, &page, total)?;

@@ -36,6 +36,7 @@ pub(super) fn follow(
         .origin_and_segments()
         .is_some_and(|(_, segments)| matches!(segments[..], [.., "collections", _, "items"]));
     let limit = url.limit().or(is_ogc.then_some(OGC_LIMIT));
+
     let mut candidates = Vec::from_iter(url.position());
     for (applies, name, is_offset) in [
         (is_ogc, "startindex", true),
@@ -50,12 +51,14 @@ pub(super) fn follow(
     if candidates.is_empty() || first.items() == 0 {
         return Ok(None);
     }
+
     for position in candidates {
         let pager = Pager { address, first, limit, position };
         if let Some(all) = pager.read(session)? {
             return Ok(Some(all));
         }
     }
+
     if limit == Some(first.items()) {
         return Err(HarvestError::Answer {
             address: address.to_owned(),
@@ -85,10 +88,12 @@ impl Pager<'_> {
             Err(HarvestError::Import { .. }) => return Ok(None),
             Err(error) => return Err(error),
         };
+
         let first_keys = keys(self.first);
         if page.as_ref().is_some_and(|second| self.is_repeated(&first_keys, &keys(second))) {
             return Ok(None);
         }
+
         let mut merger = Merger::default();
         let mut seen = BTreeSet::new();
         let mut add = |page: &Page| {
@@ -100,6 +105,7 @@ impl Pager<'_> {
             }
             Ok::<_, HarvestError>(is_new)
         };
+
         add(self.first)?;
         // If the numbers start at 0, then page 1 is the second.
         if !self.position.is_offset
@@ -108,6 +114,7 @@ impl Pager<'_> {
         {
             add(&page)?;
         }
+
         while let Some(current) = page.take() {
             if !add(&current)? {
                 break;

@@ -139,6 +139,7 @@ impl Reader {
             self.note_private(&Fields::of(package));
             return Ok(());
         }
+
         let fields = Fields::of(package);
         let address = self.address(&fields);
         let own = fields.text("uri").filter(|uri| is_iri(uri));
@@ -151,12 +152,14 @@ impl Reader {
             dataset = self.map.node(iri.as_deref());
             self.extra(dataset, "uri", fields.get("uri").unwrap_or(package))?;
         }
+
         let class = match fields.text("type") {
             Some("dataset_series") => term::DCAT_DATASET_SERIES,
             Some("dataservice" | "data-service") => term::DCAT_DATA_SERVICE,
             _ => term::DCAT_CLASS_DATASET,
         };
         self.map.class(dataset, class)?;
+
         if let Some(catalogue) = self.catalogue {
             let listed = if class == term::DCAT_DATA_SERVICE {
                 term::DCAT_SERVICE
@@ -165,6 +168,7 @@ impl Reader {
             };
             self.map.add(catalogue, listed, dataset)?;
         }
+
         self.table(dataset, &DATASET, &fields, path)?;
         self.themes_and_tags(dataset, &fields, path)?;
         self.contact(dataset, &fields, path)?;
@@ -329,6 +333,7 @@ impl Reader {
         let class = term::DCAT_CLASS_DISTRIBUTION;
         let node = self.map.nested(dataset, term::DCAT_DISTRIBUTION, class, iri.as_deref())?;
         self.table(node, &DISTRIBUTION, &fields, path)?;
+
         if fields.get("access_url").or_else(|| fields.get("url")).is_none()
             && let Some(link) = fields.text("download_url")
         {
@@ -339,6 +344,7 @@ impl Reader {
         {
             self.map.written(node, term::DCTERMS_LICENSE, ValueType::Either, licence)?;
         }
+
         if let Some(hash) = fields.text("hash") {
             let class = "http://spdx.org/rdf/terms#Checksum";
             let checksum = self.map.nested(node, term::SPDX_CHECKSUM, class, None)?;

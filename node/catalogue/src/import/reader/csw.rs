@@ -79,12 +79,14 @@ pub(in crate::import) fn page(
         rdf::refuse_geodata(&text, base)?;
         return Ok(None);
     }
+
     let records = records(&String::from_utf8_lossy(bytes), base)?;
     if records.items.is_empty() {
         let hint = "import the URL of the CSW endpoint instead of a saved response, or request \
                     the records with resultType=results";
         return Err(ParseError::new(None, "the CSW response has no records", hint));
     }
+
     let mut collection = Collection::new(owners)?;
     let mut seen: HashMap<&str, blake3::Hash> = HashMap::new();
     for item in &records.items {
@@ -98,6 +100,7 @@ pub(in crate::import) fn page(
             seen.entry(key).or_insert(item.hash);
         }
     }
+
     let items = Some(count(seen.len()));
     collection.finish(Paging { total: records.matched, items, ..Paging::default() }).map(Some)
 }
@@ -111,11 +114,11 @@ pub(in crate::import) fn records(text: &str, base: Option<&str>) -> Result<Recor
         let elements = if RESPONSES.contains(&root.name.as_str()) {
             envelope.inherit(&root);
             if root.name == "GetRecordsResponse" {
-                let results = root.children.into_iter().find(|it| it.name == "SearchResults");
+                let results = root.children.into_iter().find(|child| child.name == "SearchResults");
                 root = results.unwrap_or_default();
                 envelope.inherit(&root);
             }
-            let number = |name| root.attribute(name).and_then(|it| it.parse::<u64>().ok());
+            let number = |name| root.attribute(name).and_then(|text| text.parse::<u64>().ok());
             records.matched = records.matched.max(number("numberOfRecordsMatched"));
             if root.children.len() == 1 {
                 envelope.returned = number("numberOfRecordsReturned").unwrap_or(1);
@@ -124,6 +127,7 @@ pub(in crate::import) fn records(text: &str, base: Option<&str>) -> Result<Recor
         } else {
             vec![root]
         };
+
         if records.items.len() + elements.len() > RECORDS_MAX {
             let message = format!("the document has more than {RECORDS_MAX} records");
             return Err(ParseError::new(None, message, "export fewer records at a time"));
@@ -176,6 +180,7 @@ impl Envelope<'_> {
                 ));
             }
         };
+
         if keys.is_empty() {
             keys.push(hash.to_hex().to_string());
         }

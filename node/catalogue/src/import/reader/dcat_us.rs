@@ -187,6 +187,7 @@ impl Reader {
         if dataset.text_of("identifier").is_none() {
             self.map.warn(Noticed::NoIdentifier, dataset, path);
         }
+
         for (name, value) in dataset.members() {
             let path = path.member(name);
             match name.as_str() {

@@ -91,6 +91,7 @@ impl Feed {
         let graph = &page.graph;
         let ids = graph.find(&[term::RDF_TYPE, AS_OBJECT, AS_PUBLISHED, TREE_NODE, TREE_VIEW]);
         let id = |iri| ids.get(iri).copied();
+
         let mut activities: BTreeMap<TermId, Activity> = BTreeMap::new();
         let mut nodes = Vec::new();
         let mut views = Vec::new();
@@ -112,14 +113,16 @@ impl Feed {
                 activities.entry(*subject).or_default().kind = Some(kind.to_owned());
             }
         }
+
         self.left_out = self.left_out.saturating_add(count(graph.len()));
         self.retention_policy =
             self.retention_policy.or_else(|| graph.find(&RETENTION_POLICIES).into_keys().min());
-        let empty = activities.is_empty();
+
+        let has_no_activities = activities.is_empty();
         for (activity, about) in activities {
             self.take(page, activity, about, number)?;
         }
-        self.links = if nodes.is_empty() && empty { views } else { nodes };
+        self.links = if nodes.is_empty() && has_no_activities { views } else { nodes };
         Ok(self.links.clone())
     }
 
@@ -137,6 +140,7 @@ impl Feed {
                 properties of an activity";
             Err(ParseError::new(None, format!("{name} {what}"), hint))
         };
+
         let published = match about.published.as_deref().map(|text| (text, moment(text))) {
             Some((text, None)) => {
                 return refuse(&format!("has the invalid publication time `{text}`"));
@@ -144,6 +148,7 @@ impl Feed {
             Some((_, moment)) => moment,
             None => None,
         };
+
         let content = page.named.get(&activity);
         let content = match (about.kind.as_deref(), content) {
             (Some("Delete"), _) => None,
@@ -155,6 +160,7 @@ impl Feed {
             (Some("Create" | "Update"), None) => return refuse("has no description of its object"),
             _ => return refuse("is not a Create, Update or Delete activity"),
         };
+
         let at = (published, number, activity);
         let mut is_created = about.kind.as_deref() == Some("Create");
         if let Some(known) = self.entities.get_mut(&object) {
@@ -164,6 +170,7 @@ impl Feed {
             }
             is_created = known.is_created;
         }
+
         self.triples += content.as_ref().map_or(0, Graph::len);
         let version = Version { at, content, is_created };
         if let Some(before) = self.entities.insert(object, version) {

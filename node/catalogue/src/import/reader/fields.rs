@@ -134,6 +134,7 @@ impl Mapping {
         if value.kind == Kind::Null {
             self.warn(Noticed::Null, value, path);
         }
+
         for (at, item) in value.items().iter().enumerate() {
             let path = if matches!(value.kind, Kind::List(_)) { &path.item(at) } else { path };
             if let Some(text) = self.text(item, value_type, path) {

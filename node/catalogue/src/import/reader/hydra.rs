@@ -52,6 +52,7 @@ pub(in super::super) fn extract_paging(graph: &mut Graph) -> (Paging, NotCarried
     let hydra_term = |&[_, predicate, object]: &[TermId; 3]| {
         local_name(graph.iri(if Some(predicate) == rdf_type { object } else { predicate })?)
     };
+
     let pages: BTreeSet<TermId> = graph
         .ids()
         .iter()
@@ -61,6 +62,7 @@ pub(in super::super) fn extract_paging(graph: &mut Graph) -> (Paging, NotCarried
     if pages.is_empty() {
         return (Paging::default(), NotCarried::default());
     }
+
     let mut paging = Paging::default();
     for [page, predicate, object] in graph.ids().iter().filter(|[page, ..]| pages.contains(page)) {
         if let Some(address) = graph.iri(*page) {
@@ -75,14 +77,15 @@ pub(in super::super) fn extract_paging(graph: &mut Graph) -> (Paging, NotCarried
             None => (),
         }
     }
+
     let before = graph.len();
-    let taken: BTreeSet<[TermId; 3]> = graph
+    let paging_triples: BTreeSet<[TermId; 3]> = graph
         .ids()
         .iter()
         .filter(|triple| pages.contains(&triple[0]) && hydra_term(triple).is_some())
         .copied()
         .collect();
-    graph.retain(|triple| !taken.contains(triple));
+    graph.retain(|triple| !paging_triples.contains(triple));
     let left_out = NotCarried {
         triples: count(before - graph.len()),
         subjects: vec!["paging metadata (Hydra), which is regenerated on export".to_owned()],

@@ -114,6 +114,7 @@ impl Collection {
         let is_newer = !root.all("metadataIdentifier|dateInfo|defaultLocale").is_empty();
         let format = if is_newer { "iso-19115-3" } else { "iso-19139" };
         self.mapping.builder.annotations.format.get_or_insert(format);
+
         let identifier = record::identifier(root);
         let label = identifier.or_else(|| root.value_at("identificationInfo/*/citation/*/title"));
         let label = label.unwrap_or(&root.name);
@@ -121,13 +122,16 @@ impl Collection {
             self.warn(Notice::new(&warnings::SKIPPED, label));
             return Ok(());
         };
+
         let parties = record.parties();
         let owners = record::owners(&parties).into_iter();
-        let names: Vec<Vec<&str>> =
-            owners.map(|it| it.name.iter().map(|(name, _)| name.as_str()).collect()).collect();
+        let names: Vec<Vec<&str>> = owners
+            .map(|owner| owner.name.iter().map(|(name, _)| name.as_str()).collect())
+            .collect();
         if !self.owners.admit(&names) {
             return Ok(());
         }
+
         let Some(class) = record.class() else {
             self.warn(Notice::new(&warnings::SKIPPED, label).with(record.scope()));
             return Ok(());
@@ -137,15 +141,20 @@ impl Collection {
                 format!("an identifier has more than {IDENTIFIER_BYTES_MAX} bytes: {label}");
             return Err(ParseError::new(None, message, "use a UUID as the fileIdentifier"));
         }
+
         // An identifier that is not globally unique leaves a blank node, which is later named
         // after the agency and the identifier.
         let key = key(root);
         let node = self.mapping.node(key.as_deref());
         self.nodes.extend(key.map(|key| (key, (node, class))));
         self.note_references(&record, node, class);
+
         let unmapped = NOT_MAPPED.iter().flat_map(|path| root.all(path));
-        self.not_mapped
-            .extend(unmapped.filter(|it| it.value().is_some()).map(|it| it.name.clone()));
+        self.not_mapped.extend(
+            unmapped
+                .filter(|element| element.value().is_some())
+                .map(|element| element.name.clone()),
+        );
         Describer { mapping: &mut self.mapping, record: &record, node, label }
             .describe(class, &parties)
     }

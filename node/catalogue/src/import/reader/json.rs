@@ -190,30 +190,34 @@ fn shape_of(events: &mut Events<'_>) -> Result<Shape, ParseError> {
     if first != JsonEvent::StartObject {
         return Ok(Shape::Other);
     }
+
     let mut depth = 1_usize;
     let mut key = String::new();
-    let mut datasets = false;
-    let mut own_context = false;
-    let mut success = false;
-    let mut result = false;
-    let mut members = false;
+    let mut has_datasets = false;
+    let mut has_own_context = false;
+    let mut has_success = false;
+    let mut has_result = false;
+    let mut has_members = false;
     let mut is_catalogue = false;
     let mut entry = EntrySigns::default();
+
     while depth > 0 {
         let event = events.next()?;
-        let known = |text: &str| text.contains("project-open-data") || text.contains("dcat-us");
+        let is_known = |text: &str| text.contains("project-open-data") || text.contains("dcat-us");
         match (&event, depth, key.as_str()) {
             // PowerShell and XML converters write a list of one without brackets.
-            (JsonEvent::StartArray | JsonEvent::StartObject, 1, "dataset") => datasets = true,
+            (JsonEvent::StartArray | JsonEvent::StartObject, 1, "dataset") => has_datasets = true,
             // In version 3, a catalogue without datasets may have other members.
-            (JsonEvent::StartArray, 1, "service" | "catalog" | "datasetSeries") => members = true,
-            (JsonEvent::String(class), 1, "@type") => is_catalogue = class == "Catalog",
-            (JsonEvent::StartArray | JsonEvent::StartObject, 1, "result") => result = true,
-            (JsonEvent::Boolean(_), 1, "success") => success = true,
-            (JsonEvent::StartArray | JsonEvent::StartObject, 1, "@context" | "@graph") => {
-                own_context = true;
+            (JsonEvent::StartArray, 1, "service" | "catalog" | "datasetSeries") => {
+                has_members = true;
             }
-            (JsonEvent::String(context), 1, "@context") => own_context = !known(context),
+            (JsonEvent::String(class), 1, "@type") => is_catalogue = class == "Catalog",
+            (JsonEvent::StartArray | JsonEvent::StartObject, 1, "result") => has_result = true,
+            (JsonEvent::Boolean(_), 1, "success") => has_success = true,
+            (JsonEvent::StartArray | JsonEvent::StartObject, 1, "@context" | "@graph") => {
+                has_own_context = true;
+            }
+            (JsonEvent::String(context), 1, "@context") => has_own_context = !is_known(context),
             (JsonEvent::String(kind), 1, "type") if kind == "group" || kind == "organization" => {
                 entry.add("is_organization");
             }
@@ -228,17 +232,20 @@ fn shape_of(events: &mut Events<'_>) -> Result<Shape, ParseError> {
             _ => (),
         }
     }
-    let is_catalogue = !is_list && (datasets || (members && is_catalogue));
-    if is_catalogue && !own_context {
+
+    let is_catalogue = !is_list && (has_datasets || (has_members && is_catalogue));
+    if is_catalogue && !has_own_context {
         return Ok(Shape::DcatUs);
     }
-    if success && result {
+    if has_success && has_result {
         return Ok(Shape::Ckan);
     }
-    if !own_context && let Some(shape) = entry.shape(is_list, !events.rest.trim_ascii().is_empty())
+    if !has_own_context
+        && let Some(shape) = entry.shape(is_list, !events.rest.trim_ascii().is_empty())
     {
         return Ok(shape);
     }
+
     // The rest must be valid too, or the cause would be hidden behind "not JSON-LD".
     while events.next()? != JsonEvent::Eof {}
     Ok(Shape::Other)

@@ -23,6 +23,7 @@ pub(crate) fn refuse(text: &str, base: Option<&str>) -> Result<(), ParseError> {
             Ok(_) => {}
         }
     };
+
     let tag = String::from_utf8_lossy(&root);
     let (what, hint) = match root.local_name().as_ref() {
         // In Turtle, such a name in angle brackets is a relative IRI.
@@ -46,10 +47,14 @@ pub(crate) fn refuse(text: &str, base: Option<&str>) -> Result<(), ParseError> {
             format!("an exception from a geodata service: {}", exception(&mut reader)),
             "check the URL and its parameters, or report the message to the service's operator",
         ),
-        b"metadata" if ["<Esri", "<dataIdInfo", "<idinfo"].iter().any(|it| text.contains(it)) => (
-            "metadata in the format of Esri ArcGIS or FGDC, not ISO 19139".to_owned(),
-            "export the metadata from ArcGIS as ISO 19139 or ISO 19115-3, and import that file",
-        ),
+        b"metadata"
+            if ["<Esri", "<dataIdInfo", "<idinfo"].iter().any(|marker| text.contains(marker)) =>
+        {
+            (
+                "metadata in the format of Esri ArcGIS or FGDC, not ISO 19139".to_owned(),
+                "export the metadata from ArcGIS as ISO 19139 or ISO 19115-3, and import that file",
+            )
+        }
         b"Record" if tag.contains("/cat/csw") => (
             "a CSW record in Dublin Core, not ISO 19139".to_owned(),
             "request the record with outputSchema=http://www.isotc211.org/2005/gmd",

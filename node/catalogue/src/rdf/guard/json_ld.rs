@@ -147,6 +147,7 @@ impl<'a> Scan<'a> {
         }
         self.terms_max = contexts.terms_max;
         self.added = contexts.added;
+
         let mut depth = 0_usize;
         let mut inside = None;
         loop {
@@ -231,7 +232,8 @@ impl<'a> Scan<'a> {
                 _ => return Err(ScanError::Broken),
             }
         }
-        let own = terms.values().map(|term| term.own.terms).fold(0, usize::saturating_add);
+
+        let nested_terms = terms.values().map(|term| term.own.terms).fold(0, usize::saturating_add);
         let Some(chain) = longest_chain(&terms) else {
             let message = format!(
                 "term definitions in a JSON-LD context are chained more than {CHAIN_MAX} levels \
@@ -239,7 +241,7 @@ impl<'a> Scan<'a> {
             );
             return Err(self.refused(message, "define each term by its full IRI"));
         };
-        Ok(Context { terms: terms.len().saturating_add(own), chain })
+        Ok(Context { terms: terms.len().saturating_add(nested_terms), chain })
     }
 
     /// Reads the definition of a term.

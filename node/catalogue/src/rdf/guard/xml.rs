@@ -118,7 +118,7 @@ type Refusal = (String, &'static str);
 
 impl Scope<'_> {
     fn begin(&mut self, element: &BytesStart<'_>, content: usize) -> Result<(), Refusal> {
-        let may_be_text = |around: &Open| around.kind == Kind::Value && !around.has_resource;
+        let may_be_text = |parent: &Open| parent.kind == Kind::Value && !parent.has_resource;
         if self.open.last().is_some_and(may_be_text) && is_html_element(element.name()) {
             self.in_markup = true;
             return Ok(());
@@ -126,6 +126,7 @@ impl Scope<'_> {
         if self.in_markup {
             return Err(self.broken_markup());
         }
+
         let inside = self.kind_inside(element);
         let mut rdf_attributes = Attributes::default();
         let mut open = Open {
@@ -139,6 +140,7 @@ impl Scope<'_> {
             has_resource: false,
             text: Vec::new(),
         };
+
         // The parser checks for duplicate attributes, which takes quadratic time.
         for (number, attribute) in element.attributes().with_checks(false).enumerate() {
             if number == ATTRIBUTES_MAX {
@@ -169,15 +171,17 @@ impl Scope<'_> {
                 open.has_resource |= self.is_resource(&attribute);
             }
         }
+
         if rdf_attributes == Attributes::Other && matches!(inside, Kind::Value | Kind::Properties) {
             open.misnamed_link = self.repairs.attributes(element, &self.rdf, inside == Kind::Value);
         }
         self.namespaces += open.namespaces;
         self.namespace_bytes += open.namespace_bytes;
-        if let Some(around) = self.open.last_mut() {
-            around.has_resource = true;
-            around.has_child = true;
-            if around.kind == Kind::Literal {
+
+        if let Some(parent) = self.open.last_mut() {
+            parent.has_resource = true;
+            parent.has_child = true;
+            if parent.kind == Kind::Literal {
                 self.literal_bytes = self.literal_bytes.saturating_add(self.namespace_bytes);
             }
         }
@@ -287,11 +291,12 @@ pub(super) fn check(text: &str) -> Result<ScanResult<'_>, ParseError> {
     reader.config_mut().allow_unmatched_ends = true;
     let mut scope = Scope { repairs: Repairs::new(text), ..Scope::default() };
     let position = |at: u64| usize::try_from(at).unwrap_or(usize::MAX);
+
     loop {
         let at = position(reader.buffer_position());
         let event = reader.read_event();
         let place = at..position(reader.buffer_position());
-        let seen = match event {
+        let outcome = match event {
             Ok(Event::Start(element)) => scope.begin(&element, place.end),
             Ok(Event::End(element)) => scope.end(element.name(), at),
             Ok(Event::Text(text)) => {
@@ -311,7 +316,7 @@ pub(super) fn check(text: &str) -> Result<ScanResult<'_>, ParseError> {
             }
             Ok(_) => Ok(()),
         };
-        if let Err((message, hint)) = seen {
+        if let Err((message, hint)) = outcome {
             return Err(ParseError::new(Some(line_at(text.as_bytes(), at)), message, hint));
         }
     }

@@ -131,8 +131,9 @@ impl Query {
         let url = Url::new(address);
         let is_kept = |name: &str| !REPLACED.contains(&name.to_lowercase().as_str());
         let kept: Vec<_> = url.parameters().filter(|(name, _)| is_kept(name)).collect();
-        let is_filter =
-            parameter(address, "constraint").is_some_and(|it| it.trim().starts_with('<'));
+
+        let is_filter = parameter(address, "constraint")
+            .is_some_and(|constraint| constraint.trim().starts_with('<'));
         let defaults = [
             ("constraintLanguage", if is_filter { "FILTER" } else { "CQL_TEXT" }),
             ("constraint_language_version", "1.1.0"),
@@ -143,6 +144,7 @@ impl Query {
                  xmlns(apiso=http://www.opengis.net/cat/csw/apiso/1.0)",
             ),
         ];
+
         let mut common = vec![
             ("service", "CSW"),
             ("version", "2.0.2"),
@@ -152,16 +154,21 @@ impl Query {
         ];
         common.extend(kept.iter().map(|(name, value)| (&**name, &**value)));
         common.extend(defaults.into_iter().filter(|(name, _)| parameter(address, name).is_none()));
+
         let types = parameter(address, "typeNames");
         let schema = parameter(address, "outputSchema");
         let types = types.as_deref();
         // Dublin Core, the default of CSW, has too little to describe a dataset.
         let given = schema.as_deref().filter(|schema| !schema.contains("csw"));
-        let schemas = given.into_iter().chain(SCHEMAS.into_iter().filter(|it| Some(*it) != given));
-        let mut forms: Vec<_> = schemas.map(|it| (it, types.unwrap_or("csw:Record"))).collect();
+        let schemas = given
+            .into_iter()
+            .chain(SCHEMAS.into_iter().filter(|candidate| Some(*candidate) != given));
+        let mut forms: Vec<_> =
+            schemas.map(|candidate| (candidate, types.unwrap_or("csw:Record"))).collect();
         if types.is_none() {
             forms.insert(1, (GMD, "gmd:MD_Metadata"));
         }
+
         let mut queries = Vec::new();
         for (schema, types) in forms {
             for sorting in [Some(("sortBy", "apiso:Identifier:A")), None] {

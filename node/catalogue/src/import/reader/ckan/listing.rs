@@ -38,6 +38,7 @@ impl<'a> Listing<'a> {
             let hint = "fix the request and save the response again, or import the site's URL";
             return Err(ParseError::new(Some(value.line), "this is an error from CKAN", hint));
         }
+
         // A package may have a custom field with the name of a response's field.
         let is_package = value.get("resources").is_some();
         let nested = |name| {
@@ -47,12 +48,14 @@ impl<'a> Listing<'a> {
         if let Some(result) = nested("result") {
             return self.add(result);
         }
+
         let is_group = !is_package
             && (value.get("is_organization").or_else(|| value.get("package_count")).is_some()
                 || matches!(value.text_of("type"), Some("organization" | "group")));
         if is_group || value.text().is_some() {
             self.other.get_or_insert(value.line);
         }
+
         if let Some(results) = nested("results") {
             self.add_list(results.items(), None, value.get("count"));
         } else if is_group || nested("packages").is_some() {

@@ -141,6 +141,7 @@ impl Reader {
         if class == "Distribution" {
             super::add_access_url(&mut self.map, node, object)?;
         }
+
         let listed = LISTS.iter().filter_map(|list| object.get(list).map(|value| (*list, value)));
         let others = object.members().iter().map(|(name, value)| (name.as_str(), value));
         let others = others.filter(|(name, _)| !name.starts_with('@') && !LISTS.contains(name));
@@ -151,6 +152,7 @@ impl Reader {
             if value.kind == Kind::Null {
                 self.map.warn(Noticed::Null, value, &path);
             }
+
             for (at, item) in value.items().iter().enumerate() {
                 let path = if matches!(value.kind, Kind::List(_)) { &path.item(at) } else { &path };
                 if item.members().is_empty() {

@@ -126,6 +126,7 @@ impl Context<'_> {
             (Some(_), _) | (_, Some(_)) => Some(Access::NonPublic),
             (None, None) => None,
         };
+
         let is_listed = inspire.or(swedish).is_some()
             || linked_code(statement, &["conditionsapplyingtoaccessanduse/"]).is_some();
         let read = if is_about_access && !is_listed { Mark::of_access } else { Mark::of_prose };
@@ -134,6 +135,7 @@ impl Context<'_> {
         if texts.is_empty() {
             texts.extend(statement.anchor().or_else(|| statement.value()));
         }
+
         let mark = Mark::of_translations(texts.iter().map(|text| read(text)));
         let text = texts.into_iter().find(|text| Some(read(text)) == mark);
         listed.max(mark.zip(text).and_then(|(mark, text)| of_mark(mark, text)))

@@ -70,6 +70,7 @@ impl Describer<'_> {
         self.mapping.class(node, class)?;
         self.texts(node, term::DCTERMS_TITLE, &record.texts_at(record.about, "citation/*/title"))?;
         self.texts(node, term::DCTERMS_DESCRIPTION, &record.texts_at(record.about, "abstract"))?;
+
         self.identifiers()?;
         self.agents(parties)?;
         self.contacts(parties)?;
@@ -79,13 +80,16 @@ impl Describer<'_> {
         self.periods()?;
         self.codes()?;
         self.lineage()?;
+
         let (links, invalid) = online::links(record);
         for value in invalid {
             self.warn(&warnings::INVALID_VALUE, value);
         }
-        let page =
-            links.iter().find(|it| it.is_information && it.format.as_deref() == Some("text/html"));
+        let page = links
+            .iter()
+            .find(|link| link.is_information && link.format.as_deref() == Some("text/html"));
         self.optional(term::DCAT_LANDING_PAGE, page.map(|link| link.url.clone()))?;
+
         let terms = self.terms()?;
         self.access(terms.licence.is_some())?;
         if class == term::DCAT_DATA_SERVICE {
@@ -195,6 +199,7 @@ impl Describer<'_> {
         let mut stated = Vec::new();
         let mut aligned = Vec::new();
         let mut topical = Vec::new();
+
         for group in record.about.all("descriptiveKeywords/*") {
             let thesaurus = group.value_at("thesaurusName/*/title").unwrap_or_default();
             if thesaurus.eq_ignore_ascii_case("initiativ") {
@@ -218,11 +223,13 @@ impl Describer<'_> {
                 }
             }
         }
+
         for topic in record.about.values_at("topicCategory") {
             let Some(theme) = codes::theme_of_topic(topic) else { continue };
             topical.push(theme);
             self.optional(&subject, Some(format!("{CODE_LISTS}TopicCategory/{topic}")))?;
         }
+
         let themes = [stated, aligned, topical].into_iter().find(|themes| !themes.is_empty());
         for theme in themes.unwrap_or_default() {
             self.optional(term::DCAT_THEME, vocabulary::theme_iri(theme))?;
@@ -271,6 +278,7 @@ impl Describer<'_> {
             if is_excluded || sides.iter().all(|side| side.is_empty()) {
                 continue;
             }
+
             if let Some((polygon, is_swapped)) = polygon(sides) {
                 if is_swapped {
                     self.warn(&warnings::SWAPPED_SIDES, &sides.join(" "));
@@ -280,6 +288,7 @@ impl Describer<'_> {
                 self.warn(&warnings::INVALID_VALUE, &sides.join(" "));
             }
         }
+
         for polygon in polygons {
             let place = self.mapping.nested(
                 self.node,

@@ -37,20 +37,25 @@ pub(super) fn links<'a>(record: &Record<'a>) -> (Vec<Link>, Vec<&'a str>) {
     let root = record.root;
     let mut resources = root.all("distributionInfo/*/transferOptions/*/onLine/*");
     // Swedish records repeat their links under the distributor, often with other names.
-    let listed: BTreeSet<&str> = resources.iter().filter_map(|it| it.value_at("linkage")).collect();
+    let listed: BTreeSet<&str> =
+        resources.iter().filter_map(|element| element.value_at("linkage")).collect();
     let others = root.all("distributionInfo/*/distributor/*/distributorTransferOptions/*/onLine/*");
     resources.extend(
         others
             .into_iter()
-            .filter(|it| it.value_at("linkage").is_some_and(|url| !listed.contains(url))),
+            .filter(|element| element.value_at("linkage").is_some_and(|url| !listed.contains(url))),
     );
+
     let formats = root.all("distributionInfo/*/distributionFormat/*").into_iter();
     let formats: BTreeSet<_> = formats
-        .filter_map(|it| it.value_at("name").or(it.value_at("formatSpecificationCitation/*/title")))
+        .filter_map(|element| {
+            element.value_at("name").or(element.value_at("formatSpecificationCitation/*/title"))
+        })
         .map(media_type)
         .collect();
     // With several formats, it is unknown which one a link has.
     let stated = if formats.len() == 1 { formats.first().cloned().flatten() } else { None };
+
     let mut links = Vec::new();
     let mut invalid = Vec::new();
     let mut seen = BTreeSet::new();
@@ -70,21 +75,25 @@ pub(super) fn links<'a>(record: &Record<'a>) -> (Vec<Link>, Vec<&'a str>) {
 
 fn link(record: &Record<'_>, resource: &Element, url: String, stated: Option<&str>) -> Link {
     let protocol = resource.value_at("protocol").unwrap_or_default().to_lowercase();
-    let has = |word: &str| protocol.split(|c: char| !c.is_alphanumeric()).any(|it| it == word);
+    let has = |word: &str| protocol.split(|c: char| !c.is_alphanumeric()).any(|part| part == word);
     let function = resource.value_at("function").unwrap_or_default();
+
     let parts = Url::new(&url);
     let requested = parts.parameters().find(|(name, _)| name.eq_ignore_ascii_case("service"));
     let is_requested =
-        |word: &str| requested.as_ref().is_some_and(|(_, it)| it.eq_ignore_ascii_case(word));
+        |word: &str| requested.as_ref().is_some_and(|(_, value)| value.eq_ignore_ascii_case(word));
     let service = SERVICES.iter().find(|(word, _)| has(word) || is_requested(word));
+
     let is_download = has("nedladdning") || has("download") || function == "download";
     let exported = if is_download { export_format(&parts) } else { None };
     let service = if exported.is_some() { None } else { service };
-    let of_file = exported.or_else(|| {
+    let file_format = exported.or_else(|| {
         let (_, segments) = parts.origin_and_segments()?;
         media_type(segments.last()?.rsplit_once('.')?.1)
     });
-    let is_data = of_file.as_deref().is_some_and(|it| ![HTML, "application/pdf"].contains(&it));
+    let is_data =
+        file_format.as_deref().is_some_and(|format| ![HTML, "application/pdf"].contains(&format));
+
     // `WWW:LINK` is the default of many editors, so it does not overrule a data file's extension.
     let is_page = ["link", "doi", "html"].into_iter().any(has)
         || (protocol.is_empty() && function == "information");
@@ -93,15 +102,17 @@ fn link(record: &Record<'_>, resource: &Element, url: String, stated: Option<&st
     let is_api = has("api") || has("stac");
     let is_file = service.is_none()
         && !is_information
-        && of_file.as_deref().map_or(is_download && !is_api, |format| format != HTML);
+        && file_format.as_deref().map_or(is_download && !is_api, |format| format != HTML);
+
     let format = match service {
         Some((_, format)) => Some((*format).to_owned()),
-        None if is_information => of_file.or_else(|| Some(HTML.to_owned())),
-        None if is_file && of_file.is_some() => of_file,
+        None if is_information => file_format.or_else(|| Some(HTML.to_owned())),
+        None if is_file && file_format.is_some() => file_format,
         None if is_api => Some("API".to_owned()),
         None if is_download => stated.map(str::to_owned),
         None => None,
     };
+
     let title = record.texts_at(resource, "name");
     let description = record.texts_at(resource, "description");
     Link { url, title, description, format, is_file, is_information }

@@ -120,15 +120,22 @@ impl<'a> Repairs<'a> {
         is_property: bool,
     ) -> Option<Range<usize>> {
         let mut all = element.attributes();
-        let own = all.with_checks(false).map_while(Result::ok);
-        let own: Vec<_> =
-            own.filter(|one| one.key.prefix().is_some_and(|its| its.as_ref() == rdf)).collect();
-        let has =
-            |name: &str| own.iter().any(|one| one.key.local_name().as_ref() == name.as_bytes());
+        let rdf_attributes: Vec<_> = all
+            .with_checks(false)
+            .map_while(Result::ok)
+            .filter(|attribute| attribute.key.prefix().is_some_and(|prefix| prefix.as_ref() == rdf))
+            .collect();
+        let has = |name: &str| {
+            rdf_attributes
+                .iter()
+                .any(|attribute| attribute.key.local_name().as_ref() == name.as_bytes())
+        };
+
         let (link, rival) = if is_property { ("resource", "parseType") } else { ("about", "ID") };
         let mut is_taken = has(link) || has(rival) || has("nodeID");
         let mut pending = None;
-        for attribute in &own {
+
+        for attribute in &rdf_attributes {
             let place = self.place(attribute.key.local_name().into_inner());
             let name = self.text(place.clone());
             let is_link = matches!(name, "about" | "resource");
@@ -186,6 +193,7 @@ impl<'a> Repairs<'a> {
         let source = self.source;
         let slice = |place: Range<usize>| source.get(place).unwrap_or_default();
         self.notices.sort_by_key(|(_, place, _)| place.start);
+
         let mut line = 1;
         let mut at = 0;
         let notices = self.notices.into_iter().map(|(kind, place, meant)| {
@@ -202,9 +210,11 @@ impl<'a> Repairs<'a> {
             Notice::new(kind, element).with(detail).at_line(line)
         });
         let notices = Notice::first_of_each_kind(notices);
+
         if self.edits.is_empty() {
             return (None, notices);
         }
+
         self.edits.sort_by_key(|(place, _)| place.start);
         let mut text = String::with_capacity(source.len());
         let mut at = 0;
