@@ -22,6 +22,7 @@ use crate::{rdf, request};
 pub fn http_query(data: &[u8]) {
     let Ok(text) = core::str::from_utf8(data) else { return };
     assert!(shown(text).chars().count() <= 80);
+
     let headers = HeaderMap::new();
     if let Ok(parameters) = Parameters::read(text) {
         let mut taken = parameters.clone();
@@ -35,6 +36,7 @@ pub fn http_query(data: &[u8]) {
             });
             assert_eq!(taken.finish().is_ok(), known);
         }
+
         let mut taken = parameters.clone();
         drop((taken.flag("dry_run"), taken.flag("allow_shrink")));
         if let Ok((_, Some(base))) = imports::format_and_base(&mut taken, &headers) {
@@ -42,6 +44,7 @@ pub fn http_query(data: &[u8]) {
         }
         drop(rdf::chosen(&mut parameters.clone(), &headers));
     }
+
     let Segment(segment) = Segment(text.to_owned());
     if let Ok(name) = segment.parse::<DatasetName>() {
         match name {
@@ -50,6 +53,7 @@ pub fn http_query(data: &[u8]) {
             DatasetName::Prefix(digits) => assert!(digits.bytes().all(|b| b.is_ascii_hexdigit())),
         }
     }
+
     crate::compat::ckan::fuzz(text);
     drop(request::moment("modified_since", text));
     hydra::fuzz(text);

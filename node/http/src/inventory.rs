@@ -89,11 +89,13 @@ fn workbook(rows: &[Vec<String>], language: Language) -> Result<Vec<u8>, XlsxErr
     let columns = inventory::template(language);
     let text = text_format();
     let bold = text_format().set_bold();
+
     let mut datasets = Worksheet::new();
     let mut lists = Worksheet::new();
     let lists_name = LISTS_SHEET.text(language);
     datasets.set_name(DATASETS_SHEET.text(language))?.set_freeze_panes(1, 1)?;
     lists.set_name(lists_name)?;
+
     let mut list = 0_u16;
     for (place, column) in (0_u16..).zip(&columns) {
         datasets.set_column_format(place, &text)?.set_column_width(place, 32)?;
@@ -101,10 +103,12 @@ fn workbook(rows: &[Vec<String>], language: Language) -> Result<Vec<u8>, XlsxErr
         if column.choices.is_empty() {
             continue;
         }
+
         lists.set_column_width(list, 40)?.write_string_with_format(0, list, column.name, &bold)?;
         for (row, choice) in (1_u32..).zip(&column.choices) {
             lists.write_string_with_format(row, list, choice, &text)?;
         }
+
         let letter = column_number_to_name(list);
         let last = column.choices.len() + 1;
         let range = Formula::new(format!("={lists_name}!${letter}$2:${letter}${last}"));
@@ -114,11 +118,13 @@ fn workbook(rows: &[Vec<String>], language: Language) -> Result<Vec<u8>, XlsxErr
         datasets.add_data_validation(1, place, last_row, place, &suggestions)?;
         list += 1;
     }
+
     for (row, cells) in (1_u32..).zip(rows) {
         for (place, cell) in (0_u16..).zip(cells).filter(|(_, cell)| !cell.is_empty()) {
             datasets.write_string_with_format(row, place, cell, &text)?;
         }
     }
+
     let mut workbook = Workbook::new();
     workbook.push_worksheet(datasets);
     workbook.push_worksheet(instructions(&columns, language)?);

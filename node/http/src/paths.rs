@@ -85,8 +85,9 @@ pub fn required_role(method: &Method, path: &str) -> Role {
         "/share/note",
         "/share/specifications",
     ];
-    let is_within = |begin: &&str| {
-        path.strip_prefix(*begin).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+
+    let is_within = |prefix: &&str| {
+        path.strip_prefix(*prefix).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
     };
     let is_session = path == "/share/sign-out" || is_within(&"/share/sign-in");
     if is_session || method.is_safe() && READABLE.contains(&path) {

@@ -32,6 +32,7 @@ pub(crate) fn negotiate_among(
 ) -> ApiResult<Option<Format>> {
     let Some(accept) = headers.get(ACCEPT) else { return Ok(anything) };
     let accept = accept.to_str().unwrap_or_default();
+
     let mut best: Option<(u16, Option<Format>)> = None;
     for range in accept.split(',') {
         let mut parts = range.split(';').map(str::trim);
@@ -51,6 +52,7 @@ pub(crate) fn negotiate_among(
                 None => continue,
             },
         };
+
         if wanted.is_some_and(|wanted| !offered.contains(&wanted)) {
             continue;
         }
@@ -58,6 +60,7 @@ pub(crate) fn negotiate_among(
             best = Some((quality, wanted));
         }
     }
+
     best.map(|(_, wanted)| wanted).ok_or_else(|| {
         ApiError::new(
             Kind::NotAcceptable,

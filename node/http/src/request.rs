@@ -304,10 +304,12 @@ async fn body_if_any(headers: &HeaderMap, body: Body, bytes_max: usize) -> ApiRe
         )
         .because(Cause::BodyLimit(u64::try_from(bytes_max).unwrap_or(u64::MAX)))
     };
+
     let declared = headers.get(CONTENT_LENGTH).and_then(|value| value.to_str().ok()?.parse().ok());
     if declared.is_some_and(|length: usize| length > bytes_max) {
         return Err(too_large());
     }
+
     let declared = declared.unwrap_or_default();
     let mut pieces = body.into_data_stream();
     let mut bytes: Vec<u8> = Vec::new();

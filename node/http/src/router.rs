@@ -196,6 +196,7 @@ pub struct WebUi {
 /// Returns the router of the whole server.
 pub fn router(app: App, web: WebUi) -> Router {
     let (api, document) = api_routes().split_for_parts();
+
     let by_extension = hydra::EXTENSIONS.iter().fold(Router::new(), |router, extension| {
         router.route(&format!("/catalog.{extension}"), get(hydra::pages))
     });
@@ -209,6 +210,7 @@ pub fn router(app: App, web: WebUi) -> Router {
         .merge(web.pages)
         .layer(timeout(REQUEST_TIMEOUT))
         .merge(web.slow_pages.layer(timeout(RUN_TIMEOUT)));
+
     let requirements = Arc::new(description::requirements(&document));
     let middleware_stack = ServiceBuilder::new()
         .map_response(middleware::header_size::omit_long_links)
@@ -237,6 +239,7 @@ pub fn router(app: App, web: WebUi) -> Router {
         .layer(axum::middleware::from_fn(middleware::ended_citation::link_to_latest))
         .layer(from_fn_with_state(app.clone(), middleware::edition_prefix::expand))
         .layer(from_fn_with_state(app.clone(), websocket::accept_peers));
+
     let others = ckan::routes()
         .merge(atom::routes())
         .route(paths::MCP, post(mcp::post))

@@ -121,10 +121,12 @@ pub fn sentence(entry: &AuditEntry, language: Language) -> String {
     let object: Vec<String> = rest.split(' ').map(|word| fill(word, entry, id, language)).collect();
     let who = actor(&entry.who, language);
     let object = object.join(" ");
+
     let tried = |result: Words| {
         let tried = words("försökte", "tried to").text(language);
         format!("{who} {tried} {infinitive} {object}, {}.", result.text(language))
     };
+
     match entry.status {
         None => tried(words(
             "men anslutningen bröts före svaret. Ändringen kan ändå ha gjorts",

@@ -84,6 +84,7 @@ impl Users<'_> {
         named.sort_by_key(|token| token.made_at);
         let holders =
             named.into_iter().flat_map(|token| [tokens.made_by(&token.name), Some(token.name)]);
+
         let signed_in = self.sessions.list(now()).into_iter().filter_map(|session| {
             let holder = self.access.user_of(session.credential)?;
             Some((
@@ -91,6 +92,7 @@ impl Users<'_> {
                 Some(WebSession::new(holder.role, session.started_at, session.used_at)),
             ))
         });
+
         let mut users = BTreeMap::<String, UserAccess>::new();
         for (who, session) in holders.flatten().map(|who| (who, None)).chain(signed_in) {
             let actor = Actor::parse(&who);
@@ -104,8 +106,9 @@ impl Users<'_> {
             // A person's latest name comes last.
             user.who = who;
         }
+
         let mut users: Vec<_> = users.into_values().collect();
-        users.sort_by(|one, other| one.who.cmp(&other.who));
+        users.sort_by(|left, right| left.who.cmp(&right.who));
         users
     }
 }

@@ -93,17 +93,20 @@ pub(crate) async fn table(
     let rows_max = parameters.limit(ROWS_MAX, ROWS_MAX)?;
     let after = parameters.parsed("after", "the last id on the previous page")?;
     parameters.finish()?;
+
     blocking_large(move || {
         app.index.demand_ready()?;
         let version = Version::of("datasets.csv")
             .with(here.of(&request.query))
             .with_index_state(&app.index)?;
+
         let mut next = None;
         let mut response = version.answer(&request, csv::MEDIA_TYPE, || {
             let mut rows = RowWriter::new(&app, &here);
             next = rows.read(search, rows_max, after)?;
             Ok(rows.table.into_string().into_bytes())
         })?;
+
         set_header(&mut response, CONTENT_DISPOSITION, "attachment; filename=\"datasets.csv\"");
         if next.is_some() {
             let url = here.of(&format!("{}{}", request.path, query_of(&request.query, 1, next)));
@@ -159,6 +162,7 @@ impl<'a> RowWriter<'a> {
         if !self.names.contains_key(&entry.agency) {
             self.names.insert(entry.agency, self.app.index.profile(&entry.agency)?.name);
         }
+
         let text =
             |texts: &[Text]| Text::in_languages(texts, LANGUAGES).unwrap_or_default().to_owned();
         let publisher = resource.publisher.first();
@@ -182,6 +186,7 @@ impl<'a> RowWriter<'a> {
             self.here.of(&format!("/dataset/{}", entry.id)),
             joined(formats.iter().map(|format| format.key.as_str())),
         ];
+
         self.table.row();
         for cell in &cells {
             self.table.text(cell);

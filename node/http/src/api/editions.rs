@@ -116,6 +116,7 @@ pub(crate) async fn list(
 ) -> ApiResult<Json<FileList>> {
     let language = parameters.language()?;
     parameters.finish()?;
+
     let finder = app.clone();
     let dataset = id.parse::<DatasetName>()?;
     let (view, mut files) = blocking(move || {
@@ -132,19 +133,20 @@ pub(crate) async fn list(
         Ok::<_, ApiError>((view, files))
     })
     .await?;
+
     // Release 0.1.0 signed no warnings. Finding them means reading the table, so only one file is
     // read.
     let named = DatasetRef { agency: view.summary.agency, dataset: view.summary.id };
     let mut pairs = files.iter_mut().map(|file| &mut file.base).zip(view.files);
     if let Some((listed, file)) =
-        pairs.find(|(it, file)| it.schema_status.is_none() && file.has_table())
+        pairs.find(|(candidate, file)| candidate.schema_status.is_none() && file.has_table())
         && let Some(edition) = file.editions.into_iter().next()
         && let Some(table) =
             app.small_table(SharedEdition { named, name: file.name, edition }).await
     {
         let warnings = table.warnings().iter();
         listed.warnings =
-            warnings.map(|it| table_warning(&listed.name, "", it, language)).collect();
+            warnings.map(|warning| table_warning(&listed.name, "", warning, language)).collect();
         listed.schema_status = Some(table.status());
     }
     Ok(Json(FileList { files }))
@@ -161,17 +163,23 @@ fn listed(
     let named = DatasetRef { agency: view.summary.agency, dataset: view.summary.id };
     let signed = dela_core::files::tables::file_schemas(&app.index, named, &file.name)?;
     let schema_of = |hash: &FileId| EditionSchema::decode(signed.as_ref()?.of(hash)?);
+
     let editions = file.editions.iter().map(|edition| ListedEdition {
         file: edition.file,
         issued_at: edition.issued_at,
         citation: citation(&here.of(""), view, file, edition, language),
         changes: schema_of(&edition.file).and_then(|schema| schema.changes).map(RowCounts::from),
     });
+
     let newest = file.newest().and_then(|newest| schema_of(&newest.file)).unwrap_or_default();
     let warnings = newest.tables.iter().flat_map(|table| {
         let source = if newest.tables.len() > 1 { table.source.as_str() } else { "" };
-        table.warnings.iter().map(move |one| table_warning(&file.name, source, one, language))
+        table
+            .warnings
+            .iter()
+            .map(move |warning| table_warning(&file.name, source, warning, language))
     });
+
     Ok(ListedFile {
         name: file.name.clone(),
         schema_status: newest.tables.first().map(|table| table.status),

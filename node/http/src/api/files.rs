@@ -116,9 +116,11 @@ pub(crate) async fn put(
         (is_guarded, _) => Submitter::Program { is_guarded },
     };
     let language = parameters.language()?;
+
     let mut options = EditionOptions::new(None, &name, submitter, language);
     options.media_type = media_type(&headers).map(str::to_owned);
-    (options.anyway, options.dry_run) = (parameters.flag("anyway")?, parameters.flag("dry_run")?);
+    options.anyway = parameters.flag("anyway")?;
+    options.dry_run = parameters.flag("dry_run")?;
     options.redaction = RedactParameter::read(&mut parameters)?;
     read_place(&mut parameters, &mut options)?;
     options.precondition = preconditions::read(&headers);
@@ -127,14 +129,16 @@ pub(crate) async fn put(
     let upload = uploads::named(&mut parameters)?;
     let schema = Supplied::named(&mut parameters)?;
     parameters.finish()?;
+
     let is_dry_run = options.dry_run;
-    let tag = |edition: FileId| (!is_dry_run).then(|| [(ETAG, format!("\"{edition}\""))]);
+    let etag_header = |edition: FileId| (!is_dry_run).then(|| [(ETAG, format!("\"{edition}\""))]);
     if let Some(upload) = upload.clone() {
         let id = app.publisher.own_dataset(dataset.clone()).await?;
         if let Some(report) = app.publisher.shared_upload(id, name, upload).await? {
-            return Ok((tag(report.edition.file), Json(report)).into_response());
+            return Ok((etag_header(report.edition.file), Json(report)).into_response());
         }
     }
+
     let supplied = Supplied::uploaded(&app, schema, language).await?;
     let received = receive(&app, upload.clone(), &headers, stream).await?;
     let report = run_to_completion(Box::pin(async move {
@@ -146,7 +150,7 @@ pub(crate) async fn put(
         Ok::<_, ApiError>(Extended { base: app.publisher.commit(plan).await?, more })
     }));
     let report = report.await?;
-    Ok((tag(report.edition.file), Json(report)).into_response())
+    Ok((etag_header(report.edition.file), Json(report)).into_response())
 }
 
 /// Returns the file of a request: a completed upload, or else the body.

@@ -89,20 +89,22 @@ pub(crate) async fn import(
         check,
         ..ImportRequest::default()
     };
+
     if let Some(address) = parameters.one("address")? {
         parameters.finish()?;
         let report = import_from(&app, address, request, uploads).await?;
         return Ok(Json(app.clear_unread_links(report)));
     }
+
     let (format, base) = format_and_base(&mut parameters, &headers)?;
     parameters.finish()?;
-    let sent = async {
+    let importing = async {
         let bytes = body(&headers, stream, FILE_BYTES_MAX).await?;
         let request = ImportRequest { format, base, ..request };
         let publisher = app.publisher.clone();
         run_to_completion(async move { publisher.import_with(bytes, request, uploads).await }).await
     };
-    Ok(Json(app.clear_unread_links(with_timeout(IMPORT_TIMEOUT, sent).await?)))
+    Ok(Json(app.clear_unread_links(with_timeout(IMPORT_TIMEOUT, importing).await?)))
 }
 
 /// Fetches a catalogue from a URL and imports it.
@@ -137,19 +139,23 @@ pub(crate) fn format_and_base(
             "expected the URL that the file comes from, such as https://example.org/catalogue",
         ));
     }
+
     if let Some(name) = parameters.one("format")? {
         if inventory::FORMAT_NAMES.contains(&name.as_str()) {
             return Ok((None, base));
         }
         return Ok((Some(form_named(&name)?), base));
     }
+
     match media_type(headers) {
         // Clients send these media types by default, so the format is detected from the content.
         None | Some("application/octet-stream" | "application/x-www-form-urlencoded") => {
             Ok((None, base))
         }
         Some(text) if text.eq_ignore_ascii_case("text/plain") => Ok((None, base)),
-        Some(text) if inventory::MEDIA_TYPES.iter().any(|it| it.eq_ignore_ascii_case(text)) => {
+        Some(text)
+            if inventory::MEDIA_TYPES.iter().any(|known| known.eq_ignore_ascii_case(text)) =>
+        {
             Ok((None, base))
         }
         Some(media_type) => match Format::from_media_type(media_type) {

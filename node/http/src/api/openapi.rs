@@ -45,6 +45,7 @@ pub(crate) fn base_document() -> OpenApi {
              meaning.",
         ))
         .license(Some(licence.build()));
+
     let token = HttpBuilder::new()
         .scheme(HttpAuthScheme::Bearer)
         .description(Some(
@@ -52,6 +53,7 @@ pub(crate) fn base_document() -> OpenApi {
              its path. POST /api/v1/tokens creates other tokens.",
         ))
         .build();
+
     // Only parameters refer to the sort orders, and utoipa does not collect the schemas of
     // parameters.
     let components = ComponentsBuilder::new()
@@ -152,6 +154,7 @@ fn valid_values(path: &str, name: &str, is_list: bool) -> Option<ObjectBuilder> 
     let format = |name: &str| Some(text().format(Some(SchemaFormat::Custom(name.to_owned()))));
     let digits = |bytes: usize| format!("^[0-9a-fA-F]{{{}}}$", bytes * 2);
     let sends_file = ["/api/v1/check", "/api/v1/datasets", "/api/v1/imports"].contains(&path);
+
     match (name, is_list) {
         ("profile", false) => words(Profile::NAMES.map(|(name, _)| name).to_vec()),
         ("language", false) => words(vec![Language::Swedish.tag(), Language::English.tag()]),

@@ -31,11 +31,12 @@ use crate::response::Accounted;
 )]
 pub(crate) async fn export_records(app: App, _: NoParameters) -> ApiResult<Response> {
     let live = app.index.live().borrow().clone();
-    let lack = if live.is_recovering() { live.reason() } else { live.lacks_its_own() };
-    if let Some(reason) = lack {
+    let unready_reason = if live.is_recovering() { live.reason() } else { live.lacks_its_own() };
+    if let Some(reason) = unready_reason {
         let hint = "back up again when `dela status` shows that the node is ready";
         return Err(ApiError::new(Kind::Recovering, reason, hint));
     }
+
     let export = move || {
         // A catalogue may be larger than the memory that a request is allowed.
         let folders = backup::scratch_folders([app.publisher.files().folder()]);
@@ -49,7 +50,8 @@ pub(crate) async fn export_records(app: App, _: NoParameters) -> ApiResult<Respo
         Ok::<_, io::Error>((file, bytes))
     };
     let (file, bytes) =
-        blocking_large(move || export().map_err(|it| ApiError::internal(&it))).await?;
+        blocking_large(move || export().map_err(|error| ApiError::internal(&error))).await?;
+
     let headers = [
         (CONTENT_TYPE, "application/octet-stream".to_owned()),
         (CONTENT_LENGTH, bytes.to_string()),

@@ -129,6 +129,7 @@ fn table(report: &NetworkReport, language: Language) -> Table {
             .optional(of)
             .signed(change);
     };
+
     let period = &report.period;
     let basis = report.months.last().map_or("", |totals| &totals.basis);
     for section in &report.sections {
@@ -141,6 +142,7 @@ fn table(report: &NetworkReport, language: Language) -> Table {
             );
         }
     }
+
     for totals in &report.months {
         for (name, value, of) in [
             ("counted", Some(totals.counted), Some(totals.members)),
@@ -153,6 +155,7 @@ fn table(report: &NetworkReport, language: Language) -> Table {
             row([&totals.month, &totals.basis, "months", name, ""], value, of, None);
         }
     }
+
     for question in &report.maturity.questions {
         for figure in &question.figures {
             let label = format!("{}: {}", question.subject, figure.label);
@@ -164,10 +167,11 @@ fn table(report: &NetworkReport, language: Language) -> Table {
             );
         }
     }
-    let new = report.new_members.iter().map(|name| ("new_members", name));
-    let left = report.left_members.iter().map(|name| ("left_members", name));
+
+    let new_members = report.new_members.iter().map(|name| ("new_members", name));
+    let left_members = report.left_members.iter().map(|name| ("left_members", name));
     let notes = report.notes.iter().chain([&report.maturity.caveat]).map(|note| ("notes", note));
-    for (section, text) in new.chain(left).chain(notes) {
+    for (section, text) in new_members.chain(left_members).chain(notes) {
         row([period, "", section, "", text], None, None, None);
     }
     table

@@ -207,6 +207,7 @@ async fn list_specifications(
     let limit = parameters.limit(LIMIT, LIMIT_MAX)?;
     let after: Option<EntityId> = parameters.parsed("after", "the `next` value of a page")?;
     parameters.finish()?;
+
     blocking(move || {
         let index = &app.index;
         let all = match words {
@@ -214,9 +215,13 @@ async fn list_specifications(
             None => index.specifications()?,
         };
         let start = match after {
-            Some(id) => all.iter().position(|one| one.id == id).ok_or(IndexError::BadCursor)? + 1,
+            Some(id) => {
+                let position = all.iter().position(|specification| specification.id == id);
+                position.ok_or(IndexError::BadCursor)? + 1
+            }
             None => 0,
         };
+
         let mut list = SpecificationList::default();
         list.total = all.len() as u64;
         for specification in all.iter().skip(start).take(limit) {

@@ -130,6 +130,7 @@ pub(crate) async fn table(
         let hint = format!("the available tables are {}", names.join(", "));
         ApiError::new(Kind::NotFound, format!("there is no table {}", shown(&name)), hint)
     })?;
+
     let agency = match subject {
         Subject::Agencies | Subject::Sought => None,
         _ => parameters.one("agency")?,
@@ -141,6 +142,7 @@ pub(crate) async fn table(
         None => parameters.language()?,
     };
     parameters.finish()?;
+
     let table = blocking(move || {
         let agency = agency.map(|name| app.index.agency_named(&name)).transpose()?;
         make(&app.index, subject, agency.as_ref(), language)

@@ -90,6 +90,7 @@ pub(crate) async fn begin(
     // Some clients send an empty chunked body. Unless its end is read, the server closes the
     // connection on which they are about to send the file.
     drop(to_bytes(body, 0).await);
+
     let file: Option<FileId> = parameters.parsed("blake3", "64 hexadecimal digits")?;
     parameters.finish()?;
     let bytes = number(&headers, LENGTH).ok_or_else(|| {
@@ -101,6 +102,7 @@ pub(crate) async fn begin(
         let detail = format!("Upload-Metadata is longer than {METADATA_BYTES_MAX} bytes");
         return Err(ApiError::bad_request(detail, "send less metadata"));
     }
+
     let uploads = app.publisher.uploads().clone();
     let begin = move || {
         let id = uploads.begin(file, bytes)?;
@@ -173,21 +175,25 @@ pub(crate) async fn append_upload(
             hint,
         ));
     }
+
     let offset = number(&headers, OFFSET).ok_or_else(|| {
         let hint = "send `Upload-Offset`; a HEAD request returns the number of bytes received";
         ApiError::bad_request("the upload offset is missing", hint)
     })?;
-    let missing = id.bytes.saturating_sub(offset);
-    let too_many = || {
+
+    let remaining_bytes = id.bytes.saturating_sub(offset);
+    let too_large = || {
         let hint = "start a new upload with the file's full size";
         ApiError::new(Kind::TooLarge, "the data exceeds the upload's declared size", hint)
     };
-    if number(&headers, CONTENT_LENGTH).is_some_and(|length| length > missing) {
-        return Err(too_many());
+    if number(&headers, CONTENT_LENGTH).is_some_and(|length| length > remaining_bytes) {
+        return Err(too_large());
     }
+
     let uploads = app.publisher.uploads().clone();
     let file = blocking(move || uploads.go_on(&id, offset)).await?;
-    let sent = write_chunks(stream.into_data_stream(), file.into(), missing, too_many).await?;
+    let sent =
+        write_chunks(stream.into_data_stream(), file.into(), remaining_bytes, too_large).await?;
     Ok((StatusCode::NO_CONTENT, [(OFFSET, (offset + sent).to_string())]).into_response())
 }
 

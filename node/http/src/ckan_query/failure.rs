@@ -64,6 +64,7 @@ impl Failure {
                 typed("Search Error", &format!("Search error: {message}")),
             ),
         };
+
         let mut response =
             json_response(status, &json!({ "help": help, "success": false, "error": error }));
         if status == StatusCode::SERVICE_UNAVAILABLE {

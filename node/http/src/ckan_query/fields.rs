@@ -229,6 +229,7 @@ impl<'a> Fields<'a> {
                 "{CREATED} is supported only in package_search, and not within OR or NOT"
             )));
         }
+
         let field = FIELDS.iter().find(|(known, _)| *known == name).map(|(_, field)| *field);
         let field = field.ok_or_else(|| {
             let known: Vec<&str> = FIELDS.iter().map(|(known, _)| *known).collect();
@@ -238,6 +239,7 @@ impl<'a> Fields<'a> {
                 known.join(", ")
             ))
         })?;
+
         if let Field::Modified = field {
             let (from, to) = self.period(value)?;
             return Ok(Condition::Signed(from, to));
@@ -250,6 +252,7 @@ impl<'a> Fields<'a> {
                 _ => Condition::Everything,
             });
         }
+
         match field {
             Field::Title => self.text_condition(value, true),
             Field::Text => self.text_condition(value, false),
@@ -402,6 +405,7 @@ pub(crate) fn order(text: &str) -> Result<Vec<(SortKey, bool)>, Failure> {
                 )));
             }
         };
+
         let descending = match direction {
             Some(word) if word.eq_ignore_ascii_case("asc") => false,
             Some(word) if word.eq_ignore_ascii_case("desc") => true,
@@ -412,6 +416,7 @@ pub(crate) fn order(text: &str) -> Result<Vec<(SortKey, bool)>, Failure> {
         }
         order.push((key, descending));
     }
+
     if order.len() > Order::KEYS_MAX {
         return Err(invalid(format!("more than {} fields", Order::KEYS_MAX)));
     }

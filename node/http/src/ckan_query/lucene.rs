@@ -261,7 +261,8 @@ impl Lexer<'_> {
         let mut text = String::new();
         let mut stars = 0;
         let mut ends_in_star = false;
-        let mut escaped = false;
+        let mut has_escape = false;
+
         while let Some(&c) = self.chars.peek() {
             if c.is_whitespace() || matches!(c, '(' | ')' | '"' | '[' | ']' | '{' | '}' | '^' | '~')
             {
@@ -270,13 +271,14 @@ impl Lexer<'_> {
             if c == ':' {
                 return Ok(self.field(text));
             }
+
             self.chars.next();
             ends_in_star = c == '*';
             match c {
                 '\\' => {
                     let next = self.chars.next();
                     text.push(next.ok_or_else(|| LuceneError::Missing("\\".to_owned()))?);
-                    escaped = true;
+                    has_escape = true;
                 }
                 '?' => return Err(LuceneError::Wildcard(format!("{text}?"))),
                 '*' => stars += 1,
@@ -284,10 +286,11 @@ impl Lexer<'_> {
                 c => text.push(c),
             }
         }
+
         Ok(match (text.as_str(), stars) {
-            ("AND", 0) if !escaped => Token::And,
-            ("OR", 0) if !escaped => Token::Or,
-            ("NOT", 0) if !escaped => Token::Not,
+            ("AND", 0) if !has_escape => Token::And,
+            ("OR", 0) if !has_escape => Token::Or,
+            ("NOT", 0) if !has_escape => Token::Not,
             ("", 1) => Token::Star,
             (_, 0) => Token::Value(Value::Word(text)),
             (_, 1) if ends_in_star && !text.is_empty() => Token::Value(Value::Beginning(text)),

@@ -124,17 +124,22 @@ async fn answer(
     let body = body.map_err(|_| {
         Failure::BadRequest(format!("the request body is larger than {ARGUMENTS_BYTES_MAX} bytes"))
     })?;
+
     let query = parts.uri.query().unwrap_or_default();
     let arguments = Arguments::read(&parts.headers, query, &body)?;
     parameters::check(action, &arguments)?;
     let callback = match arguments.text("callback")? {
         Some(name) if parts.method != Method::POST => {
-            let refused =
-                || Failure::BadRequest("callback is not a valid function name".to_owned());
-            Some(Some(name).filter(|name| is_callback(name)).ok_or_else(refused)?)
+            if !is_callback(&name) {
+                return Err(Failure::BadRequest(
+                    "callback is not a valid function name".to_owned(),
+                ));
+            }
+            Some(name)
         }
         _ => None,
     };
+
     let is_large = is_large(action, &arguments)?;
     let table = match action {
         Action::DatastoreInfo | Action::DatastoreSearch => {
@@ -144,20 +149,22 @@ async fn answer(
         }
         _ => None,
     };
+
     let gaps = if is_ckan_listing(name) { app.index.gaps() } else { Vec::new() };
     let answer = move || {
         let warning = app.index.gap_message(&gaps)?.map(|message| message.english);
         let context = Context { index: &app.index, address: &address, table: table.as_ref() };
         Ok::<_, IndexError>((context.answer(action, &arguments), warning))
     };
-    let done = if is_large {
+
+    let outcome = if is_large {
         blocking_large(answer).await
     } else if matches!(action, Action::DatastoreSearch) {
         blocking_query(answer).await
     } else {
         blocking(answer).await
     };
-    let (result, warning) = done?;
+    let (result, warning) = outcome?;
     Ok(Success { result: result?, warning, callback })
 }
 

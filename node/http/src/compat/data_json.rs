@@ -38,12 +38,14 @@ pub(crate) async fn data_json(
 ) -> ApiResult<Response> {
     let named = parameters.one("agency")?;
     parameters.finish()?;
+
     let context = RequestContext::here();
     blocking_large(move || {
         let agency = named.map_or(Ok(app.index.own()), |name| app.index.agency_named(&name))?;
         let query =
             if agency == app.index.own() { String::new() } else { format!("?agency={agency}") };
         let address = here.of(&format!("/data.json{query}"));
+
         let name = app.index.profile(&agency)?.name;
         let version = version_of(&app, &agency, "data.json")?
             .with(&address)

@@ -326,6 +326,7 @@ fn json(
     let answer = table.answer(&request, conditions)?;
     let headers = answer_headers(table, &answer);
     let cursor = answer.cursor;
+
     let limit = request.query.limit;
     let offset = request.query.after;
     let mut head = json!({
@@ -334,20 +335,25 @@ fn json(
         "resultCount": cursor.total(),
         "queryTime": u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX),
     });
+
     let query = pinned_query(table, query, &["_offset", "_limit"]);
-    let at = |offset: usize| json!(format!("{path}/json?_offset={offset}&_limit={limit}&{query}"));
+    let link_at =
+        |offset: usize| json!(format!("{path}/json?_offset={offset}&_limit={limit}&{query}"));
     if let Some(before) = offset.checked_sub(limit) {
-        head["prev"] = at(before);
+        head["prev"] = link_at(before);
     }
     if let Some(next) = cursor.next_after() {
-        head["next"] = at(next);
+        head["next"] = link_at(next);
     }
+
     let mut body = ResponseBuffer::default();
     let head = head.to_string();
-    let full = |_: io::Error| too_long("_limit");
-    write!(body, "{},\"results\":", head.strip_suffix('}').unwrap_or(&head)).map_err(full)?;
-    Export::new(cursor, json_objects(&names)).write_to(&mut body)?.map_err(full)?;
-    body.write_all(b"}").map_err(full)?;
+    let body_too_long = |_: io::Error| too_long("_limit");
+    write!(body, "{},\"results\":", head.strip_suffix('}').unwrap_or(&head))
+        .map_err(body_too_long)?;
+    Export::new(cursor, json_objects(&names)).write_to(&mut body)?.map_err(body_too_long)?;
+    body.write_all(b"}").map_err(body_too_long)?;
+
     let response = match &parameters.callback {
         Some(name) => jsonp_response(name, body.0),
         None => ([(CONTENT_TYPE, "application/json")], body.0).into_response(),
@@ -396,10 +402,11 @@ fn swagger(id: &str, table: &Table, base: &str) -> Value {
             "description": description,
         })
     };
+
     let columns = names(table).into_iter().map(|name| {
         parameter(&name, "string", "Only rows with this value, which may be a regular expression")
     });
-    let ours = [
+    let options = [
         parameter(
             "_limit",
             "integer",
@@ -408,11 +415,12 @@ fn swagger(id: &str, table: &Table, base: &str) -> Value {
         parameter("_offset", "integer", "The number of rows to skip"),
         parameter("_callback", "string", "The name of a JSONP callback function"),
     ];
+
     let get = json!({
         "summary": "Query the rows of the table",
         "operationId": "datasetQuery",
         "produces": ["application/json"],
-        "parameters": columns.chain(ours).collect::<Vec<_>>(),
+        "parameters": columns.chain(options).collect::<Vec<_>>(),
         "responses": {
             "200": { "description": "The rows" },
             "400": { "description": "The query is invalid" },

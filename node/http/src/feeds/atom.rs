@@ -176,12 +176,14 @@ async fn council(app: App, address: PublicAddress, request: ConditionalRequest) 
     blocking(move || {
         let language = language(&request.query);
         let notices = app.reporter().waiting_for_council(language);
-        let own = app.index.profile(&app.index.own())?.name;
+        let own_name = app.index.profile(&app.index.own())?.name;
+
         // Decided matters disappear from the feed, so there is no time for `Last-Modified`.
-        let mut version = Version::of("council").with(address.of(&request.path)).with(&own);
+        let mut version = Version::of("council").with(address.of(&request.path)).with(&own_name);
         for notice in &notices {
             version = version.with(&notice.id).with(&notice.title).with(&notice.text);
         }
+
         version.answer(&request, ATOM, || {
             let page = || {
                 let page = with_query("/federation/council", [("lang", language.tag())]);
@@ -194,7 +196,7 @@ async fn council(app: App, address: PublicAddress, request: ConditionalRequest) 
                 ),
                 title: notice.title.clone(),
                 language: Some(language.tag().to_owned()),
-                author: own.clone(),
+                author: own_name.clone(),
                 author_uri: None,
                 published: None,
                 updated: notice.since,
@@ -202,13 +204,14 @@ async fn council(app: App, address: PublicAddress, request: ConditionalRequest) 
                 categories: vec![notice.kind.to_owned()],
                 links: vec![page()],
             };
-            let itself = address.of(&with_query(&request.path, [("lang", language.tag())]));
+
+            let self_url = address.of(&with_query(&request.path, [("lang", language.tag())]));
             let feed = Feed {
                 id: feed_id(&app, "council"),
                 title: format!("{} – Dela", COUNCIL.text(language)),
-                author: own.clone(),
+                author: own_name.clone(),
                 updated: notices.iter().map(|notice| notice.since).max().unwrap_or_default(),
-                links: vec![Link::new("self", "application/atom+xml", itself), page()],
+                links: vec![Link::new("self", "application/atom+xml", self_url), page()],
                 entries: notices.iter().map(item).collect(),
             };
             feed.write().map_err(|error| ApiError::internal(&error))
@@ -277,11 +280,13 @@ async fn feed(
         let offset = (page - 1).saturating_mul(ENTRIES);
         let mut selection = select(topic.condition.clone(), offset, ENTRIES);
         selection.order = vec![Order { key: Key::Signed, descending: true }];
+
         // The time of the newest entry would stay the same, or go back, when one is withdrawn.
         let state = app.index.now()?;
         let found = app.index.entries(&selection)?;
         let updates = found.entries.into_iter().map(|entry| Update::new(&app.index, entry));
         let updates = updates.collect::<Result<Vec<_>, _>>()?;
+
         let mut version = Version::of("atom")
             .with(address.of(&request.path))
             .with(&request.query)
@@ -294,10 +299,12 @@ async fn feed(
                 version = version.with([u8::from(*is_new_edition)]);
             }
         }
-        let own = app.index.profile(&app.index.own())?.name;
-        version = version.with(&own);
+        let own_name = app.index.profile(&app.index.own())?.name;
+        version = version.with(&own_name);
+
         let feed_page = FeedPage { app: &app, address: &address, request: &request, page };
-        version.answer(&request, ATOM, || feed_page.written(&topic, &own, found.total, &updates))
+        version
+            .answer(&request, ATOM, || feed_page.written(&topic, &own_name, found.total, &updates))
     })
     .await
 }
@@ -368,6 +375,7 @@ impl FeedPage<'_> {
         let resource = &entry.resource;
         let title = resource.title_in(ckan::LANGUAGES).unwrap_or(&resource.iri);
         let written = resource.title.iter().find(|text| text.text == title);
+
         let page = self.address.of(&entry_page(entry.kind, &entry.id));
         let turtle = self.address.of(&format!("/dataset/{}.ttl", entry.id));
         let json = self.address.of(&format!("/api/v1/datasets/{}", entry.id));
@@ -378,6 +386,7 @@ impl FeedPage<'_> {
             Link::new("alternate", "application/json", json),
         ];
         links.extend(landing_page.map(|page| Link::new("related", "text/html", page.into_owned())));
+
         let issued = resource.issued.as_deref().and_then(vocabulary::moment);
         let owner = &update.owner.profile;
         let homepage = owner.homepage.as_deref();

@@ -94,11 +94,13 @@ pub(crate) async fn pages(
     };
     let page = Page::read(&mut parameters)?;
     parameters.finish()?;
+
     blocking_large(move || {
         app.index.demand_ready()?;
         let gaps = app.index.gaps_among(&gaps::ids(page.request.search.filters.of(Term::Agency)));
         app.index.demand_first_sync(&gaps)?;
         let warning = app.index.gap_message(&gaps)?.map(|message| message.english);
+
         let mut version = Version::of("harvest")
             .with(here.of(&request.path))
             .with(&request.query)
@@ -107,6 +109,7 @@ pub(crate) async fn pages(
         if let Some(warning) = &warning {
             version = version.with(warning).modified_at(None);
         }
+
         version.answer(&request, rdf::media_type(format), || {
             let mut listing = app.index.list(&page.request)?;
             for entry in &mut listing.entries {
@@ -163,8 +166,9 @@ impl Page {
             let entries = entries.iter().map(|entry| entry.description.iri());
             document = document.identified_by_iri(entries);
         }
-        let whole = here.of("/catalog");
-        describe_catalogue(&mut document, app, here, &whole)?;
+
+        let catalogue_iri = here.of("/catalog");
+        describe_catalogue(&mut document, app, here, &catalogue_iri)?;
         for entry in entries {
             let predicate = match entry.kind {
                 DatasetKind::Dataset | DatasetKind::DatasetSeries => term::DCAT_DATASET,
@@ -174,8 +178,9 @@ impl Page {
                 DatasetKind::Note => term::DCTERMS_HAS_PART,
             };
             let iri = entry.description.iri().to_owned();
-            document.say(&whole, predicate, Object::Iri(iri));
+            document.say(&catalogue_iri, predicate, Object::Iri(iri));
         }
+
         self.paginate(&mut document, here, request, listing);
         Ok(document)
     }
@@ -193,11 +198,13 @@ impl Page {
         for class in ["PagedCollection", "PartialCollectionView"] {
             document.say(&page, term::RDF_TYPE, Object::Iri(format!("{HYDRA}{class}")));
         }
+
         let limit = u64::try_from(self.request.search.limit).unwrap_or(u64::MAX);
         let number =
             |number: u64| Object::typed(number.to_string(), format!("{}integer", term::XSD));
         document.say(&page, "http://www.w3.org/ns/hydra/core#totalItems", number(listing.total));
         document.say(&page, "http://www.w3.org/ns/hydra/core#itemsPerPage", number(limit));
+
         let address = |page: u64, after: Option<EntityId>| {
             here.of(&format!("{}{}", request.path, query_of(&request.query, page, after)))
         };
@@ -208,6 +215,7 @@ impl Page {
             listing.next.map(|next| address(self.number.saturating_add(1), Some(next))),
             Some(address(last, None)),
         ];
+
         for (predicates, place) in PAGING_PREDICATES.iter().zip(places) {
             for predicate in predicates {
                 if let Some(place) = &place {

@@ -125,28 +125,30 @@ enum FeedNode {
 impl FeedNode {
     /// Parses a node's name, which identifies the change log and a position in it.
     fn named(name: &str, reach: &Reach) -> ApiResult<Self> {
-        let nothing = || {
+        let not_found = || {
             ApiError::new(
                 Kind::NotFound,
                 format!("{} is not a page of the feed", shown(name)),
                 "start at /feed and follow its relations",
             )
         };
-        let (origin, part) = name.split_once('.').ok_or_else(nothing)?;
-        let number = |text: &str| text.parse::<u64>().map_err(|_| nothing());
-        let part = match part.split_at_checked(1).ok_or_else(nothing)? {
+
+        let (origin, part) = name.split_once('.').ok_or_else(not_found)?;
+        let number = |text: &str| text.parse::<u64>().map_err(|_| not_found());
+        let part = match part.split_at_checked(1).ok_or_else(not_found)? {
             ("s", text) => Self::Range(number(text)?),
             ("p", text) => Self::Page(number(text)?),
             ("b", "") => Self::Before(None),
-            ("b", text) => Self::Before(Some(text.parse().map_err(|_| nothing())?)),
-            _ => return Err(nothing()),
+            ("b", text) => Self::Before(Some(text.parse().map_err(|_| not_found())?)),
+            _ => return Err(not_found()),
         };
+
         let is_gone = match part {
             Self::Root | Self::Before(_) => false,
             Self::Range(_) | Self::Page(_) => {
                 let (first, last) = part.changes();
                 if first > reach.last.max(1) {
-                    return Err(nothing());
+                    return Err(not_found());
                 }
                 last < reach.first
             }
@@ -337,11 +339,13 @@ impl Feed {
             Done::Updated(description) => ("Update", Some(description)),
             Done::Deleted => ("Delete", None),
         };
+
         let stream = self.stream.clone();
         self.add(&stream, &format!("{TREE}member"), Object::Iri(name.clone()));
         self.add(&name, term::RDF_TYPE, Object::Iri(format!("{AS}{class}")));
         self.add(&name, &format!("{AS}object"), Object::Iri(iri.clone()));
         self.add(&name, &format!("{AS}published"), moment(at));
+
         let Some(description) = description else { return };
         let mut document = Document::of([&description]);
         let entity = Node::Iri(iri.clone());
@@ -351,6 +355,7 @@ impl Feed {
             let class = Object::Iri(term::DCAT_CLASS_DATASET.to_owned());
             document.say(&iri, term::RDF_TYPE, class);
         }
+
         let (mut triples, blanks) = document.in_profile(Profile::DcatAp).into_parts();
         for (subject, _, object) in &mut triples {
             if let Node::Blank(number) = subject {

@@ -72,15 +72,17 @@ pub(crate) async fn part(
     _: NoParameters,
 ) -> ApiResult<Response> {
     let number = name.strip_suffix(".xml").and_then(|number| number.parse::<usize>().ok());
-    let nothing = || ApiError::new(Kind::NotFound, "the sitemap has no such part", HINT_PATHS);
-    let number = number.ok_or_else(nothing)?;
+    let not_found = || ApiError::new(Kind::NotFound, "the sitemap has no such part", HINT_PATHS);
+    let number = number.ok_or_else(not_found)?;
+
     blocking(move || {
         let version = version_of(&app, &here, &request)?;
         let skip = number.saturating_mul(PART_PAGES);
         let (total, _) = app.index.signed_at(0, 0)?;
         if number > 0 && usize::try_from(total).is_ok_and(|total| total <= skip) {
-            return Err(nothing());
+            return Err(not_found());
         }
+
         version.answer(&request, XML, || {
             let (_, pages) = app.index.changed_at(skip, PART_PAGES)?;
             let mut text = begin("urlset");
@@ -88,8 +90,9 @@ pub(crate) async fn part(
                 for path in ["/", "/agencies", "/notes", "/about", "/specifications"] {
                     entry(&mut text, "url", &here.of(path), None);
                 }
-                for one in app.index.specifications()?.iter().take(PART_PAGES) {
-                    entry(&mut text, "url", &here.of(&format!("/specification/{}", one.id)), None);
+                for specification in app.index.specifications()?.iter().take(PART_PAGES) {
+                    let url = here.of(&format!("/specification/{}", specification.id));
+                    entry(&mut text, "url", &url, None);
                 }
             }
             for (id, kind, at) in pages {

@@ -97,13 +97,15 @@ fn conform_object(mut given: JsonObject, schema: &Value, path: &str) -> Result<V
         "" => shown(name),
         _ => format!("{path}.{}", shown(name)),
     };
+
     let properties = &schema["properties"];
     if properties.get("values").is_some()
         && given.get("values").is_none_or(Value::is_null)
-        && let Some(list) = given.get_mut("value").filter(|it| it.is_array()).map(Value::take)
+        && let Some(list) = given.get_mut("value").filter(|value| value.is_array()).map(Value::take)
     {
         given.insert("values".to_owned(), list);
     }
+
     let mut valid = JsonObject::new();
     for (name, value) in given {
         let Some(property) = properties.get(&name) else {
@@ -117,6 +119,7 @@ fn conform_object(mut given: JsonObject, schema: &Value, path: &str) -> Result<V
             valid.insert(name, value);
         }
     }
+
     let mut required =
         schema["required"].as_array().into_iter().flatten().filter_map(Value::as_str);
     if let Some(name) = required.find(|name| !valid.contains_key(*name)) {

@@ -66,6 +66,7 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
         (SIMILAR_TO, arguments.similar_to),
     ];
     rest.extend(own.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))));
+
     let found = specification::find(server, &arguments.specification).await?;
     let link = |path: &str| {
         server.here.of(&url::with_query(path, rest.iter().map(|(name, value)| (&**name, &**value))))
@@ -74,15 +75,18 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
         "page_url": link(&format!("/specification/{}/compare", found.specification.id)),
         "api_url": link(&combined_path(&found, "comparison")),
     });
+
     rest.extend(arguments.version.map(|version| (VERSION.to_owned(), version)));
     let question = TableRequest { rest, ..TableRequest::default() };
     let result = server.app.compare_publishers(Arc::clone(&found), question).await?;
+
     let total = result.figures.len();
     let figures = fit(
         result.figures.iter().skip(arguments.query.offset).map(|figure| json!(figure)),
         LIST_BYTES_MAX,
     );
     let end = arguments.query.offset.saturating_add(figures.len());
+
     let data = json!({
         "measure": result.measure,
         "figures": figures,

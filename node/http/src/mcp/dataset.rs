@@ -68,9 +68,10 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
     let has_table = view.files.iter().any(DataFile::has_table);
     let mut data = json!({
         "dataset": metadata(&view),
-        "files": excerpt(view.files.iter().map(|it| file(server, &view, it)), FILES_BYTES_MAX),
+        "files": excerpt(view.files.iter().map(|shared| file(server, &view, shared)), FILES_BYTES_MAX),
         "source": source::of_dataset(&server.here, &view.summary),
     });
+
     let mut described = None;
     let mut parts = Vec::new();
     if has_table || location.names_a_table() {
@@ -84,6 +85,7 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
         data["source"] = merge(facts, source::of_address(&server.here, &selection));
         data["table"] = table.facts.clone();
         described = Some(table);
+
         match selection.target {
             Target::File(shared, _) => {
                 if let Some(more) = more_tables(server, *shared).await? {
@@ -93,8 +95,9 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
             Target::MultiFile(table) => parts = table.files,
         }
     }
+
     let others = view.files.iter().filter(|file| !parts.contains(&file.name));
-    let tables = others.filter_map(DataFile::newest).flat_map(|it| &it.tables);
+    let tables = others.filter_map(DataFile::newest).flat_map(|edition| &edition.tables);
     let is_part = data["source"]["part_of"].is_object();
     let reply = Reply::new(view.files.len(), data)
         .note_if(is_part, source::NOTE_PART)

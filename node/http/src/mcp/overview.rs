@@ -43,6 +43,7 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
     let after: Option<AgencyId> = after.map(|after| after.parse()).transpose().map_err(|_| {
         ToolError::invalid("after is not a cursor", "use the value in the previous result's next")
     })?;
+
     let index = server.app.index.clone();
     let (report, page, list) = blocking(move || {
         let filters = Filters::default().with(Term::Kind, [kind_name(DatasetKind::Dataset)]);
@@ -56,6 +57,7 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
         ))
     })
     .await?;
+
     let agencies = list.agencies.iter().map(|agency| {
         json!({
             "id": agency.id,
@@ -64,7 +66,8 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
             "state": agency.state,
         })
     });
-    let with_tables = values(&page.facets, Filter::HasTable).first().map_or(0, |it| it.count);
+
+    let with_tables = values(&page.facets, Filter::HasTable).first().map_or(0, |value| value.count);
     let data = json!({
         "federation": report.federation.name,
         "agency_count": report.agencies,

@@ -125,6 +125,7 @@ impl From<ApiError> for ToolError {
             }
             _ => "tell the user that the node failed; its operator can find the cause in the log",
         };
+
         let problem = error.problem;
         let mut data = json!({ "detail": problem.detail, "api_hint": problem.hint });
         tidy_data(&mut data);

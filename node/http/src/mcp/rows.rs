@@ -125,6 +125,7 @@ pub(super) fn query_properties() -> Value {
         "column": string_schema("A column of the result, such as Belopp, Belopp__sum or __count."),
         "direction": word(&["asc", "desc"], "The default is asc."),
     });
+
     json!({
         "filters": list(&filter_schema(), FILTERS_MAX, "Conditions that must all hold."),
         "search": string_schema("Words that a row must contain, in any column and any case."),
@@ -460,11 +461,13 @@ pub(super) fn read(
     let answer = file.answer(request, conditions)?;
     let notes = answer.notes();
     let Answer { mut cursor, basis, .. } = answer;
+
     // One batch holds far more than a result. If it ends early, the result has a next page.
     let batch = cursor.next_batch()?;
     let fields = cursor.fields();
     let rows = batch.map(|batch| fit(table::cells(&batch, fields), LIST_BYTES_MAX));
     let rows = rows.unwrap_or_default();
+
     let matching_rows = cursor.matching_rows();
     let left_out = cursor.left_out();
     // Warnings about the aggregates come first, because the list may be shortened.
@@ -474,6 +477,7 @@ pub(super) fn read(
         .iter()
         .map(|(field, cell)| (field.key().to_owned(), json!(cell.replace(',', "."))))
         .collect();
+
     let data = json!({
         "columns": fields.iter().take(COLUMNS_MAX).map(table::heading).collect::<Vec<_>>(),
         "rows": rows,
@@ -493,6 +497,6 @@ pub(super) fn read(
         matching_rows,
         left_out,
         has_warnings: !warnings.is_empty(),
-        is_partial: warnings.iter().any(|it| it.is(WarningCode::PartialTable)),
+        is_partial: warnings.iter().any(|warning| warning.is(WarningCode::PartialTable)),
     })
 }

@@ -34,6 +34,7 @@ pub(super) fn tool() -> Tool {
         Matching cells are listed in values. Hits with has_table true can be queried with \
         query_rows; the others only link to data elsewhere. Without a query, it lists the datasets \
         that match the filters.";
+
     let properties = json!({
         "query": string_schema(
             "One to three keywords for the subject, such as \"leverantörsfakturor\". \
@@ -101,6 +102,7 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
         let hint = "use keywords, or omit query to list all datasets";
         return Err(ToolError::invalid("query has no words", hint));
     }
+
     let limit = arguments.limit.unwrap_or(LIMIT).to_string();
     let paging = [("limit", limit.as_str()), ("after", arguments.after.as_str())];
     let paging = paging.into_iter().filter(|(_, value)| !value.is_empty());
@@ -108,6 +110,7 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
     let Extended { base: page, mut more } =
         crate::search::search(server.app.clone(), Parameters::read(&query)?).await?;
     more.more.map_urls(|path| server.here.of(path));
+
     let index = server.app.index.clone();
     let here = server.here.clone();
     let summaries = page.datasets;
@@ -120,6 +123,7 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
         hits.collect::<Result<Vec<Value>, ApiError>>()
     })
     .await?;
+
     let data = json!({
         "datasets": hits,
         "hits_with_all_words": page.with_all_words,
@@ -128,6 +132,7 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
         "api_url": server.here.of(&format!("/api/v1/datasets?{query}")),
     });
     let data = source::merge(data, json!(more));
+
     let has_unmatched_filter = data.get("unmatched_filters").is_some();
     let has_unmatched_word = data.get("unmatched_words").is_some();
     Ok(Reply::new(page.total, data)
@@ -178,7 +183,8 @@ fn main_table(groups: &FileGroups<'_>) -> Option<Value> {
             (first, groups.signed_rows(&table), source)
         }
     };
-    let columns = first.newest()?.tables.first()?.columns.iter().map(|it| it.name.as_str());
+
+    let columns = first.newest()?.tables.first()?.columns.iter().map(|column| column.name.as_str());
     let facts = json!({
         "address": groups.address_of(&first.name),
         "rows": rows,

@@ -106,17 +106,18 @@ pub(super) async fn search(
         let is_all = query.trim().is_empty();
         let found =
             if is_all { index.specifications()? } else { index.find_specifications(&query)? };
-        let hits = found.iter().skip(offset).take(FOUND_MAX).map(|one| {
-            let datasets = index.specification_summary(one)?.datasets;
+        let hits = found.iter().skip(offset).take(FOUND_MAX).map(|specification| {
+            let datasets = index.specification_summary(specification)?.datasets;
             Ok(merge(
-                identity(&finder, one),
-                json!({ "description": one.description, "datasets": datasets }),
+                identity(&finder, specification),
+                json!({ "description": specification.description, "datasets": datasets }),
             ))
         });
         let hits = hits.collect::<Result<Vec<_>, IndexError>>()?;
         Ok::<_, IndexError>((found.len(), fit(hits, LIST_BYTES_MAX)))
     })
     .await?;
+
     let end = offset.saturating_add(hits.len());
     Ok(Reply::new(total, json!({ "specifications": hits }))
         .note_if(
@@ -192,6 +193,7 @@ pub(super) fn source(server: &Server, found: &CombinedTable) -> Value {
             "edition_date": source.issued_at,
         })
     });
+
     // The list may be shortened, so the reasons for a partial table come first.
     let mut missing = Vec::from_iter(&found.missing);
     missing.sort_by_key(|missing| !missing.reason.makes_partial());
@@ -203,6 +205,7 @@ pub(super) fn source(server: &Server, found: &CombinedTable) -> Value {
         let dataset = participant.named.dataset;
         json!({ "publisher": publisher, "dataset": dataset, "file": file, "reason": reason })
     });
+
     let more = json!({
         "partial": found.is_partial(),
         "version": found.version,

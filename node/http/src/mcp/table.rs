@@ -163,6 +163,7 @@ pub(super) fn is_temporary(error: &ApiError) -> bool {
 pub(super) fn describe(table: &OpenTable, index: usize, offset: usize) -> ApiResult<Description> {
     let outline = table.outline();
     let fields = table.fields();
+
     let mut columns = Vec::new();
     let mut ranges = 0;
     let page = fields.iter().zip(&table.schema().columns).skip(offset).take(COLUMNS_MAX);
@@ -180,6 +181,7 @@ pub(super) fn describe(table: &OpenTable, index: usize, offset: usize) -> ApiRes
         columns.push(described);
     }
     let columns = fit(columns, LIST_BYTES_MAX / 2);
+
     let shown = fields.iter().skip(offset).take(columns.len());
     let shown: Vec<String> = shown.map(|field| field.key().to_owned()).collect();
     let first_rows = if shown.is_empty() {
@@ -188,6 +190,7 @@ pub(super) fn describe(table: &OpenTable, index: usize, offset: usize) -> ApiRes
         let query = Query { columns: shown, limit: FIRST_ROWS, ..Query::default() };
         first_batch(table, &Request::from(query))?
     };
+
     let end = offset.saturating_add(columns.len());
     let remarks: Vec<&str> = outline.remarks().map(|remark| remark.english.as_str()).collect();
     let all_rows = table.answer(&Request::default(), &Conditions::default())?;
@@ -217,6 +220,7 @@ pub(super) fn outline(
     let Some(table) = shared.edition.tables.get(index) else { return Ok(None) };
     let signed = app.tables.schema(shared)?;
     let schema = signed.and_then(|signed| signed.tables.into_iter().nth(index)).unwrap_or_default();
+
     let columns = table.columns.iter().skip(offset).take(COLUMNS_MAX).map(|column| {
         json!({
             "name": column.name,
@@ -226,6 +230,7 @@ pub(super) fn outline(
         })
     });
     let columns = fit(columns, LIST_BYTES_MAX / 2);
+
     let end = offset.saturating_add(columns.len());
     let facts = json!({
         "table": index,

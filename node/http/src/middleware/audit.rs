@@ -231,7 +231,8 @@ fn title(app: &App, entry: &AuditEntry) -> Option<String> {
     let index = &app.index;
     let title = match kind {
         TargetKind::Entry => {
-            let described = index.described(&index.own_first(id.parse().ok()?).ok()?).ok()?;
+            let name = index.own_first(id.parse().ok()?).ok()?;
+            let described = index.described(&name).ok()?;
             Resource::of(&described.description).title_in(&["sv", "en"])?.to_owned()
         }
         TargetKind::TrashedFile => {
@@ -250,8 +251,11 @@ fn title(app: &App, entry: &AuditEntry) -> Option<String> {
             let agency = index.agency_named(id).ok()?;
             // An applicant's profile is not replicated yet.
             let applications = app.council.as_ref().map(|council| council.report().applications);
-            let applicant = applications.into_iter().flatten().find(|one| one.agency == agency);
-            applicant.map(|one| one.name).or_else(|| Some(index.profile(&agency).ok()?.name))?
+            let applicant =
+                applications.into_iter().flatten().find(|application| application.agency == agency);
+            applicant
+                .map(|application| application.name)
+                .or_else(|| Some(index.profile(&agency).ok()?.name))?
         }
         TargetKind::Motion => {
             let motions = app.council.as_ref()?.report().motions;

@@ -49,6 +49,7 @@ pub(crate) async fn limit_per_client(
     if let Some(peer) = &peer {
         request.extensions_mut().insert(ClientAddress(peer.remote.address));
     }
+
     let headers = request.headers();
     if headers.get_all(HOST).iter().count() > 1 {
         return ApiError::bad_request(
@@ -57,11 +58,13 @@ pub(crate) async fn limit_per_client(
         )
         .into_response();
     }
+
     let has_token =
         app.access.authenticate(headers).is_ok() || app.access.dataset_token(headers).is_some();
     // An assistant is always anonymous, so that it cannot use up the agency's own share.
     let is_of_agency = request.uri().path() != paths::MCP
         && (has_token || signed_in_user(&app, headers).is_some());
+
     let (mut parts, body) = request.into_parts();
     if !has_token && needs_csrf_check(&parts) && !is_same_origin(&mut parts, &app).await {
         return ApiError::new(
@@ -73,6 +76,7 @@ pub(crate) async fn limit_per_client(
         .into_response();
     }
     let request = Request::from_parts(parts, body);
+
     let Some(ClientAddress(address)) = request.extensions().get::<ClientAddress>().copied() else {
         // There is no connection when the router is called directly, as in tests.
         return next.run(request).await;
@@ -84,6 +88,7 @@ pub(crate) async fn limit_per_client(
     };
     let context = RequestContext { client, limits: Arc::clone(&app.limits) };
     let activity = peer.map(|peer| peer.activity);
+
     // The body's memory is reserved until the response starts, by which time the body has been
     // processed.
     let held = Arc::new(Mutex::new(None));
@@ -97,10 +102,12 @@ pub(crate) async fn limit_per_client(
         let held = (!is_file).then(|| Arc::clone(&held));
         request.map(|body| metered_body(body, context, held, activity))
     };
+
     let working = activity.as_ref().map(Activity::work);
     let response = context.clone().serve(next.run(request)).await;
     drop((working, held));
     let response = metered_response(response, &context);
+
     let is_paced = response.extensions().get::<Paced>().is_some();
     if is_paced && let Some(activity) = activity {
         return response.map(|body| Body::new(GuardedBody { body, _guard: activity.pace() }));
@@ -137,7 +144,7 @@ fn metered_body(
     activity: Option<Arc<Activity>>,
 ) -> Body {
     let pieces = body.into_data_stream().map_err(BodyError::from);
-    let taken = futures::stream::try_unfold(Box::pin(pieces), move |mut pieces| {
+    let metered = futures::stream::try_unfold(Box::pin(pieces), move |mut pieces| {
         let context = context.clone();
         let held = held.clone();
         let activity = activity.clone();
@@ -149,21 +156,22 @@ fn metered_body(
                 return Ok::<_, BodyError>(None);
             };
             let piece: Bytes = piece?;
+
             let Some(held) = held else { return Ok(Some((piece, pieces))) };
             let request_memory = &context.limits.request_memory;
-            let more = request_memory
+            let permit = request_memory
                 .take(context.client, kibibytes(piece.len()))
                 .ok_or(BodyError::NoRoom)?;
             let mut held = held.lock();
             match held.as_mut() {
-                Some(held) => held.merge(more),
-                None => *held = Some(more),
+                Some(held) => held.merge(permit),
+                None => *held = Some(permit),
             }
             drop(held);
             Ok(Some((piece, pieces)))
         }
     });
-    Body::from_stream(taken)
+    Body::from_stream(metered)
 }
 
 /// Counts a large response against the memory limit until it is sent, or replaces it with status

@@ -36,6 +36,7 @@ pub(crate) async fn accept_peers(
     if !is_upgrade_request(&request) {
         return next.run(request).await;
     }
+
     let mut handshake = Server::new();
     let is_browser = request.headers().contains_key(ORIGIN);
     let response = if is_browser { None } else { handshake.receive_request(&request).ok() };
@@ -48,6 +49,7 @@ pub(crate) async fn accept_peers(
         let refusal = ApiError::bad_request("only nodes may open a WebSocket here", hint);
         return refusal.into_response();
     };
+
     let proxies = app.access.proxies();
     let from = forwarded_client_ip(peer.remote.address.ip(), request.headers(), proxies);
     let from = Some(from.to_canonical()).filter(|from| !is_trusted_proxy(*from, proxies));

@@ -89,6 +89,7 @@ pub fn filters(parameters: &mut Parameters) -> ApiResult<SearchRequest> {
                 _ => {}
             }
         }
+
         if term == Term::Agency {
             values.extend(
                 parameters.many("listed_by").iter().map(|name| format!("{LISTED_BY}{name}")),
@@ -96,6 +97,7 @@ pub fn filters(parameters: &mut Parameters) -> ApiResult<SearchRequest> {
         }
         filters = filters.with(term, values);
     }
+
     let has_table = parameters.word(Filter::HasTable.name(), &[("true", ())])?;
     let filters = filters.with_table(has_table.is_some());
     let words = parameters.one("q")?.unwrap_or_default();

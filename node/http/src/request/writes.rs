@@ -71,6 +71,7 @@ fn refuse_wrapped_body(headers: &HeaderMap) -> ApiResult<()> {
     let encoding = text(CONTENT_ENCODING);
     // Some clients mistake the header for the character set.
     let is_plain = matches!(encoding.as_str(), "" | "identity" | "utf-8" | "utf8");
+
     let (detail, hint) = if media_type.starts_with("multipart/") || media_type.contains("boundary=")
     {
         (

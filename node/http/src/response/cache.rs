@@ -58,6 +58,7 @@ impl ResponseCache {
             cached.used_at = Instant::now();
             return Ok(cached.bytes.clone());
         }
+
         let bytes = make()?;
         let permit = context.map(|context| {
             let permit =
@@ -65,6 +66,7 @@ impl ResponseCache {
             permit.ok_or_else(|| busy("too many large responses are still being downloaded"))
         });
         let bytes = Bytes::from_owner(CountedBytes { bytes, _permit: permit.transpose()? });
+
         let mut cached = self.current();
         if cached.len() >= RESPONSES_MAX {
             cached.sort_by_key(|cached| cached.used_at);

@@ -145,10 +145,12 @@ impl<'w> WorkbookWriter<'w> {
         let watchdog = self.watchdog;
         let failed = |error: XlsxError| explain(watchdog, &error);
         let sheet = self.workbook.worksheet_from_index(0).map_err(failed)?;
+
         for (column, width) in table.columns().iter().zip(&mut self.widths) {
             let chars = |value: &str| value.chars().take(WIDTHS.1.into()).count();
             *width = column.different().map(chars).fold(*width, usize::max);
         }
+
         let mut unchecked_bytes = CHECK_EVERY_BYTES;
         for row in 0..table.rows() {
             self.rows += 1;
@@ -161,6 +163,7 @@ impl<'w> WorkbookWriter<'w> {
                 }
                 unchecked_bytes += text.len() + CELL_MARKUP_BYTES;
                 self.bytes += text.len() + CELL_MARKUP_BYTES;
+
                 match Cell::of(field, text) {
                     Cell::Number(number) => sheet.write_number(self.rows, column, number),
                     Cell::Boolean(yes) => sheet.write_boolean(self.rows, column, yes),

@@ -140,20 +140,25 @@ impl Coverage {
             duplicates: source.duplicates,
             report: Report::clone(&source.report),
         });
+
         let skipped = combined.skipped.iter().map(|skipped| SkippedTable {
             origin: origin(&skipped.participant),
             file: skipped.file.clone(),
             table: skipped.table.map(|table| table as u64),
             same_as: skipped.same_as.clone(),
         });
+
         let absent_municipalities = combined.absent_municipalities().map(|all| {
-            let names = all.into_iter().map(|one| (one.code.to_owned(), one.name.to_owned()));
+            let names = all
+                .into_iter()
+                .map(|municipality| (municipality.code.to_owned(), municipality.name.to_owned()));
             names.map(|(code, name)| AbsentMunicipality { code, name }).collect()
         });
         let missing_records = combined
             .gaps
             .iter()
             .map(|gap| MissingRecords { agency: gap.agency, reason: gap.reason.code() });
+
         Self {
             specification: combined.specification.id,
             title: combined.specification.title.clone(),

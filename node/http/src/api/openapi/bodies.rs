@@ -25,18 +25,22 @@ fn standard_schemas() -> [(&'static str, Value); 6] {
     let any_object = json!({ "type": "object", "additionalProperties": true });
     let object_or_null = json!({ "type": ["object", "null"], "additionalProperties": true });
     let list = |items: &Value| json!({ "type": "array", "items": items });
+
     let column = json!({ "name": text, "type": text, "title": text, "description": text });
     let table = json!({
         "fields": list(&open_object("A column.", &["name"], &column)),
         "missingValues": list(&text),
         "primaryKey": list(&text),
     });
+
     let feature = json!({ "type": text, "geometry": object_or_null, "properties": any_object });
     let features =
         json!({ "type": text, "features": list(&open_object("A row.", &["type"], &feature)) });
+
     let entry = json!({ "identifier": text, "title": text, "description": text });
     let catalogue =
         json!({ "conformsTo": text, "dataset": list(&open_object("A dataset.", &[], &entry)) });
+
     let rows = list(&json!({ "type": "object", "additionalProperties": text }));
     let page = json!({
         "results": rows, "resultCount": count, "limit": count, "offset": count,
@@ -46,6 +50,7 @@ fn standard_schemas() -> [(&'static str, Value); 6] {
         "description": "A page of rows, a table's metadata, all its rows, or its aliases.",
         "anyOf": [Ref::from_schema_name("RowStorePage"), any_object, rows, list(&text)],
     });
+
     [
         ("TableSchema", open_object("A Table Schema.", &["fields"], &table)),
         ("FeatureCollection", open_object("Rows as GeoJSON.", &["type", "features"], &features)),

@@ -31,6 +31,7 @@ pub(super) fn apply(components: &mut Components) {
     add::<RowPage<'_>>(components);
     add::<CombinedRowPage<'_>>(components);
     add::<SqlResult<'_>>(components);
+
     extend::<DatasetView, DatasetSpecifications>(components);
     extend::<DatasetView, DataUrls>(components);
     extend::<DatasetView, StatedTables>(components);
@@ -64,6 +65,7 @@ pub(super) fn apply(components: &mut Components) {
     extend::<SourceChange, ListingSettings>(components);
     extend::<DatasetSummary, EntryListing>(components);
     extend::<SourceReport, ImportFiles>(components);
+
     if let Some(sort) = components.schemas.get_mut("Sort").and_then(own_fields) {
         sort.enum_values.get_or_insert_default().push("id".into());
     }

@@ -330,6 +330,7 @@ pub(super) fn body(
         description: field.column().description(),
         odd_cells: Some(field.odd_cells()).filter(|count| *count > 0),
     });
+
     let head = to_json(&ResultHead {
         total: cursor.total(),
         next: links.next,
@@ -343,6 +344,7 @@ pub(super) fn body(
         matching_rows: request.is_grouped().then(|| cursor.matching_rows()),
         basis: Some(answer.basis.publishers).filter(|basis| !basis.is_empty()),
     })?;
+
     let fields = cursor.fields().to_vec();
     let batch = cursor.into_batch(ANSWER_BYTES_MAX)?.ok_or_else(|| too_long("_limit"))?;
     let mut body = ResponseBuffer::default();

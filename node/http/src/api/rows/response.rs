@@ -56,6 +56,7 @@ async fn answer(
         // Only the tag of an earlier result shows that the request has no doubt.
         parts.headers.remove(IF_NONE_MATCH);
     }
+
     // A client that has the result gets status 304 without an answer.
     table.require(&conditions)?;
     let mut request = question.request(&table)?;
@@ -66,10 +67,12 @@ async fn answer(
     } else if !has_limit {
         request.query.limit = usize::MAX;
     }
+
     let headers = edition_headers(&table);
     let wants_bytes = parts.headers.get(ACCEPT).is_some_and(|accepted| accepted == BYTES);
     let is_compressible = options.format.is_none_or(Format::is_text) && !is_for_ranges(&parts);
     let paging = Paging::new(&table, here, &parts);
+
     let mut response = match options.format {
         None => {
             respond_with_page(&app, table, (request, conditions), options, paging, parts).await?
@@ -97,6 +100,7 @@ async fn answer(
             respond_with_download(Arc::new(download.await?), is_whole, paging, parts).await?
         }
     };
+
     response.headers_mut().extend(headers);
     if wants_bytes && options.format.is_some_and(|format| !format.is_text()) {
         set_header(&mut response, CONTENT_TYPE, BYTES);
@@ -120,6 +124,7 @@ async fn respond_with_page(
     let key = key.map(|tag| Version::of("groups").with(tag).with(paging.url(0)).entity_tag());
     let cited = cited_query(&table, parts.uri.query().unwrap_or_default());
     let cited = cited.map(|query| format!("{}?{query}", parts.uri.path()));
+
     let page = blocking_query(move || {
         let answer = table.answer(&request, &conditions)?;
         let summary = Summary::of(&answer);
@@ -133,6 +138,7 @@ async fn respond_with_page(
         let response = ([(CONTENT_TYPE, "application/json")], body).into_response();
         Ok::<_, ApiError>(summary.add_to(response, &paging))
     });
+
     let page = async {
         let Some(key) = key else { return page.await };
         let compute = Box::pin(async { page.await.into_response() });

@@ -33,6 +33,7 @@ pub(crate) async fn describe(
     let file = &plan.file;
     let joining = &mut plan.joining;
     let mut warnings: Vec<Warning> = Vec::new();
+
     for (index, specification) in joining.specifications.iter().enumerate() {
         if index == SPECIFICATIONS_MAX {
             let detail = format!("only the first {SPECIFICATIONS_MAX} specifications are checked");
@@ -41,26 +42,37 @@ pub(crate) async fn describe(
         }
         match Box::pin(app.combiner().conformance(&specification.definition, file)).await {
             Ok(mut reports) => {
-                let is_usable = |it: &Report| it.mapping.is_usable(&specification.definition);
-                let usable = reports.iter().any(is_usable);
+                let is_usable =
+                    |report: &Report| report.mapping.is_usable(&specification.definition);
+                let has_usable_table = reports.iter().any(is_usable);
                 // Without a usable table, the report on the main one shows the reason.
-                reports.retain(|report| !usable || is_usable(report));
-                notices.conformance.push(summary(specification, usable, &reports, language));
+                reports.retain(|report| !has_usable_table || is_usable(report));
+                let conformance = summary(specification, has_usable_table, &reports, language);
+                notices.conformance.push(conformance);
+
                 let mut seen = BTreeSet::new();
                 let all = reports.into_iter().flat_map(|report| report.warnings);
-                warnings.extend(all.filter(|it| seen.insert((it.code.clone(), it.column.clone()))));
+                warnings.extend(
+                    all.filter(|warning| {
+                        seen.insert((warning.code.clone(), warning.column.clone()))
+                    }),
+                );
             }
             Err(error) => {
                 warnings.push(unchecked(specification, &ApiError::from(error).problem.detail));
             }
         }
     }
+
     if !warnings.is_empty() {
         // A report repeats the reader's warnings about whole tables, which the upload lists too.
         let listed = file.warnings(language);
-        warnings.retain(|it| it.column.is_some() || listed.iter().all(|own| own.rule != it.code));
+        warnings.retain(|warning| {
+            warning.column.is_some()
+                || listed.iter().all(|listed_warning| listed_warning.rule != warning.code)
+        });
     }
-    joining.warnings.extend(warnings.iter().map(|one| finding(one, "schema", language)));
+    joining.warnings.extend(warnings.iter().map(|warning| finding(warning, "schema", language)));
     Ok((plan, notices))
 }
 

@@ -47,6 +47,7 @@ pub(super) fn workbook(
     data.set_name("Data")?.set_freeze_panes(1, 0)?;
     lists.set_name(lists_name)?.set_column_width(0, 32)?.set_column_width(1, 60)?;
     write_row(&mut lists, 0, &LISTS_HEADER.map(|name| name.text(language)))?;
+
     let header = Format::new().set_num_format("@").set_bold();
     let mut listed = 0_u32;
     for (place, term) in (0_u16..).zip(&definition.columns) {
@@ -58,22 +59,26 @@ pub(super) fn workbook(
             // Otherwise Excel offers to convert codes to numbers, which drops their zeros.
             data.ignore_error_range(1, place, LAST_ROW, place, IgnoreError::NumberStoredAsText)?;
         }
+
         let choices = choices(term, language);
         if choices.is_empty() {
             continue;
         }
+
         // Row numbers in a formula start at 1, and the header comes first.
         let first = listed + 2;
         for choice in choices {
             listed += 1;
             write_row(&mut lists, listed, &[&term.name, choice])?;
         }
+
         let range = Formula::new(format!("='{lists_name}'!$B${first}:$B${}", listed + 1));
         // A deviating value is marked in the combined table, so the list only warns.
         let list = DataValidation::new().allow_list_formula(range);
         let list = list.set_error_style(DataValidationErrorStyle::Warning);
         data.add_data_validation(1, place, LAST_ROW, place, &list)?;
     }
+
     let mut workbook = Workbook::new();
     workbook.push_worksheet(data);
     workbook.push_worksheet(guide(definition, about, language)?);

@@ -269,20 +269,24 @@ impl Context<'_> {
         let files = self.files(entry).unwrap_or_default();
         // The entry was just read with the same marks, which are cached.
         let owner = self.index.owner_of(entry).unwrap_or_else(|_| entry.agency.clone());
+
         let named = (&entry.agency.id, &entry.id);
         let changed =
             self.index.dataset_changed_at(named, entry.signed_at, &entry.resource, &files);
         let changed =
             changed.unwrap_or_else(|_| changed_at(entry.signed_at, &entry.resource, &files));
+
         if files.is_empty() {
             let mut package = Package::new(entry, &owner, self.address);
             package.metadata_modified = moment(changed);
             return package;
         }
+
         let url_of = |file: &DataFile| distributions::address(self.address, &entry.id, file);
         let resource = with_files_at(&entry.resource, &files, url_of).into_owned();
         let mut package = Package::new(&Entry { resource, ..entry.clone() }, &owner, self.address);
         package.metadata_modified = moment(changed);
+
         let by_url = self.files_by_url(entry, &files);
         for resource in &mut package.resources {
             let Some(file) = by_url.get(&resource.url) else { continue };
@@ -591,15 +595,17 @@ fn sort<T>(
     if words.next().is_some() {
         return Err(Failure::Validation("sort", "Only one field can be sorted by".to_owned()));
     }
+
     match name {
         "name" => found.sort_by(|a, b| keys(a).0.cmp(keys(b).0)),
-        "title" => found.sort_by_cached_key(|one| keys(one).1.to_lowercase()),
-        "package_count" | "packages" => found.sort_by_key(|one| keys(one).2),
+        "title" => found.sort_by_cached_key(|item| keys(item).1.to_lowercase()),
+        "package_count" | "packages" => found.sort_by_key(|item| keys(item).2),
         other => {
             let why = format!("Cannot sort by field `{}`", shown(other));
             return Err(Failure::Validation("sort", why));
         }
     }
+
     let by_count = matches!(name, "package_count" | "packages");
     match direction.map(str::to_ascii_lowercase).as_deref() {
         Some("desc") => found.reverse(),

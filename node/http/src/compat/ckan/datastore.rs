@@ -108,12 +108,14 @@ fn search(table: &OpenTable, pins: &[(String, String)], arguments: &Arguments) -
     let limit = arguments.natural("limit")?.unwrap_or(ROWS).min(ROWS_MAX);
     let offset = arguments.natural("offset")?.unwrap_or(0);
     let selection = RowSelection::new(table, arguments)?;
+
     let layout = match format {
         RecordsFormat::Objects => records::objects(&selection.fields),
         RecordsFormat::Lists => records::lists(&selection.fields),
         RecordsFormat::Text(delimiter) => records::lines(&selection.fields, delimiter, csv_field),
     };
     let mut export = Export::new(selection.page(offset, limit)?, layout);
+
     let mut body = ResponseBuffer::default();
     let too_long = || Failure::Server(409, too_long("limit").problem.detail);
     export.write_to(&mut body)?.map_err(|_| too_long())?;
@@ -122,16 +124,18 @@ fn search(table: &OpenTable, pins: &[(String, String)], arguments: &Arguments) -
         let text = text.map_err(|error| ApiError::internal(&error))?;
         serde_json::to_writer(&mut body, &text).map_err(|_| too_long())?;
     }
+
     let mut head = head(arguments, pins, &selection, offset, limit)?;
     if arguments.flag("include_next_page", false)?
         && let Some(filter) = next_page(&selection, pins, export.last_row)?
     {
         head["next_page"] = filter;
     }
+
     let head = head.to_string();
     let mut answer = body.0;
-    let open = format!("{},\"records\":", head.strip_suffix('}').unwrap_or(&head));
-    answer.splice(0..0, open.into_bytes());
+    let opening = format!("{},\"records\":", head.strip_suffix('}').unwrap_or(&head));
+    answer.splice(0..0, opening.into_bytes());
     answer.push(b'}');
     Ok(answer)
 }
@@ -147,14 +151,16 @@ fn head(
     // The resource's id already names the file.
     let added = pins.iter().filter(|(name, _)| name != "_file" && arguments.value(name).is_none());
     let added: String = added.flat_map(|(name, value)| ["&", name, "=", value]).collect();
-    let at = |offset: usize| {
+
+    let link_at = |offset: usize| {
         let query = arguments.query_with("offset", &offset.to_string());
         json!(format!("/api/3/action/datastore_search?{query}{added}"))
     };
-    let mut links = json!({ "start": at(0), "next": at(offset.saturating_add(limit)) });
+    let mut links = json!({ "start": link_at(0), "next": link_at(offset.saturating_add(limit)) });
     if offset > 0 {
-        links["prev"] = at(offset.saturating_sub(limit));
+        links["prev"] = link_at(offset.saturating_sub(limit));
     }
+
     let format = arguments.text("records_format")?;
     let has_total = arguments.flag("include_total", true)?;
     let mut head = json!({
@@ -166,6 +172,7 @@ fn head(
         "records_format": format.as_deref().unwrap_or("objects"),
         "_links": links,
     });
+
     for (name, value) in pins {
         head[name] = json!(value);
     }
@@ -176,6 +183,7 @@ fn head(
     if selection.left_out > 0 {
         head["left_out"] = json!(selection.left_out);
     }
+
     let answer = &selection.answer;
     for (name, doubts) in [("warnings", answer.warnings()), ("notes", answer.notes())] {
         if !doubts.is_empty() {

@@ -156,6 +156,7 @@ impl Package {
         let groups = vocabulary::themes_of(resource).into_iter().filter_map(vocabulary::theme);
         let resources = resources(entry);
         let landing_page = resource.landing_page.iter().find_map(|page| followable(page));
+
         Self {
             id: ckan::uuid(entry.id.as_bytes()),
             name: ckan::package_name(&entry.id, resource),
@@ -313,37 +314,40 @@ fn size(raw: &str) -> Option<u64> {
 fn extras(entry: &Entry, owner: &Agency, address: &PublicAddress) -> Vec<Extra> {
     let resource = &entry.resource;
     let mut extras = Vec::new();
-    let mut one = |key, value: Option<&String>| {
+    let mut add = |key, value: Option<&String>| {
         let value = value.map(|value| value.trim()).filter(|value| !value.is_empty());
         extras.extend(value.map(|value| Extra { key, value: value.to_owned() }));
     };
+
     let publisher = resource.publisher.first();
     let contact = resource.contact_point.first();
     let period = resource.temporal.first();
     let is_address = |place: &&String| place.contains("://");
-    one("uri", Some(&resource.iri));
-    one("guid", Some(&resource.iri));
-    one("identifier", resource.identifier.first());
-    one("issued", resource.issued.as_ref());
-    one("modified", resource.modified.as_ref());
-    one("publisher_uri", publisher.and_then(|publisher| publisher.iri.as_ref()));
-    one("publisher_name", publisher.and_then(|publisher| text(&publisher.name)).as_ref());
-    one("publisher_url", publisher.and_then(|publisher| publisher.homepage.first()));
-    one("publisher_type", publisher.and_then(|publisher| publisher.agent_type.first()));
-    one("contact_name", contact.and_then(|contact| contact.name.first()));
-    one("contact_email", contact.and_then(|contact| contact.email.first()));
-    one("access_rights", resource.access_rights.first());
-    one("frequency", resource.accrual_periodicity.first());
-    one("spatial_uri", resource.spatial.iter().find(is_address));
-    one("spatial_text", resource.spatial.iter().find(|place| !is_address(place)));
-    one("temporal_start", period.and_then(|period| period.start.as_ref()));
-    one("temporal_end", period.and_then(|period| period.end.as_ref()));
-    one("dcat_kind", Some(&kind_name(entry.kind).to_owned()));
-    one("dela_agency", Some(&entry.agency.id.to_string()));
-    one("dela_listed_by", owner.is_listed().then_some(&entry.agency.profile.name));
-    one("dela_record", Some(&entry.record.to_string()));
-    one("dela_signed_at", Some(&entry.signed_at.to_string()));
-    one("dela_page", Some(&address.of(&format!("/dataset/{}", entry.id))));
+
+    add("uri", Some(&resource.iri));
+    add("guid", Some(&resource.iri));
+    add("identifier", resource.identifier.first());
+    add("issued", resource.issued.as_ref());
+    add("modified", resource.modified.as_ref());
+    add("publisher_uri", publisher.and_then(|publisher| publisher.iri.as_ref()));
+    add("publisher_name", publisher.and_then(|publisher| text(&publisher.name)).as_ref());
+    add("publisher_url", publisher.and_then(|publisher| publisher.homepage.first()));
+    add("publisher_type", publisher.and_then(|publisher| publisher.agent_type.first()));
+    add("contact_name", contact.and_then(|contact| contact.name.first()));
+    add("contact_email", contact.and_then(|contact| contact.email.first()));
+    add("access_rights", resource.access_rights.first());
+    add("frequency", resource.accrual_periodicity.first());
+    add("spatial_uri", resource.spatial.iter().find(is_address));
+    add("spatial_text", resource.spatial.iter().find(|place| !is_address(place)));
+    add("temporal_start", period.and_then(|period| period.start.as_ref()));
+    add("temporal_end", period.and_then(|period| period.end.as_ref()));
+    add("dcat_kind", Some(&kind_name(entry.kind).to_owned()));
+    add("dela_agency", Some(&entry.agency.id.to_string()));
+    add("dela_listed_by", owner.is_listed().then_some(&entry.agency.profile.name));
+    add("dela_record", Some(&entry.record.to_string()));
+    add("dela_signed_at", Some(&entry.signed_at.to_string()));
+    add("dela_page", Some(&address.of(&format!("/dataset/{}", entry.id))));
+
     let lists = [
         ("theme", &resource.theme),
         ("language", &resource.language),

@@ -44,6 +44,7 @@ impl Context<'_> {
         let mut filters = arguments.texts("fq")?;
         filters.extend(arguments.texts("fq_list")?);
         let q = arguments.text("q")?.unwrap_or_default();
+
         let mut refinement = Refinement::default();
         let condition = Fields::new(self.index, now()).refined(&q, &filters, &mut refinement)?;
         refinement.areas = area::read(arguments)?;
@@ -55,6 +56,7 @@ impl Context<'_> {
             limit: arguments.natural("rows")?.unwrap_or(ROWS).min(LIMIT_MAX),
             counted: facets.fields.iter().map(|(_, term)| *term).collect(),
         };
+
         let wanted = field_list(arguments)?;
         let is_whole = wanted.is_empty() || wanted.iter().any(|name| name == "*");
         let mut list = PackageList::new();
@@ -66,6 +68,7 @@ impl Context<'_> {
                 list.push(&select_fields(&package, &wanted))
             }
         })?;
+
         let mut counts = found.counts;
         for (term, counts) in selection.counted.iter().zip(&mut counts) {
             if *term == Term::Agency {
@@ -73,6 +76,7 @@ impl Context<'_> {
             }
         }
         let counted = facets.shown(self, counts)?;
+
         let mut answer = format!("{{\"count\":{},\"results\":", found.total).into_bytes();
         answer.extend(list.finish());
         let rest = json!({
@@ -130,6 +134,7 @@ impl Facets {
         if names.len() > FACET_FIELDS_MAX {
             return Err(Failure::Query(format!("more than {FACET_FIELDS_MAX} facets")));
         }
+
         let mut found: Vec<(String, Term)> = Vec::new();
         for name in names {
             let term = match name.as_str() {
@@ -150,6 +155,7 @@ impl Facets {
                 found.push((name, term));
             }
         }
+
         // A negative limit means no limit.
         let limit = match arguments.text("facet.limit")?.as_deref().map(str::trim) {
             Some(text) if text.starts_with('-') && text.parse::<i64>().is_ok() => FACET_LIMIT_MAX,

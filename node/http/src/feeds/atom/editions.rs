@@ -50,8 +50,11 @@ pub(super) async fn feed(Segment(name): Segment, (app, address, request): FeedRe
         let language = language(&request.query);
         let Subject { title, page, datasets } =
             subject(index, without_extension(&name)?, language.tag())?;
+
         let mut entries = Vec::new();
-        for (agency, id, publisher) in datasets.iter().filter(|it| is_served(index, &it.0)) {
+        for (agency, id, publisher) in
+            datasets.iter().filter(|dataset| is_served(index, &dataset.0))
+        {
             for file in index.public_files(agency, id)? {
                 entries.extend(file.editions.iter().map(|edition| {
                     let name = &*file.name;
@@ -79,17 +82,19 @@ pub(super) async fn feed(Segment(name): Segment, (app, address, request): FeedRe
                     }
                 }));
             }
-            entries.sort_by_key(|it| Reverse(it.updated));
+
+            entries.sort_by_key(|entry| Reverse(entry.updated));
             entries.truncate(ENTRIES);
         }
-        let itself = address.of(&with_query(&request.path, [("lang", language.tag())]));
+
+        let self_url = address.of(&with_query(&request.path, [("lang", language.tag())]));
         let feed = Feed {
             id: feed_id(&app, &format!("editions {page}")),
             title,
             author: index.profile(&index.own())?.name,
-            updated: entries.first().map_or_default(|it| it.updated),
+            updated: entries.first().map_or_default(|entry| entry.updated),
             links: vec![
-                Link::new("self", "application/atom+xml", itself),
+                Link::new("self", "application/atom+xml", self_url),
                 Link::new("alternate", "text/html", address.of(&page)),
             ],
             entries,

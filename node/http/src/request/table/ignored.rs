@@ -28,6 +28,7 @@ impl TableRequest {
             .non_empty_pairs()
             .filter_map(|pair| Some((single_option(pair.0)?, pair)))
             .collect();
+
         let warnings = self.rest.iter().filter_map(|(name, value)| {
             let option = single_option(name);
             let is_one_of =
@@ -58,6 +59,7 @@ impl TableRequest {
                 (operator == "sort" && !is_one_of(&["asc", "desc"]))
                     .then_some(["har lästs som asc", "was read as asc; use asc or desc"])
             };
+
             let parameter = shown(&format!("{name}={value}"));
             let [swedish, english] = reason?.map(|reason| format!("{parameter} {reason}."));
             Some(Warning::from_code(WarningCode::ParameterIgnored, Sentence { swedish, english }))

@@ -201,6 +201,7 @@ impl<'t> Parser<'t> {
         if depth > DEPTH_MAX {
             return Err(invalid(format!("Filters are nested more than {DEPTH_MAX} deep")));
         }
+
         let mut all = Vec::new();
         for (key, value) in object {
             match (key.as_str(), value) {
@@ -216,15 +217,16 @@ impl<'t> Parser<'t> {
                 (key, _) => {
                     // `$$` escapes the first character of a name such as `$or`.
                     let name =
-                        key.strip_prefix('$').filter(|it| it.starts_with('$')).unwrap_or(key);
+                        key.strip_prefix('$').filter(|rest| rest.starts_with('$')).unwrap_or(key);
                     let found = Field::find(self.table, name);
                     let found = found.ok_or_else(|| field::unknown("filters", self.table, name))?;
                     all.push(self.field(found, value)?);
                 }
             }
         }
+
         // Every remaining condition contains a comparison, which bounds the size of the tree.
-        all.retain(|one| !one.is_always_true());
+        all.retain(|condition| !condition.is_always_true());
         Ok(Condition::All(all))
     }
 
@@ -286,6 +288,7 @@ impl<'t> Parser<'t> {
                 return Err(invalid(why));
             }
         };
+
         self.count()?;
         let text = operand(value)?;
         if text.is_empty() {
@@ -294,6 +297,7 @@ impl<'t> Parser<'t> {
         if let Field::Column(column) = field {
             return Ok(Condition::Column(column, comparison, text));
         }
+
         let id = parse_id(&text)?;
         Ok(Condition::Ids(vec![match comparison {
             Comparison::StrictlyGreater => id.saturating_add(1)..=i64::MAX,
