@@ -110,6 +110,7 @@ impl FromStr for NodeAddress {
         if let Some(path) = text.strip_prefix("unix:/") {
             return Self::of_socket(path);
         }
+
         let (scheme, rest) = text.split_once("://").unwrap_or(("http", text));
         let scheme = scheme.to_ascii_lowercase();
         if scheme != "http" && scheme != "https" {
@@ -118,6 +119,7 @@ impl FromStr for NodeAddress {
         if rest.contains(['?', '#']) {
             return Err(refuse("a node's URL cannot contain `?` or `#`"));
         }
+
         let (authority, path) = rest.split_once('/').unwrap_or((rest, ""));
         if authority.contains('@') {
             return Err(refuse(
@@ -126,12 +128,14 @@ impl FromStr for NodeAddress {
         }
         let (host, port) = split_port(authority)?;
         check_host(host)?;
+
         // The URL of the API is often given for that of the node.
         let path = format!("/{}", path.trim_matches('/'));
         let path = path.strip_suffix("/api/v1").unwrap_or(&path).trim_matches('/');
         if !path.bytes().all(|byte| byte.is_ascii_graphic() && !b"\"<>\\^`{|}".contains(&byte)) {
             return Err(refuse("the path contains characters that are not allowed in a URL"));
         }
+
         let mut base = format!("{scheme}://{host}");
         if let Some(port) = port {
             write!(base, ":{port}").expect("writing to a String cannot fail");
@@ -179,7 +183,8 @@ fn check_host(host: &str) -> Result<(), AddressError> {
     if !host.is_ascii() {
         return Err(refuse(format!("{host} is not ASCII: write the host in its xn-- form")));
     }
-    let label_is_good = |label: &str| {
+
+    let is_valid_label = |label: &str| {
         (1..=63).contains(&label.len())
             && label.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte))
             && !label.starts_with('-')
@@ -187,7 +192,7 @@ fn check_host(host: &str) -> Result<(), AddressError> {
     };
     let labels = host.strip_suffix('.').unwrap_or(host);
     let all_digits = |label: &str| label.bytes().all(|byte| byte.is_ascii_digit());
-    if host.len() > 253 || !labels.split('.').all(label_is_good) {
+    if host.len() > 253 || !labels.split('.').all(is_valid_label) {
         return Err(refuse(format!("`{host}` is not a host name")));
     }
     // A name whose last label is a number is read as an IPv4 address.

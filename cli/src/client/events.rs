@@ -72,6 +72,7 @@ impl Events {
                 Ok(None) => return None,
                 Err(error) => return Some(Err(error)),
             };
+
             let (field, value) = line.split_once(':').unwrap_or((&line, ""));
             let value = value.strip_prefix(' ').unwrap_or(value);
             match field {
