@@ -211,6 +211,7 @@ fn page(
 ) -> Html {
     let fields = Form { language: frame.language, faults: &[], kept: &[] };
     let kinds = KINDS.map(|kind| (kind.name(), msg::choice(kind), None));
+
     let main = html! {
         div.wide.narrow.share {
             h1 { (frame.text(msg::TITLE)) }
@@ -237,6 +238,7 @@ fn page(
 
 fn outcome(frame: &Frame, received: &Received, note: Option<&NoteView>) -> Html {
     let event = if received.outcome.is_some() { msg::HANDLED } else { msg::RECEIVED };
+
     let main = html! {
         div.wide.narrow {
             h1 { (received.letter.title) }
@@ -265,6 +267,7 @@ fn outcome(frame: &Frame, received: &Received, note: Option<&NoteView>) -> Html 
             }
         }
     };
+
     let head = html! { meta name="robots" content="noindex"; };
     frame.around(frame.text(msg::TITLE), &head, &main)
 }

@@ -138,6 +138,7 @@ pub(super) fn forms(ui: &AdminUi<'_>, table: &MultiFileTable, number: usize) -> 
             label for=(id(name)) { (ui.text(label)) }
         } }
     };
+
     html! {
         h3 { (ui.text(TITLE)) }
         @if let Some(calendar) = calendar { (strip(ui, calendar)) }
@@ -147,12 +148,12 @@ pub(super) fn forms(ui: &AdminUi<'_>, table: &MultiFileTable, number: usize) -> 
                 select id=(id("length")) name="length" {
                     option value=(NO_PERIODS) { (ui.text(NO_LENGTH)) }
                     @for length in PeriodLength::ALL {
-                        @let is_chosen = calendar.is_some_and(|it| it.length == length);
+                        @let is_chosen = calendar.is_some_and(|calendar| calendar.length == length);
                         option value=(length.name()) selected[is_chosen] { (ui.text(length_words(length))) }
                     }
                 }
             }
-            (checkbox("alone", STANDS_ALONE, calendar.is_some_and(|it| it.has_snapshots)))
+            (checkbox("alone", STANDS_ALONE, calendar.is_some_and(|calendar| calendar.has_snapshots)))
             p { (button(ui, "periods", SAVE)) }
         }))
         h3 { (ui.text(CORRECT)) }

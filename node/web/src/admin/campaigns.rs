@@ -48,6 +48,7 @@ fn page(
 ) -> Result<Html, ApiError> {
     let own = index.own().to_string();
     let fields = Fields { language: ui.language(), faults: &[], kept: &[] };
+
     let specifications = index.specifications()?;
     let options: Vec<_> = specifications
         .iter()
@@ -59,6 +60,7 @@ fn page(
         .collect();
     let options: Vec<_> = options.iter().map(|(id, label)| (id.as_str(), label.as_str())).collect();
     let chosen = options.iter().find(|(id, _)| *id == new.specification).or(options.first());
+
     let main = html! {
         h1 { (ui.text(msg::CAMPAIGNS)) }
         p { (ui.text(msg::CAMPAIGNS_TEXT)) }

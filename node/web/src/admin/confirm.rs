@@ -63,6 +63,7 @@ impl Action {
         let invalid = |fault| Rejection::with(redirect(language, PATH, [("fault", fault)], ""));
         let agency = fields.one("agency").to_owned();
         let reason = fields.trimmed("reason", TYPED_CHARS_MAX);
+
         Ok(match name {
             "admit" => Self::Motion(NewMotion::Admit { agency: Some(agency), card: None, reason }),
             "refuse" => Self::Motion(NewMotion::Refuse { agency, reason }),
@@ -174,16 +175,18 @@ pub(super) async fn ask(app: App, id: PathId, signed: SignedIn) -> PageResult {
         Action::Join(text) => join::accept(&app, signed, text).await?.0,
         _ => signed,
     };
-    let of = council.clone();
-    let impact = match run_blocking(move || Ok(action.predict(&of).map_err(ApiError::from))).await?
-    {
-        // The forms with a reason have fields to correct.
-        Err(error) if error.status().is_client_error() && fields.sent("reason").is_some() => {
-            return Ok(govern::refused(app, signed, council, (name, fields), error).await);
-        }
-        impact => impact?,
-    };
-    let of = app.clone();
+
+    let predictor = council.clone();
+    let impact =
+        match run_blocking(move || Ok(action.predict(&predictor).map_err(ApiError::from))).await? {
+            // The forms with a reason have fields to correct.
+            Err(error) if error.status().is_client_error() && fields.sent("reason").is_some() => {
+                return Ok(govern::refused(app, signed, council, (name, fields), error).await);
+            }
+            impact => impact?,
+        };
+
+    let node = app.clone();
     let make = move |_: &_, ui: &AdminUi<'_>| {
         let before = council.report().charter;
         let mut preview = match &impact {
@@ -191,8 +194,9 @@ pub(super) async fn ask(app: App, id: PathId, signed: SignedIn) -> PageResult {
                 title: format!("{}?", ui.text(msg::MOVE_BACK)),
                 text: html! { p { (ui.text(msg::MOVE_BACK_TEXT)) } },
             },
-            _ => explain(ui, &of, &impact, before.as_ref()),
+            _ => explain(ui, &node, &impact, before.as_ref()),
         };
+
         let warnings = match &impact {
             Impact::Voted(Voted { motion: Some(motion), .. }) => council.consequences(motion)?,
             Impact::Resigned(_) => council.consequences_of_resigning()?,
@@ -219,12 +223,14 @@ pub(super) async fn execute(
     let Segment(name) = id?;
     let council = app.council()?;
     let action = Action::read(&name, &fields, language)?;
+
     if let Action::Join(text) = &action {
         return join::execute(app, signed, text).await;
     }
+
     let wanted = action.clone();
-    let of = council.clone();
-    let impact = run_blocking(move || Ok(wanted.predict(&of)?)).await?;
+    let predictor = council.clone();
+    let impact = run_blocking(move || Ok(wanted.predict(&predictor)?)).await?;
     if impact.typed().is_some_and(|name| !is_typed(name, fields.one("typed"))) {
         let parameters = fields.pairs().filter(|(name, _)| !PAGE_FIELDS.contains(name));
         return redirect(
@@ -234,10 +240,12 @@ pub(super) async fn execute(
             "",
         );
     }
+
     if let Impact::Hidden(entry) = impact {
         council.hide(entry).await?;
         return redirect(language, PATH, [("done", "hidden")], "hidden");
     }
+
     let done = match action {
         Action::Motion(new) => of_motion(&council.move_motion(new, now()).await?),
         Action::Vote(new) => of_motion(&council.vote(new, now()).await?),
@@ -326,7 +334,7 @@ fn explain(ui: &AdminUi<'_>, app: &App, impact: &Impact, before: Option<&Charter
             text: html! {
                 (invite::unnamed(ui, app))
                 (join::reach_warning(ui, invitation))
-                @if app.council().is_ok_and(|it| it.report().needs_own_seat()) {
+                @if app.council().is_ok_and(|council| council.report().needs_own_seat()) {
                     p.warning role="note" { "⚠ " (text(msg::SEAT_NEEDED)) }
                 }
                 p { (text(msg::ELSEWHERE_TEXT)) }
@@ -387,7 +395,8 @@ fn of_vote(
         (MotionKind::Quota, _) => (msg::QUOTA_MEANS, Some(msg::DATASETS_NOW)),
         (MotionKind::Amend, _) => (msg::AMEND_MEANS, None),
     };
-    let changed = motion.charter.as_ref().zip(before);
+    let charters = motion.charter.as_ref().zip(before);
+
     html! {
         p { (ui.text(means)) }
         dl {
@@ -401,7 +410,7 @@ fn of_vote(
             @if let Some(label) = datasets {
                 (count(ui, label, foresight.and_then(|known| known.datasets)))
             }
-            @if let Some((after, before)) = changed { (changes(ui, before, after)) }
+            @if let Some((after, before)) = charters { (changes(ui, before, after)) }
             (ui.frame.fact(msg::WHO_DECIDES, deciding(ui, motion)))
         }
         @if !motion.ends.is_empty() { (shown::ends(ui.frame, &motion.ends)) }

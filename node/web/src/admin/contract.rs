@@ -57,10 +57,12 @@ async fn show(app: App, signed: SignedIn) -> PageResult {
     let name = signed.param("name");
     let is_saved = signed.param("done") == "saved";
     let publisher = app.publisher.clone();
+
     let page = move |_: &Index, ui: &AdminUi<'_>| -> Result<Html, ApiError> {
         let terms = publisher.review().contract_terms(dataset, &name)?;
         let title = format!("{} {name}", ui.text(NAME));
         let back = ui.path_with(files::PATH, [("dataset", dataset.to_string().as_str())]);
+
         let choice = |term: &ContractTerm| {
             let rule = term.rule.name();
             html! { div.choice {
@@ -71,6 +73,7 @@ async fn show(app: App, signed: SignedIn) -> PageResult {
                 }
             } }
         };
+
         let main = html! {
             p.by { a href=(back) { (publisher.dataset_title(dataset)) } }
             h1 { (title) }

@@ -110,16 +110,18 @@ pub(super) async fn form(app: App, signed: SignedIn) -> PageResult {
     let draft = signed.param("draft");
     let of = signed.param("of");
     let is_checked = !signed.param("check").is_empty();
-    let kept = find_draft(&app, &signed, &draft);
-    match &kept {
+
+    let saved_draft = find_draft(&app, &signed, &draft);
+    match &saved_draft {
         None if !draft.is_empty() => return Err(gone(&app, &signed, &draft)),
         Some(saved) if saved.file.is_some() => return Box::pin(review::show(app, signed)).await,
         _ => {}
     }
+
     let shares = app.publisher.shares().clone();
     let linked = signed.param("open");
     let make = move |index: &Index, ui: &AdminUi<'_>| {
-        let (saved, existing) = match (kept, of.parse().ok()) {
+        let (saved, existing) = match (saved_draft, of.parse().ok()) {
             (Some(saved), _) => {
                 let existing = saved.of.map(|of| own_dataset(index, of.id)).transpose()?;
                 (saved, existing)
@@ -137,13 +139,15 @@ pub(super) async fn form(app: App, signed: SignedIn) -> PageResult {
             }
             (None, None) => (SavedDraft::blank(index, ui.frame.site())?, None),
         };
+
         let outcome = is_checked.then(|| saved.outcome(index, ui.language())).transpose()?;
         let faults = match outcome {
             Some(Outcome::Faults(faults)) => faults,
             _ => Vec::new(),
         };
+
         let existing = existing.as_ref();
-        let kept = existing.map_or_default(|(_, one)| one.kept(&saved.draft));
+        let kept = existing.map_or_default(|(_, editable)| editable.kept(&saved.draft));
         Ok(dataset_form::page(
             ui,
             &FormView {
@@ -151,8 +155,9 @@ pub(super) async fn form(app: App, signed: SignedIn) -> PageResult {
                 faults: &faults,
                 linked: &linked,
                 files: &saved.files(index)?,
-                has_fixed_publisher: existing
-                    .is_some_and(|(one, _)| PublisherFields::of(&one.description).is_none()),
+                has_fixed_publisher: existing.is_some_and(|(described, _)| {
+                    PublisherFields::of(&described.description).is_none()
+                }),
                 kept: &kept,
                 is_from_source: saved.of.is_some_and(|of| shares.keeper(&of.id).is_some()),
             },
@@ -299,6 +304,7 @@ pub(super) async fn publish(app: App, submitted: Submitted) -> PageResult {
     let language = signed.language();
     let draft = fields.one("draft").to_owned();
     let target = Chosen::Draft(&draft);
+
     let wants_file = fields.one("without_file") != "yes";
     let mut file = None;
     if wants_file && review::find(&app, signed, target).is_some() {
@@ -306,6 +312,7 @@ pub(super) async fn publish(app: App, submitted: Submitted) -> PageResult {
     } else if has_description(fields) && find_draft(&app, signed, &draft).is_some() {
         save_fields(&app, signed, fields)?;
     }
+
     let unpublished = |rejection| {
         signed.about.changed_nothing();
         rejection
@@ -315,6 +322,7 @@ pub(super) async fn publish(app: App, submitted: Submitted) -> PageResult {
     let upload = saved.file.as_ref().and_then(WaitingFile::upload).cloned();
     let precondition = Precondition::unchanged(saved.of.map(|edited| edited.record));
     let (description, _) = validate(&app, saved, &draft, language).await.map_err(unpublished)?;
+
     let cautioned = fields.all(CAUTIONED);
     let is_new = |caution: &Caution| !cautioned.iter().any(|name| name == caution.name());
     if has_description(fields) && Caution::all(&description, language).iter().any(is_new) {
@@ -323,11 +331,13 @@ pub(super) async fn publish(app: App, submitted: Submitted) -> PageResult {
     if file.is_some() && is_restricted(&description) {
         return Err(super::files::not_public(language));
     }
+
     let job = file.as_ref().and_then(WaitingFile::planned_job);
     let file = match file {
         Some(file) => Some(Box::pin(review::accept(&app, &submitted, target, &file)).await?),
         None => None,
     };
+
     // Publishing continues even if the client disconnects.
     let node = app.clone();
     let options = WriteOptions {
@@ -343,6 +353,7 @@ pub(super) async fn publish(app: App, submitted: Submitted) -> PageResult {
         super::unpublished::finish(&node, upload.as_ref()).await.map(|()| report)
     })
     .await?;
+
     app.with_workspace(&signed.key, |workspace| {
         workspace.drafts.forget(&draft);
         workspace.published = Some((draft.clone(), report.id));

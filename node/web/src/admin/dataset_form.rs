@@ -71,12 +71,14 @@ pub(super) fn page(ui: &AdminUi<'_>, shown: &FormView<'_>) -> Html {
     let saved = shown.saved;
     let fields = shown.fields(ui);
     let heading = ui.text(if saved.of.is_some() { msg::EDIT_TITLE } else { files::DESCRIBE_ONLY });
+
     let buttons = html! {
         p.buttons {
             button.button type="submit" name="do" value="preview" { (ui.text(msg::PREVIEW)) }
             " " a href=(ui.path("/share/datasets")) { (ui.text(admin::CANCEL)) }
         }
     };
+
     let main = html! {
         h1 { (heading) }
         @if shown.is_from_source { p.warning { (ui.text(admin::KEPT_BY_SOURCE)) } }
@@ -114,6 +116,7 @@ pub(super) fn page(ui: &AdminUi<'_>, shown: &FormView<'_>) -> Html {
             (buttons)
         }
     };
+
     let prefix = if shown.faults.is_empty() { "" } else { ui.text(msg::FAULTS_TITLE) };
     let here = if saved.of.is_some() { "/share/datasets" } else { super::entrance::PATH };
     ui.around(&format!("{prefix}{heading}"), here, &main)
@@ -170,15 +173,18 @@ fn folded_sections(fields: &Fields<'_>, shown: &FormView<'_>, main: Language) ->
     let tag = fields.language.tag();
     let is_new = shown.saved.of.is_none();
     let has_files = !shown.files.is_empty();
-    let mut wanted: Vec<&str> = fields.faults.iter().map(|fault| fault.field.as_str()).collect();
-    wanted.push(shown.linked);
-    wanted.extend((is_new && draft.publisher_name.trim().is_empty()).then_some("issuer"));
-    wanted.extend((has_files && is_restricted(draft)).then_some("access"));
+
+    let mut open_fields: Vec<&str> =
+        fields.faults.iter().map(|fault| fault.field.as_str()).collect();
+    open_fields.push(shown.linked);
+    open_fields.extend((is_new && draft.publisher_name.trim().is_empty()).then_some("issuer"));
+    open_fields.extend((has_files && is_restricted(draft)).then_some("access"));
+
     let fold = |id: &str, title: Words, values: &[&str], inside: Html| {
         let values: Vec<&str> =
-            values.iter().map(|it| it.trim()).filter(|it| !it.is_empty()).collect();
+            values.iter().map(|value| value.trim()).filter(|value| !value.is_empty()).collect();
         html! {
-            details.fold id=(id) open[wanted.iter().any(|field| section_of(field, main) == id)] {
+            details.fold id=(id) open[open_fields.iter().any(|field| section_of(field, main) == id)] {
                 summary {
                     (fields.text(title))
                     @if !values.is_empty() { " " span.quiet { (cut(&values.join(", "))) } }
@@ -187,6 +193,7 @@ fn folded_sections(fields: &Fields<'_>, shown: &FormView<'_>, main: Language) ->
             }
         }
     };
+
     let themes = draft.themes.iter().filter_map(|code| vocabulary::theme(code));
     let themes: Vec<&str> = themes.map(|theme| theme.label(tag)).collect();
     let access = sections::ACCESS_RIGHTS.iter().find(|(code, ..)| *code == draft.access_rights);
@@ -194,13 +201,15 @@ fn folded_sections(fields: &Fields<'_>, shown: &FormView<'_>, main: Language) ->
     let kind = vocabulary::PUBLISHER_TYPES.iter().find(|kind| kind.code == draft.publisher_type);
     let kind = kind.map_or("", |kind| kind.label(tag));
     let files = shown.files.iter().map(|file| file.name.as_str());
-    let places: Vec<&str> =
-        files.chain(draft.distributions.iter().map(|it| &*it.access_url)).collect();
+    let places: Vec<&str> = files
+        .chain(draft.distributions.iter().map(|distribution| &*distribution.access_url))
+        .collect();
     let period = format!("{} – {}", draft.period_start, draft.period_end);
     let period = if period == " – " { "" } else { &period };
     let other = main.other();
     let translation = if other == Language::Swedish { msg::IN_SWEDISH } else { msg::IN_ENGLISH };
     let publisher = sections::publisher(fields, draft, is_new, shown.has_fixed_publisher);
+
     html! {
         (fold("about", msg::ABOUT, &themes, sections::about(fields, draft)))
         (fold("access", msg::ACCESS_SHORT, &[access], sections::access(fields, draft, has_files)))

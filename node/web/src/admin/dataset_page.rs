@@ -61,6 +61,7 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
     let name = dataset.parse::<DatasetName>()?;
     let files_from = signed.param(file_pages::FROM);
     let waiting = review::find(&app, &signed, Chosen::Dataset(&dataset));
+
     // Rendering the page reports an unknown dataset, and copies that have not been checked.
     app.check_holders(name.clone(), Coverage::Newest, HOLDERS_WAIT).await.ok();
     let node = app.clone();
@@ -72,6 +73,7 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
         if ui.frame.is_listed(&view.summary.agency, &id) {
             return super::organisations::dataset_page(index, ui, &view, &done);
         }
+
         let membership = Membership::load(index, &view, publisher.shares().keeper(&id).is_some())?;
         let (page, listed) = page_of_files(&view, &files_from);
         let page_url =
@@ -79,7 +81,9 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
         let editions = held::of_dataset(ui, publisher, &listed)?;
         let (rule_alerts, rule_links) = series_rules::of_dataset(&node, ui, &view)?;
         let used = index.used(&view.summary.agency, Some(&id), Day::of(now()))?;
-        let this_month = node.usage_counter.as_ref().map_or(0, |it| it.uses_this_month(&id, now()));
+        let this_month =
+            node.usage_counter.as_ref().map_or(0, |counter| counter.uses_this_month(&id, now()));
+
         let main = html! {
             (heading(ui, &view))
             (notices(ui, publisher, (&view, &membership), &done))
@@ -177,13 +181,14 @@ fn notices(
         "left" => Some(joining::HAS_LEFT),
         _ => None,
     };
+
     html! {
         @if let Some(notice) = notice {
             p.done role="status" { "✓ " (ui.text(notice)) " " a href=(address) { (ui.text(admin::VIEW)) } }
         }
         @if done == "no-review" { p.notice role="status" { (ui.text(msg::NO_REVIEW)) } }
         @if matches!(done, "shared" | "corrected" | "accepted" | "joined") {
-            @for one in &membership.followed { p { (combined_link(ui, one)) } }
+            @for specification in &membership.followed { p { (combined_link(ui, specification)) } }
         }
         @if matches!(done, "taken-back" | "edition-deleted") {
             p { a href={ (ui.path(super::replicas::PATH)) "#removals" } { (ui.text(replicas::FOLLOW_REMOVAL)) } }

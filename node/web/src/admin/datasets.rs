@@ -39,11 +39,13 @@ pub(super) async fn list(app: App, signed: SignedIn) -> Response {
     if let Some((field, label)) = field_for(signed.language(), &signed.param("lacks")) {
         return lacking(app, signed, field, label).await;
     }
+
     let words = signed.param("q");
     let after = signed.param("after");
     let done = signed.param("done");
     let id = signed.param("id");
     let waiting = app.withdrawals.as_ref().map_or_default(Withdrawals::list);
+
     signed
         .show(app, move |index, ui| {
             let request = SearchRequest {
@@ -59,12 +61,16 @@ pub(super) async fn list(app: App, signed: SignedIn) -> Response {
                 Err(IndexError::NoAgency(_)) => None,
                 found => Some(found?),
             };
+
             let id: Option<EntityId> = id.parse().ok();
             let followed = id.map(|id| index.specifications_of(&index.own(), &id)).transpose()?;
             let followed = followed.unwrap_or_default();
             let mut campaigns = index.campaigns_for_own()?;
-            campaigns
-                .retain(|it| followed.iter().any(|one| one.id.to_string() == it.specification));
+            campaigns.retain(|campaign| {
+                followed
+                    .iter()
+                    .any(|specification| specification.id.to_string() == campaign.specification)
+            });
             Ok(page(ui, &DatasetsView { words, done, id, followed, campaigns, waiting, found }))
         })
         .await
@@ -158,7 +164,7 @@ fn row(ui: &AdminUi<'_>, hit: &DatasetSummary, waiting: &[Postponed]) -> Html {
     let language = ui.language();
     let (title, lang) = ui.frame.title(&hit.title);
     let id = hit.id.to_string();
-    let waits = waiting.iter().any(|one| one.id == hit.id);
+    let is_postponed = waiting.iter().any(|postponed| postponed.id == hit.id);
     let action =
         |path, key, label| ui.link_button(&ui.path_with(path, [(key, id.as_str())]), label, &title);
     let has_page = hit.kind == DatasetKind::Dataset && ui.may_open(super::files::PATH);
@@ -167,6 +173,7 @@ fn row(ui: &AdminUi<'_>, hit: &DatasetSummary, waiting: &[Postponed]) -> Html {
     } else {
         ui.path(&format!("/dataset/{id}"))
     };
+
     html! {
         div {
             a href=(href) lang=[lang] { (title) }
@@ -178,7 +185,7 @@ fn row(ui: &AdminUi<'_>, hit: &DatasetSummary, waiting: &[Postponed]) -> Html {
             @if has_page {
                 (action("/share/files", "dataset", files::UPDATE_DATA))
                 (action("/share/dataset", "of", msg::CHANGE))
-            } @else if !waits && ui.may_open("/share/withdraw") {
+            } @else if !is_postponed && ui.may_open("/share/withdraw") {
                 (action("/share/withdraw", "id", msg::WITHDRAW))
             }
         }
@@ -226,12 +233,15 @@ pub(super) async fn confirm(app: App, signed: SignedIn) -> Response {
     let name = signed.param("id");
     let shares = app.publisher.shares().clone();
     let own_files = app.publisher.own_files().clone();
+
     signed
         .show(app, move |index, ui| {
             let (id, title) = own_entry(index, &name)?;
-            let kept = shares.keeper(&id).is_some();
+            let is_kept_by_source = shares.keeper(&id).is_some();
             let uploaded = own_files.uploaded(&id)?;
-            let shared = index.editions(&index.own(), &id)?.map_or(0, |it| it.files.len());
+            let file_count =
+                index.editions(&index.own(), &id)?.map_or(0, |editions| editions.files.len());
+
             let main = html! {
                 h1 { (ui.text(msg::WITHDRAW_TITLE)) }
                 p { strong { (title) } }
@@ -241,9 +251,9 @@ pub(super) async fn confirm(app: App, signed: SignedIn) -> Response {
                     ul { @for name in &uploaded { li { (name) } } }
                     p { (ui.text(msg::WITHDRAW_RESTORE)) }
                 }
-                @if shared > uploaded.len() { p.warning { (ui.text(msg::WITHDRAW_LINKED)) } }
-                @if shared > 0 { p { (ui.text(msg::WITHDRAW_COPIES)) } }
-                @if kept { p.warning { (ui.text(msg::KEPT_BY_SOURCE)) } }
+                @if file_count > uploaded.len() { p.warning { (ui.text(msg::WITHDRAW_LINKED)) } }
+                @if file_count > 0 { p { (ui.text(msg::WITHDRAW_COPIES)) } }
+                @if is_kept_by_source { p.warning { (ui.text(msg::KEPT_BY_SOURCE)) } }
                 (ui.form("/share/withdraw", &[("id", &id)], &html! {
                     (ui.field("reason", msg::REASON, Some(msg::REASON_HINT), &html! {
                         input #reason name="reason" autocomplete="off" maxlength=(REASON_CHARS_MAX)

@@ -218,6 +218,7 @@ impl SavedDraft {
         let own = index.own();
         let language = self.main_language(language);
         let draft = &self.completed(index)?;
+
         let mut read_only = ReadOnlyFields::default();
         let made = if let Some(of) = self.of {
             let (described, existing) = own_dataset(index, of.id)?;
@@ -230,6 +231,7 @@ impl SavedDraft {
             Self::composed(index, draft)?
         };
         let made = made.and_then(|made| with_publisher(made, draft, &profile_iri(&own)));
+
         match made {
             Ok(description) => {
                 let joins = Vec::from_iter(self.file.as_ref().and_then(|file| file.joins.clone()));
@@ -238,8 +240,8 @@ impl SavedDraft {
             Err(EditError::Fields(mut faults)) => {
                 // A title would have served as the description.
                 let is_optional = !self.files(index)?.is_empty();
-                faults.retain(|it| {
-                    !(is_optional && it.field == "description" && it.fault == Fault::Missing)
+                faults.retain(|fault| {
+                    !(is_optional && fault.field == "description" && fault.fault == Fault::Missing)
                 });
                 Ok(Outcome::Faults(in_fields_of(language, faults)))
             }

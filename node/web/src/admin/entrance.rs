@@ -52,17 +52,18 @@ pub(super) fn form_for(
 ) -> Html {
     let (field, id) = chosen.pair();
     let following = specification.map(|id| ("specification", id));
-    let fetch = frame.url(jobs::address::PATH, following);
+    let fetch_url = frame.url(jobs::address::PATH, following);
     let other_sources =
         frame.url(jobs::connect::PATH, [chosen.pair()].into_iter().chain(following));
-    let plain = "application/x-www-form-urlencoded";
+    let urlencoded = "application/x-www-form-urlencoded";
+
     html! {
         form.drop method="post" enctype="multipart/form-data" action=(frame.url("/share/files/send", following))
             data-drop data-bytes-max=(SHARED_FILE_BYTES_MAX) data-too-large=(frame.text(msg::TOO_LARGE_TEXT)) {
             (csrf_field(secret))
             input type="hidden" name=(field) value=(id);
             // Enter in the field for the address activates the form's first button.
-            button.hidden formaction=(fetch) formenctype=(plain) tabindex="-1" aria-hidden="true" {
+            button.hidden formaction=(fetch_url) formenctype=(urlencoded) tabindex="-1" aria-hidden="true" {
                 (frame.text(msg::FETCH))
             }
             div.field {
@@ -83,7 +84,7 @@ pub(super) fn form_for(
                 p.hint #address-hint { (frame.text(msg::ADDRESS_HINT)) }
                 div.with-button {
                     input #address type="text" name="address" inputmode="url" autocomplete="off" aria-describedby="address-hint";
-                    button.button.second #fetch formaction=(fetch) formenctype=(plain) { (frame.text(msg::FETCH)) }
+                    button.button.second #fetch formaction=(fetch_url) formenctype=(urlencoded) { (frame.text(msg::FETCH)) }
                 }
             }
             p { a href=(other_sources) { (frame.text(msg::OTHER_SOURCES)) } }

@@ -181,6 +181,7 @@ impl Fields<'_> {
         if let Some(kept) = self.kept(name) {
             return self.unchanged(name, legend, kept);
         }
+
         html! {
             fieldset.field aria-describedby=[self.described_by(name, hint.is_some())] {
                 legend { (self.text(legend)) }

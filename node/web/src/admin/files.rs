@@ -99,6 +99,7 @@ pub(super) async fn send(app: App, request: Request) -> PageResult {
     let length = upload::number(request.headers(), CONTENT_LENGTH).unwrap_or_default();
     let (signed, mut form) = begin_upload(&app, request).await?;
     let language = signed.language();
+
     let (is_draft, id) = match form.next_field().await {
         Ok(Some(field)) if matches!(field.name(), Some("dataset" | "draft")) => {
             (field.name() == Some("draft"), short_text(field).await)
@@ -108,6 +109,7 @@ pub(super) async fn send(app: App, request: Request) -> PageResult {
     let Ok(Some(field)) = form.next_field().await else { return Err(csrf_failure(language)) };
     let name = field.file_name().unwrap_or_default().to_owned();
     let specification = signed.param("specification");
+
     if name.is_empty() {
         drop(field);
         let address = match form.next_field().await {
@@ -132,6 +134,7 @@ pub(super) async fn send(app: App, request: Request) -> PageResult {
             (false, id) => redirect(language, PATH, [("dataset", id), ("done", "none")], "file"),
         };
     }
+
     let media_type = field.content_type().map(str::to_owned);
     let declared = length.saturating_sub(FORM_OVERHEAD_BYTES);
     let received = match upload::write(app.publisher.files(), field, declared).await {
@@ -146,14 +149,17 @@ pub(super) async fn send(app: App, request: Request) -> PageResult {
         }
         Err(error) => return Err(error.into()),
     };
+
     let target = if is_draft { Chosen::Draft(&id) } else { Chosen::Dataset(&id) };
     let (dataset, placement) = destination(&app, target, &name, language).await?;
     let cleaned = app.publisher.readers().remove_authors(&received, &name).await;
     let cleaned = cleaned.map_err(PublishError::from)?;
     let arrival = Arrival { media_type, has_lost_authors: cleaned.is_some(), ..Arrival::default() };
     let received = cleaned.unwrap_or(received);
-    let kind = (name.as_str(), arrival);
-    let read = WaitingFile::from_upload(&app.publisher, received, kind, dataset, placement);
+    let name_and_arrival = (name.as_str(), arrival);
+
+    let read =
+        WaitingFile::from_upload(&app.publisher, received, name_and_arrival, dataset, placement);
     let file = following(&app, Box::pin(read).await?, &specification).await?;
     show_review(&app, &signed, target, file).await
 }
@@ -327,10 +333,12 @@ pub(super) async fn share(app: App, submitted: Submitted) -> PageResult {
     let target = Chosen::Dataset(dataset);
     let waiting = review::find(&app, signed, target);
     signed.about.file(waiting.as_ref().map_or("", WaitingFile::name));
+
     let finish = |done| {
         app.with_workspace(&signed.key, |workspace| workspace.end_review(dataset));
         redirect(language, PATH, [("dataset", dataset), ("done", done)], "")
     };
+
     if fields.one("do") == "give-up" {
         let Some(upload) = waiting.as_ref().and_then(WaitingFile::upload) else {
             return finish("");
@@ -342,9 +350,11 @@ pub(super) async fn share(app: App, submitted: Submitted) -> PageResult {
     if waiting.is_none() {
         return Err(gone(language));
     }
+
     let id = own_dataset(&app, dataset, language).await?;
     let file = Box::pin(review::save_to_publish(&app, &submitted, target)).await?;
     let plan = Box::pin(review::accept(&app, &submitted, target, &file)).await?;
+
     let node = app.clone();
     let job = file.planned_job();
     let former = file.placement.replaced();
@@ -353,6 +363,7 @@ pub(super) async fn share(app: App, submitted: Submitted) -> PageResult {
         app.jobs()?.check_in_place_of(job, Some(id), former.as_deref())?;
     }
     let deletes_text = plan.file.difference.as_ref().is_some_and(removal::deletes_text);
+
     // Publishing continues even if the client disconnects.
     let publish = async move {
         let report = node.publisher.commit(plan).await?;

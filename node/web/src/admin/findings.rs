@@ -194,16 +194,21 @@ const fn anchor(of: Field) -> (&'static str, Words) {
 fn score(language: Language, description: &Description, form: &Form<'_>) -> Html {
     let text = |words: Words| words.text(language);
     let score = Marks::with_files(description, &Resource::of(description), form.files).score();
+
     let missed = score.outcomes().filter(|(_, outcome)| *outcome == Outcome::Missed);
     let (mut gains, others): (Vec<_>, Vec<_>) = missed
         .map(|(indicator, _)| (indicator, form.field(language, indicator.name)))
         .partition(|(_, field)| field.is_some());
     gains.sort_by_key(|(indicator, _)| core::cmp::Reverse(indicator.points));
+
     // A format that is stated cannot be filled in. The data is needed in another one as well.
-    let has_format = score.outcomes().any(|(it, met)| it.name == "format" && met == Outcome::Met);
+    let has_format = score
+        .outcomes()
+        .any(|(indicator, outcome)| indicator.name == "format" && outcome == Outcome::Met);
     let needs_other_format =
         |name: &str| has_format && ["machine_readable", "non_proprietary"].contains(&name);
-    let rest: u32 = others.iter().map(|(indicator, _)| indicator.points).sum();
+    let other_points: u32 = others.iter().map(|(indicator, _)| indicator.points).sum();
+
     html! {
         h2 { (text(msg::SCORE)) }
         p.score {
@@ -226,7 +231,7 @@ fn score(language: Language, description: &Description, form: &Form<'_>) -> Html
                 }
             }
             @if score.unchecked > 0 { p.quiet { (score.unchecked) " " (text(msg::UNCHECKED)) "." } }
-            @if rest > 0 { p.quiet { (rest) " " (text(msg::REST)) "." } }
+            @if other_points > 0 { p.quiet { (other_points) " " (text(msg::REST)) "." } }
         }
     }
 }

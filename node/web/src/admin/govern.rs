@@ -96,18 +96,22 @@ fn all(ui: &AdminUi<'_>, index: &Index, council: &Council, state: &State) -> Htm
     let opened = &*state.opened;
     let text = |words| ui.text(words);
     let report = &council.report();
-    let open = report.motions.iter().filter(|one| one.progress == MotionProgress::Open);
+
+    let open = report.motions.iter().filter(|motion| motion.progress == MotionProgress::Open);
     let mut open: Vec<&MotionView> = open.collect();
     let count = open.len();
-    let amendments = open.iter().filter(|it| it.charter.is_some()).count();
+    let amendments = open.iter().filter(|motion| motion.charter.is_some()).count();
+
     // The table of applicants shows the votes on them, and links to each motion.
-    open.retain(|one| {
-        let is_listed =
-            |it: &ApplicationView| Some(it.agency) == one.agency && it.agency.short() != opened;
+    open.retain(|motion| {
+        let is_listed = |application: &ApplicationView| {
+            Some(application.agency) == motion.agency && application.agency.short() != opened
+        };
         count <= shown::SHOWN_MAX
-            || one.kind != MotionKind::Admit
+            || motion.kind != MotionKind::Admit
             || !report.applications.iter().any(is_listed)
     });
+
     let may_move = report.own.has_seat && report.is_founded;
     let main = html! {
         @let is_known = report.is_open || report.charter.is_some();
@@ -173,11 +177,13 @@ fn done(ui: &AdminUi<'_>, report: &CouncilReport, done: &str) -> Html {
         "no-domain" => msg::DOMAIN_DISAGREES,
         _ => msg::DONE,
     };
+
     let text = |words| ui.text(words);
-    let Some(one) = report.motions.iter().find(|one| one.id.to_string() == done) else {
+    let Some(motion) = report.motions.iter().find(|motion| motion.id.to_string() == done) else {
         return html! { (text(plain)) };
     };
-    let now = match one.kind {
+
+    let effect = match motion.kind {
         MotionKind::Admit => msg::IS_ADMITTED,
         MotionKind::Refuse => msg::IS_TURNED_DOWN,
         MotionKind::Suspend => msg::IS_SUSPENDED,
@@ -186,14 +192,14 @@ fn done(ui: &AdminUi<'_>, report: &CouncilReport, done: &str) -> Html {
         MotionKind::Amend => msg::HAS_CHARTER,
     };
     html! {
-        @match one.progress {
+        @match motion.progress {
             MotionProgress::Passed => {
-                (one.name) " " (text(now))
-                @if let Some(records) = one.records_max { " " (ui.language().number(records)) "." }
+                (motion.name) " " (text(effect))
+                @if let Some(records) = motion.records_max { " " (ui.language().number(records)) "." }
             },
             MotionProgress::Open | MotionProgress::Refused => {
-                (text(msg::HAS_VOTED)) " " (text(motion_name(one.kind))) " " (one.name) ". "
-                @if one.progress == MotionProgress::Open { (shown::awaited(ui.frame, one)) }
+                (text(msg::HAS_VOTED)) " " (text(motion_name(motion.kind))) " " (motion.name) ". "
+                @if motion.progress == MotionProgress::Open { (shown::awaited(ui.frame, motion)) }
                 @else { (text(msg::IS_REFUSED)) }
             },
         }
@@ -411,14 +417,20 @@ fn amend(
     typed: Option<&Fields>,
 ) -> Html {
     let text = |words| ui.text(words);
+
     // Current seat holders are ticked, so they keep their seats by default.
-    let sits = |one: &MemberView| charter.seats.iter().any(|seat| seat.agency == one.agency);
-    let may_sit = |one: &&MemberView| one.standing == StandingView::Member || sits(one);
+    let has_seat =
+        |member: &MemberView| charter.seats.iter().any(|seat| seat.agency == member.agency);
+    let may_sit =
+        |member: &&MemberView| member.standing == StandingView::Member || has_seat(member);
     let seats = typed.map(|typed| typed.all("seat"));
-    let is_ticked = |one: &MemberView| {
-        seats.as_ref().map_or_else(|| sits(one), |seats| seats.contains(&one.agency.to_string()))
+    let is_ticked = |member: &MemberView| {
+        seats
+            .as_ref()
+            .map_or_else(|| has_seat(member), |seats| seats.contains(&member.agency.to_string()))
     };
     let members = report.members.iter().filter(may_sit);
+
     let inside = html! {
         p { (text(msg::AMEND_TEXT)) }
         (ui.field("charter-name", general::FEDERATION_NAME, None, &html! {
@@ -429,12 +441,12 @@ fn amend(
         }))
         fieldset.field {
             legend { (text(msg::SEATS)) }
-            @for one in members {
-                @let field = format!("seat-{}", one.agency);
+            @for member in members {
+                @let field = format!("seat-{}", member.agency);
                 div.choice {
-                    input #(field) type="checkbox" name="seat" value=(one.agency)
-                        checked[is_ticked(one)];
-                    label for=(field) { (one.name) " " span.quiet { code { (one.agency.short()) } } }
+                    input #(field) type="checkbox" name="seat" value=(member.agency)
+                        checked[is_ticked(member)];
+                    label for=(field) { (member.name) " " span.quiet { code { (member.agency.short()) } } }
                 }
             }
         }
@@ -442,6 +454,7 @@ fn amend(
         @if has_rivals { (anyway(ui, "amendment")) }
         p { (button(ui, msg::MOVE, text(msg::AMEND_HEAD), "button")) }
     };
+
     html! {
         section { details open[typed.is_some()] {
             summary { (text(msg::AMEND_HEAD)) }

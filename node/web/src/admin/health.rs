@@ -95,9 +95,11 @@ fn details(
 ) -> Html {
     let plain = technical::before_commands(message);
     let is_cut = plain != message;
+
     // A node without any peers can join a federation on the page.
     let is_alone = check == HealthPart::Peers.name() && state == HealthState::Warning;
     let page = page_for(check).or(is_alone.then_some(("/share/federation", general::FEDERATION)));
+
     html! {
         (plain) @if is_cut && !plain.is_empty() { "." }
         @if hint.is_some() {

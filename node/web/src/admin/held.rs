@@ -142,6 +142,7 @@ fn entry(ui: &AdminUi<'_>, pending: &PendingEdition, title: Option<&str>) -> Htm
         PendingEdition::Held(held) => Some(held),
         PendingEdition::Published(_) => None,
     };
+
     let is_closed = held.is_some_and(|held| held.closed_file.is_some());
     let state = match held {
         Some(_) if is_closed => IS_CLOSED,
@@ -149,6 +150,7 @@ fn entry(ui: &AdminUi<'_>, pending: &PendingEdition, title: Option<&str>) -> Htm
         None => IS_PUBLISHED,
     };
     let has_questions = held.is_some_and(|held| !held.questions().is_empty());
+
     let button = |action: &str, class: &str, label: Words| {
         html! {
             button class=(class) type="submit" formnovalidate formaction=(ui.path(&format!("{PATH}/{action}"))) {
@@ -159,6 +161,7 @@ fn entry(ui: &AdminUi<'_>, pending: &PendingEdition, title: Option<&str>) -> Htm
     let link = |href: String, label: Words| {
         html! { (ui.link_button(&href, label, &name)) " " }
     };
+
     html! {
         section.preview {
             h2 { (name) }
@@ -215,9 +218,11 @@ pub(super) fn of_dataset(
         ("hold", HOLD_UPLOADS, settings.holds_uploads),
         ("shrink", MAY_SHRINK, settings.may_shrink),
     ];
+
     let pending = html! {
-        @for one in all.iter().filter(|one| one.file().0 == dataset) { (entry(ui, one, None)) }
+        @for edition in all.iter().filter(|edition| edition.file().0 == dataset) { (entry(ui, edition, None)) }
     };
+
     let guard = html! {
         @if !view.files.is_empty() { details {
             summary { (ui.text(GUARD)) }
@@ -269,7 +274,7 @@ async fn review(app: App, Submitted { signed, fields }: Submitted) -> PageResult
             Some(former) => Placement::Replaces(former),
             None => Placement::by_name(app.index.clone(), held.dataset, &held.name).await?,
         };
-        let kind = (
+        let name_and_arrival = (
             held.name.as_str(),
             Arrival {
                 media_type: held.media_type,
@@ -278,14 +283,22 @@ async fn review(app: App, Submitted { signed, fields }: Submitted) -> PageResult
                 ..Arrival::default()
             },
         );
-        let mut file =
-            WaitingFile::from_upload(publisher, received, kind, held.dataset, placement).await?;
+
+        let mut file = WaitingFile::from_upload(
+            publisher,
+            received,
+            name_and_arrival,
+            held.dataset,
+            placement,
+        )
+        .await?;
         if let Some(schemas) = held.file.schemas {
             file = file.corrected(publisher, schemas).await?;
         }
         file.joins = held.conforms_to.into_iter().next();
         Ok((held.dataset.map_or_default(|id| id.to_string()), file))
     };
+
     match Box::pin(open).await {
         Ok((dataset, file)) => {
             begin_review(&app, &signed, &dataset, &file);

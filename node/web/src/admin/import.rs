@@ -113,8 +113,9 @@ fn form_page(
     typed: &str,
     failed: Option<(String, Box<Problem>)>,
 ) -> Html {
-    let wrong = |name: &str| (fault == name).then_some("true");
+    let aria_invalid = |name: &str| (fault == name).then_some("true");
     let text = |words| ui.text(words);
+
     let main = html! {
         h1 { (text(msg::IMPORT)) }
         p { (text(msg::IMPORT_LEAD)) }
@@ -130,7 +131,7 @@ fn form_page(
                 (ui.csrf_field())
                 (ui.field("file", general::FILE, Some(msg::FILE_HINT), &html! {
                     @if fault == "file" { p.error #file-error { "⚠ " (text(msg::NO_FILE)) } }
-                    input #file type="file" name="file" aria-invalid=[wrong("file")]
+                    input #file type="file" name="file" aria-invalid=[aria_invalid("file")]
                         aria-describedby=(if fault == "file" { "file-hint file-error" } else { "file-hint" });
                 }))
                 p { button.button type="submit" { (text(msg::COMPARE)) } }
@@ -142,7 +143,7 @@ fn form_page(
                 (ui.field("address", msg::ADDRESS, Some(msg::ADDRESS_HINT), &html! {
                     @if fault == "address" { p.error #address-error { "⚠ " (text(msg::NO_ADDRESS)) } }
                     input #address inputmode="url" name="address" value=(typed) autocomplete="off"
-                        aria-invalid=[wrong("address")]
+                        aria-invalid=[aria_invalid("address")]
                         aria-describedby=(if fault == "address" { "address-hint address-error" } else { "address-hint" });
                 }))
                 p { button.button type="submit" { (text(msg::COMPARE)) } }
@@ -225,9 +226,11 @@ pub(super) async fn read_file(app: App, request: Request) -> PageResult {
         }
         _ => return Err(csrf_failure(language)),
     };
+
     if bytes.is_empty() {
         return redirect(language, "/share/import", [("fault", "file")], "file");
     }
+
     // The extension is only a hint, because it may not match the content.
     let form = Format::from_file_name(&name).map(Into::into);
     let place = Place::File { form, base: None, is_whole: false };
@@ -355,8 +358,9 @@ fn shrinks(report: &ImportReport) -> bool {
 fn difference_page(ui: &AdminUi<'_>, staged: &StagedImport, fault: &str) -> Html {
     let report = &staged.report;
     let text = |words| ui.text(words);
-    let nothing = report.created + report.changed + report.withdrawn == 0;
+    let is_unchanged = report.created + report.changed + report.withdrawn == 0;
     let shrinks = shrinks(report);
+
     let main = html! {
         h1 { (text(msg::DIFFERENCE)) }
         p { (text(msg::READ_FROM)) " " code { (staged.name) } }
@@ -366,7 +370,7 @@ fn difference_page(ui: &AdminUi<'_>, staged: &StagedImport, fault: &str) -> Html
         }
         (counts(ui, report))
         (files(ui, report))
-        @if nothing {
+        @if is_unchanged {
             p.done { "✓ " (text(msg::NOTHING_DIFFERS)) }
             p { a.button href=(ui.path("/share/import")) { (text(msg::BACK)) } }
         } @else {
@@ -456,12 +460,14 @@ fn changes(ui: &AdminUi<'_>, report: &ImportReport) -> Html {
 /// Shows the warnings, the statements that are not imported, and the validation findings.
 fn more(ui: &AdminUi<'_>, staged: &StagedImport) -> Html {
     let StagedImport { report, findings, .. } = staged;
-    let of_rule = |rule: &'static str| report.warnings.iter().filter(move |it| it.rule == rule);
+    let of_rule =
+        |rule: &'static str| report.warnings.iter().filter(move |warning| warning.rule == rule);
     let warning = ui.text(crate::i18n::admin::IDENTITY_NUMBER);
     let mut of_inventory: Vec<_> =
         report.warnings.iter().filter(|found| found.rule.starts_with("inventory-")).collect();
     // Rows that are held matter more than columns that are not imported.
     of_inventory.sort_by_key(|found| found.rule == "inventory-unknown-column");
+
     html! {
         @for found in of_rule(RULE_UNCLEAR) { p.warning { (found.subject) ": " (found.message) ". " (found.remedy) } }
         @for found in of_inventory.into_iter().take(INVENTORY_WARNINGS_SHOWN) {

@@ -221,7 +221,8 @@ fn one(ui: &AdminUi<'_>, job: &Job, log: &JobLog, refused: Option<&(NewJob, JobE
     let is_removed = job.last_run.as_ref().and_then(Reason::of_run) == Some(Reason::Removed);
     let has_removed_file =
         job.files.iter().any(|file| file.known_state() == Some(JobState::Removed));
-    let pauses = job.next_at.is_some() && !is_removed;
+    let can_pause = job.next_at.is_some() && !is_removed;
+
     let main = html! {
         h1 { (file) }
         (refusal(ui, refused.map(|(_, error)| error)))
@@ -230,9 +231,9 @@ fn one(ui: &AdminUi<'_>, job: &Job, log: &JobLog, refused: Option<&(NewJob, JobE
         @if ui.may_open(CHANGE_PATH) {
             div.buttons {
                 (ui.form(RUN_PATH, &[("id", id)], &ui.button(msg::RUN, &file)))
-                (ui.form(CHANGE_PATH, &[("id", id), ("paused", &pauses)],
-                    &ui.button(if pauses { msg::PAUSE } else { msg::RESUME }, &file)))
-                @if pauses && has_removed_file {
+                (ui.form(CHANGE_PATH, &[("id", id), ("paused", &can_pause)],
+                    &ui.button(if can_pause { msg::PAUSE } else { msg::RESUME }, &file)))
+                @if can_pause && has_removed_file {
                     (ui.form(CHANGE_PATH, &[("id", id), ("paused", &false)], &ui.button(msg::RESUME, &file)))
                 }
             }

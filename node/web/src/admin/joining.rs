@@ -139,22 +139,24 @@ impl Following {
         let Some(table) = file.schemas.first().cloned() else {
             return Ok(Self::default());
         };
+
         let mut specifications = stated(app, signed, target).await?;
         let index = app.index.clone();
         let joins = Vec::from_iter(file.joins.clone());
         let find = move || {
-            for one in index.specifications_claiming(&joins)? {
-                if specifications.iter().all(|known| known.id != one.id) {
-                    specifications.insert(0, one);
+            for specification in index.specifications_claiming(&joins)? {
+                if specifications.iter().all(|known| known.id != specification.id) {
+                    specifications.insert(0, specification);
                 }
             }
             Ok((Candidates::find(&index, &table, &specifications)?, specifications))
         };
         let (candidates, specifications) = run_blocking(find).await?;
+
         let mut followed = Vec::new();
-        for one in specifications.into_iter().take(CHECKED_MAX) {
-            let check = check::run(app, file, &one).await;
-            followed.push((one, check));
+        for specification in specifications.into_iter().take(CHECKED_MAX) {
+            let check = check::run(app, file, &specification).await;
+            followed.push((specification, check));
         }
         Ok(Self { followed, candidates })
     }

@@ -52,10 +52,12 @@ pub(super) async fn fetch(app: App, Submitted { signed, fields }: Submitted) -> 
 
 fn page(ui: &AdminUi<'_>, list: &LinkList, closed: &[ClosedLink], is_fetching: bool) -> Html {
     let text = |words| ui.text(words);
+
     let mut counts: BTreeMap<LinkState, u64> = BTreeMap::new();
     for link in &list.links {
         *counts.entry(link.state).or_default() += 1;
     }
+
     let closed: BTreeMap<_, _> =
         closed.iter().map(|link| ((link.dataset, link.address.as_str()), link)).collect();
     let troubled = list.links.iter().filter_map(|link| {
@@ -63,6 +65,7 @@ fn page(ui: &AdminUi<'_>, list: &LinkList, closed: &[ClosedLink], is_fetching: b
         (needs_somebody(link.state) || closed.is_some()).then_some((link, closed))
     });
     let troubled: Vec<_> = troubled.collect();
+
     let bytes = |bytes: u64| size(ui.language(), &bytes.to_string()).unwrap_or_else(|| "0".into());
     let main = html! {
         h1 { (text(msg::LINKS)) }

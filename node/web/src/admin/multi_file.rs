@@ -123,6 +123,7 @@ async fn show(app: App, signed: SignedIn) -> PageResult {
     let dataset = own_dataset(&app, &signed.param("dataset"), signed.language()).await?;
     let is_saved = signed.param("done") == "tables";
     let node = app.clone();
+
     let page = move |index: &Index, ui: &AdminUi<'_>| -> Result<Html, ApiError> {
         let view = index.dataset(&DatasetName::Id(dataset))?;
         let groups = index.file_groups(&view)?;
@@ -209,6 +210,7 @@ fn rename_form(
     if columns.len() < 2 {
         return html! {};
     }
+
     let choice = |field: &str, label: Words| {
         html! { div.field {
             label for={ (field) (number) } { (ui.text(label)) }
@@ -218,6 +220,7 @@ fn rename_form(
             }
         } }
     };
+
     html! {
         h3 { (ui.text(RENAMED)) }
         ul { @for (name, files) in columns { li {

@@ -126,9 +126,10 @@ fn note_form(
     ui: &AdminUi<'_>,
     fields: &Fields,
     known: Option<&NoteOutcome>,
-    why: Option<&ApiError>,
+    error: Option<&ApiError>,
 ) -> Result<Html, ApiError> {
     let text = |words| ui.text(words);
+
     let answers = fields.one("answers");
     let answered = match answers {
         "" => None,
@@ -138,13 +139,14 @@ fn note_form(
     let asked = asked.and_then(|name| index.note(&name).ok());
     let question =
         asked.as_ref().and_then(|view| ui.language().choose_text(&view.summary.note.text));
+
     let form = Form { language: ui.language(), faults: &[], kept: &[] };
     let main = html! {
         h1 { (text(if answered.is_some() { msg::ANSWER } else { msg::WRITE })) }
         @if let Some(answered) = &answered { p { (subject(ui.frame, answered)) } }
         @if let Some((text, lang)) = question { p.description lang=[lang] { (text) } }
         p { (text(msg::IS_PUBLIC)) }
-        (refusal(ui, why))
+        (refusal(ui, error))
         (ui.form("/share/note", &[], &html! {
             @if let Some(known) = known {
                 input type="hidden" name="anyway" value="yes";

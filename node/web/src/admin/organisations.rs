@@ -152,6 +152,7 @@ fn page(
     let list = index.organisations()?;
     let files = index.listed_files()?;
     let form = Form { language: ui.language(), faults: &[], kept: &[] };
+
     let main = html! {
         h1 { (ui.text(msg::NAME)) }
         @if !done.is_empty() { (ui.success(msg::SAVED)) }

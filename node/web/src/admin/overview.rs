@@ -56,28 +56,33 @@ pub(super) async fn page(
 fn overview(app: &App, ui: &AdminUi<'_>, uploads: Vec<Html>, done: &str) -> Html {
     let council = if ui.may_open(govern::PATH) { app.council.as_ref() } else { None };
     let council = council.map(|council| (council, council.report()));
+
     let details = if ui.may_open(setup::PATH) { app.own_details.as_ref() } else { None };
     let has_sources = app.reporter().sources_status().total > 0;
     let steps = details.and_then(|details| details.first_steps(has_sources));
     let file = entrance::form(ui.frame, ui.csrf_token, Chosen::Draft(""), done == "none");
+
     let problems = app.reporter().problems(ui.language()).ok().map(|found| found.list);
     let found = problems.as_deref().unwrap_or_default();
     let mut waiting = council
         .as_ref()
         .map_or_default(|(council, report)| decisions(ui, report, council.awaiting_own()));
     waiting.extend(uploads);
+
     let questions = questions(app, ui);
-    let shown = questions.len();
+    let questions_shown = questions.len();
     waiting.extend(questions);
     let suggested = suggestions::for_overview(app, ui, found);
     waiting.extend(suggestions::messages(ui, &suggested));
     let unanswered = app.reporter().unanswered_since(ui.holder.role).len();
     let rows = waiting.len() + found.len().min(health::problems::ON_OVERVIEW_MAX);
+
     // Until there is data, the first steps come first and have the file chooser.
     let is_new = steps.is_some_and(|steps| !steps.has_data);
     let guide = details
         .zip(steps)
         .map_or_default(|(details, steps)| first_steps::guide(ui, details, steps, &file));
+
     let main = html! {
         h1 { (ui.text(places::TO_DO)) }
         (tokens::reminder(ui))
@@ -89,7 +94,7 @@ fn overview(app: &App, ui: &AdminUi<'_>, uploads: Vec<Html>, done: &str) -> Html
                 @if rows + unanswered == 0 && problems.is_some() && !is_new { (ui.success(NOTHING)) }
                 (health::problems::first(ui, problems.as_deref()))
                 @if !waiting.is_empty() { ul.own #waiting { @for row in &waiting { (row) } } }
-                @if unanswered > shown {
+                @if unanswered > questions_shown {
                     p { a href=(ui.path(notes::PATH)) { (ui.text(moderation::ASKED)) ": " (unanswered) } }
                 }
                 (suggestions::first(ui, &suggested, found, ROWS_MAX.saturating_sub(rows), is_new))

@@ -91,6 +91,7 @@ pub(super) fn question(
             (text, name != file.name() || file.job().is_none())
         }
     };
+
     html! {
         (answer)
         @if let Some(period) = &file.period { p #period { (ui.text(msg::COVERS).replace("{}", period)) } }
@@ -102,6 +103,7 @@ fn choices(ui: &AdminUi<'_>, upload: &DataFile, others: &[DataFile], is_unanswer
     let name = &upload.name;
     let mut names: Vec<&str> = others.iter().map(|other| other.name.as_str()).collect();
     names.sort_by_key(|other| Reverse((similarity(name, other), *other)));
+
     let replace = |other: &str| {
         (format!("replaces:{other}"), format!("{} {other}", ui.text(msg::YES_REPLACES)))
     };
@@ -113,9 +115,11 @@ fn choices(ui: &AdminUi<'_>, upload: &DataFile, others: &[DataFile], is_unanswer
         ],
         None => vec![("adds".to_owned(), ui.text(msg::NO_ADDS).to_owned())],
     };
-    let described = if is_unanswered { "placement-hint placement-error" } else { "placement-hint" };
+
+    let described_by =
+        if is_unanswered { "placement-hint placement-error" } else { "placement-hint" };
     html! {
-        fieldset.field aria-describedby=(described) {
+        fieldset.field aria-describedby=(described_by) {
             legend { (ui.text(msg::REPLACES_OR_ADDS)) }
             p.hint #placement-hint { (ui.text(msg::REPLACES_HINT)) }
             @if is_unanswered { p.error #placement-error { "⚠ " (ui.text(msg::ANSWER_NEEDED)) } }

@@ -56,6 +56,7 @@ fn seen(language: Language, resource: &Resource, has_file: bool) -> Html {
         texts.sort_by_key(|text| is_foreign(&text));
         texts
     };
+
     html! {
         @for text in in_order(&resource.title) { h2 lang=[text.language.as_deref()] { (text.text) } }
         @for text in in_order(&resource.description).iter().filter(|text| !resource.title.contains(text)) {
@@ -107,9 +108,10 @@ fn facts(language: Language, resource: &Resource) -> Vec<(Words, Vec<String>)> {
     let label = |found: Option<&vocabulary::Concept>, raw: &str| {
         found.map_or_else(|| raw.to_owned(), |concept| concept.label(tag).to_owned())
     };
-    let each = |values: &[String], find: fn(&str) -> Option<&'static vocabulary::Concept>| {
+    let labels = |values: &[String], find: fn(&str) -> Option<&'static vocabulary::Concept>| {
         values.iter().map(|raw| label(find(raw), raw)).collect::<Vec<_>>()
     };
+
     let preferred = language.preferred();
     let publishers = resource
         .publisher
@@ -124,11 +126,13 @@ fn facts(language: Language, resource: &Resource) -> Vec<(Words, Vec<String>)> {
             .collect::<Vec<_>>()
             .join(", ")
     });
+
     let day = |text: &Option<String>| text.clone().into_iter().collect::<Vec<_>>();
-    let period = |one: &Period| {
+    let period = |range: &Period| {
         let end = |text: &Option<String>| text.clone().unwrap_or_else(|| "…".to_owned());
-        format!("{} – {}", end(&one.start), end(&one.end))
+        format!("{} – {}", end(&range.start), end(&range.end))
     };
+
     vec![
         (
             general::LICENCE,
@@ -136,17 +140,17 @@ fn facts(language: Language, resource: &Resource) -> Vec<(Words, Vec<String>)> {
         ),
         (general::PUBLISHER, publishers.collect()),
         (general::CONTACT, contacts.collect()),
-        (general::THEMES, each(&resource.theme, vocabulary::theme)),
+        (general::THEMES, labels(&resource.theme, vocabulary::theme)),
         (general::KEYWORDS, resource.keyword.iter().map(|word| word.text.clone()).collect()),
-        (msg::ACCESS_SHORT, each(&resource.access_rights, vocabulary::access_right)),
-        (msg::FREQUENCY_SHORT, each(&resource.accrual_periodicity, vocabulary::frequency)),
+        (msg::ACCESS_SHORT, labels(&resource.access_rights, vocabulary::access_right)),
+        (msg::FREQUENCY_SHORT, labels(&resource.accrual_periodicity, vocabulary::frequency)),
         (msg::ISSUED, day(&resource.issued)),
         (msg::MODIFIED, day(&resource.modified)),
         (general::PERIOD, resource.temporal.iter().map(period).collect()),
-        (general::PLACE, each(&resource.spatial, vocabulary::place)),
+        (general::PLACE, labels(&resource.spatial, vocabulary::place)),
         (
             general::HIGH_VALUE_DATASETS,
-            each(&resource.hvd_category, vocabulary::high_value_category),
+            labels(&resource.hvd_category, vocabulary::high_value_category),
         ),
         (
             msg::LANGUAGES_SHORT,

@@ -217,6 +217,7 @@ fn held(ui: &AdminUi<'_>, overview: &ReplicaOverview) -> Html {
     let language = ui.language();
     let shown = overview.agencies.iter().take(COPIES_SHOWN);
     let agencies = u64::try_from(overview.agencies.len()).unwrap_or(u64::MAX);
+
     html! {
         section #theirs {
             h2 { (ui.text(msg::THEIRS)) }

@@ -77,7 +77,7 @@ pub(super) fn distribution_texts(one: &DraftDistribution, language: Language) ->
 fn distribution(
     fields: &Fields<'_>,
     number: usize,
-    one: &DraftDistribution,
+    entry: &DraftDistribution,
     is_linked: bool,
 ) -> Html {
     let name = |part: &str| format!("d{number}.{part}");
@@ -85,18 +85,19 @@ fn distribution(
     let formats: Vec<_> = none.iter().copied().chain(FORMATS.map(|key| (key, key))).collect();
     let heading = format!("{} {}", fields.text(msg::DISTRIBUTION), number + 1);
     let title = format!("title_{}", fields.language.tag());
-    let [text, _] = distribution_texts(one, fields.language);
+    let [text, _] = distribution_texts(entry, fields.language);
+
     html! {
         fieldset.part id=(format!("d{number}")) tabindex="-1" {
             legend { (heading) }
-            input type="hidden" name=(name("node")) value=(one.node);
-            (fields.line(Line::new(&name("access_url"), msg::ACCESS_URL, &one.access_url)
+            input type="hidden" name=(name("node")) value=(entry.node);
+            (fields.line(Line::new(&name("access_url"), msg::ACCESS_URL, &entry.access_url)
                 .hint(msg::ACCESS_URL_HINT).kind("url")))
-            (fields.line(Line::new(&name("download_url"), msg::DOWNLOAD_URL, &one.download_url)
+            (fields.line(Line::new(&name("download_url"), msg::DOWNLOAD_URL, &entry.download_url)
                 .hint(msg::DOWNLOAD_URL_HINT).kind("url")))
-            (fields.select(Line::new(&name("format"), general::FORMAT, &one.format), &formats))
+            (fields.select(Line::new(&name("format"), general::FORMAT, &entry.format), &formats))
             (fields.line(Line::new(&name(&title), label_of(&title, true), text)))
-            (more_of_distribution(fields, &name, one, is_linked))
+            (more_of_distribution(fields, &name, entry, is_linked))
             p {
                 button.plain formaction=(saving_path(fields)) name="do" value=(format!("remove-{number}")) {
                     (fields.text(msg::REMOVE_DISTRIBUTION)) span.hidden { " " (heading) }
@@ -110,7 +111,7 @@ fn distribution(
 fn more_of_distribution(
     fields: &Fields<'_>,
     name: &impl Fn(&str) -> String,
-    one: &DraftDistribution,
+    distribution: &DraftDistribution,
     is_linked: bool,
 ) -> Html {
     let licences = [
@@ -120,29 +121,31 @@ fn more_of_distribution(
         ("CC-BY-SA-4.0", "CC BY-SA 4.0"),
         ("other", fields.text(msg::OTHER_LICENCE)),
     ];
-    let times = [
+    let availabilities = [
         ("", fields.text(msg::NOT_STATED)),
         ("STABLE", fields.text(msg::STABLE)),
         ("AVAILABLE", fields.text(msg::AVAILABLE)),
         ("TEMPORARY", fields.text(msg::TEMPORARY)),
         ("EXPERIMENTAL", fields.text(msg::EXPERIMENTAL)),
     ];
-    let own = fields.language;
-    let other = fields.language.other();
-    let [_, description] = distribution_texts(one, own);
-    let [other_title, other_description] = distribution_texts(one, other);
+
+    let own_language = fields.language;
+    let other_language = fields.language.other();
+    let [_, description] = distribution_texts(distribution, own_language);
+    let [other_title, other_description] = distribution_texts(distribution, other_language);
     let parts = [
-        (format!("description_{}", own.tag()), description),
-        (format!("title_{}", other.tag()), other_title),
-        (format!("description_{}", other.tag()), other_description),
-        ("licence".to_owned(), &one.licence),
-        ("licence_other".to_owned(), &one.licence_other),
-        ("availability".to_owned(), &one.availability),
+        (format!("description_{}", own_language.tag()), description),
+        (format!("title_{}", other_language.tag()), other_title),
+        (format!("description_{}", other_language.tag()), other_description),
+        ("licence".to_owned(), &distribution.licence),
+        ("licence_other".to_owned(), &distribution.licence_other),
+        ("availability".to_owned(), &distribution.availability),
     ];
     let is_open = parts.iter().any(|(part, text)| {
         let name = name(part);
         !text.is_empty() || fields.fault(&name).is_some() || fields.kept(&name).is_some()
     });
+
     html! {
         details open[is_open || is_linked] {
             summary { (fields.text(msg::D_MORE)) }
@@ -152,7 +155,7 @@ fn more_of_distribution(
                 @match part.as_str() {
                     "licence" => (fields.select(line, &licences)),
                     "licence_other" => (fields.line(line.kind("url"))),
-                    "availability" => (fields.select(line, &times)),
+                    "availability" => (fields.select(line, &availabilities)),
                     title if title.starts_with("title") => (fields.line(line)),
                     _ => (fields.area(line, 3)),
                 }

@@ -57,9 +57,12 @@ pub(super) fn access(fields: &Fields<'_>, draft: &Draft, has_files: bool) -> Htm
 pub(super) fn time_and_place(fields: &Fields<'_>, draft: &Draft) -> Html {
     let tag = fields.language.tag();
     let none = [("", fields.text(msg::NOT_STATED))];
-    let all = vocabulary::FREQUENCIES.iter().map(|one| (one.code, one.label(tag)));
+    let all =
+        vocabulary::FREQUENCIES.iter().map(|frequency| (frequency.code, frequency.label(tag)));
     let frequencies: Vec<_> = none.into_iter().chain(all).collect();
-    let periods = fields.kept("period_start").filter(|one| one.property == term::DCTERMS_TEMPORAL);
+    let periods =
+        fields.kept("period_start").filter(|kept| kept.property == term::DCTERMS_TEMPORAL);
+
     html! {
         (fields.select(Line::new("frequency", msg::FREQUENCY, &draft.frequency), &frequencies))
         div.pair {
@@ -135,8 +138,9 @@ pub(super) fn more(fields: &Fields<'_>, draft: &Draft) -> Html {
     let languages = [("SWE", msg::SWE), ("ENG", msg::ENG)];
     let mut categories =
         vocabulary::HIGH_VALUE_CATEGORIES.iter().chain(&*vocabulary::HIGH_VALUE_PARTS);
-    let is_unlisted =
-        !draft.high_value.is_empty() && !categories.any(|one| one.code == draft.high_value);
+    let is_unlisted = !draft.high_value.is_empty()
+        && !categories.any(|category| category.code == draft.high_value);
+
     html! {
         (fields.line(Line::new("landing_page", msg::LANDING_PAGE, &draft.landing_page).kind("url")))
         (fields.line(Line::new("conforms_to", msg::CONFORMS_TO, &draft.conforms_to)
@@ -167,9 +171,9 @@ pub(super) fn more(fields: &Fields<'_>, draft: &Draft) -> Html {
                     (msg::HIGH_VALUE_PARTS, &vocabulary::HIGH_VALUE_PARTS),
                 ] {
                     optgroup label=(fields.text(group)) {
-                        @for one in concepts.iter() {
-                            option value=(one.code) selected[one.code == draft.high_value] {
-                                (one.label(tag))
+                        @for concept in concepts.iter() {
+                            option value=(concept.code) selected[concept.code == draft.high_value] {
+                                (concept.label(tag))
                             }
                         }
                     }
@@ -189,6 +193,7 @@ pub(super) fn unchanged(fields: &Fields<'_>) -> Html {
     let others = fields.kept.iter().filter(|kept| !is_shown_elsewhere(kept));
     let (named, unnamed): (Vec<&Kept>, Vec<&Kept>) =
         others.partition(|kept| property(&kept.property).is_some());
+
     let list = |all: &[&Kept]| {
         html! { dl { @for kept in all {
             dt {
@@ -203,6 +208,7 @@ pub(super) fn unchanged(fields: &Fields<'_>) -> Html {
             dd { (values(kept)) }
         } } }
     };
+
     let count = named.len() + unnamed.len();
     html! {
         @if count > 0 {

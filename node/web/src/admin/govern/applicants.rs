@@ -32,36 +32,43 @@ pub(super) fn section(
     duplicates: &[AgencyId],
     may_move: bool,
 ) -> Html {
-    let others = report.applications.iter().filter(|it| it.agency != report.own.agency);
-    let (refused, mut all): (Vec<_>, Vec<_>) = others.partition(|one| one.refused.is_some());
-    all.sort_by_key(|one| &one.name);
-    let refused: Vec<_> = refused.iter().map(|one| (one.name.as_str(), one.agency)).collect();
+    let others =
+        report.applications.iter().filter(|application| application.agency != report.own.agency);
+    let (refused, mut pending): (Vec<_>, Vec<_>) =
+        others.partition(|application| application.refused.is_some());
+    pending.sort_by_key(|application| &application.name);
+    let refused: Vec<_> =
+        refused.iter().map(|application| (application.name.as_str(), application.agency)).collect();
+
     let columns =
         [general::AGENCY, general::ORGANISATION_NUMBER, general::DOMAIN, msg::APPLIED, msg::VOTES];
     let rows = html! {
-        @for one in &all {
-            @let is_duplicate = duplicates.contains(&one.agency);
-            (row(ui, report, one, is_duplicate, may_move.then_some(all.len() == 1)))
+        @for application in &pending {
+            @let is_duplicate = duplicates.contains(&application.agency);
+            (row(ui, report, application, is_duplicate, may_move.then_some(pending.len() == 1)))
         }
     };
+
     let inside = html! {
         (scrolling_table(ui.frame, columns.map(Plain), &rows))
         @if may_move { p.hint { (ui.text(msg::ASK_FIRST)) } (reason(ui, "applicants", None)) }
         p.buttons {
             @if may_move { (button(ui, msg::ADMIT_SELECTED, "", "button")) }
-            @if may_move && all.len() > 1 {
+            @if may_move && pending.len() > 1 {
                 button.button.second #admit-all name="all" value="yes" { (ui.text(msg::ADMIT_ALL)) }
             }
-            @if all.iter().any(|one| !one.domain.is_empty()) {
+            @if pending.iter().any(|application| !application.domain.is_empty()) {
                 button.button.second name="check" value="yes" { (ui.text(msg::CHECK_DOMAINS)) }
             }
         }
     };
-    let waiting: Vec<_> = all.iter().map(|one| (one.name.as_str(), one.agency)).collect();
+
+    let waiting: Vec<_> =
+        pending.iter().map(|application| (application.name.as_str(), application.agency)).collect();
     html! {
-        @if !all.is_empty() {
+        @if !pending.is_empty() {
             section #applications {
-                h2 { (ui.text(msg::APPLICANTS)) " (" (all.len()) ")" }
+                h2 { (ui.text(msg::APPLICANTS)) " (" (pending.len()) ")" }
                 (ui.form(&format!("{PATH}/admit-review"), &[], &inside))
                 @if may_move {
                     details {
@@ -102,32 +109,33 @@ fn reconsider(ui: &AdminUi<'_>, refused: Vec<(&str, AgencyId)>) -> Html {
 fn row(
     ui: &AdminUi<'_>,
     report: &CouncilReport,
-    one: &ApplicationView,
+    application: &ApplicationView,
     is_duplicate: bool,
     is_ticked: Option<bool>,
 ) -> Html {
-    let motions = report.motions.iter().filter(|it| {
-        (it.agency, it.kind, it.progress)
-            == (Some(one.agency), MotionKind::Admit, MotionProgress::Open)
+    let motions = report.motions.iter().filter(|motion| {
+        (motion.agency, motion.kind, motion.progress)
+            == (Some(application.agency), MotionKind::Admit, MotionProgress::Open)
     });
+
     html! {
         tr {
             th scope="row" {
                 @if let Some(is_ticked) = is_ticked {
-                    label { input type="checkbox" name="agency" value=(one.agency) checked[is_ticked]; " " (one.name) }
-                } @else { (one.name) }
-                " " code.quiet { (one.agency.short()) }
+                    label { input type="checkbox" name="agency" value=(application.agency) checked[is_ticked]; " " (application.name) }
+                } @else { (application.name) }
+                " " code.quiet { (application.agency.short()) }
                 @if is_duplicate { br; strong { (ui.text(msg::DUPLICATE)) } }
             }
-            td { (shown::number(ui.frame, &one.organisation_number, one.organisation_number_is_sound)) }
-            td { (domain(ui, one)) }
-            td { (shown::day(ui.frame, one.since)) }
+            td { (shown::number(ui.frame, &application.organisation_number, application.organisation_number_is_sound)) }
+            td { (domain(ui, application)) }
+            td { (shown::day(ui.frame, application.since)) }
             td {
-                @if let Some(motion) = motions.max_by_key(|it| it.votes_for.len()) {
-                    a href=(ui.path(&format!("{PATH}?open={}#motions", one.agency.short()))) {
+                @if let Some(motion) = motions.max_by_key(|motion| motion.votes_for.len()) {
+                    a href=(ui.path(&format!("{PATH}?open={}#motions", application.agency.short()))) {
                         (motion.votes_for.len()) " " (ui.text(general::OF)) " " (motion.needed)
                     }
-                    @if motion.votes_for.iter().any(|it| it.agency == report.own.agency) { ", " (ui.text(msg::YOU_VOTED)) }
+                    @if motion.votes_for.iter().any(|vote| vote.agency == report.own.agency) { ", " (ui.text(msg::YOU_VOTED)) }
                 }
             }
         }
@@ -157,12 +165,17 @@ pub(in crate::admin) async fn review(
     let council = app.council()?;
     let mut new = selection(&fields);
     let mut report = council.report();
+
     if fields.one("check") == "yes" {
-        report.applications.sort_by_key(|one| one.domain_check.as_ref().map(|check| check.at));
-        let agencies = report.applications.iter().map(|one| one.agency.to_string()).collect();
+        report
+            .applications
+            .sort_by_key(|application| application.domain_check.as_ref().map(|check| check.at));
+        let agencies =
+            report.applications.iter().map(|application| application.agency.to_string()).collect();
         tokio::time::timeout(CHECK_FOR, council.check_domains(agencies, now())).await.ok();
         return redirect(signed.language(), PATH, [("done", "domains")], "");
     }
+
     new.all = fields.one("all") == "yes";
     let mut motions: Vec<MotionView> = Vec::new();
     let mut held_back = Vec::new();
@@ -174,10 +187,11 @@ pub(in crate::admin) async fn review(
     if motions.is_empty() && held_back.is_empty() {
         return redirect(signed.language(), PATH, [("fault", "applicants")], "");
     }
+
     let make = move |_: &_, ui: &AdminUi<'_>| {
         let duplicates = council.duplicate_applicants();
         let (passed, open): (Vec<_>, Vec<_>) =
-            motions.iter().partition(|it| it.progress == MotionProgress::Passed);
+            motions.iter().partition(|motion| motion.progress == MotionProgress::Passed);
         let inside = html! {
             @for (heading, group) in [(msg::MEMBERS_AT_ONCE, passed), (msg::NEED_MORE_VOTES, open)] {
                 @if !group.is_empty() {
@@ -185,10 +199,10 @@ pub(in crate::admin) async fn review(
                     ul { @for motion in group { li {
                         input type="hidden" name="agency" value=[motion.agency];
                         strong { (motion.name) }
-                        @if let Some(one) = report.applications.iter().find(|it| Some(it.agency) == motion.agency) {
-                            " " (one.organisation_number) " " (domain(ui, one))
-                            br; code.id { (one.agency) }
-                            @if duplicates.contains(&one.agency) { br; strong { (ui.text(msg::DUPLICATE)) } }
+                        @if let Some(application) = report.applications.iter().find(|it| Some(it.agency) == motion.agency) {
+                            " " (application.organisation_number) " " (domain(ui, application))
+                            br; code.id { (application.agency) }
+                            @if duplicates.contains(&application.agency) { br; strong { (ui.text(msg::DUPLICATE)) } }
                         }
                     } } }
                 }
@@ -196,8 +210,8 @@ pub(in crate::admin) async fn review(
             @if !held_back.is_empty() {
                 h2 { (ui.text(msg::HELD_BACK)) }
                 p { (ui.text(msg::DUPLICATE)) }
-                ul { @for one in report.applications.iter().filter(|it| held_back.contains(&it.agency)) {
-                    li { strong { (one.name) } " " code { (one.agency.short()) } }
+                ul { @for applicant in report.applications.iter().filter(|it| held_back.contains(&it.agency)) {
+                    li { strong { (applicant.name) } " " code { (applicant.agency.short()) } }
                 } }
             }
             p.buttons {
@@ -205,6 +219,7 @@ pub(in crate::admin) async fn review(
                 a href=(ui.path(PATH)) { (ui.text(admin::CANCEL)) }
             }
         };
+
         let form = ui.form(&format!("{PATH}/admit-selected"), &[("reason", &new.reason)], &inside);
         let title = ui.text(msg::ADMIT_THESE);
         Ok(ui.around(title, PATH, &html! { h1 { (title) } (form) }))

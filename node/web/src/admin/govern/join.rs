@@ -152,6 +152,7 @@ pub(in crate::admin) fn progress(
     if !is_applying(report) && way_back.is_none() {
         return html! {};
     }
+
     let is_in_touch = council.is_connected() && (report.is_open || report.charter.is_some());
     html! {
         div.notice #own-application role="status" {

@@ -50,6 +50,7 @@ pub(super) fn form(ui: &AdminUi<'_>, held: &HeldEdition) -> Html {
     let questions = held.questions();
     let id = held.id();
     let text = |words: Words, name: &str| ui.text(words).replace("{}", name);
+
     html! {
         @for (number, question) in questions.iter().enumerate() {
             @let id = format!("answer-{id}-{number}");

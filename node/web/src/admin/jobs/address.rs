@@ -29,12 +29,14 @@ pub(in crate::admin) async fn identify(
 ) -> PageResult {
     let address = address_meant(fields.sent("from").unwrap_or(fields.one("address")));
     let specification = signed.param("specification");
+
     // A URL that is meant for a certain dataset or specification is that of a file.
     let is_placed = [fields.one("dataset"), fields.one("draft"), &specification] != [""; 3];
     let mut catalogue = None;
     if !is_placed && !address.is_empty() {
         catalogue = Box::pin(app.scheduler()?.find_catalogue(&address)).await?;
     }
+
     let Some(catalogue) = catalogue else {
         let others = fields.pairs().filter(|(name, _)| !["source", "from", "file"].contains(name));
         // In the entrance, the field `file` has the name of a file that was chosen for upload.
@@ -44,6 +46,7 @@ pub(in crate::admin) async fn identify(
         let fields = Fields::from_query(&url::query(own.into_iter().chain(others)));
         return Box::pin(connect::begin(app, Submitted { signed, fields })).await;
     };
+
     let others = catalogue.other_publishers.clone();
     let typed = RejectedInput { address: address.clone(), others, ..RejectedInput::default() };
     let shown = signed.show(app, move |_, ui| {

@@ -59,6 +59,7 @@ fn form(ui: &AdminUi<'_>, sources: &[String], fields: &Fields, error: Option<&Jo
     let (field, id) = target(fields).pair();
     let chosen = fields.sent("source").or(sources.first().map(String::as_str)).unwrap_or_default();
     let specification = fields.one("specification");
+
     let name = |source: &str| match source.split_once(':') {
         Some(("database", name)) => format!("{}: {name}", ui.text(msg::DATABASE)),
         Some(("folder", name)) => format!("{}: {name}", ui.text(msg::FOLDER)),
@@ -67,9 +68,11 @@ fn form(ui: &AdminUi<'_>, sources: &[String], fields: &Fields, error: Option<&Jo
     };
     let from =
         |label, hint| controls(ui).line(Line::new("from", label, &job.from).hint(hint).required());
+
     // A URL that is not meant for a certain dataset may lead to a whole catalogue.
     let is_unplaced = chosen.is_empty() && id.is_empty() && specification.is_empty();
     let action = if is_unplaced { super::address::PATH } else { PATH };
+
     let main = html! {
         h1 { (ui.text(msg::CONNECT)) }
         p { (ui.text(msg::LEAD)) }
@@ -119,23 +122,27 @@ pub(super) async fn begin(app: App, Submitted { signed, fields }: Submitted) -> 
         folder if folder.starts_with("folder:") => format!("{folder}/{}", job.from),
         named => named.to_owned(),
     };
+
     let is_job_one_table = fields.one("files") == "table";
     if is_job_one_table || fields.one("files") == "all" {
         NewJob::EVERY_FILE.clone_into(&mut job.file);
     } else if job.file.is_empty() {
         job.file = suggested_name(&job);
     }
+
     signed.about.file(job.label());
     let (dataset, placement) =
         destination(&app, target(&fields), &job.file, signed.language()).await?;
     if let Err(error) = jobs.check_in_place_of(&job, dataset, placement.replaced().as_deref()) {
         return show_form(app, signed, fields, Some(error)).await;
     }
+
     let (sender, result) = watch::channel(None);
     let handle = jobs.handle();
     let run = FirstRun { form: fields, handle: handle.clone(), result };
     let stop = handle.stop.clone();
     app.with_workspace(&signed.key, |workspace| workspace.first_run = Some(run));
+
     let index = app.index.clone();
     let read = async move {
         let Fetched { received, declared, is_paged, name, .. } =
@@ -149,16 +156,17 @@ pub(super) async fn begin(app: App, Submitted { signed, fields }: Submitted) -> 
         } else {
             placement
         };
-        let about = Arrival {
+        let arrival = Arrival {
             declared,
             is_paged,
             job: Some(job.clone()),
             is_job_one_table,
             ..Arrival::default()
         };
-        Ok(WaitingFile::from_upload(&publisher, received, (&name, about), dataset, placement)
+        Ok(WaitingFile::from_upload(&publisher, received, (&name, arrival), dataset, placement)
             .await?)
     };
+
     tokio::spawn(async move {
         tokio::select! {
             result = stop.run_until_cancelled(Box::pin(read)) => drop(sender.send(result)),

@@ -67,6 +67,7 @@ impl Choices {
             };
             column.maps_to.take_if(is_outdated);
         }
+
         // Excluding one column may let another match by its alias, so this repeats. Each round
         // settles at least one column.
         for _ in 0..=table.columns.len() {
@@ -74,9 +75,9 @@ impl Choices {
             let mut is_settled = true;
             for column in &mut table.columns {
                 let term = wanted.get(column.name.as_str()).copied();
-                let matched = mapping.matched.iter().find(|one| one.column == column.name);
+                let matched = mapping.matched.iter().find(|pair| pair.column == column.name);
                 let choice = term.unwrap_or_default();
-                if matched.map(|one| one.term.as_str()) != term
+                if matched.map(|pair| pair.term.as_str()) != term
                     && column.maps_to.as_deref() != Some(choice)
                 {
                     column.maps_to = Some(choice.to_owned());
@@ -139,9 +140,11 @@ fn list(
     let (free, taken): (Vec<_>, Vec<_>) = columns
         .filter(|(_, column)| Some(*column) != chosen)
         .partition(|(_, column)| unmatched.contains(column));
+
     let room = offered.saturating_sub(free.len());
     let groups = [(msg::FREE_COLUMNS, free, offered), (msg::TAKEN_COLUMNS, taken, room)];
     let selected = table.columns.iter().position(|column| Some(column.name.as_str()) == chosen);
+
     html! {
         div.field {
             label for=(name) {
@@ -158,10 +161,10 @@ fn list(
                 @if let Some((index, column)) = selected.zip(chosen) {
                     option value=(index) selected { (cut(column)) }
                 }
-                @for (text, columns, most) in groups {
-                    @if !columns.is_empty() && most > 0 {
+                @for (text, columns, limit) in groups {
+                    @if !columns.is_empty() && limit > 0 {
                         optgroup label=(ui.text(text)) {
-                            @for (index, column) in columns.into_iter().take(most) {
+                            @for (index, column) in columns.into_iter().take(limit) {
                                 option value=(index) { (cut(column)) }
                             }
                         }

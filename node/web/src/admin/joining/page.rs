@@ -81,6 +81,7 @@ fn page(ui: &AdminUi<'_>, target: Chosen<'_>, view: &MappingView, done: &str) ->
         "twice" => Some(msg::CHOSEN_TWICE),
         _ => None,
     };
+
     let title = format!("{} {}", ui.text(msg::MAP_TO), specification.title);
     let main = html! {
         p.by { (file.name()) }

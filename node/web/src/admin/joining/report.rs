@@ -36,9 +36,11 @@ fn details(ui: &AdminUi<'_>, specification: &Specification, report: &Report) -> 
             p.warning role="note" { (ui.text(msg::NOT_USABLE)) }
         };
     }
+
     let mut deviations: Vec<&Deviation> = report.deviations.iter().collect();
     deviations.sort_by_key(|deviation| core::cmp::Reverse(deviation.cells));
     let (first, rest) = deviations.split_at(deviations.len().min(DEVIATIONS_SHOWN));
+
     html! {
         p { (matched_columns(ui, mapping.matched.len(), specification)) }
         @if !report.missing_required.is_empty() {

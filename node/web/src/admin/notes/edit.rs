@@ -105,13 +105,14 @@ pub(in crate::admin) async fn withdraw(
     redirect(signed.language(), super::PATH, [("done", "withdrawn")], "")
 }
 
-fn page(ui: &AdminUi<'_>, id: EntityId, note: &NewNote, why: Option<&ApiError>) -> Html {
+fn page(ui: &AdminUi<'_>, id: EntityId, note: &NewNote, error: Option<&ApiError>) -> Html {
     let form = Form { language: ui.language(), faults: &[], kept: &[] };
-    let found = PersonalData::in_note(note);
+    let signs = PersonalData::in_note(note);
+
     let main = html! {
         h1 { (ui.text(msg::EDIT)) }
-        (refusal(ui, why))
-        (personal_data(ui, &found))
+        (refusal(ui, error))
+        (personal_data(ui, &signs))
         p { (ui.text(msg::IS_PUBLIC)) }
         (ui.form(PATH, &[("id", &id)], &html! {
             @for (number, title) in note.title.iter().enumerate() {
@@ -128,7 +129,7 @@ fn page(ui: &AdminUi<'_>, id: EntityId, note: &NewNote, why: Option<&ApiError>) 
             }
             @if let Some(cost) = &note.cost { (form.line(Line::new("cost", msg::COST, cost))) }
             @if note.kind == NoteKind::Answer { (state_field(&form, note.state)) }
-            (consent(ui, &found))
+            (consent(ui, &signs))
             (ui.submit_or_cancel(general::SAVE, super::PATH))
         }))
         section {

@@ -40,10 +40,12 @@ pub(in crate::admin) async fn list(app: App, signed: SignedIn) -> Response {
         "withdrawn" => Some(msg::IS_TAKEN_DOWN),
         _ => Some(msg::DONE),
     };
+
     let make = move |index: &Index, ui: &AdminUi<'_>| {
         if let Some(received) = chosen {
             return single(index, ui, &received, received.private_answer(), &html! {});
         }
+
         let own = index.own().to_string();
         let asked = index.asked_of_own(NOTES_SHOWN)?;
         let written = NotesRequest::newest(&NoteKind::ALL, NOTES_SHOWN).signed_by(&index.own());
@@ -119,6 +121,7 @@ fn message(
     let Received { id, at, letter, .. } = received;
     let about = letter.about.first().map(|iri| index.subject_of(iri)).transpose()?;
     let field = format!("answer-{id}");
+
     Ok(html! {
         p.by {
             (ui.text(note_words(letter.kind))) " · " (time::day(*at))
@@ -156,6 +159,7 @@ pub(in crate::admin) async fn settle(app: App, submitted: Submitted) -> PageResu
         || reject_with(language, StatusCode::NOT_FOUND, msg::IS_HANDLED, msg::IS_HANDLED_TEXT);
     let inbox = app.inbox.clone().ok_or_else(gone)?;
     let received = inbox.find(fields.one("id")).ok_or_else(gone)?;
+
     let answer = match fields.one("deed") {
         "review" | "own" | "open" => {
             return Box::pin(publishing::submit(app, signed, &fields, inbox, received)).await;
@@ -165,6 +169,7 @@ pub(in crate::admin) async fn settle(app: App, submitted: Submitted) -> PageResu
         "pass" => Some(fields.trimmed("reason", TEXT_CHARS_MAX)),
         _ => Some(fields.one("answer").trim().replace('\r', "")),
     };
+
     let is_stale = fields.sent("shown").is_some_and(|at| at != received.at.to_string());
     let fault = match &answer {
         _ if is_stale && answer.as_deref() != received.private_answer() => {
@@ -174,6 +179,7 @@ pub(in crate::admin) async fn settle(app: App, submitted: Submitted) -> PageResu
         Some(text) if text.chars().count() > TEXT_CHARS_MAX => Some(msg::ANSWER_TOO_LONG),
         _ => None,
     };
+
     if let Some(fault) = fault {
         let page = signed.show(app, move |index, ui| {
             let fault = html! { div.errors role="alert" {
@@ -184,6 +190,7 @@ pub(in crate::admin) async fn settle(app: App, submitted: Submitted) -> PageResu
         });
         return Ok(with_status(page.await, StatusCode::UNPROCESSABLE_ENTITY));
     }
+
     let done = if answer.is_some() { "answered" } else { "yes" };
     let save = move || {
         let saved = match answer {

@@ -19,6 +19,7 @@ pub(super) fn guide(
 ) -> Html {
     let link = |path: &str, text: Words| html! { a href=(ui.path(path)) { (ui.text(text)) } };
     let current = details.current();
+
     let agency = html! {
         @if steps.is_named {
             p {
@@ -30,6 +31,7 @@ pub(super) fn guide(
             (DetailsForm { ui, details, values: &current, faults: &[], is_in_guide: true }.markup())
         }
     };
+
     let data = html! {
         @if steps.has_data {
             p { (link("/share/datasets", msg::SEE_DATASETS)) }
@@ -38,6 +40,7 @@ pub(super) fn guide(
             (file)
         }
     };
+
     let colleagues = html! {
         @if steps.has_colleagues {
             p { (link(govern::PATH, msg::SEE_FEDERATION)) }
@@ -49,6 +52,7 @@ pub(super) fn guide(
             }
         }
     };
+
     html! {
         section #first-steps aria-labelledby="first-steps-title" {
             h2 #first-steps-title { (ui.text(msg::FIRST_STEPS)) }

@@ -99,6 +99,7 @@ pub(super) fn section(ui: &AdminUi<'_>, overview: &ReplicaOverview, outcome: &Ou
     let pins = overview.pins.iter().map(|subject| (subject, "pin", msg::PINNED));
     let exclusions = overview.exclusions.iter().map(|subject| (subject, "exclude", msg::EXCLUDED));
     let total = u64::try_from(overview.pins.len() + overview.exclusions.len()).unwrap_or(u64::MAX);
+
     html! {
         section #rules {
             h2 { (ui.text(msg::RULES)) }
@@ -170,12 +171,14 @@ pub(in crate::admin) async fn change(app: App, submitted: Submitted) -> PageResu
     let rule = fields.one("rule");
     let subject = fields.trimmed("subject", TYPED_CHARS_MAX);
     let is_undo = fields.one("do") == "undo";
+
     let known = word("rule", rule, &RULES)?;
     let (change, verb) = if is_undo {
         (RuleChange::Remove(Some(known)), "undo ")
     } else {
         (RuleChange::Set(known), "")
     };
+
     let is_agency = word("scope", scope, &[("agency", true), ("dataset", false)])?;
     let names: Vec<SubjectName> = if subject.is_empty() {
         Vec::new()
@@ -187,6 +190,7 @@ pub(in crate::admin) async fn change(app: App, submitted: Submitted) -> PageResu
         names.filter_map(|name| name.parse().ok().map(SubjectName::Dataset)).collect()
     };
     signed.about.set_target(format_args!("{verb}{rule} {scope} {subject}"));
+
     let rejected = |error| Outcome::Rejected {
         error,
         scope: scope.to_owned(),
@@ -207,9 +211,10 @@ pub(in crate::admin) async fn change(app: App, submitted: Submitted) -> PageResu
         };
         break;
     }
-    let place = if matches!(outcome, Outcome::Rejected { .. }) { "subject" } else { "" };
+
+    let anchor = if matches!(outcome, Outcome::Rejected { .. }) { "subject" } else { "" };
     app.with_workspace(&signed.key, |workspace| workspace.replica_rule = outcome);
-    redirect(language, PATH, [], place)
+    redirect(language, PATH, [], anchor)
 }
 
 #[cfg(test)]

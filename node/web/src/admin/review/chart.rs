@@ -90,13 +90,19 @@ fn answers<'a>(answer: impl Fn(&str) -> &'a str, fixed: usize) -> String {
 fn panel(form: &Form<'_>, read: &TableSchema) -> Html {
     let spec = current(form.file).unwrap_or_default();
     let drawn = form.main.map_or_default(TableFile::chart_columns);
-    let derived = drawn.iter().filter(|(name, _)| read.columns.iter().all(|it| it.name != *name));
+    let derived =
+        drawn.iter().filter(|(name, _)| read.columns.iter().all(|column| column.name != *name));
     let derived = derived
         .map(|(name, role)| (name, Some(*role), (*role == Role::Measure).then_some(Kind::Number)));
-    let own = read.columns.iter().enumerate().map(|(place, it)| {
-        (&it.name, form.main.and_then(|table| Some(table.fields().get(place)?.role())), it.kind)
+    let own = read.columns.iter().enumerate().map(|(place, column)| {
+        (
+            &column.name,
+            form.main.and_then(|table| Some(table.fields().get(place)?.role())),
+            column.kind,
+        )
     });
     let all: Vec<_> = derived.chain(own).collect();
+
     let list = |none: Option<Words>, is_offered: &dyn Fn(Option<Role>, Option<Kind>) -> bool| {
         let columns = all.iter().filter(|(_, role, kind)| is_offered(*role, *kind));
         let columns = columns.take(OFFERED_MAX).map(|(name, ..)| ((*name).clone(), cut(name)));
@@ -108,6 +114,7 @@ fn panel(form: &Form<'_>, read: &TableSchema) -> Html {
     let lines = list(Some(general::NO_BREAKDOWN), &|role, _| {
         role.is_none_or(|role| role == Role::Category)
     });
+
     let Some((first_axis, _)) = axes.first() else {
         return html! { p #panel { (form.text(msg::NOTHING_TO_DRAW)) } };
     };
@@ -118,6 +125,7 @@ fn panel(form: &Form<'_>, read: &TableSchema) -> Html {
     let operation = operation.map_or("each", |(value, ..)| value);
     let operations = OPERATIONS.map(|(value, _, label)| (value, form.text(label)));
     let by = spec.by.as_deref().unwrap_or_default();
+
     let shown = |name: &str| match name {
         "along" => along.as_str(),
         "measure" => measure,
@@ -128,6 +136,7 @@ fn panel(form: &Form<'_>, read: &TableSchema) -> Html {
             number.and_then(|number| spec.only.values().nth(number)).map_or("", String::as_str)
         }
     };
+
     form.panel(form.text(msg::OWN_CHART), "chart", &html! {
         input type="hidden" name="chart_shown" value=(answers(shown, spec.only.len()));
         (form.select(Line::new("along", msg::ALONG, along).hint(msg::ALONG_HINT), &axes))
@@ -174,6 +183,7 @@ pub(super) fn apply(
     {
         schema.chart_title = Some(title).filter(|title| !title.is_empty());
     }
+
     let spec = current(file).unwrap_or_default();
     let picked = fields.one("candidate");
     let has_new_settings = fields
@@ -189,6 +199,7 @@ pub(super) fn apply(
         let chosen = picked.parse().ok().and_then(|number: usize| offered.get(number));
         schema.chart = chosen.map_or(ChartChoice::None, |chart| ChartChoice::Chosen(chart.spec()));
     }
+
     if *schema != before {
         // Arithmetic is drawn only for a confirmed schema, and the result must show it.
         schema.status = Status::Confirmed;

@@ -299,6 +299,7 @@ fn totals(form: &Form<'_>, shown: &ColumnView<'_>) -> Html {
     let is_stated = |value: &str| shown.schema.meaning.totals.iter().any(|total| total == value);
     let is_likely = |value: &str| !is_stated(value) && shown.totals.iter().any(|it| it == value);
     let has_more = shown.is_category() && shown.has_many_values();
+
     html! {
         @if !values.is_empty() {
             @let name = shown.field("totals");
@@ -484,6 +485,7 @@ fn set_totals(
     let totals = &mut column.meaning.totals;
     let offered = shown.possible_totals();
     totals.retain(|total| !offered.contains(&total.as_str()));
+
     let ticked = |list: &str| -> Vec<String> {
         let is_ticked =
             |number: usize| fields.one(&shown.field(&format!("{list}-{number}"))) == "yes";
@@ -491,10 +493,12 @@ fn set_totals(
         values.map(|(_, value)| (*value).to_owned()).collect()
     };
     totals.splice(..0, ticked("totals"));
-    let denied = &mut column.meaning.not_totals;
-    denied.retain(|value| !offered.contains(&value.as_str()));
-    denied.extend(ticked("ordinary"));
-    denied.retain(|it| !totals.contains(it));
+
+    let not_totals = &mut column.meaning.not_totals;
+    not_totals.retain(|value| !offered.contains(&value.as_str()));
+    not_totals.extend(ticked("ordinary"));
+    not_totals.retain(|it| !totals.contains(it));
+
     let typed = fields.one(&shown.field("total")).trim();
     if typed.is_empty() {
         return;

@@ -141,6 +141,7 @@ impl Edits {
         if schemas.is_none() && rules.is_none() {
             return Ok((file.clone(), effect));
         }
+
         let has_no_table = |file: &WaitingFile| file.schemas.is_empty() && !file.is_unredactable();
         let rules_alone = schemas.as_ref().and(rules.clone());
         let mut changed = Box::pin(file.changed(publisher, schemas, rules)).await?;
@@ -152,9 +153,11 @@ impl Edits {
             }
             return Ok((if has_no_table(&changed) { file.clone() } else { changed }, effect));
         }
+
         if let Some(schemas) = carried.and_then(|stated| with_settings(&changed, &stated)) {
             changed = Box::pin(changed.corrected(publisher, schemas)).await?;
         }
+
         let columns = |file: &WaitingFile| -> usize {
             file.schemas.iter().map(|schema| schema.columns.len()).sum()
         };

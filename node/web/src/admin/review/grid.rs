@@ -162,26 +162,29 @@ fn grid(form: &Form<'_>, sheet: &Sheet) -> Result<Html, QueryError> {
     let field = form.view.filled.and_then(|place| stored.fields().get(place));
     let query = field.map_or_default(values::filled);
     let after = form.view.after.min(stored.rows());
+
     let mut cursor = stored.run(&Request::from(Query { after, limit, ..query }))?;
     let batch = cursor.next_batch()?;
     let end = after + batch.as_ref().map_or(0, |it| it.places().len());
     let total = cursor.total();
+
     let body = batch.map(|batch| rows(form, sheet, stored, batch.table(), batch.places()));
     let body = body.unwrap_or_default();
     let frame = form.ui.frame;
-    let from = |after, label| form.link(View { after, ..form.view }, &form.text(label));
+    let page_link = |after, label| form.link(View { after, ..form.view }, &form.text(label));
+
     Ok(html! {
         (table(form, sheet, &body))
         p.pages {
-            @if after > limit { (from(0, msg::FIRST_PAGE)) }
-            @if after > 0 { (from(after.saturating_sub(limit), PREVIOUS)) }
+            @if after > limit { (page_link(0, msg::FIRST_PAGE)) }
+            @if after > 0 { (page_link(after.saturating_sub(limit), PREVIOUS)) }
             span {
                 @if end > after { (number(frame, after + 1)) "–" (number(frame, end)) " " (form.text(general::OF)) " " }
                 (files::rows(frame, total as u64))
                 @if let Some(field) = field { " " (form.text(msg::WITH_VALUE_IN)) " " (cut(field.key())) }
             }
-            @if end < total { (from(end, NEXT)) }
-            @if end + limit < total { (from(total - limit, msg::LAST_PAGE)) }
+            @if end < total { (page_link(end, NEXT)) }
+            @if end + limit < total { (page_link(total - limit, msg::LAST_PAGE)) }
             @if field.is_some() { (form.link(View { filled: None, after: 0, ..form.view }, &form.text(msg::ALL_ROWS))) }
         }
         @if body.source().contains("class=\"odd\"") { (reading::odd_legend(frame)) }
@@ -193,7 +196,10 @@ fn table(form: &Form<'_>, sheet: &Sheet, body: &Html) -> Html {
         let place = column.place?;
         if form.is_editable() { columns::controls(form, place) } else { None }
     };
-    let all: Vec<_> = shown_columns(form, sheet).map(|(at, it)| (at, it, controls(it))).collect();
+    let all: Vec<_> = shown_columns(form, sheet)
+        .map(|(position, column)| (position, column, controls(column)))
+        .collect();
+
     html! {
         a.skip-part href="#after-sheet" { (form.text(msg::SKIP)) }
         div.rows.grid role="region" tabindex="0" aria-label=(form.file.name()) {
@@ -241,6 +247,7 @@ fn rows(form: &Form<'_>, sheet: &Sheet, stored: &TableFile, batch: &Table, place
             Some((cells, read, has_finding(form, sheet, column)))
         })
         .collect();
+
     let mut first_mark = Some(FIRST_MARK);
     html! {
         @for (row, place) in places.iter().enumerate() { tr {

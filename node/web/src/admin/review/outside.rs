@@ -45,6 +45,7 @@ pub(super) fn show(form: &Form<'_>) -> Html {
     let is_ticked = !form.file.rules().iter().any(drops_outside);
     let range = form.schema().and_then(|schema| CellRange::parse(schema.dialect.range.as_ref()?));
     let mut texts = lines_outside(table);
+
     // The reader shortens long lines, and counts the lines after the first. A file that the node has
     // written has nothing else.
     let is_original = form.file.read.redacted().is_none() && form.file.upload().is_some();
@@ -53,6 +54,7 @@ pub(super) fn show(form: &Form<'_>) -> Html {
     let has_properties = is_original && is_workbook(form.file.name());
     texts.retain(|line| !is_count(line));
     texts.extend(range.iter().flat_map(|range| cells_beside(table, range)));
+
     html! {
         @if !is_ticked || !texts.is_empty() || range.is_some() || has_properties { div.outside.warning[has_more || range.is_some()] {
             @if form.is_editable() {

@@ -59,22 +59,25 @@ pub(in crate::admin) async fn show(app: App, signed: SignedIn) -> PageResult {
     let file = find(&app, &signed, target).ok_or_else(|| ended(&app, &signed, target))?;
     let following = Following::load(&app, &signed, target, &file).await?;
     let saved = find_draft(&app, &signed, &draft);
+
     let asked = Asked {
         view: View::parse(&signed.request.query),
         done: signed.param("done"),
         is_checked: !signed.param("check").is_empty(),
         linked: signed.param("open"),
     };
+
     let node = app.clone();
     let make = move |index: &Index, ui: &AdminUi<'_>| {
         let parts = match &saved {
             Some(saved) => new_dataset(&node, index, ui, saved, &asked)?,
             None => update(&node, index, ui, &dataset, &file, &asked)?,
         };
+
         let sheets = sheets::all(&file);
         let view = if asked.view.sheet < sheets.len() { asked.view } else { View::default() };
         let open = |table| file.read.table_file(table).ok().flatten();
-        let table = sheets.get(view.sheet).and_then(|it| open(it.table?));
+        let table = sheets.get(view.sheet).and_then(|sheet| open(sheet.table?));
         let main = open(0);
         let table = table.as_ref();
         let main = main.as_ref();
@@ -97,10 +100,12 @@ fn new_dataset(
         Outcome::Faults(faults) if asked.is_checked => (faults, Vec::new()),
         Outcome::Faults(_) | Outcome::Moved => (Vec::new(), Vec::new()),
     };
+
     let files = saved.files(index)?;
     let view = FormView::new(saved, &faults, &asked.linked, &files);
     let upload = saved.file.as_ref().and_then(WaitingFile::upload);
     let is_expired = upload.is_some_and(|upload| app.publisher.uploads().arrived(upload).is_err());
+
     Ok(Parts {
         above: html! {
             (dataset_form::summary(ui, &view))
@@ -167,6 +172,7 @@ fn page(
         Chosen::Draft(_) => dataset::PUBLISH_PATH,
         Chosen::Dataset(_) => files::PUBLISH_PATH,
     };
+
     let main = html! {
         form.review.dataset-form #review method="post" action=(ui.path(action)) autocomplete="off" {
             (hidden_fields(ui, target, file))
@@ -197,6 +203,7 @@ fn page(
             (last_step(form, target, parts, done))
         }
     };
+
     let prefix = if parts.has_faults { ui.text(describing::FAULTS_TITLE) } else { "" };
     ui.around(&format!("{prefix}{title}"), "/share/datasets", &main)
 }

@@ -164,12 +164,14 @@ impl Saved {
             )
         };
         let done = |done| Some(("done", done));
+
         if let Some(fault) = self.effect.fault {
             return review(self.view, done(fault), "");
         }
         if let Some(part) = &self.edited_part {
             return review(self.view, Some(("open", part)), part);
         }
+
         if let Some(view) = action.strip_prefix(GO).map(View::parse) {
             let anchor = match (self.view.panel, view.panel) {
                 (before, Some(_)) if before != view.panel => "panel",
@@ -178,15 +180,18 @@ impl Saved {
             };
             return review(view, None, anchor);
         }
+
         if let Some(finding) = action.strip_prefix(FINDING).and_then(|it| it.parse().ok()) {
             let view = blocking(move || Ok(grid::locate(&self.file, finding))).await?;
             return review(view.unwrap_or_default(), None, grid::FIRST_MARK);
         }
+
         let chosen = (action == "specification").then(|| fields.one("specification"));
         if let Some(chosen) = chosen.or(action.strip_prefix("specification:")) {
             let pairs = [target.pair(), ("specification", chosen)];
             return redirect(language, joining::page::PATH, pairs, "");
         }
+
         match action {
             "other-file" => redirect(language, entrance::PATH, [target.pair()], ""),
             "preview" => review(self.view, Some(("check", "1")), ""),
