@@ -49,13 +49,13 @@ pub enum Comparison {
     Exact,
     /// Not equal.
     Differs,
-    /// Has the text in it, whatever the capitals.
+    /// Contains the text, ignoring letter case.
     Contains,
-    /// Has it not.
+    /// Does not contain the text.
     NotContains,
-    /// Begins with the text, whatever the capitals.
+    /// Begins with the text, ignoring letter case.
     StartsWith,
-    /// Ends with it.
+    /// Ends with the text.
     EndsWith,
     /// Greater or equal, in the order of the column.
     Greater,
@@ -73,7 +73,7 @@ pub enum Comparison {
     IsNull,
     /// Has a value.
     IsNotNull,
-    /// A regular expression fits a part of it.
+    /// A regular expression matches a part of the value.
     Matches,
 }
 
@@ -86,7 +86,7 @@ impl Comparison {
 /// The separator between values or column names that may contain commas: ASCII's unit separator.
 pub const BETWEEN: char = '\u{1f}';
 
-/// The words that stand after a column's name and two underscores.
+/// The suffixes that may follow a column's name and two underscores.
 const WORDS: [(&str, Comparison); 23] = [
     ("exact", Comparison::Exact),
     ("differs", Comparison::Differs),
@@ -114,33 +114,33 @@ const WORDS: [(&str, Comparison); 23] = [
     ("notnull", Comparison::IsNotNull),
 ];
 
-/// What a row must have to be in the answer.
+/// A condition that a row must meet.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Filter {
     /// The key of a column.
     pub column: String,
     /// How its values are compared.
     pub comparison: Comparison,
-    /// With what.
+    /// The operand of the comparison.
     pub value: String,
 }
 
-/// A question to a table.
+/// A query of a table: its filters, order, columns and page.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Query {
     /// All of them must hold.
     pub filters: Vec<Filter>,
-    /// Words that a row must have, each in whatever column and capitals.
+    /// Words that a row must contain, each in any column and in any letter case.
     pub search: String,
-    /// The column by whose order rows stand, and whether it is turned round. Rows without a
-    /// value come last either way.
+    /// The column to sort by, and whether the order descends. Rows without a value come last
+    /// either way.
     pub sort: Option<(String, bool)>,
     /// The columns to return, in order; all, if none is named. A name with commas may be split
     /// over consecutive entries.
     pub columns: Vec<String>,
-    /// How many rows are wanted at most.
+    /// The most rows to return.
     pub limit: usize,
-    /// How many rows are passed over.
+    /// The number of rows to skip.
     pub after: usize,
 }
 
@@ -158,7 +158,7 @@ impl Default for Query {
 }
 
 impl Query {
-    /// Reads the parameters of an address: `column__greater=5`, `column=x`, `_search=words`,
+    /// Parses the parameters of a URL: `column__greater=5`, `column=x`, `_search=words`,
     /// `_sort=column`, `_sort_desc=column`, `column__sort=desc`, `_columns=a,b`, `_limit=20`
     /// and `_after=40`.
     pub fn parse<'a>(
@@ -209,6 +209,7 @@ impl Filter {
             found.map(|(_, comparison)| (column, *comparison))
         });
         let (column, comparison) = parts.unwrap_or((name, Comparison::Exact));
+
         let comparison = match (comparison, value.eq_ignore_ascii_case("false")) {
             (Comparison::IsNull, true) => Comparison::IsNotNull,
             (Comparison::IsNotNull, true) => Comparison::IsNull,
@@ -218,7 +219,7 @@ impl Filter {
     }
 }
 
-/// Rows that answer a question.
+/// One page of the rows that match a query.
 #[derive(Debug, Clone)]
 pub struct Page<'t> {
     table: &'t Table,
@@ -227,9 +228,9 @@ pub struct Page<'t> {
     /// The numbers of the rows in another table, if `table` is a batch of that one.
     places: Option<Vec<u32>>,
     left_out: usize,
-    /// How many rows answer the question in all.
+    /// The number of matching rows on all pages.
     pub total: usize,
-    /// What to pass over for the next rows, if there are more.
+    /// The number of rows to skip for the next page, if there is one.
     pub next: Option<usize>,
 }
 
@@ -285,15 +286,16 @@ impl Table {
         Ok(Scan::in_memory(self).matching(query)?.iter_from(0).collect())
     }
 
-    /// Answers a question.
+    /// Runs a query, and returns its page.
     pub fn query(&self, query: &Query) -> Result<Page<'_>, Unanswerable> {
         self.page(query, self.matching(query)?)
     }
 
-    /// Answers a question of which the rows were found.
+    /// Returns a query's page of the `rows` that match it.
     pub fn page(&self, query: &Query, mut rows: Vec<u32>) -> Result<Page<'_>, Unanswerable> {
         let columns = self.select_columns(&query.columns)?;
         let left_out = Scan::in_memory(self).count_left_out(query)?;
+
         let total = rows.len();
         let begin = query.after.min(total);
         let end = begin.saturating_add(query.limit).min(total);
@@ -302,6 +304,7 @@ impl Table {
         {
             sort(&mut rows, column, *is_descending, end);
         }
+
         let rows = rows.get(begin..end).unwrap_or_default().to_vec();
         let next = (end < total).then_some(end);
         Ok(Page { table: self, columns, rows, places: None, left_out, total, next })
@@ -315,17 +318,17 @@ pub(crate) fn too_many(most: usize, swedish: &str, english: &str) -> Unanswerabl
     )))
 }
 
-/// Puts rows in the order of a column, as far as the page goes.
+/// Sorts rows by a column, at least up to the position `end`.
 fn sort(rows: &mut Vec<u32>, column: &Column, is_descending: bool, end: usize) {
-    let place = |row: u32| {
+    let sort_key = |row: u32| {
         let code = column.code(row as usize);
         if is_descending && code < column.ranked { column.ranked - 1 - code } else { code }
     };
-    let mut placed: Vec<(u32, u32)> = rows.iter().map(|row| (place(*row), *row)).collect();
-    if end > 0 && end < placed.len() {
-        placed.select_nth_unstable(end);
-        placed.truncate(end);
+    let mut keyed: Vec<(u32, u32)> = rows.iter().map(|row| (sort_key(*row), *row)).collect();
+    if end > 0 && end < keyed.len() {
+        keyed.select_nth_unstable(end);
+        keyed.truncate(end);
     }
-    placed.sort_unstable();
-    *rows = placed.into_iter().map(|(_, row)| row).collect();
+    keyed.sort_unstable();
+    *rows = keyed.into_iter().map(|(_, row)| row).collect();
 }

@@ -25,7 +25,8 @@ impl Contract {
         let contacts = names(|column| !column.contacts.is_empty());
         let filled = names(ColumnHistory::is_well_filled);
         let numbers = names(|column| !column.medians.is_empty());
-        let (rows, repeats) = (rows::rows_min(main), percent(rows::repeats_max(main)));
+        let rows = rows::rows_min(main);
+        let repeats = percent(rows::repeats_max(main));
         match rule {
             Rule::Columns => {
                 sentence!("Alla kolumner finns kvar{all}.", "All columns are still there{all}.")

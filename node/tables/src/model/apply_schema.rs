@@ -62,7 +62,8 @@ impl Table {
             WarningCode::SchemaMisfit,
             absent.map(|(one, _)| absent_column(one)).collect(),
         );
-        let (mut new, mut mistyped) = (Vec::new(), Vec::new());
+        let mut new = Vec::new();
+        let mut mistyped = Vec::new();
         for (column, stated) in self.columns.iter_mut().zip(stated) {
             let Some(stated) = stated else {
                 new.push(new_column(&column.key));

@@ -52,22 +52,27 @@ impl Batch {
         rows: &[u32],
         bytes_max: usize,
     ) -> Result<Self, usize> {
-        let mut by_row: Vec<(u32, usize)> = rows.iter().copied().zip(0..).collect();
-        by_row.sort_unstable();
-        let sorted: Vec<u32> = by_row.iter().map(|(row, _)| *row).collect();
+        let mut row_positions: Vec<(u32, usize)> = rows.iter().copied().zip(0..).collect();
+        row_positions.sort_unstable();
+        let sorted: Vec<u32> = row_positions.iter().map(|(row, _)| *row).collect();
+
         let mut row_bytes = vec![0; rows.len()];
         let mut located = Vec::new();
         for cells in columns.iter().filter_map(|index| scan.column(*index)) {
             let mut codes = vec![0; rows.len()];
-            for ((_, position), code) in by_row.iter().zip(cells.codes_at(&sorted)) {
-                codes.get_mut(*position).into_iter().for_each(|slot| *slot = code);
+            for ((_, position), code) in row_positions.iter().zip(cells.codes_at(&sorted)) {
+                if let Some(slot) = codes.get_mut(*position) {
+                    *slot = code;
+                }
             }
             let used = renumber(&mut codes, cells.len());
-            let in_order = cells.by_row(&sorted);
-            let spans = in_order.map_or_else(|| cells.spans(&used), |it| it.spans(&sorted));
-            let by_row = in_order.map(|_| {
+
+            let in_row_order = cells.by_row(&sorted);
+            let spans =
+                in_row_order.map_or_else(|| cells.spans(&used), |stored| stored.spans(&sorted));
+            let by_row = in_row_order.map(|_| {
                 let mut indices = vec![0; used.len()];
-                for ((_, position), index) in by_row.iter().zip(0..) {
+                for ((_, position), index) in row_positions.iter().zip(0..) {
                     let slot =
                         codes.get(*position).and_then(|code| indices.get_mut(*code as usize));
                     if let Some(slot) = slot {
@@ -76,22 +81,32 @@ impl Batch {
                 }
                 indices
             });
+
             for (bytes, code) in row_bytes.iter_mut().zip(&codes) {
-                let index = by_row.as_ref().and_then(|it| it.get(*code as usize)).unwrap_or(code);
-                *bytes +=
-                    spans.get(*index as usize).map_or(0, |it| it.end.saturating_sub(it.start));
+                let index =
+                    by_row.as_ref().and_then(|indices| indices.get(*code as usize)).unwrap_or(code);
+                let span = spans.get(*index as usize);
+                *bytes += span.map_or(0, |span| span.end.saturating_sub(span.start));
             }
-            located.push(Located { cells: in_order.unwrap_or(cells), used, spans, by_row, codes });
+            located.push(Located {
+                cells: in_row_order.unwrap_or(cells),
+                used,
+                spans,
+                by_row,
+                codes,
+            });
         }
-        let mut total = 0;
+
+        let mut total_bytes = 0;
         let fits = |bytes: &&u64| {
-            total += **bytes;
-            total <= bytes_max as u64
+            total_bytes += **bytes;
+            total_bytes <= bytes_max as u64
         };
-        let fitting = row_bytes.iter().take_while(fits).count();
-        if fitting < rows.len() {
-            return Err(fitting);
+        let fitting_rows = row_bytes.iter().take_while(fits).count();
+        if fitting_rows < rows.len() {
+            return Err(fitting_rows);
         }
+
         let columns = located.into_iter().map(|Located { cells, used, spans, by_row, codes }| {
             let mut values = cells.values(&spans);
             if let Some(indices) = by_row {
@@ -108,11 +123,15 @@ impl Batch {
 /// codes are below `bound`.
 pub(crate) fn renumber(codes: &mut [u32], bound: u32) -> Vec<u32> {
     let mut used = Vec::new();
-    if bound as usize <= 8 * codes.len() {
+    let is_dense = bound as usize <= 8 * codes.len();
+    if is_dense {
         let mut indices = vec![None; bound as usize];
         for code in &*codes {
-            indices.get_mut(*code as usize).into_iter().for_each(|index| *index = Some(0_u32));
+            if let Some(index) = indices.get_mut(*code as usize) {
+                *index = Some(0_u32);
+            }
         }
+
         let present = (0..).zip(&mut indices).filter(|(_, index)| index.is_some());
         for ((code, index), next) in present.zip(0..) {
             *index = Some(next);
@@ -122,16 +141,17 @@ pub(crate) fn renumber(codes: &mut [u32], bound: u32) -> Vec<u32> {
             *code = indices.get(*code as usize).copied().flatten().unwrap_or(0);
         }
     } else {
+        // Each slot has a code in its upper half, and the code's position in its lower half.
         let mut slots: Vec<u64> =
             codes.iter().zip(0..).map(|(code, at)| u64::from(*code) << 32 | at).collect();
         slots.sort_unstable();
+
         for (equal, index) in slots.chunk_by(|one, next| one >> 32 == next >> 32).zip(0..) {
             used.extend(equal.first().map(|slot| (slot >> 32) as u32));
             for slot in equal {
-                codes
-                    .get_mut((slot & 0xffff_ffff) as usize)
-                    .into_iter()
-                    .for_each(|code| *code = index);
+                if let Some(code) = codes.get_mut((slot & 0xffff_ffff) as usize) {
+                    *code = index;
+                }
             }
         }
     }

@@ -19,16 +19,18 @@ impl Table {
         if let Some(found) = names.iter().map(|name| self.column_index(name)).collect() {
             return Ok(found);
         }
+
         let keys = self.columns.iter().enumerate().filter(|(_, column)| column.key.contains(','));
         let mut split_keys: Vec<(usize, Vec<String>)> = keys
             .map(|(index, column)| (index, column.key.split(',').map(fold_name).collect()))
             .collect();
         split_keys.sort_by_key(|(_, parts)| Reverse(parts.len()));
+
         let folded: Vec<String> = names.iter().map(|name| fold_name(name)).collect();
-        let mut found = Vec::new();
-        let mut at = 0;
-        while let Some(rest @ [name, ..]) = names.get(at..) {
-            let folded = folded.get(at..).unwrap_or_default();
+        let mut indices = Vec::new();
+        let mut position = 0;
+        while let Some(rest @ [name, ..]) = names.get(position..) {
+            let folded = folded.get(position..).unwrap_or_default();
             let longest = split_keys.iter().find(|(_, parts)| folded.starts_with(parts));
             let (index, count) = if let Some((index, parts)) = longest {
                 (*index, parts.len())
@@ -37,21 +39,25 @@ impl Table {
             } else {
                 (self.demand_column(name)?, 1)
             };
-            found.push(index);
-            at += count;
+            indices.push(index);
+            position += count;
         }
-        Ok(found)
+        Ok(indices)
     }
 }
 
 /// Returns the quoted name that the entries begin with, and the number of entries that it covers.
 fn unquote(entries: &[String]) -> Option<(String, usize)> {
-    entries.first().filter(|first| first.trim_start().starts_with('"'))?;
+    if !entries.first()?.trim_start().starts_with('"') {
+        return None;
+    }
+
     let mut quotes = 0;
     let last = entries.iter().position(|entry| {
         quotes += entry.matches('"').count();
         quotes % 2 == 0
     })?;
+
     let joined = entries.get(..=last)?.join(",");
     let name = joined.trim().strip_prefix('"')?.strip_suffix('"')?;
     Some((name.replace("\"\"", "\""), last + 1))

@@ -29,6 +29,7 @@ pub(super) fn mark_equal<'a>(
     let column = cells.column;
     let texts: HashSet<&str> = operands.into_iter().map(str::trim).collect();
     reject_ambiguous(cells, texts.iter().copied())?;
+
     let mut periods = BTreeSet::new();
     let mut ranges = BTreeSet::new();
     for text in &texts {
@@ -38,10 +39,12 @@ pub(super) fn mark_equal<'a>(
             ranges.insert((range.start, range.end));
         }
     }
+
     for period in periods {
         mark_dates(cells, period.start..period.start + period.length, period, wanted);
     }
-    for (start, end) in ranges.into_iter().chain([(column.ranked, cells.len())]) {
+    let unranked = (column.ranked, cells.len());
+    for (start, end) in ranges.into_iter().chain([unranked]) {
         if column.kind.has_ranks() && start < column.ranked {
             wanted.insert_range(start..end);
         } else {
@@ -73,6 +76,7 @@ fn equals_ranked_value(cells: Cells<'_>, operand: &str) -> bool {
         mark_dates(cells, period.start..period.start + period.length, period, &mut within);
         return !within.is_empty();
     }
+
     let mut equal = equal_range(cells, operand).unwrap_or_default();
     equal.any(|code| cells.column.kind.has_ranks() || cells.text(code).trim() == operand)
 }
@@ -88,6 +92,7 @@ pub(super) fn mark_ordered(
     if column.kind == Kind::Text && is_amount(operand) && has_amounts_as_text(cells) {
         return Err(read_as_text(column, operand));
     }
+
     reject_ambiguous(cells, [operand.trim()])?;
     if let Some(period) = period(column, operand) {
         let equal = period.start..period.start + period.length;
@@ -109,27 +114,30 @@ fn reject_ambiguous<'a>(
     if column.kind != Kind::Number || !column.writing.decimal_comma {
         return Ok(());
     }
+
     let has_point = |text: &&str| number::without_unit(text, column.unit()).contains('.');
     let readings = |text: &'a str| {
         let read = |decimal_comma| column.parse(text, Writing { decimal_comma, ..column.writing });
         Some((text, (read(true)?, read(false)?)))
     };
-    let mut doubtful: BTreeMap<_, _> =
+    let mut ambiguous: BTreeMap<_, _> =
         operands.into_iter().filter(has_point).filter_map(readings).collect();
-    if doubtful.is_empty() {
+    if ambiguous.is_empty() {
         return Ok(());
     }
+
     let mut groups_with_points = false;
     cells.each(0..column.ranked, |_, cell| {
         if has_point(&cell) {
             groups_with_points = true;
-            doubtful.remove(cell.trim());
+            ambiguous.remove(cell.trim());
         }
     });
-    let Some((operand, (large, small))) = doubtful.pop_first().filter(|_| groups_with_points)
-    else {
+    if !groups_with_points {
         return Ok(());
-    };
+    }
+    let Some((operand, (large, small))) = ambiguous.pop_first() else { return Ok(()) };
+
     let name = excerpt(column.key());
     let value = excerpt(operand);
     Err(Unanswerable(Refusal::with_hint(
@@ -165,10 +173,18 @@ fn side<T>(comparison: Comparison, equal: Range<T>, all: Range<T>) -> Range<T> {
 
 /// Parses the operand for a date column as a day, week, month, quarter or year.
 pub(crate) fn period(column: &Column, operand: &str) -> Option<Span> {
-    let operand = (column.kind == Kind::Date).then(|| operand.trim())?;
+    if column.kind != Kind::Date {
+        return None;
+    }
+
+    let operand = operand.trim();
     let month_first = column.writing.month_first;
     let is_timestamp = date::span(operand, month_first).is_some_and(|span| span.length < DAY);
-    let days = DayRange::parse(operand, month_first).filter(|_| !is_timestamp)?;
+    if is_timestamp {
+        return None;
+    }
+
+    let days = DayRange::parse(operand, month_first)?;
     Some(Span { start: days.first * DAY, length: days.length() * DAY, offset: 0 })
 }
 
@@ -180,15 +196,17 @@ fn mark_dates(cells: Cells<'_>, bounds: Range<i64>, period: Span, wanted: &mut B
     const WEEK: i64 = 7 * DAY;
     /// Neither rule moves a date this far from its place in the column's order.
     const MARGIN: i64 = 5 * DAY;
+
     if let Some(runs) = cells.day_runs() {
         let within = runs.filter(|(_, day)| bounds.contains(&(day * DAY)));
         return within.for_each(|(codes, _)| wanted.insert_range(codes));
     }
+
     let column = cells.column;
     let span = |text: &str| date::span(text, column.writing.month_first);
     let first_from = |moment: i64| {
         first_where(column.ranked, |code| {
-            span(&cells.text(code)).is_some_and(|it| it.start - it.offset >= moment)
+            span(&cells.text(code)).is_some_and(|cell| cell.start - cell.offset >= moment)
         })
     };
     let [before, start, end, after] = [
@@ -198,6 +216,8 @@ fn mark_dates(cells: Cells<'_>, bounds: Range<i64>, period: Span, wanted: &mut B
         bounds.end.saturating_add(MARGIN),
     ]
     .map(first_from);
+
+    // The dates between the margins are within the bounds. Those in the margins are tested singly.
     wanted.insert_range(start..end);
     for margin in [before..start, start.max(end)..after] {
         cells.each(margin, |code, text| {
@@ -222,10 +242,12 @@ fn equal_range(cells: Cells<'_>, operand: &str) -> Option<Range<u32>> {
             _ => order::compare(&cells.text(code), operand),
         }));
     }
+
     let read_with = |decimal_comma| {
         let writing = Writing { decimal_comma, ..column.writing };
         let rank = column.parse(operand, writing)?;
-        let compare = |code| cells.number(code).map_or(Ordering::Less, |it| it.total_cmp(&rank));
+        let compare =
+            |code| cells.number(code).map_or(Ordering::Less, |number| number.total_cmp(&rank));
         let rounded = range_by(0..column.ranked, compare);
         if column.kind != Kind::Number {
             return Some(rounded);
@@ -236,16 +258,17 @@ fn equal_range(cells: Cells<'_>, operand: &str) -> Option<Range<u32>> {
         // A program that has read 0.10000000000000001 as a float writes it as 0.1.
         Some(if exact.is_empty() && number == Exact::of_float(rank) { rounded } else { exact })
     };
-    let own = read_with(column.writing.decimal_comma);
+
+    let in_column_notation = read_with(column.writing.decimal_comma);
     // Programs write a decimal point whatever the column has, but a cell is equal to its own text.
     if column.writing.decimal_comma && operand.contains('.') {
         let is_cell =
             |mut codes: Range<u32>| codes.any(|code| cells.text(code).trim() == operand.trim());
-        if !own.clone().is_some_and(is_cell) {
-            return read_with(false).or(own);
+        if !in_column_notation.clone().is_some_and(is_cell) {
+            return read_with(false).or(in_column_notation);
         }
     }
-    own.or_else(|| read_with(!column.writing.decimal_comma))
+    in_column_notation.or_else(|| read_with(!column.writing.decimal_comma))
 }
 
 fn range_by(codes: Range<u32>, compare: impl Fn(u32) -> Ordering) -> Range<u32> {
@@ -276,6 +299,7 @@ pub(crate) fn has_amounts_as_text(cells: Cells<'_>) -> bool {
     if column.notation.doubt.is_some() {
         return true;
     }
+
     let codes = (0..column.ranked).step_by(column.ranked as usize / SAMPLE + 1);
     let sample: Vec<_> = codes.map(|code| cells.text(code)).collect();
     // School years such as 2010-11 look like months, and their text order is right.

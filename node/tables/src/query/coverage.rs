@@ -74,8 +74,8 @@ fn is_over_a_third(day: i64, end: i64) -> bool {
 /// a month that ends then is whole.
 fn is_usual(months: &[DatedMonth], test: impl Fn(DayRange) -> bool) -> bool {
     let count = |passes: bool| {
-        let own = months.iter().filter(|(days, _)| test(*days) == passes);
-        own.map(|(_, count)| *count).fold(0, u64::saturating_add)
+        let matching = months.iter().filter(|(days, _)| test(*days) == passes);
+        matching.map(|(_, count)| *count).fold(0, u64::saturating_add)
     };
     count(true) > count(false)
 }
@@ -95,9 +95,9 @@ fn dates_by_month(cells: Cells<'_>) -> Vec<DatedMonth> {
     if let Some(runs) = cells.day_runs() {
         let mut months = BTreeMap::<_, DatedMonth>::new();
         for (codes, day) in runs {
-            let own = DayRange::new(day, day);
-            let (days, count) = months.entry(DayRange::month_of(day)).or_insert((own, 0));
-            *days = days.hull(own);
+            let single_day = DayRange::new(day, day);
+            let (days, count) = months.entry(DayRange::month_of(day)).or_insert((single_day, 0));
+            *days = days.hull(single_day);
             *count += u64::from(codes.end - codes.start);
         }
         let skipped = months.len().saturating_sub(MONTHS_MAX);
@@ -110,18 +110,21 @@ fn dates_by_month(cells: Cells<'_>) -> Vec<DatedMonth> {
     while months.len() < MONTHS_MAX
         && let Some(last) = end.checked_sub(1).and_then(|code| period_at(cells, code))
     {
-        let mut start = 0..end - 1;
-        while !start.is_empty() {
-            let middle = start.start.midpoint(start.end);
-            start = if month_of(middle) == Some(last.widened(1)) {
-                start.start..middle
+        // Binary search for the first date in the month of `last`.
+        let mut candidates = 0..end - 1;
+        while !candidates.is_empty() {
+            let middle = candidates.start.midpoint(candidates.end);
+            candidates = if month_of(middle) == Some(last.widened(1)) {
+                candidates.start..middle
             } else {
-                middle + 1..start.end
+                middle + 1..candidates.end
             };
         }
-        let days = period_at(cells, start.end).map_or(last, |first| first.hull(last));
-        months.push((days, u64::from(end - start.end)));
-        end = start.end;
+
+        let start = candidates.end;
+        let days = period_at(cells, start).map_or(last, |first| first.hull(last));
+        months.push((days, u64::from(end - start)));
+        end = start;
     }
     months.reverse();
     months
@@ -134,7 +137,13 @@ fn period_at(cells: Cells<'_>, code: u32) -> Option<DayRange> {
 /// Returns the whole months of the values with these codes.
 pub(crate) fn months_of(cells: Cells<'_>, codes: &Bits) -> DaySet {
     let mut chosen = Vec::new();
-    cells.each_period(|run, period| chosen.extend(period.filter(|_| codes.count_in(&run) > 0)));
+    cells.each_period(|run, period| {
+        if let Some(period) = period
+            && codes.count_in(&run) > 0
+        {
+            chosen.push(period);
+        }
+    });
     chosen.into_iter().collect::<DaySet>().widened(1)
 }
 
@@ -153,10 +162,10 @@ pub(super) fn selected_days(filter: &Filter, cells: Cells<'_>) -> Result<DaySet,
         (Comparison::StrictlyGreater, Some(period)) => from(period.last + 1),
         (Comparison::Less, Some(period)) => from(period.last + 1).complement(),
         (Comparison::StrictlyLess, Some(period)) => from(period.first).complement(),
-        _ => months_of(
-            cells,
-            &filter.wanted(cells, EXPRESSION_BYTES_MAX / cells.text_bytes().max(1))?,
-        ),
+        _ => {
+            let expression_bytes = EXPRESSION_BYTES_MAX / cells.text_bytes().max(1);
+            months_of(cells, &filter.wanted(cells, expression_bytes)?)
+        }
     })
 }
 
@@ -186,14 +195,16 @@ impl TableFile {
         for (days, _) in &mut months {
             *days = days.widened(1);
         }
+
         let mut counts: Vec<u64> = months.iter().map(|(_, dates)| *dates).collect();
         counts.sort_unstable();
-        let typical = counts.get(counts.len() / 2).copied().unwrap_or(0);
+        let median_dates = counts.get(counts.len() / 2).copied().unwrap_or(0);
         let ordinary: DaySet = months
             .iter()
-            .filter(|(_, dates)| dates * 2 >= typical)
+            .filter(|(_, dates)| dates * 2 >= median_dates)
             .map(|(month, _)| *month)
             .collect();
+
         // In a list of a few events, a month may be empty by chance.
         let is_dense = self.rows() as u64 >= months.len() as u64 * ROWS_A_MONTH_MIN
             || counts.last() == Some(&1);
@@ -208,6 +219,7 @@ impl TableFile {
         let scan = self.scan();
         let cells = scan.named(column)?;
         let periods = periods(cells);
+
         let mut found = Bits::none(self.rows());
         let mut codes = Vec::new();
         for (rows, days) in

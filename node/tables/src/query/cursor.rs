@@ -95,35 +95,40 @@ impl Cursor {
         request: &Request,
         rows: Bits,
     ) -> Result<Self, Unanswerable> {
-        let (before, after) = request.split_filters(file.outline());
+        let (row_query, group_query) = request.split_filters(file.outline());
         let matching_rows = rows.count();
-        let left_out = scan.count_left_out(&before)?;
+        let left_out = scan.count_left_out(&row_query)?;
+
         let mut warnings = request.warnings.clone();
-        warnings.extend(scan.filter_warnings(&before, matching_rows)?);
+        warnings.extend(scan.filter_warnings(&row_query, matching_rows)?);
         let mut about_table = Use::of_request(scan, request, &rows).warnings(scan);
+
         let mut totals = Vec::new();
         let (source, mut selection, fields);
         if request.is_grouped() {
-            let (Grouped { table, fields: all, cautions, totals: of_all }, total) =
-                match group::run(scan, request, &rows) {
-                    Ok(grouped) => (grouped, 0),
-                    Err(refusal) => {
-                        let select =
-                            |groups: &Table| Selection::through_page(groups, request, &after);
-                        group::partitions::group(scan, request, &rows, select)?.ok_or(refusal)?
-                    }
-                };
+            let (grouped, total_groups) = match group::run(scan, request, &rows) {
+                Ok(grouped) => (grouped, 0),
+                // If the groups do not fit in memory together, those of one page still may.
+                Err(refusal) => {
+                    let select =
+                        |groups: &Table| Selection::through_page(groups, request, &group_query);
+                    group::partitions::group(scan, request, &rows, select)?.ok_or(refusal)?
+                }
+            };
+            let Grouped { table, fields: group_fields, cautions, totals: grand_totals } = grouped;
+
             if cautions.iter().any(|warning| warning.is(WarningCode::IncludesTotals)) {
                 about_table.retain(|warning| !warning.is(WarningCode::TotalRow));
             }
             warnings.extend(cautions);
-            totals = of_all;
+            totals = grand_totals;
+
             let groups = Scan::in_memory(&table);
-            selection = Selection::of_request(&groups, request, groups.matching(&after)?)?;
-            selection.total = selection.total.max(total);
-            warnings.extend(groups.filter_warnings(&after, selection.total)?);
+            selection = Selection::of_request(&groups, request, groups.matching(&group_query)?)?;
+            selection.total = selection.total.max(total_groups);
+            warnings.extend(groups.filter_warnings(&group_query, selection.total)?);
             source = Source::Grouped(Box::new(table));
-            fields = selection.fields(&all);
+            fields = selection.fields(&group_fields);
         } else {
             selection = Selection::of_request(scan, request, rows)?;
             source = Source::Stored(file.clone());
@@ -220,7 +225,8 @@ impl Cursor {
     /// Keeps the warnings that meet a condition.
     #[doc(hidden)]
     pub fn retain_warnings(&mut self, is_kept: impl Fn(&Warning) -> bool) {
-        self.table_warnings = self.table_warnings().iter().filter(|it| is_kept(it)).count();
+        self.table_warnings =
+            self.table_warnings().iter().filter(|warning| is_kept(warning)).count();
         self.warnings.retain(is_kept);
     }
 
@@ -255,11 +261,12 @@ impl Cursor {
         if count == 0 {
             return Ok(None);
         }
+
         let scan = self.source.scan();
         let selection = &mut self.selection;
         let batch = loop {
-            match selection.take(&scan, count, if count > 1 { BATCH_BYTES } else { CELL_BYTES_MAX })
-            {
+            let bytes_max = if count > 1 { BATCH_BYTES } else { CELL_BYTES_MAX };
+            match selection.take(&scan, count, bytes_max) {
                 Ok(batch) => break Some(batch),
                 Err(fitting) if count > 1 => count = fitting.max(1),
                 Err(_) => {
@@ -268,6 +275,8 @@ impl Cursor {
                 }
             }
         };
+
+        // A batch that had to shrink grows back by an eighth at a time.
         selection.batch_rows = (count + count / 8 + 1).min(batch_rows(selection.columns.len()));
         scan.finish(Ok(batch))
     }
@@ -294,6 +303,7 @@ impl Selection {
     fn of_request(scan: &Scan<'_>, request: &Request, rows: Bits) -> Result<Self, Unanswerable> {
         let query = &request.query;
         let columns = scan.table.select_columns(&query.columns)?;
+
         let sort =
             request.sort_columns().map(|(name, descends)| SortColumn::new(name, *descends, false));
         let order = match sort.collect::<Vec<_>>().as_slice() {
@@ -343,14 +353,15 @@ impl Selection {
     /// Reads the next `count` rows, or returns how many of them fit `bytes_max`.
     fn take(&mut self, scan: &Scan<'_>, count: usize, bytes_max: usize) -> Result<Batch, usize> {
         while self.found.len() < count {
-            let before = self.found.len();
-            self.find_more(scan, count - before);
-            if self.found.len() == before {
+            let found_before = self.found.len();
+            self.find_more(scan, count - found_before);
+            if self.found.len() == found_before {
                 // The storage has changed or failed since the rows were counted.
                 scan.fail(Damaged::Content);
                 self.found.resize(count, 0);
             }
         }
+
         let rows = self.found.get(..count).unwrap_or_default();
         let batch = Batch::read(scan, &self.columns, rows, bytes_max)?;
         self.found.drain(..count);
@@ -361,17 +372,19 @@ impl Selection {
     fn find_more(&mut self, scan: &Scan<'_>, wanted: usize) {
         let Some(order) = &self.order else {
             let first =
-                self.least.map_or_else(|| self.rows.nth(self.position), |it| it.try_into().ok());
+                self.least.map_or_else(|| self.rows.nth(self.position), |row| row.try_into().ok());
             self.found.extend(self.rows.iter_from(first.unwrap_or(u32::MAX)).take(wanted));
             self.least = self.found.last().map(|row| u128::from(*row) + 1);
             return;
         };
+
         let count = (self.end - self.position - self.found.len()).min(WINDOW);
         let (least, skipped) = match self.least {
             Some(least) => (least, 0),
             None if self.position == 0 || self.end <= WINDOW => (0, self.position),
             None => (order.nth(scan, &self.rows, self.position), 0),
         };
+
         let keys = order.window(scan, &self.rows, least, skipped + count);
         self.least = Some(keys.last().map_or(u128::MAX, |key| key.saturating_add(1)));
         self.found.extend(keys.iter().skip(skipped).map(|key| order.row(*key)));

@@ -46,10 +46,10 @@ impl Scan<'_> {
             }
             let cells = self.named(&filter.column)?;
             let wanted = filter.wanted(cells, 0)?;
-            let (first, common) =
+            let (first_value, common) =
                 by_column.entry(cells.index).or_insert_with(|| (&filter.value, wanted.clone()));
             common.intersect(&wanted);
-            if common.is_empty() && *first != filter.value {
+            if common.is_empty() && *first_value != filter.value {
                 return Ok(Some(about_conflict(&filter.column)));
             }
         }
@@ -61,7 +61,7 @@ impl Scan<'_> {
 fn unmatched_in_list(filter: &Filter, cells: Cells<'_>) -> Option<Warning> {
     let operands = filter.operands(Some(cells));
     let values: Vec<&str> =
-        operands.iter().map(String::as_str).filter(|it| !it.is_empty()).collect();
+        operands.iter().map(String::as_str).filter(|value| !value.is_empty()).collect();
     let absent = compare::without_cell(cells, &values);
     if absent.is_empty() {
         return None;

@@ -26,12 +26,18 @@ pub(super) fn mark(
     let build = |bytes_max| RegexBuilder::new(pattern).size_limit(bytes_max).build();
     let mut is_complete = true;
     let mut mark_by = |matches: &mut dyn FnMut(&str) -> Option<bool>| {
-        cells.each(0..cells.len(), |code, value| match is_complete.then(|| matches(value)) {
-            Some(Some(true)) => wanted.insert(code),
-            Some(Some(false)) => {}
-            Some(None) | None => is_complete = false,
+        cells.each(0..cells.len(), |code, value| {
+            if !is_complete {
+                return;
+            }
+            match matches(value) {
+                Some(true) => wanted.insert(code),
+                Some(false) => {}
+                None => is_complete = false,
+            }
         });
     };
+
     match build(bytes_max) {
         Ok(expression) => mark_by(&mut |value| Some(expression.is_match(value))),
         Err(regex::Error::CompiledTooBig(_)) => {

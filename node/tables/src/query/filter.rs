@@ -32,17 +32,18 @@ impl Scan<'_> {
     /// Counts the rows that fail a query only because an order comparison meets an odd cell.
     pub(crate) fn count_left_out(&self, query: &Query) -> Result<usize, Unanswerable> {
         let ordered =
-            query.filters.iter().take(FILTERS_MAX).filter(|one| one.comparison.is_order());
+            query.filters.iter().take(FILTERS_MAX).filter(|filter| filter.comparison.is_order());
         let columns = ordered.filter_map(|filter| self.named(&filter.column).ok());
-        let mut with_odd: Option<Bits> = None;
+
+        let mut odd_rows: Option<Bits> = None;
         for cells in columns.filter(|cells| cells.column.odd > 0) {
             let mut rows = Bits::all(self.rows);
             let mut odd = Bits::none(cells.len() as usize);
             odd.insert_range(cells.column.odd_codes());
             cells.keep_rows(&mut rows, &odd);
-            with_odd.get_or_insert_with(|| Bits::none(self.rows)).union(&rows);
+            odd_rows.get_or_insert_with(|| Bits::none(self.rows)).union(&rows);
         }
-        with_odd.map_or(Ok(0), |rows| Ok(self.filter(query, rows, true)?.count()))
+        odd_rows.map_or(Ok(0), |rows| Ok(self.filter(query, rows, true)?.count()))
     }
 
     /// Keeps the rows that match a query. With `passes_odd`, odd cells pass order comparisons.
@@ -55,6 +56,7 @@ impl Scan<'_> {
         if query.filters.len() > FILTERS_MAX {
             return Err(too_many(FILTERS_MAX, "villkor", "conditions"));
         }
+
         let expression_bytes = self.expression_bytes_max(query);
         for filter in &query.filters {
             let cells = self.named(&filter.column)?;
@@ -76,30 +78,33 @@ impl Scan<'_> {
         if words.len() > SEARCH_WORDS_MAX {
             return Err(too_many(SEARCH_WORDS_MAX, "ord", "words"));
         }
+
         let is_searched = |cells: &Cells<'_>| {
             let key = cells.column.key();
             key == reserved_columns::PUBLISHER || !self.is_added(key)
         };
         for words in words.chunks((SEARCH_BITS / self.rows.max(1)).max(1)) {
             let finders: Vec<Finder<'_>> = words.iter().map(Finder::new).collect();
-            let mut rows_with = vec![Bits::none(self.rows); words.len()];
+            let mut rows_by_word = vec![Bits::none(self.rows); words.len()];
             for cells in self.columns().filter(is_searched).take_while(|_| !rows.is_empty()) {
-                let mut values_with = vec![Bits::none(cells.len() as usize); words.len()];
+                let mut codes_by_word = vec![Bits::none(cells.len() as usize); words.len()];
                 each_lowercase(cells, |code, value| {
-                    for (finder, values) in finders.iter().zip(&mut values_with) {
+                    for (finder, values) in finders.iter().zip(&mut codes_by_word) {
                         if finder.find(value.as_bytes()).is_some() {
                             values.insert(code);
                         }
                     }
                 });
-                let words = values_with.iter().zip(&mut rows_with);
+
+                let words = codes_by_word.iter().zip(&mut rows_by_word);
                 for (values, found) in words.filter(|(values, _)| !values.is_empty()) {
-                    let mut here = rows.clone();
-                    cells.keep_rows(&mut here, values);
-                    found.union(&here);
+                    let mut matching = rows.clone();
+                    cells.keep_rows(&mut matching, values);
+                    found.union(&matching);
                 }
             }
-            for found in &rows_with {
+
+            for found in &rows_by_word {
                 rows.intersect(found);
             }
         }
@@ -109,10 +114,11 @@ impl Scan<'_> {
     /// Returns how large a regular expression may be without an automaton: the more text all of
     /// them are tried on, the smaller.
     fn expression_bytes_max(&self, query: &Query) -> usize {
-        let tried = query.filters.iter().filter(|one| one.comparison == Comparison::Matches);
-        let columns = tried.filter_map(|filter| self.named(&filter.column).ok());
-        let text: usize = columns.map(|cells| cells.text_bytes()).sum();
-        (EXPRESSION_WORK_MAX / text.max(1)).min(EXPRESSION_BYTES_MAX)
+        let expressions =
+            query.filters.iter().filter(|filter| filter.comparison == Comparison::Matches);
+        let columns = expressions.filter_map(|filter| self.named(&filter.column).ok());
+        let text_bytes: usize = columns.map(|cells| cells.text_bytes()).sum();
+        (EXPRESSION_WORK_MAX / text_bytes.max(1)).min(EXPRESSION_BYTES_MAX)
     }
 }
 
@@ -138,13 +144,14 @@ impl Filter {
         expression_bytes: usize,
     ) -> Result<Bits, Unanswerable> {
         let mut wanted = Bits::none(cells.len() as usize);
-        let by_text = |wanted: &mut Bits, holds: &dyn Fn(&str) -> bool| {
+        let mark_by_text = |wanted: &mut Bits, holds: &dyn Fn(&str) -> bool| {
             each_lowercase(cells, |code, value| {
                 if holds(value) {
                     wanted.insert(code);
                 }
             });
         };
+
         // Cells are stored in this form.
         let operand: String = self.value.nfc().collect();
         let lowercase = operand.to_lowercase();
@@ -158,10 +165,12 @@ impl Filter {
             }
             Comparison::Contains | Comparison::NotContains => {
                 let finder = Finder::new(&lowercase);
-                by_text(&mut wanted, &|value| finder.find(value.as_bytes()).is_some());
+                mark_by_text(&mut wanted, &|value| finder.find(value.as_bytes()).is_some());
             }
-            Comparison::StartsWith => by_text(&mut wanted, &|value| value.starts_with(&lowercase)),
-            Comparison::EndsWith => by_text(&mut wanted, &|value| value.ends_with(&lowercase)),
+            Comparison::StartsWith => {
+                mark_by_text(&mut wanted, &|value| value.starts_with(&lowercase));
+            }
+            Comparison::EndsWith => mark_by_text(&mut wanted, &|value| value.ends_with(&lowercase)),
             Comparison::Matches => {
                 expression::mark(cells, &operand, expression_bytes, &mut wanted)?;
             }
@@ -175,6 +184,7 @@ impl Filter {
                 compare::mark_ordered(cells, self.comparison, &operand, &mut wanted)?;
             }
         }
+
         let is_negated = matches!(
             self.comparison,
             Comparison::Differs

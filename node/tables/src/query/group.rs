@@ -74,6 +74,7 @@ pub(crate) fn run<'s>(
     if columns > FILTERS_MAX {
         return Err(too_many(FILTERS_MAX, "grupper och beräkningar", "groups and aggregates"));
     }
+
     let groups_max = groups_max(request);
     let levels = levels(scan, request)?;
     let mut accumulators = accumulators(scan, request)?;
@@ -82,30 +83,34 @@ pub(crate) fn run<'s>(
 
     // The rows of each group are counted only if some cell may be missing from it.
     let may_lack_cells = !levels.is_empty() && accumulators.iter().any(Accumulator::may_lack_cells);
-    let mut sizes = may_lack_cells.then(|| Accumulator::new(None, Function::Count)).transpose()?;
+    let mut row_counts =
+        may_lack_cells.then(|| Accumulator::new(None, Function::Count)).transpose()?;
     let numbering = Numbering::new(rows, &keys, groups_max, |block, positions, ids, count| {
-        for accumulator in accumulators.iter_mut().chain(&mut sizes) {
+        for accumulator in accumulators.iter_mut().chain(&mut row_counts) {
             accumulator.add(block.clone(), positions, ids, count);
         }
         checks.add(&block, positions, ids, count);
     });
     let numbering = numbering.ok_or_else(|| too_many_groups(groups_max))?;
+
     let mut room = GROUP_TEXT_BYTES_MAX;
     let (mut results, merging) = key::columns(&levels, numbering, &mut room)?;
     let cautions = checks.warnings(&accumulators, &merging, rows);
-    let as_one = Merging { targets: vec![0; merging.targets.len()], groups: 1 };
+
+    let single_group = Merging { targets: vec![0; merging.targets.len()], groups: 1 };
     let mut totals = Vec::new();
     for accumulator in accumulators {
         if checks.has_total(&accumulator, &levels, &cautions) {
             let (column, field) =
-                accumulator.clone().into_column(&as_one, rows.count(), &mut room)?;
+                accumulator.clone().into_column(&single_group, rows.count(), &mut room)?;
             totals.push((field, column.value(0).to_owned()));
         }
-        let incomplete = sizes.as_ref().map(|all| accumulator.incomplete_sums(all, &merging));
+        let incomplete = row_counts.as_ref().map(|all| accumulator.incomplete_sums(all, &merging));
         let (column, mut field) = accumulator.into_column(&merging, rows.count(), &mut room)?;
         field.incomplete_sums = incomplete.unwrap_or_default();
         results.push((column, field));
     }
+
     let (columns, fields): (Vec<Column>, Vec<Field>) = results.into_iter().unzip();
     let mut table = scan.table.with_columns(columns, merging.groups);
     table.primary_key = Vec::new();
@@ -127,8 +132,11 @@ pub(crate) fn cautions(
     {
         return Ok(grouped.cautions);
     }
+
     let has_gaps = |input: Input<'_>| input.field.column.ranked < input.cells.len();
-    if checks.needs_groups() || accumulators.iter().filter_map(|it| it.input).any(has_gaps) {
+    let needs_pass = checks.needs_groups()
+        || accumulators.iter().filter_map(|accumulator| accumulator.input).any(has_gaps);
+    if needs_pass {
         Numbering::new(rows, &[], 1, |block, positions, ids, count| {
             for accumulator in &mut accumulators {
                 accumulator.add(block.clone(), positions, ids, count);
@@ -172,6 +180,7 @@ fn accumulators<'s>(
             _ if *function == Function::Per => return Err(needs_divisor(column)),
             _ => Accumulator::new(input, *function)?,
         };
+
         let key = accumulator.aggregate.key();
         match accumulators.iter().find(|other| other.aggregate.key() == key) {
             Some(same) if same.aggregate == accumulator.aggregate => {}
@@ -179,8 +188,10 @@ fn accumulators<'s>(
             None => accumulators.push(accumulator),
         }
     }
-    let listing = accumulators.iter_mut().filter_map(Accumulator::room).count();
-    accumulators.iter_mut().filter_map(Accumulator::room).for_each(|room| *room /= listing);
+
+    // The aggregates that hold values share one limit equally.
+    let holders = accumulators.iter_mut().filter_map(Accumulator::room).count();
+    accumulators.iter_mut().filter_map(Accumulator::room).for_each(|room| *room /= holders);
     Ok(accumulators)
 }
 

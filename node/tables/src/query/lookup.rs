@@ -10,12 +10,14 @@ impl TableFile {
     pub fn possible_totals(&self, name: &str) -> Result<Vec<String>, QueryError> {
         let scan = self.scan();
         let cells = scan.named(name)?;
+
         let facts = self.field(name).map(|field| &field.facts).into_iter();
         let codes = facts.flat_map(|facts| facts.stated_totals.iter().chain(&facts.likely_totals));
         let mut codes: Vec<u32> = codes.copied().collect();
         if let Some(measure) = scan.columns().find(|cells| cells.role() == Role::Measure) {
             codes.extend(Detector::new(&scan, measure).unlabelled(cells).into_keys());
         }
+
         codes.sort_unstable();
         codes.dedup();
         let values = codes.into_iter().map(|code| cells.text(code).into_owned()).collect();

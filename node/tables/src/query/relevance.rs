@@ -59,7 +59,7 @@ impl<'r> Use<'r> {
             columns.extend(scan.table.select_columns(&query.columns).unwrap_or_default());
         }
 
-        let computed = request.aggregates.iter().filter(|one| !is_count(one));
+        let computed = request.aggregates.iter().filter(|aggregate| !is_count(aggregate));
         let ordered = query.filters.iter().filter(|filter| filter.comparison.is_order());
         let compared = positions(scan, ordered.map(|filter| &*filter.column));
         let counted = positions(scan, computed.flat_map(Aggregate::columns));
@@ -73,12 +73,15 @@ impl<'r> Use<'r> {
 
     fn meets(&self, scan: &Scan<'_>, warning: &Warning) -> bool {
         if let Some(cells) = warning.column.as_ref().and_then(|name| scan.named(name).ok()) {
-            return warning.is_any_of(&ABOUT_ROWS)
-                || (self.columns.contains(&cells.index)
-                    && (!warning.is(WarningCode::OddCells) || self.meets_odd_cells(cells)));
+            if warning.is_any_of(&ABOUT_ROWS) {
+                return true;
+            }
+            let is_used = self.columns.contains(&cells.index);
+            return is_used && (!warning.is(WarningCode::OddCells) || self.meets_odd_cells(cells));
         }
+
         // One warning stands for all columns after the first few with the same fault.
-        let has_own = |cells: &Cells<'_>| {
+        let has_own_warning = |cells: &Cells<'_>| {
             let mut same = scan.table.warnings.iter().filter(|other| other.code == warning.code);
             same.any(|other| other.column.as_deref() == Some(cells.column.key()))
         };
@@ -86,7 +89,8 @@ impl<'r> Use<'r> {
             .columns
             .iter()
             .filter_map(|index| scan.column(*index))
-            .filter(|cells| !has_own(cells));
+            .filter(|cells| !has_own_warning(cells));
+
         if warning.is(WarningCode::OddCells) {
             others.any(|cells| self.meets_odd_cells(cells))
         } else if warning.is_any_of(&READ_AS_TEXT) {
@@ -108,6 +112,7 @@ impl<'r> Use<'r> {
         if self.is_list && self.compared.contains(&cells.index) {
             return true;
         }
+
         let mut odd = Bits::none(cells.len() as usize);
         odd.insert_range(cells.column.odd_codes());
         let mut rows = self.rows.clone();

@@ -131,14 +131,15 @@ impl Request {
 
     /// Returns the query of the table's rows, and the filters on its aggregates.
     pub(crate) fn split_filters(&self, table: &Table) -> (Query, Query) {
-        let mut before = self.query.clone();
-        let mut after = Query::default();
+        let mut row_query = self.query.clone();
+        let mut group_query = Query::default();
         if self.is_grouped() {
-            (after.filters, before.filters) = before.filters.into_iter().partition(|filter| {
-                is_grouping_parameter(&filter.column) && table.column(&filter.column).is_none()
-            });
+            (group_query.filters, row_query.filters) =
+                row_query.filters.into_iter().partition(|filter| {
+                    is_grouping_parameter(&filter.column) && table.column(&filter.column).is_none()
+                });
         }
-        (before, after)
+        (row_query, group_query)
     }
 
     pub(crate) fn parse<'a>(
@@ -149,7 +150,11 @@ impl Request {
         let mut others = Vec::new();
         for (name, value) in parameters {
             let is_flag = ["", "true", "1", "on"].contains(&value);
-            match split(name).filter(|_| table.column(name).is_none()) {
+            let grouping = match split(name) {
+                Some(grouping) if table.column(name).is_none() => Some(grouping),
+                _ => None,
+            };
+            match grouping {
                 Some((column, Some(Function::Per))) if !value.is_empty() => {
                     request.aggregates.push(Aggregate::per(column, value));
                 }
@@ -168,6 +173,7 @@ impl Request {
                 None if value.is_empty() && is_unknown_function(table, name) => {
                     return Err(no_function(name));
                 }
+                // Forms submit their empty fields. Only the tests for missing values need no value.
                 None if value.is_empty() && !name.ends_with("null") && !name.ends_with("blank") => {
                 }
                 None if matches!(name, "_then_sort" | "_then_sort_desc") => {
@@ -176,6 +182,7 @@ impl Request {
                 None => others.push((name, value)),
             }
         }
+
         request.query = Query::parse(others)?;
         Ok(request)
     }

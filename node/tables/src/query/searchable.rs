@@ -80,17 +80,21 @@ pub fn values(tables: &[TableFile], budget_bytes: usize) -> Result<Vec<ColumnVal
             let values = names(cells, table.rows());
             let mut found = ColumnValues { table: index, column, values };
             found.shrink_to(budget_bytes);
-            columns.extend(Some(found).filter(|found| !found.values.is_empty()));
+            if !found.values.is_empty() {
+                columns.push(found);
+            }
         }
         scan.finish(Ok(()))?;
     }
+
+    // The cheapest columns go first, so that what they do not need is shared among the rest.
     let mut by_cost: Vec<&mut ColumnValues> = columns.iter_mut().collect();
     by_cost.sort_by_cached_key(|column| column.cost_bytes());
-    let mut left = budget_bytes;
+    let mut bytes_left = budget_bytes;
     let count = by_cost.len();
     for (done, column) in by_cost.into_iter().enumerate() {
-        column.shrink_to(left / (count - done));
-        left -= column.cost_bytes();
+        column.shrink_to(bytes_left / (count - done));
+        bytes_left -= column.cost_bytes();
     }
     columns.retain(|column| !column.values.is_empty());
     Ok(columns)
@@ -117,6 +121,7 @@ fn names(cells: Cells<'_>, rows: usize) -> Vec<(String, u32)> {
             }
         }
     }
+
     // Filters ignore the spaces around a cell.
     let mut names: BTreeMap<String, u32> = BTreeMap::new();
     cells.each(0..cells.len(), |code, text| {
@@ -125,6 +130,7 @@ fn names(cells: Cells<'_>, rows: usize) -> Vec<(String, u32)> {
             *names.entry(text.trim().to_owned()).or_default() += count;
         }
     });
+
     let mut names = Vec::from_iter(names);
     names.sort_by_key(|(text, rows)| (Reverse(*rows), text.len()));
     names
@@ -140,6 +146,7 @@ fn is_name(text: &str) -> bool {
     } else {
         longest >= Some(3) && text.contains(char::is_whitespace)
     };
+
     has_word
         && digits <= DIGITS_MAX
         && text.chars().count() <= VALUE_CHARS_MAX

@@ -88,6 +88,7 @@ impl Order {
         let row_bits = bits(scan.rows);
         let row_mask = if ties_descend { (1 << row_bits) - 1 } else { 0 };
         let mut order = Self { columns: Vec::new(), row_bits, key_bits: row_bits, row_mask };
+
         for (position, SortColumn { column, descends, missing_first }) in
             sort.iter().copied().enumerate()
         {
@@ -95,6 +96,7 @@ impl Order {
             if order.columns.iter().any(|column| column.index == index) {
                 continue;
             }
+
             order.key_bits += bits(scan.named(column)?.len() as usize);
             if order.key_bits >= u128::BITS {
                 return Err(Unanswerable(Refusal::with_hint(
@@ -138,6 +140,7 @@ impl Order {
                     *key = *key << bits | u128::from(*place);
                 }
             }
+
             for (key, position) in keys.iter_mut().zip(positions) {
                 *key = *key << self.row_bits
                     | ((block.start + *position as usize) as u128 ^ self.row_mask);
@@ -168,6 +171,7 @@ impl Order {
                 }
             }
         });
+
         kept.sort_unstable();
         kept.truncate(count);
         kept
@@ -183,13 +187,16 @@ impl Order {
             self.each_block(scan, rows, |keys| {
                 let digits = keys.iter().filter_map(|key| (key >> shift).checked_sub(prefix));
                 for digit in digits.filter_map(|digit| usize::try_from(digit).ok()) {
-                    counts.get_mut(digit).into_iter().for_each(|rows| *rows += 1);
+                    if let Some(keys_with_digit) = counts.get_mut(digit) {
+                        *keys_with_digit += 1;
+                    }
                 }
             });
+
             let mut digit = 0;
             while let Some(left) = counts.get(digit).and_then(|rows| count.checked_sub(*rows)) {
                 count = left;
-                digit = digit + 1;
+                digit += 1;
             }
             prefix |= digit as u128;
         }
@@ -208,10 +215,10 @@ pub(crate) fn first_spellings(cells: Cells<'_>) -> Vec<u32> {
         let mut rank = None;
         let exact = |text: &str| column.exact(text, column.writing);
         cells.each(0..column.ranked, |code, text| {
-            let own = column.parse(text, column.writing);
-            if own != rank || exact(text) != exact(&spelling) {
+            let current_rank = column.parse(text, column.writing);
+            if current_rank != rank || exact(text) != exact(&spelling) {
                 first = code;
-                rank = own;
+                rank = current_rank;
                 text.clone_into(&mut spelling);
             }
             firsts.push(first);

@@ -100,9 +100,12 @@ impl TableFile {
         let scan = self.scan();
         let columns = columns.iter().map(|name| self.outline().demand_column(name));
         let columns = columns.collect::<Result<Vec<usize>, _>>()?;
-        let order = (ties_descend || !sort.is_empty())
-            .then(|| Order::new(&scan, sort, ties_descend).map(|order| order.by_value(&scan)));
-        let order = scan.finish(order.transpose())?;
+        let order = if ties_descend || !sort.is_empty() {
+            Order::new(&scan, sort, ties_descend).map(|order| Some(order.by_value(&scan)))
+        } else {
+            Ok(None)
+        };
+        let order = scan.finish(order)?;
         Ok(Cursor::of_rows(self, Selection::new(rows.0, columns, order, page)))
     }
 }
@@ -125,6 +128,7 @@ fn distinct(scan: &Scan<'_>, rows: &Bits, columns: &[&str]) -> Result<Bits, Unan
                 }
             }
         });
+
         if firsts.len() > DISTINCT_ROWS_MAX {
             return Err(Unanswerable(Refusal::with_hint(
                 sentence!(
@@ -135,6 +139,7 @@ fn distinct(scan: &Scan<'_>, rows: &Bits, columns: &[&str]) -> Result<Bits, Unan
             )));
         }
     }
+
     let mut firsts = Bits::none(scan.rows);
     for first in groups {
         firsts.insert(first);

@@ -32,9 +32,9 @@ pub struct Portion {
 
 impl core::iter::Sum for Portion {
     fn sum<I: Iterator<Item = Self>>(portions: I) -> Self {
-        portions.fold(Self::default(), |all, one| Self {
-            rows: all.rows.saturating_add(one.rows),
-            sum: all.sum + one.sum,
+        portions.fold(Self::default(), |all, portion| Self {
+            rows: all.rows.saturating_add(portion.rows),
+            sum: all.sum + portion.sum,
         })
     }
 }
@@ -151,38 +151,46 @@ impl TableFile {
     ) -> Result<Tally, QueryError> {
         let scan = self.scan();
         let parts = self.part_ranges();
-        let first_of = |function| request.aggregates.iter().find(|one| one.function == function);
-        let has_any = |functions: &[Function]| functions.iter().any(|one| first_of(*one).is_some());
+        let first_of =
+            |function| request.aggregates.iter().find(|aggregate| aggregate.function == function);
+        let has_any =
+            |functions: &[Function]| functions.iter().any(|function| first_of(*function).is_some());
         let summed = first_of(Function::Sum).and_then(|sum| scan.named(&sum.column).ok());
         let measure = Measure::new(summed, 0);
+
         conditions.extend(conditions::of_groups(self, request));
         let (unjudged, unjudged_columns) = conditions::unjudged(&scan, &parts, &conditions)?;
         let unread = unread(&scan, request, &rows.0, &parts);
-        let files = parts.iter().zip(portions(&measure, &unjudged, &parts)).zip(unread).map(
-            |((part, unjudged), unread)| FileTally {
-                selected: rows.0.count_in(part),
-                unread,
-                unjudged,
-                ..FileTally::default()
-            },
-        );
+        let counts = parts.iter().zip(portions(&measure, &unjudged, &parts)).zip(unread);
+        let files = counts.map(|((part, unjudged), unread)| FileTally {
+            selected: rows.0.count_in(part),
+            unread,
+            unjudged,
+            ..FileTally::default()
+        });
         let mut files: Vec<_> = files.collect();
+
         for (kind, repeated) in self.repeats(&scan, &rows.0, &mut files)? {
             for (file, portion) in files.iter_mut().zip(portions(&measure, &repeated, &parts)) {
-                file.repeats.extend((portion.rows > 0).then_some((kind, portion)));
+                if portion.rows > 0 {
+                    file.repeats.insert(kind, portion);
+                }
             }
         }
+
         let other_days = conditions::on_other_days(&scan, &parts, &rows.0, &conditions, &scope)?;
         for (file, part) in files.iter_mut().zip(&parts) {
             file.has_other_days = other_days.count_in(part) > 0;
             file.has_last_row_and_more = file.selected > 1 && rows.0.contains(part.end - 1);
         }
+
         if scan.is_combined() && !scan.has_publishers() {
             let admitted = conditions::admitted_files(&scan, &parts, &conditions)?;
             for (file, part) in files.iter_mut().zip(&parts) {
                 file.is_ruled_out = !admitted.contains(part.start);
             }
         }
+
         let keyed =
             |group: &GroupBy| Some(GroupBy::new(self.field(&group.column)?.key(), group.period));
         let tested =
@@ -194,6 +202,7 @@ impl TableFile {
             scan.named(name).is_ok_and(|cells| !masked(cells, &unjudged).is_empty())
         };
         let masked_columns = unjudged_columns.iter().filter(is_masked).cloned().collect();
+
         let tally = Tally {
             columns: used.filter_map(|name| Some(self.field(name)?.key().to_owned())).collect(),
             files,
@@ -225,36 +234,39 @@ impl TableFile {
             found.entry(Repeat::InFile).and_modify(|copies| remove_masked(scan, copies));
             return Ok(found);
         }
-        let mut keyed = Bits::default();
+
+        let mut same_key = Bits::default();
         let mut publishers = Vec::new();
         if scan.has_publishers() {
             if let Some(marks) = scan.named(DUPLICATE).ok().filter(|marks| marks.column.ranked > 1)
             {
-                keyed = rows.clone();
-                marks.keep_where(&mut keyed, |code| marks.text(code) == "true");
+                same_key = rows.clone();
+                marks.keep_where(&mut same_key, |code| marks.text(code) == "true");
             }
             let starts: Vec<u32> = self.part_ranges().iter().map(|part| part.start).collect();
             publishers = scan.named(PUBLISHER)?.codes_at(&starts);
         }
+
         self.each_copy(rows, |original, copy| {
-            let [source, own] =
+            let [original_file, copy_file] =
                 [original, copy].map(|row| self.part_ends().partition_point(|end| *end <= row));
-            let kind = if source == own {
+            let kind = if original_file == copy_file {
                 Repeat::InFile
-            } else if publishers.get(source) == publishers.get(own) {
+            } else if publishers.get(original_file) == publishers.get(copy_file) {
                 Repeat::AtPublisher
             } else {
                 Repeat::Elsewhere
             };
-            if let Some(file) = files.get_mut(source) {
+            if let Some(file) = files.get_mut(original_file) {
                 file.is_copied |= kind == Repeat::Elsewhere;
             }
-            if !keyed.contains(copy) {
+            if !same_key.contains(copy) {
                 found.entry(kind).or_insert_with(|| Bits::none(scan.rows)).insert(copy);
             }
         })?;
+
         found.entry(Repeat::InFile).and_modify(|copies| remove_masked(scan, copies));
-        found.insert(Repeat::Key, keyed);
+        found.insert(Repeat::Key, same_key);
         Ok(found)
     }
 }
@@ -282,14 +294,15 @@ fn portions(measure: &Measure<'_>, rows: &Bits, parts: &[Range<u32>]) -> Vec<Por
 /// Counts in each file the rows that lack a number or a date in a column that is aggregated.
 fn unread(scan: &Scan<'_>, request: &Request, rows: &Bits, parts: &[Range<u32>]) -> Vec<u64> {
     let mut unread = Bits::none(scan.rows);
-    let computed = request.aggregates.iter().filter(|one| !conditions::is_count(one));
+    let computed = request.aggregates.iter().filter(|aggregate| !conditions::is_count(aggregate));
     let columns: BTreeSet<usize> = computed
         .flat_map(Aggregate::columns)
         .filter_map(|name| scan.table.column_index(name))
         .collect();
+
     let is_whole_column = columns.len() == 1 && parts.len() == 1 && rows.count() == scan.rows;
     for cells in columns.into_iter().filter_map(|index| scan.column(index)) {
-        if let Some(gaps) = cells.gaps().filter(|_| is_whole_column) {
+        if is_whole_column && let Some(gaps) = cells.gaps() {
             return vec![gaps];
         }
         if cells.column.kind.has_ranks() {

@@ -138,13 +138,7 @@ pub(crate) fn table(grid: Grid, mut around: SheetContext) -> Option<Table> {
     table.head = head;
     table.row_numbers = row_numbers;
     table.broken_rows = broken;
-    let below = quote(
-        0..around.below.len(),
-        |index| around.below.get(index).cloned().unwrap_or_default(),
-        "Under tabellen står",
-        BELOW,
-    );
-    for note in notes.into_iter().chain(below) {
+    for note in notes.into_iter().chain(notes_below(&around.below)) {
         table.note(note);
     }
     if let Some(range) = around.dialect.range {
@@ -166,6 +160,12 @@ pub(crate) fn table(grid: Grid, mut around: SheetContext) -> Option<Table> {
         table.warn(warning);
     }
     Some(table)
+}
+
+/// Returns the notes that quote the lines below a table.
+fn notes_below(lines: &[String]) -> Vec<Sentence> {
+    let line = |index: usize| lines.get(index).cloned().unwrap_or_default();
+    quote(0..lines.len(), line, "Under tabellen står", BELOW)
 }
 
 /// Returns the title of a table, and notes with the other rows around it.

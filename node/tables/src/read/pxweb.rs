@@ -125,12 +125,16 @@ impl Plan {
             Some(values) => values.len(),
             None => counts.next().flatten().map_or(Extent::UNCOUNTED, |count| count.max(1)),
         };
+
         let sizes: Vec<usize> = variables.iter().map(size).collect();
         let time = variables.iter().position(|variable| variable.time);
+
         // The server reads the number of values to take as a 32-bit integer.
-        let taken = fitting(&sizes, time, cells_max.min(i32::MAX.unsigned_abs().into()));
-        let chosen = variables.into_iter().zip(taken.into_iter().zip(sizes));
-        let chosen = chosen.map(|(variable, (taken, of))| SelectedValues::new(variable, taken, of));
+        let selected_counts = fitting(&sizes, time, cells_max.min(i32::MAX.unsigned_abs().into()));
+        let chosen = variables.into_iter().zip(selected_counts.into_iter().zip(sizes));
+        let chosen = chosen.map(|(variable, (selected_count, total_count))| {
+            SelectedValues::new(variable, selected_count, total_count)
+        });
         Self { chosen: chosen.collect(), version }
     }
 
@@ -194,19 +198,21 @@ impl Plan {
 }
 
 impl SelectedValues {
-    /// Selects `taken` of a variable's `of` values: the newest periods, or the first of others.
-    fn new(variable: Variable, taken: usize, of: usize) -> Self {
+    /// Selects some of a variable's values: the newest periods, or the first of others.
+    fn new(variable: Variable, selected_count: usize, total_count: usize) -> Self {
         let newest_last = variable.time && variable.names().first() <= variable.names().last();
         let mut values = variable.values.unwrap_or_default();
         if newest_last {
-            values.drain(..values.len().saturating_sub(taken));
+            values.drain(..values.len().saturating_sub(selected_count));
         }
-        values.truncate(taken);
+        values.truncate(selected_count);
+
         let ends = values.first().cloned().zip(values.last().cloned());
         let ends =
             ends.map(|(first, last)| if newest_last { (first, last) } else { (last, first) });
         let periods = if variable.time { ends } else { None };
-        let extent = Extent { code: variable.code, taken, of, periods };
+        let extent =
+            Extent { code: variable.code, taken: selected_count, of: total_count, periods };
         Self { name: variable.text, values, is_time: variable.time, extent }
     }
 
@@ -231,22 +237,25 @@ fn fitting(counts: &[usize], time: Option<usize>, cells_max: u64) -> Vec<usize> 
         let count = |count: &usize| u64::try_from(*count).unwrap_or(u64::MAX);
         counts.iter().map(count).fold(1, u64::saturating_mul)
     };
-    let mut taken = counts.to_vec();
-    if cells(&taken) <= cells_max {
-        return taken;
+
+    let mut selected = counts.to_vec();
+    if cells(&selected) <= cells_max {
+        return selected;
     }
-    if let Some(periods) = time.and_then(|time| taken.get_mut(time)) {
+
+    if let Some(periods) = time.and_then(|time| selected.get_mut(time)) {
         let all = core::mem::replace(periods, 1);
-        let fit = usize::try_from(cells_max / cells(&taken).max(1)).unwrap_or(usize::MAX);
-        if let Some(periods) = time.and_then(|time| taken.get_mut(time)) {
+        let fit = usize::try_from(cells_max / cells(&selected).max(1)).unwrap_or(usize::MAX);
+        if let Some(periods) = time.and_then(|time| selected.get_mut(time)) {
             *periods = fit.clamp(1, all);
         }
     }
+
     // Binary search for the largest common cap on the number of values.
     let capped =
-        |most: usize| -> Vec<usize> { taken.iter().map(|count| (*count).min(most)).collect() };
+        |most: usize| -> Vec<usize> { selected.iter().map(|count| (*count).min(most)).collect() };
     let mut fits = 1;
-    let mut too_many = taken.iter().max().map_or(1, |most| most.saturating_add(1));
+    let mut too_many = selected.iter().max().map_or(1, |most| most.saturating_add(1));
     while fits + 1 < too_many {
         let middle = fits + (too_many - fits) / 2;
         if cells(&capped(middle)) <= cells_max {
@@ -269,19 +278,19 @@ impl Extent {
 
     /// Describes the extent in words: `the newest 5 of 55`.
     pub fn words(&self, is_swedish: bool) -> String {
-        let taken = self.taken;
-        let of = match (self.of, is_swedish) {
-            (Self::UNCOUNTED, true) => format!("fler än {taken}"),
-            (Self::UNCOUNTED, false) => format!("more than {taken}"),
-            (of, _) => of.to_string(),
+        let selected = self.taken;
+        let total = match (self.of, is_swedish) {
+            (Self::UNCOUNTED, true) => format!("fler än {selected}"),
+            (Self::UNCOUNTED, false) => format!("more than {selected}"),
+            (total, _) => total.to_string(),
         };
         match (self.is_part(), self.periods.is_some(), is_swedish) {
-            (false, _, true) => format!("alla {of}"),
-            (false, _, false) => format!("all {of}"),
-            (true, true, true) => format!("de senaste {taken} av {of}"),
-            (true, true, false) => format!("the newest {taken} of {of}"),
-            (true, false, true) => format!("de första {taken} av {of}"),
-            (true, false, false) => format!("the first {taken} of {of}"),
+            (false, _, true) => format!("alla {total}"),
+            (false, _, false) => format!("all {total}"),
+            (true, true, true) => format!("de senaste {selected} av {total}"),
+            (true, true, false) => format!("the newest {selected} of {total}"),
+            (true, false, true) => format!("de första {selected} av {total}"),
+            (true, false, false) => format!("the first {selected} of {total}"),
         }
     }
 
@@ -301,36 +310,38 @@ impl Extent {
             None if self.is_part() => ("top", self.taken.to_string()),
             None => return is_plain(&self.code).then(|| selection(&self.code, "all", "*")),
         };
-        let names = is_plain(&self.code) && is_plain(&value);
-        names.then(|| selection(&self.code, filter, &value))
+        let is_safe = is_plain(&self.code) && is_plain(&value);
+        is_safe.then(|| selection(&self.code, filter, &value))
     }
 
     /// Parses an extent from a column's description. Returns `None` for any other description.
     pub fn read(description: &str) -> Option<Self> {
-        let (code, said) = description.lines().next()?.split_once(": ")?;
-        let (periods, words) = match said.rsplit_once(", ") {
+        let (code, text) = description.lines().next()?.split_once(": ")?;
+        let (periods, words) = match text.rsplit_once(", ") {
             Some((periods, words)) => (Some(periods.split_once('–')?), words),
-            None => (None, said),
+            None => (None, text),
         };
+
         let words: Vec<&str> = words.split(' ').collect();
-        let (taken, of) = match words.as_slice() {
-            ["alla" | "all", of] => (*of, of.parse().ok()?),
+        let (selected_count, total_count) = match words.as_slice() {
+            ["alla" | "all", total] => (*total, total.parse().ok()?),
             [
                 "de" | "the",
                 "senaste" | "newest" | "första" | "first",
-                taken,
+                selected,
                 "av" | "of",
-                of @ ..,
-            ] => match of {
-                [of] => (*taken, of.parse().ok()?),
-                ["fler" | "more", "än" | "than", _] => (*taken, Self::UNCOUNTED),
+                total @ ..,
+            ] => match total {
+                [total] => (*selected, total.parse().ok()?),
+                ["fler" | "more", "än" | "than", _] => (*selected, Self::UNCOUNTED),
                 _ => return None,
             },
             _ => return None,
         };
+
         let periods = periods.map(|(first, last)| (first.to_owned(), last.to_owned()));
-        let taken = taken.parse().ok()?;
-        Some(Self { code: code.to_owned(), taken, of, periods })
+        let selected_count = selected_count.parse().ok()?;
+        Some(Self { code: code.to_owned(), taken: selected_count, of: total_count, periods })
     }
 }
 

@@ -4,11 +4,30 @@ use super::{Format, Term};
 use crate::text::kind::Kind;
 use crate::text::sentence::is_listed;
 
-/// The words for each axis, the north first, in the order in which pairs are preferred.
-const AXES: [[&str; 2]; 3] = [
-    ["lat latitud latitude breddgrad", "lon lng long longitud longitude längdgrad"], // typos: svenska
-    ["north northing nord norr nordlig n", "east easting ost öst ostlig östlig e"], // typos: svenska
-    ["y", "x"],
+/// The reason to take a column for a coordinate, from the strongest to the weakest.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Evidence {
+    LatitudeOrLongitude,
+    CompassPoint,
+    XOrY,
+    /// Only the column's description mentions latitude or longitude.
+    Description,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Axis {
+    North,
+    East,
+}
+
+/// The words for each axis.
+const AXIS_WORDS: [(Evidence, Axis, &str); 6] = [
+    (Evidence::LatitudeOrLongitude, Axis::North, "lat latitud latitude breddgrad"), // typos: svenska
+    (Evidence::LatitudeOrLongitude, Axis::East, "lon lng long longitud longitude längdgrad"), // typos: svenska
+    (Evidence::CompassPoint, Axis::North, "north northing nord norr nordlig n"), // typos: svenska
+    (Evidence::CompassPoint, Axis::East, "east easting ost öst ostlig östlig e"), // typos: svenska
+    (Evidence::XOrY, Axis::North, "y"),
+    (Evidence::XOrY, Axis::East, "x"),
 ];
 
 /// The other words that the name of a coordinate may have.
@@ -33,17 +52,18 @@ pub(super) fn words(text: &str) -> Vec<String> {
     spaced.split_whitespace().map(str::to_owned).collect()
 }
 
-/// Returns the index in [`AXES`] and the axis of a word.
-fn axis_of(word: &str) -> Option<(usize, usize)> {
+/// Returns the axis that a word names.
+fn axis_of(word: &str) -> Option<(Evidence, Axis)> {
     let word = word.strip_prefix("geo").unwrap_or(word);
-    let word =
-        ["koordinat", "koord", "coord"].iter().find_map(|it| word.strip_suffix(it)).unwrap_or(word);
-    let mut pairs = AXES.iter().enumerate();
-    pairs.find_map(|(rank, pair)| Some((rank, pair.iter().position(|it| is_listed(word, it))?)))
+    let suffixes = ["koordinat", "koord", "coord"];
+    let word = suffixes.iter().find_map(|suffix| word.strip_suffix(suffix)).unwrap_or(word);
+
+    let (evidence, axis, _) = AXIS_WORDS.into_iter().find(|(.., words)| is_listed(word, words))?;
+    Some((evidence, axis))
 }
 
 /// Returns the axis that a name or title consists of.
-fn named_axis(name: &str) -> Option<(usize, usize)> {
+fn named_axis(name: &str) -> Option<(Evidence, Axis)> {
     let words = words(name);
     let rest: Vec<&String> = words.iter().filter(|word| !is_listed(word, FILLERS)).collect();
     match rest.as_slice() {
@@ -53,24 +73,29 @@ fn named_axis(name: &str) -> Option<(usize, usize)> {
 }
 
 /// Returns the axis that a description mentions, if it mentions only one.
-fn described_axis(term: &Term) -> Option<(usize, usize)> {
+fn described_axis(term: &Term) -> Option<(Evidence, Axis)> {
     let words = words(term.description.as_deref()?);
-    let mut axes =
-        words.iter().filter(|it| it.len() > 3 && *it != "long").filter_map(|it| axis_of(it));
-    let first = axes.next()?;
-    axes.all(|other| other.1 == first.1).then_some(first)
+    let candidates = words.iter().filter(|word| word.len() > 3 && *word != "long");
+    let mut axes = candidates.filter_map(|word| axis_of(word));
+    let (evidence, axis) = axes.next()?;
+    axes.all(|(_, other)| other == axis).then_some((evidence, axis))
 }
 
-fn axis(term: &Term) -> Option<(usize, usize)> {
+fn guess_axis(term: &Term) -> Option<(Evidence, Axis)> {
     if !matches!(term.kind, Kind::Number | Kind::Text) || !term.allowed.is_empty() {
         return None;
     }
+
     let names = [&term.name].into_iter().chain(&term.title);
     match names.filter_map(|name| named_axis(name)).min() {
         // In Swedish surveying x is the northing, so a description overrules x and y.
-        Some(named @ (2, _)) => Some(described_axis(term).map_or(named, |(_, axis)| (2, axis))),
+        Some((Evidence::XOrY, named)) => {
+            let axis = described_axis(term).map_or(named, |(_, described)| described);
+            Some((Evidence::XOrY, axis))
+        }
         None if term.kind == Kind::Number => {
-            described_axis(term).filter(|(rank, _)| *rank == 0).map(|(_, axis)| (3, axis))
+            let (evidence, axis) = described_axis(term)?;
+            (evidence == Evidence::LatitudeOrLongitude).then_some((Evidence::Description, axis))
         }
         named => named,
     }
@@ -78,12 +103,13 @@ fn axis(term: &Term) -> Option<(usize, usize)> {
 
 /// Returns the names of the northing and the easting, or twice that of a column of geometries.
 pub(super) fn recognise(terms: &[Term]) -> Option<(String, String)> {
-    let axes: Vec<_> = terms.iter().filter_map(|term| Some((axis(term)?, term))).collect();
-    let best = |wanted: usize| {
+    let axes: Vec<_> = terms.iter().filter_map(|term| Some((guess_axis(term)?, term))).collect();
+    let best = |wanted: Axis| {
         let candidates = axes.iter().filter(|((_, axis), _)| *axis == wanted);
-        candidates.min_by_key(|((rank, _), _)| *rank).map(|(_, term)| term.name.clone())
+        candidates.min_by_key(|((evidence, _), _)| *evidence).map(|(_, term)| term.name.clone())
     };
-    best(0).zip(best(1)).or_else(|| {
+
+    best(Axis::North).zip(best(Axis::East)).or_else(|| {
         let is_geometry = |term: &&Term| {
             term.kind == Kind::Geometry
                 || term.format == Format::Point
@@ -104,6 +130,7 @@ pub(super) fn centre(text: &str) -> Option<(f64, f64)> {
     } else {
         text
     };
+
     let (between, within): (&[char], &[char]) =
         if is_wkt { (&['(', ')', ','], &[' ', '\t', '\n']) } else { (&['[', ']'], &[',']) };
     let pairs = tuples.split(between).filter_map(|tuple| {
@@ -113,6 +140,7 @@ pub(super) fn centre(text: &str) -> Option<(f64, f64)> {
         // `18,07, 59,33` has decimal commas, and is not four numbers.
         (is_wkt || numbers.count() < 2).then_some((pair, pair))
     });
+
     let (least, most) = pairs.reduce(|(least, most), ((east, north), _)| {
         ((least.0.min(east), least.1.min(north)), (most.0.max(east), most.1.max(north)))
     })?;

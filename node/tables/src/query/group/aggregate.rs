@@ -88,8 +88,9 @@ impl<'s> Accumulator<'s> {
                 if field.column.kind != Kind::Number {
                     return Err(not_numbers(&field.column));
                 }
-                let parsed = if cells.has_amounts() { 0 } else { field.column.ranked };
-                cells.each(0..parsed, |_, text| {
+
+                let values_to_parse = if cells.has_amounts() { 0 } else { field.column.ranked };
+                cells.each(0..values_to_parse, |_, text| {
                     by_code
                         .push(field.column.amount(text, field.value_type()).unwrap_or(NO_AMOUNT));
                 });
@@ -108,6 +109,7 @@ impl<'s> Accumulator<'s> {
             }
             (Some(_), Function::Min | Function::Max) => State::Extreme(Vec::new()),
         };
+
         let aggregate = Aggregate::new(input.map_or("", |input| input.field.key()), function);
         Ok(Self { aggregate, input, counts: Vec::new(), state, by_code })
     }
@@ -134,6 +136,7 @@ impl<'s> Accumulator<'s> {
         if let State::Ratio(ratio) = &mut self.state {
             return ratio.add(&block, positions, ids, groups);
         }
+
         self.counts.resize(groups, 0);
         let counts = &mut self.counts;
         let function = self.aggregate.function;
@@ -145,6 +148,7 @@ impl<'s> Accumulator<'s> {
                 |(), (), _| {},
             );
         };
+
         let mut codes = Vec::new();
         let mut amounts = Vec::new();
         let amount_of = |code: u32| *self.by_code.get(code as usize).unwrap_or(&NO_AMOUNT);
@@ -154,13 +158,13 @@ impl<'s> Accumulator<'s> {
             cells.codes_in(block, positions, &mut codes);
         }
 
-        let below = |end| {
+        let codes_below = |end| {
             ids.iter().copied().zip(codes.iter().copied()).filter(move |(_, code)| *code < end)
         };
         match &mut self.state {
             State::Ratio(_) => {}
             State::Count => {
-                let present = below(field.column.odd_codes().end);
+                let present = codes_below(field.column.odd_codes().end);
                 fold(counts, &mut vec![(); groups], present, |(), _, _| {});
             }
             State::Exact(sums) if cells.has_amounts() => {
@@ -174,11 +178,11 @@ impl<'s> Accumulator<'s> {
                 });
             }
             State::Listed(listed) if function == Function::Median => {
-                listed.add(counts, below(field.column.ranked));
+                listed.add(counts, codes_below(field.column.ranked));
             }
-            State::Listed(listed) => listed.add(counts, below(field.column.odd_codes().end)),
+            State::Listed(listed) => listed.add(counts, codes_below(field.column.odd_codes().end)),
             State::Extreme(best) => {
-                fold(counts, best, below(field.column.ranked), |best, code, is_first| {
+                fold(counts, best, codes_below(field.column.ranked), |best, code, is_first| {
                     *best = if is_first { code } else { extreme(function, *best, code) };
                 });
             }
@@ -234,10 +238,12 @@ impl<'s> Accumulator<'s> {
     pub(super) fn merged_sums(&self, merging: &Merging) -> Vec<Option<f64>> {
         if let (State::Exact(sums), Some(Input { field, .. })) = (&self.state, self.input) {
             let merged = merge(&self.counts, sums.clone(), merging, i128::wrapping_add);
-            return merged.map(|it| it.map(|(sum, _)| field.value_type().to_float(sum))).collect();
+            return merged
+                .map(|group| group.map(|(sum, _)| field.value_type().to_float(sum)))
+                .collect();
         }
         let merged = merge(&self.counts, self.sums(), merging, |one, other| one + other);
-        merged.map(|it| it.map(|(sum, _)| sum)).collect()
+        merged.map(|group| group.map(|(sum, _)| sum)).collect()
     }
 
     /// Builds its column of the result, for a selection of `rows` rows.
@@ -249,23 +255,28 @@ impl<'s> Accumulator<'s> {
     ) -> Result<(Column, Field), Unanswerable> {
         let function = self.aggregate.function;
         let included = self.included();
-        let source = self.input.map(|input| input.field).filter(|_| function != Function::Count);
+        let source = match self.input {
+            Some(input) if function != Function::Count => Some(input.field),
+            _ => None,
+        };
         let is_mean = function == Function::Avg;
+
         let (mut column, value_type) = match (self.state, self.input) {
             (State::Exact(sums), Some(Input { field, .. })) => {
                 let merged = merge(&self.counts, sums, merging, i128::wrapping_add);
                 let value = |(sum, count)| if is_mean { mean(sum, count) } else { sum };
                 let scale = field.value_type().scale().unwrap_or_default();
                 let scales = (scale, if is_mean { scale + MEAN_DECIMALS } else { scale });
-                decimals(&merged.map(|it| it.map(value)).collect::<Vec<_>>(), scales, source)
+                decimals(&merged.map(|group| group.map(value)).collect::<Vec<_>>(), scales, source)
             }
             (State::Approximate(sums), Some(Input { field, .. })) => {
-                let merged = merge(&self.counts, sums, merging, |mut one, other| {
-                    one.add(other.value());
-                    one
+                let merged = merge(&self.counts, sums, merging, |mut sum, other| {
+                    sum.add(other.value());
+                    sum
                 });
                 let divisor = |count: u32| if is_mean { count.into() } else { 1.0 };
-                let values = merged.map(|it| it.map(|(sum, count)| sum.value() / divisor(count)));
+                let values =
+                    merged.map(|group| group.map(|(sum, count)| sum.value() / divisor(count)));
                 (floats(&values.collect::<Vec<_>>(), field)?, ValueType::Float)
             }
             (State::Ratio(ratio), Some(Input { field, .. })) => {
@@ -281,15 +292,16 @@ impl<'s> Accumulator<'s> {
             }
             (State::Extreme(best), Some(input)) => {
                 let merged = merge(&self.counts, best, merging, |a, b| extreme(function, a, b));
-                let codes = merged.map(|it| it.map(|(code, _)| code));
+                let codes = merged.map(|group| group.map(|(code, _)| code));
                 (cells_of(input, &codes.collect::<Vec<_>>(), room)?, input.field.value_type())
             }
             _ => {
                 let merged = merge(&self.counts, vec![(); self.counts.len()], merging, |(), ()| ());
-                let counts = merged.map(|it| Some(it.map_or(0, |((), count)| count.into())));
+                let counts = merged.map(|group| Some(group.map_or(0, |((), count)| count.into())));
                 decimals(&counts.collect::<Vec<_>>(), (0, 0), None)
             }
         };
+
         let is_measure = column.kind == Kind::Number;
         let role = if is_measure { ColumnRole::Measure } else { ColumnRole::Other };
         column.heading.meaning = Meaning { role: Some(role), ..Meaning::default() };
@@ -298,6 +310,7 @@ impl<'s> Accumulator<'s> {
         column.title = None;
         column.heading.description = None;
         column.header = None;
+
         let role = if is_measure { Role::Measure } else { Role::Other };
         let mut field = Field::in_memory(&column, value_type, role);
         field.aggregate = Some(self.aggregate);
@@ -370,7 +383,7 @@ fn merge<S: Copy, F: Fn(S, S) -> S>(
     let groups = states.into_iter().zip(counts).zip(&merging.targets);
     for ((state, count), target) in groups.filter(|((_, count), _)| **count > 0) {
         if let Some(slot) = merged.get_mut(*target as usize) {
-            let joined = slot.map(|(other, others)| (join(other, state), others + count));
+            let joined = slot.map(|(other, other_count)| (join(other, state), other_count + count));
             *slot = Some(joined.unwrap_or((state, *count)));
         }
     }
@@ -382,13 +395,15 @@ fn medians(
     source: &Field,
 ) -> Result<(Column, ValueType), Unanswerable> {
     let Some(scale) = source.value_type().scale() else {
-        let means =
-            middles.iter().map(|it| it.map(|(lower, upper)| float(lower).midpoint(float(upper))));
+        let means = middles
+            .iter()
+            .map(|middle| middle.map(|(lower, upper)| float(lower).midpoint(float(upper))));
         return Ok((floats(&means.collect::<Vec<_>>(), source)?, ValueType::Float));
     };
+
     let tenths = middles
         .iter()
-        .map(|it| it.map(|(lower, upper)| lower.saturating_add(upper).saturating_mul(5)));
+        .map(|middle| middle.map(|(lower, upper)| lower.saturating_add(upper).saturating_mul(5)));
     Ok(decimals(&tenths.collect::<Vec<_>>(), (scale, scale + 1), Some(source)))
 }
 
@@ -404,24 +419,24 @@ fn mean(sum: i128, count: u32) -> i128 {
     (sum / count).saturating_mul(factor).saturating_add(fraction)
 }
 
-/// Builds a column of exact numbers. They have `most` decimals, and are written with at least
-/// `least`.
+/// Builds a column of exact numbers. They have `scale` decimals, and are written with at least
+/// `decimals_min`.
 fn decimals(
     numbers: &[Option<i128>],
-    (least, most): (u8, u8),
+    (decimals_min, scale): (u8, u8),
     source: Option<&Field>,
 ) -> (Column, ValueType) {
     let greatest = numbers.iter().flatten().map(|number| number.unsigned_abs()).max();
     let column = number_column(numbers, i128::cmp, source, |number| {
-        let digits = format!("{:01$}", number.unsigned_abs(), usize::from(most) + 1);
-        let (whole, fraction) = digits.split_at(digits.len() - usize::from(most));
+        let digits = format!("{:01$}", number.unsigned_abs(), usize::from(scale) + 1);
+        let (whole, fraction) = digits.split_at(digits.len() - usize::from(scale));
         let (fraction, _) =
-            fraction.split_at(fraction.trim_end_matches('0').len().max(least.into()));
+            fraction.split_at(fraction.trim_end_matches('0').len().max(decimals_min.into()));
         let sign = if number < 0 { "-" } else { "" };
         let mark = if fraction.is_empty() { "" } else { "." };
         [sign, whole, mark, fraction].concat()
     });
-    (column, ValueType::exact(greatest.unwrap_or(0), most))
+    (column, ValueType::exact(greatest.unwrap_or(0), scale))
 }
 
 fn floats(numbers: &[Option<f64>], source: &Field) -> Result<Column, Unanswerable> {
@@ -449,24 +464,28 @@ fn number_column<T: Copy>(
     source: Option<&Field>,
     write: impl Fn(T) -> String,
 ) -> Column {
-    let comma = source.is_some_and(|field| field.column.writing.decimal_comma);
+    let has_decimal_comma = source.is_some_and(|field| field.column.writing.decimal_comma);
     let present = numbers.iter().enumerate().filter_map(|(row, number)| Some(((*number)?, row)));
     let mut sorted: Vec<(T, usize)> = present.collect();
     sorted.sort_unstable_by(|one, other| compare(&one.0, &other.0));
+
     let mut values = Values::default();
     let mut codes = vec![None; numbers.len()];
     for equal in sorted.chunk_by(|one, next| compare(&one.0, &next.0).is_eq()) {
         let text = equal.first().map_or_default(|(number, _)| write(*number));
-        let code = values.add(&if comma { text.replace('.', ",") } else { text });
+        let code = values.add(&if has_decimal_comma { text.replace('.', ",") } else { text });
         for (_, row) in equal {
-            codes.get_mut(*row).into_iter().for_each(|slot| *slot = code);
+            if let Some(slot) = codes.get_mut(*row) {
+                *slot = code;
+            }
         }
     }
+
     let ranked = values.len();
     let codes = with_blank(&mut values, &codes);
     let unit = source.and_then(|field| field.column.heading.unit.clone());
     let mut column = Column::unsorted(Heading { unit, ..Heading::default() }, values, codes, false);
-    let notation = Notation { decimal_comma: Some(comma), ..Notation::default() };
+    let notation = Notation { decimal_comma: Some(has_decimal_comma), ..Notation::default() };
     column.set_notation(Typing { kind: Kind::Number, notation });
     column.ranked = ranked;
     column
@@ -483,6 +502,7 @@ fn cells_of(
     let mut values = read_within(input, &used, room)?;
     let mut present = present.into_iter();
     let codes: Vec<_> = codes.iter().map(|code| code.and_then(|_| present.next())).collect();
+
     let ranked = values.len();
     let codes = with_blank(&mut values, &codes);
     Ok(input.field.column.with_cells(values, codes, (ranked, 0)))

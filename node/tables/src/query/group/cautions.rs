@@ -44,11 +44,11 @@ fn uses_all(accumulator: &Accumulator<'_>) -> bool {
 
 /// Returns the column whose aggregate a total would distort most, and how it is computed.
 fn most_sensitive<'s>(accumulators: &[Accumulator<'s>]) -> Option<(Input<'s>, Calculation)> {
-    let calculated = accumulators.iter().filter_map(|one| {
-        let input = one.input?;
+    let calculated = accumulators.iter().filter_map(|accumulator| {
+        let input = accumulator.input?;
         let is_quantity =
             input.field.column.kind == Kind::Number && input.field.role() == Role::Measure;
-        match one.aggregate.function {
+        match accumulator.aggregate.function {
             Function::Sum | Function::Per => Some((input, Calculation::Sum)),
             Function::Avg | Function::Median => Some((input, Calculation::Average)),
             Function::Max if is_quantity => Some((input, Calculation::Maximum)),
@@ -60,8 +60,10 @@ fn most_sensitive<'s>(accumulators: &[Accumulator<'s>]) -> Option<(Input<'s>, Ca
 
 /// Returns whether rows with different values in a column may overlap, or measure different things.
 fn is_kept_apart(table: &Table, column: &Column, measure: &Column) -> bool {
-    let may_be_summed =
-        measure.meaning().stated_summing(table.status).is_some_and(|it| it != Summing::Never);
+    let may_be_summed = measure
+        .meaning()
+        .stated_summing(table.status)
+        .is_some_and(|summing| summing != Summing::Never);
     column.may_overlap(table.status)
         || !column.meaning().units.is_empty()
         || (!may_be_summed && column.may_qualify(measure))
@@ -100,23 +102,30 @@ impl<'s> Checks<'s> {
         let spanned = spanned.filter(|cells| codes_of_files(scan, *cells, rows).len() > 1);
         let spanned = spanned.and_then(|cells| Some(Input { field: cells.field()?, cells }));
         let mut checks = Self { scan, spreads: Vec::new(), spanned, rows: 0 };
+
         let is_key = |input: &Input<'_>| {
-            levels.iter().any(|it| it.period.is_none() && it.input.field.key() == input.field.key())
+            levels
+                .iter()
+                .any(|level| level.period.is_none() && level.input.field.key() == input.field.key())
         };
+
         // In memory, the facts about a column take a pass over its values.
         let may_matter = |cells: &Cells<'_>| {
-            let matters =
-                |one| checks.stays_in_period(one) || checks.keeps_apart(one, cells.column);
+            let matters = |accumulator| {
+                checks.stays_in_period(accumulator) || checks.keeps_apart(accumulator, cells.column)
+            };
             accumulators.iter().any(matters) || checks.is_spanned(*cells)
         };
         let inputs = scan.columns().filter(may_matter);
         let inputs = inputs.filter_map(|cells| Some(Input { field: cells.field()?, cells }));
         let watched = inputs.filter(|input| {
             input.field.distinct() > 1
-                && accumulators.iter().any(|one| checks.must_not_span(one, *input))
+                && accumulators.iter().any(|accumulator| checks.must_not_span(accumulator, *input))
                 && !is_key(input)
         });
-        let spreads = watched.take(CHART_FIXED_MAX).map(|it| (it, Spread::new(it.cells))).collect();
+
+        let spreads =
+            watched.take(CHART_FIXED_MAX).map(|input| (input, Spread::new(input.cells))).collect();
         checks.spreads = spreads;
         checks
     }
@@ -203,9 +212,10 @@ impl<'s> Checks<'s> {
         let mixed = self
             .spreads
             .iter()
-            .filter(|(_, it)| it.is_mixed_after(&merging.targets, merging.groups));
+            .filter(|(_, spread)| spread.is_mixed_after(&merging.targets, merging.groups));
         let (snapshots, mixed): (Vec<Input<'_>>, Vec<_>) =
             mixed.map(|(input, _)| *input).partition(|input| input.field.names_snapshots());
+
         let mut warnings = Vec::new();
         warnings.extend(snapshots.iter().map(|periods| self.about_snapshots(*periods, rows)));
         if !self.scan.table.is_whole() {
@@ -215,13 +225,16 @@ impl<'s> Checks<'s> {
             let detector = Detector::new(self.scan, measure.cells);
             warnings.extend(detector.warnings(self.scan.columns(), rows, calculation));
         }
+
         for input in &mixed {
-            let is_apart =
-                accumulators.iter().any(|one| self.keeps_apart(one, &input.field.column));
+            let is_apart = accumulators
+                .iter()
+                .any(|accumulator| self.keeps_apart(accumulator, &input.field.column));
             if is_apart && !warns_of_totals(&warnings, *input) {
                 warnings.push(about_mixed(input.field.key()));
             }
         }
+
         let time = mixed.iter().find(|input| snapshots.is_empty() && self.has_periods(**input));
         for accumulator in accumulators {
             for (code, message) in self.about(accumulator, time, rows) {
@@ -258,6 +271,7 @@ impl<'s> Checks<'s> {
         let Some(Input { field, .. }) = accumulator.input else { return Vec::new() };
         let function = accumulator.aggregate.function;
         let name = excerpt(field.key());
+
         let mut found = Vec::new();
         if matches!(function, Function::Sum | Function::Per) {
             match self.summing(accumulator) {
@@ -268,7 +282,9 @@ impl<'s> Checks<'s> {
                 Some(_) => {}
             }
         }
-        if let Some(time) = time.filter(|_| self.stays_in_period(accumulator)) {
+        if let Some(time) = time
+            && self.stays_in_period(accumulator)
+        {
             found.push((WarningCode::SumOverPeriods, over_periods(&name, time.field.key())));
         }
 
@@ -279,12 +295,16 @@ impl<'s> Checks<'s> {
             if totals > 0 {
                 found.push((WarningCode::CellsLeftOut, totals_left_out(totals)));
             }
-            let message = match &accumulator.aggregate.divisor {
-                Some(divisor) => pairs_left_out(&name, divisor, left_out - totals, self.rows),
-                None => cells_left_out(&name, left_out - totals, self.rows),
-            };
-            found.extend((left_out > totals).then_some((WarningCode::CellsLeftOut, message)));
+            if left_out > totals {
+                let count = left_out - totals;
+                let message = match &accumulator.aggregate.divisor {
+                    Some(divisor) => pairs_left_out(&name, divisor, count, self.rows),
+                    None => cells_left_out(&name, count, self.rows),
+                };
+                found.push((WarningCode::CellsLeftOut, message));
+            }
         }
+
         if adds(accumulator) && function != Function::Per && field.value_type().scale().is_none() {
             found.push((WarningCode::Approximate, approximate(&name)));
         }

@@ -41,6 +41,7 @@ impl<'s> Level<'s> {
     pub(super) fn new(input: Input<'s>, group: &GroupBy) -> Result<Self, Unanswerable> {
         let GroupBy { period, ignores_case, .. } = *group;
         let runs = period.map(|period| runs(input, period)).transpose()?.unwrap_or_default();
+
         let values = input.cells.len();
         let mut run_of = Vec::new();
         let shift = if values as usize <= DIRECT_MAX { 0 } else { values.ilog2() - 14 };
@@ -69,25 +70,35 @@ impl<'s> Level<'s> {
                 *run = *self.runs.get(*run as usize).unwrap_or(&0);
             }
         }
+
         let used = renumber(&mut codes, cells.len());
         let texts = read_within(self.input, &used, room)?;
+
         let mut values = Values::default();
-        let mut kept = Vec::new();
-        let mut known = HashMap::with_hasher(RandomState::default());
-        let mut renamed = Vec::with_capacity(used.len());
+        let mut first_codes = Vec::new();
+        let mut code_by_identity = HashMap::with_hasher(RandomState::default());
+        let mut new_codes = Vec::with_capacity(used.len());
         for (index, code) in (0..).zip(&used) {
             let (identity, name) = identify(&field.column, *code, texts.text(index), self.period);
-            renamed.push(*known.entry(identity.folded(self.ignores_case)).or_insert_with(|| {
-                kept.push(*code);
-                values.add(&name).unwrap_or_default()
-            }));
+            new_codes.push(
+                *code_by_identity.entry(identity.folded(self.ignores_case)).or_insert_with(|| {
+                    first_codes.push(*code);
+                    values.add(&name).unwrap_or_default()
+                }),
+            );
         }
         for code in &mut codes {
-            *code = *renamed.get(*code as usize).unwrap_or(&0);
+            *code = *new_codes.get(*code as usize).unwrap_or(&0);
         }
+
         let Some(period) = self.period else {
-            return Ok(field.column.with_cells(values, codes, field.column.count_classes(&kept)));
+            return Ok(field.column.with_cells(
+                values,
+                codes,
+                field.column.count_classes(&first_codes),
+            ));
         };
+
         let mut heading = Heading { name: field.column.name().to_owned(), ..Heading::default() };
         heading.meaning.role = Some(ColumnRole::Time);
         let mut column = Column::unsorted(heading, values, codes, false);
@@ -124,7 +135,12 @@ enum Identity<'a> {
     Missing,
     Text(Cow<'a, str>),
     Number(Exact),
-    Pair(i64, i64),
+    Boolean(bool),
+    /// A timestamp has its negated nanoseconds in place of a length.
+    Date {
+        start: i64,
+        length: i64,
+    },
 }
 
 impl Identity<'_> {
@@ -160,7 +176,9 @@ fn identify<'a>(
     if code >= column.odd_codes().end {
         return (Identity::Missing, "".into());
     }
-    if let Some(period) = period.filter(|_| code < column.ranked)
+
+    if let Some(period) = period
+        && code < column.ranked
         && let Some(range) = DayRange::parse(text, month_first)
         && let Some((year, part, day)) = period_of(range, period)
     {
@@ -172,19 +190,17 @@ fn identify<'a>(
         };
         return (Identity::Text(name.clone().into()), name.into());
     }
+
     let identity = match column.kind {
         _ if code >= column.ranked => None,
         Kind::Number => column.exact(text, column.writing).map(Identity::Number),
         Kind::Boolean => {
-            column.parse(text, column.writing).map(|it| Identity::Pair((it > 0.0).into(), 0))
+            column.parse(text, column.writing).map(|rank| Identity::Boolean(rank > 0.0))
         }
         Kind::Date => date::span(text, month_first).map(|span| {
-            // A timestamp's fraction takes the place of its length.
-            let nanos = crate::model::value::time_details(text).0;
-            Identity::Pair(
-                span.start - span.offset,
-                if span.length > 1 { span.length } else { -nanos },
-            )
+            let (nanos, ..) = crate::model::value::time_details(text);
+            let length = if span.length > 1 { span.length } else { -nanos };
+            Identity::Date { start: span.start - span.offset, length }
         }),
         Kind::Text | Kind::Code | Kind::Geometry => None,
     };
@@ -223,14 +239,15 @@ fn runs(input: Input<'_>, period: Period) -> Result<Vec<u32>, Unanswerable> {
             ),
         )));
     }
+
     let mut runs = Vec::new();
-    let mut last = None;
+    let mut previous = None;
     input.cells.each_period(|codes, range| {
-        let own = range.and_then(|range| period_of(range, period));
-        if (own.is_none() || own != last) && runs.len() <= 4 * GROUPS_MAX {
+        let current = range.and_then(|range| period_of(range, period));
+        if (current.is_none() || current != previous) && runs.len() <= 4 * GROUPS_MAX {
             runs.push(codes.start);
         }
-        last = own;
+        previous = current;
     });
     runs.extend((column.ranked..input.cells.len()).take(4 * GROUPS_MAX + 1));
     if runs.len() > 4 * GROUPS_MAX { Err(too_many_groups(GROUPS_MAX)) } else { Ok(runs) }
@@ -253,17 +270,23 @@ pub(super) fn columns(
         };
         columns.push((column, value_type, role));
     }
+
+    // Groups with the same codes in all columns become one row of the result.
     let key = |group: usize| columns.iter().map(move |(column, ..)| column.code(group));
     let mut order: Vec<usize> = (0..count).collect();
     order.sort_unstable_by(|one, other| key(*one).cmp(key(*other)));
+
     let mut targets = vec![0; count];
     let mut firsts = Vec::new();
     for (equal, target) in order.chunk_by(|one, next| key(*one).eq(key(*next))).zip(0..) {
         firsts.extend(equal.first().copied());
         for group in equal {
-            targets.get_mut(*group).into_iter().for_each(|slot| *slot = target);
+            if let Some(slot) = targets.get_mut(*group) {
+                *slot = target;
+            }
         }
     }
+
     let columns = columns.into_iter().map(|(mut column, value_type, role)| {
         column.codes = firsts.iter().map(|group| column.code(*group)).collect::<Vec<_>>().into();
         // A chart of the result must see its groups as categories, whatever they look like.

@@ -29,6 +29,7 @@ impl Listed {
             return;
         }
         super::aggregate::fold(counts, &mut self.groups, codes, |group, code, _| {
+            // Repeated codes are dropped only when the list would have to grow.
             if self.is_set && group.len() == group.capacity() {
                 self.held -= group.len();
                 group.sort_unstable();
@@ -53,6 +54,7 @@ impl Listed {
                 say("Filtrera raderna, eller använd SQL.", "filter the rows, or use SQL"),
             )));
         }
+
         let mut merged = vec![Vec::new(); merging.groups];
         for (mut codes, target) in self.groups.into_iter().zip(&merging.targets) {
             if let Some(all) = merged.get_mut(*target as usize) {
@@ -75,8 +77,12 @@ impl Listed {
         let amounts = input
             .cells
             .map(&used, |_, text| input.field.column.amount(text, input.field.value_type()));
+
         let mut amounts = codes.iter().map(|code| *amounts.get(*code as usize)?);
-        Ok(middles.iter().map(|it| it.and_then(|_| amounts.next()?.zip(amounts.next()?))).collect())
+        Ok(middles
+            .iter()
+            .map(|pair| pair.and_then(|_| amounts.next()?.zip(amounts.next()?)))
+            .collect())
     }
 
     /// Counts the values of each group. Spellings of one value are recognised by a 64-bit hash.
@@ -93,13 +99,14 @@ impl Listed {
         let hashes = input
             .cells
             .map(&used, |code, text| key::hash(&state, &input.field.column, code, text, false));
+
         let count = |codes: Vec<u32>| {
-            let mut own: Vec<u64> = codes
+            let mut group_hashes: Vec<u64> = codes
                 .iter()
                 .filter_map(|code| hashes.get(used.binary_search(code).ok()?).copied())
                 .collect();
-            own.sort_unstable();
-            own.chunk_by(u64::eq).count().try_into().ok()
+            group_hashes.sort_unstable();
+            group_hashes.chunk_by(u64::eq).count().try_into().ok()
         };
         Ok(groups.into_iter().map(count).collect())
     }

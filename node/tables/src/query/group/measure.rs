@@ -58,8 +58,9 @@ impl<'s> Measure<'s> {
         wants_medians: bool,
     ) -> Option<Vec<Group>> {
         let ranked = self.cells.map_or(0, |cells| cells.column.ranked);
-        let examined = if wants_medians { self.cells } else { None };
+        let median_cells = if wants_medians { self.cells } else { None };
         let mut sums = self.start_sum()?;
+
         let mut groups = Vec::new();
         let mut codes = Vec::new();
         let mut codes_by_group = Vec::new();
@@ -69,28 +70,38 @@ impl<'s> Measure<'s> {
                 groups.resize(count, Group::default());
                 codes_by_group.resize(if wants_medians { count } else { 0 }, Vec::new());
                 for id in ids {
-                    groups.get_mut(*id as usize).into_iter().for_each(|group| group.rows += 1);
+                    if let Some(group) = groups.get_mut(*id as usize) {
+                        group.rows += 1;
+                    }
                 }
-                let Some(cells) = examined else { return };
+
+                let Some(cells) = median_cells else { return };
                 cells.codes_in(block, positions, &mut codes);
                 for (id, code) in ids.iter().map(|id| *id as usize).zip(&codes) {
-                    if *code < ranked {
-                        codes_by_group.get_mut(id).into_iter().for_each(|codes| codes.push(*code));
+                    if *code < ranked
+                        && let Some(group_codes) = codes_by_group.get_mut(id)
+                    {
+                        group_codes.push(*code);
                     }
                 }
             })?;
+
         for (key, classes) in numbering.into_classes().into_iter().enumerate() {
             for (group, class) in groups.iter_mut().zip(classes) {
-                group.classes.get_mut(key).into_iter().for_each(|slot| *slot = class);
+                if let Some(slot) = group.classes.get_mut(key) {
+                    *slot = class;
+                }
             }
         }
-        let mut totals = sums.sums().into_iter();
+
         let mut by_code = Vec::new();
-        if let Some(cells) = self.cells.filter(|_| wants_medians) {
+        if let Some(cells) = median_cells {
             let number =
                 |text: &str| cells.column.parse(text, cells.column.writing).unwrap_or(f64::NAN);
             cells.each(0..ranked, |_, text| by_code.push(number(text)));
         }
+
+        let mut totals = sums.sums().into_iter();
         let mut medians = codes_by_group.into_iter().map(|codes| median(codes, &by_code));
         for (group, numbers) in groups.iter_mut().zip(sums.counts()) {
             group.numbers = *numbers;

@@ -61,6 +61,7 @@ impl<'s> Key<'s> {
             classes.clear();
             return classes.resize(positions.len(), 0);
         }
+
         self.cells.codes_in(block, positions, classes);
         match self.classes {
             Classes::Codes => {}
@@ -173,6 +174,7 @@ impl Numbering {
             Split { direct: vec![0; if bound <= room { bound } else { 0 }], ..Split::default() }
         });
         let mut splits: Vec<Split> = splits.collect();
+
         let mut ids = Vec::new();
         let mut classes = Vec::new();
         let mut count = usize::from(keys.is_empty());
@@ -217,6 +219,7 @@ pub(crate) fn count_groups(rows: &Bits, keys: &[Key<'_>], groups_max: usize) -> 
     if bound > BITS_MAX.min(rows.count().saturating_mul(BITS_PER_ROW_MAX)) {
         return Some(Numbering::new(rows, keys, groups_max, |_, _, _, _| {})?.count);
     }
+
     let mut seen = Bits::none(bound);
     let mut ids = Vec::new();
     let mut classes = Vec::new();
@@ -276,6 +279,6 @@ impl<'s> Spread<'s> {
 /// Records the first code of each group, and returns whether a group has another code too.
 fn differ(firsts: &mut [Option<u32>], mut cells: impl Iterator<Item = (u32, u32)>) -> bool {
     cells.any(|(id, code)| {
-        firsts.get_mut(id as usize).is_some_and(|it| *it.get_or_insert(code) != code)
+        firsts.get_mut(id as usize).is_some_and(|first| *first.get_or_insert(code) != code)
     })
 }

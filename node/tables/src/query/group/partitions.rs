@@ -33,23 +33,32 @@ pub(crate) fn group<'s>(
 ) -> Result<Option<(Grouped, usize)>, Unanswerable> {
     let levels = levels(scan, request)?;
     let state = RandomState::default();
-    let bound =
-        levels.iter().map(|it| it.key().width).fold(1, usize::saturating_mul).min(rows.count());
+    let bound = levels
+        .iter()
+        .map(|level| level.key().width)
+        .fold(1, usize::saturating_mul)
+        .min(rows.count());
     let partitions = bound.div_ceil((groups_max(request) / 2).max(1));
     if !(2..=PARTITIONS_MAX).contains(&partitions) || scan.rows > ROWS_MAX {
         return Ok(None);
     }
+
     // The warnings must be about all rows.
     let whole = run(scan, &Request { groups: Vec::new(), ..request.clone() }, rows)?;
+
     let keys = || levels.iter().enumerate().filter(|(_, level)| level.period.is_none());
-    let of_rows =
+    let row_hashes =
         hashes(&state, scan.rows, keys().map(|(_, level)| (level.input.cells, level.ignores_case)));
     let group_where = |test: &dyn Fn(u32) -> bool| {
-        let mut some = Bits::none(scan.rows);
-        (0..).zip(&of_rows).filter(|(_, hash)| test(**hash)).for_each(|(row, _)| some.insert(row));
-        some.intersect(rows);
-        run(scan, request, &some)
+        let mut selected = Bits::none(scan.rows);
+        (0..)
+            .zip(&row_hashes)
+            .filter(|(_, hash)| test(**hash))
+            .for_each(|(row, _)| selected.insert(row));
+        selected.intersect(rows);
+        run(scan, request, &selected)
     };
+
     let mut nominees = HashSet::with_hasher(RandomState::default());
     let mut total = 0;
     for partition in 0..partitions as u64 {
@@ -57,33 +66,38 @@ pub(crate) fn group<'s>(
             group_where(&|hash| (u64::from(hash) * partitions as u64) >> 32 == partition)?.table;
         let (chosen, count) = select(&table)?;
         let groups = Scan::in_memory(&table);
-        let of_groups = hashes(
+        let group_hashes = hashes(
             &state,
             table.rows,
             keys().filter_map(|(at, level)| Some((groups.column(at)?, level.ignores_case))),
         );
-        nominees.extend(chosen.into_iter().filter_map(|row| of_groups.get(row as usize).copied()));
+        nominees
+            .extend(chosen.into_iter().filter_map(|row| group_hashes.get(row as usize).copied()));
         total += count;
         if nominees.len() > groups_max(request) {
             return Ok(None);
         }
     }
+
     let mut grouped = group_where(&|hash| nominees.contains(&hash))?;
-    for (field, of_all) in grouped.fields.iter_mut().skip(levels.len()).zip(&whole.fields) {
-        field.cells_left_out = of_all.cells_left_out;
+    for (field, overall) in grouped.fields.iter_mut().skip(levels.len()).zip(&whole.fields) {
+        field.cells_left_out = overall.cells_left_out;
     }
     for (field, cell) in &mut grouped.totals {
-        let of_all =
-            whole.fields.iter().zip(whole.table.row(0)).find(|(own, _)| own.key() == field.key());
-        if let Some((own, sum)) = of_all {
-            *field = own.clone();
+        let overall = whole
+            .fields
+            .iter()
+            .zip(whole.table.row(0))
+            .find(|(whole_field, _)| whole_field.key() == field.key());
+        if let Some((whole_field, sum)) = overall {
+            *field = whole_field.clone();
             *cell = sum.to_owned();
         }
     }
     Ok(Some((Grouped { cautions: whole.cautions, ..grouped }, total)))
 }
 
-/// Hashes the group of each row. Each key says whether its letter case is ignored.
+/// Hashes the group of each row. Each key has a flag for whether its letter case is ignored.
 fn hashes<'s>(
     state: &RandomState,
     rows: usize,
@@ -96,6 +110,7 @@ fn hashes<'s>(
         cells.each(0..cells.len(), |code, text| {
             values.push((key::hash(state, cells.column, code, text, ignores_case) >> 32) as u32);
         });
+
         for (block, start) in hashes.chunks_mut(BLOCK).zip((0..).step_by(BLOCK)) {
             cells.codes(start..start + block.len(), &mut codes);
             for (hash, code) in block.iter_mut().zip(&codes) {

@@ -38,6 +38,7 @@ impl<'s> Ratio<'s> {
                 *is_complete &= *code < field.column.ranked;
             }
         }
+
         let complete = |items: &[u32]| -> Vec<u32> {
             items
                 .iter()

@@ -112,12 +112,14 @@ impl<'s> Detector<'s> {
         if !self.is_compared(cells) {
             return Parts::new();
         }
+
         let all = Bits::all(self.scan.rows);
         let mut totals = unlabelled::by_level(cells);
         let codes: Vec<u32> = totals.keys().copied().collect();
         if !self.reaches(LABELLED_SHARE, &rows_with(cells, &codes, &all), &all) {
             totals.clear();
         }
+
         for (code, parts) in unlabelled::by_arithmetic(cells, &all, &self.measure) {
             totals.entry(code).or_default().extend(parts);
         }
@@ -135,6 +137,7 @@ impl<'s> Detector<'s> {
         if selected.is_empty() || selected.count() == rows.count() {
             return None;
         }
+
         let mut others = Bits::all(self.scan.rows);
         let blanks = rows_with(cells, &codes, &others);
         let labelled = [cells.stated_totals(), cells.named_like_totals()].concat();
@@ -177,12 +180,17 @@ impl<'s> Detector<'s> {
         if stated.is_empty() && named.is_empty() && by_numbers.is_empty() {
             return None;
         }
+
         let seen = values_in(cells, rows);
         if seen.count() < 2 {
             return None;
         }
-        let meets_part =
-            |code: &u32| parts.get(code).is_none_or(|own| own.iter().any(|it| seen.contains(*it)));
+
+        let meets_part = |code: &u32| {
+            parts
+                .get(code)
+                .is_none_or(|own_parts| own_parts.iter().any(|part| seen.contains(*part)))
+        };
         named.retain(|code| {
             !stated.contains(code) && !cells.column.denies_total(&cells.text(*code))
         });
@@ -211,15 +219,15 @@ impl<'s> Detector<'s> {
         if totals.is_empty() {
             return false;
         }
+
         let mut others = all.clone();
         others.subtract(totals);
         let totals = self.sizes_by_file(totals);
         let others = self.sizes_by_file(&others);
-        totals.iter().sum::<f64>() >= others.iter().sum::<f64>() * share
-            || totals
-                .iter()
-                .zip(&others)
-                .any(|(totals, others)| *others > 0.0 && *totals >= others * share)
+        let reaches_overall = totals.iter().sum::<f64>() >= others.iter().sum::<f64>() * share;
+        let mut by_file = totals.iter().zip(&others);
+        reaches_overall
+            || by_file.any(|(totals, others)| *others > 0.0 && *totals >= others * share)
     }
 
     /// Returns the rows of each file. Only a combined table has several.
@@ -236,11 +244,8 @@ impl<'s> Detector<'s> {
 
     /// Returns the magnitude of the sum of some rows.
     fn size(&self, rows: &Bits) -> f64 {
-        self.measure
-            .group(rows, &[], false)
-            .unwrap_or_default()
-            .first()
-            .map_or(0.0, |all| all.sum.abs())
+        let groups = self.measure.group(rows, &[], false).unwrap_or_default();
+        groups.first().map_or(0.0, |all| all.sum.abs())
     }
 }
 

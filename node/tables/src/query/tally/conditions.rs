@@ -103,6 +103,7 @@ pub(super) fn of_request<'a>(
     let test = |query: Query| -> RowTest<'a> {
         Box::new(move |rows| Ok(RowSet(scan.filter(&query, rows.0, false)?)))
     };
+
     let mut conditions = Vec::new();
     let mut scope = Scope::default();
     for filter in filters {
@@ -115,16 +116,14 @@ pub(super) fn of_request<'a>(
             let names = filter.operands(Some(cells));
             scope.limit_publishers(names, matches!(filter.comparison, Exact | In));
         }
+
         let columns = vec![(key.to_owned(), needs(&filter, cells))];
-        conditions.push(Condition::new(
-            columns,
-            test(Query { filters: vec![filter], ..Query::default() }),
-        ));
+        let query = Query { filters: vec![filter], ..Query::default() };
+        conditions.push(Condition::new(columns, test(query)));
     }
-    conditions.push(Condition::new(
-        searched_columns(scan, &search)?,
-        test(Query { search, ..Query::default() }),
-    ));
+
+    let searched = searched_columns(scan, &search)?;
+    conditions.push(Condition::new(searched, test(Query { search, ..Query::default() })));
     if let Some((columns, within)) = &request.within {
         let keep = move |mut rows: RowSet| {
             rows.intersect(within);
@@ -145,13 +144,13 @@ fn searched_columns(scan: &Scan<'_>, search: &str) -> Result<Vec<(String, Needs)
     let with_masks = scan.columns().filter(|cells| mask_codes(*cells).is_some() && word != MASK);
     let mut found: Vec<_> =
         with_masks.map(|cells| (cells.column.key().to_owned(), Needs::Unmasked)).collect();
+
     if !scan.is_combined() {
         return Ok(found);
     }
-    for cells in scan
-        .columns()
-        .filter(|cells| cells.column.kind == Kind::Text && cells.column.ranked < cells.len())
-    {
+    let is_text_with_gaps =
+        |cells: &Cells<'_>| cells.column.kind == Kind::Text && cells.column.ranked < cells.len();
+    for cells in scan.columns().filter(is_text_with_gaps) {
         let filter = Filter {
             column: cells.column.key().to_owned(),
             comparison: Comparison::Contains,
@@ -177,16 +176,18 @@ pub(super) fn on_other_days(
     if scope.days.is_empty() || !scan.has_publishers() {
         return Ok(rows);
     }
+
     let starts: Vec<u32> = parts.iter().map(|part| part.start).collect();
     let publishers = scan.named(PUBLISHER)?.codes_at(&starts);
     let files = || parts.iter().zip(&publishers);
-    let met: BTreeSet<_> = files()
+    let with_selected_rows: BTreeSet<_> = files()
         .filter(|(part, _)| selected.count_in(part) > 0)
         .map(|(_, publisher)| publisher)
         .collect();
-    for (part, _) in files().filter(|(_, publisher)| !met.contains(publisher)) {
+    for (part, _) in files().filter(|(_, publisher)| !with_selected_rows.contains(publisher)) {
         rows.insert_range(part.clone());
     }
+
     for condition in conditions {
         let is_on_days =
             matches!(&*condition.columns, [(column, _)] if scope.days.contains_key(column));
@@ -207,7 +208,9 @@ pub(super) fn admitted_files(
     let starts: Vec<u32> = parts.iter().map(|part| part.start).collect();
     let mut rows = Bits::of(scan.rows, &starts);
     let labels = scan.snapshot_column().filter(|cells| cells.column.kind == Kind::Text);
-    let names_files = |key: &str| key == FILE || labels.is_some_and(|it| it.column.key() == key);
+    let names_files =
+        |key: &str| key == FILE || labels.is_some_and(|cells| cells.column.key() == key);
+
     for condition in conditions {
         if matches!(&*condition.columns, [(key, needs)] if *needs != Needs::Column && names_files(key))
         {
@@ -235,18 +238,20 @@ pub(crate) const fn is_count(aggregate: &Aggregate) -> bool {
 
 /// Describes the columns that a request groups by or counts.
 pub(super) fn of_groups<'a>(table: &TableFile, request: &Request) -> Vec<Condition<'a>> {
-    let grouped =
-        request.groups.iter().filter_map(|group| table.field(&group.column)).map(|field| {
-            Condition::reading(
-                field.key(),
-                if field.is_time() { Needs::Value } else { Needs::Unmasked },
-            )
-        });
-    let counted = request.aggregates.iter().filter(|one| is_count(one) && !one.column.is_empty());
-    let counted = counted.map(|one| {
+    let fields = request.groups.iter().filter_map(|group| table.field(&group.column));
+    let grouped = fields.map(|field| {
+        let needs = if field.is_time() { Needs::Value } else { Needs::Unmasked };
+        Condition::reading(field.key(), needs)
+    });
+
+    let counted = request
+        .aggregates
+        .iter()
+        .filter(|aggregate| is_count(aggregate) && !aggregate.column.is_empty());
+    let counted = counted.map(|aggregate| {
         let needs =
-            if one.function == Function::Distinct { Needs::Unmasked } else { Needs::Column };
-        Condition::reading(&one.column, needs)
+            if aggregate.function == Function::Distinct { Needs::Unmasked } else { Needs::Column };
+        Condition::reading(&aggregate.column, needs)
     });
     grouped.chain(counted).collect()
 }
@@ -290,6 +295,7 @@ fn lacking(scan: &Scan<'_>, parts: &[Range<u32>], name: &str, needs: Needs) -> B
     let Ok(cells) = scan.named(name) else { return Bits::default() };
     let all = Bits::all(scan.rows);
     let is_typed = cells.column.kind == Kind::Number || cells.field().is_some_and(Field::is_time);
+
     let mut rows = Bits::none(scan.rows);
     if needs != Needs::Column {
         rows.union(&masked(cells, &all));
@@ -307,6 +313,7 @@ fn without_column(scan: &Scan<'_>, parts: &[Range<u32>], cells: Cells<'_>) -> Bi
     if !scan.is_combined() || scan.is_added(cells.column.key()) {
         return Bits::default();
     }
+
     let starts: Vec<u32> = parts.iter().map(|part| part.start).collect();
     let is_empty = |code: &u32| *code >= cells.column.odd_codes().end;
     let mut rows = Bits::none(scan.rows);
@@ -331,10 +338,13 @@ pub(super) fn unjudged(
     let used: BTreeSet<_> = conditions.iter().flat_map(|condition| &condition.columns).collect();
     let gaps = used.into_iter().map(|column| (column, lacking(scan, parts, &column.0, column.1)));
     let gaps: BTreeMap<_, _> = gaps.filter(|(_, rows)| !rows.is_empty()).collect();
+
     let mut rows = Bits::none(scan.rows);
     for lacking in gaps.values() {
         rows.union(lacking);
     }
+
+    // A row stays if each condition either passes it or cannot judge it.
     for condition in conditions {
         let mut judged = rows.clone();
         for lacking in condition.columns.iter().filter_map(|column| gaps.get(column)) {
@@ -345,11 +355,13 @@ pub(super) fn unjudged(
             rows.union(&(condition.test)(RowSet(judged))?.0);
         }
     }
+
     // A total that is recognised has no date, but it belongs in no sum either.
     if scan.has_publishers() && !rows.is_empty() {
         let filters = vec![Filter::parse(&format!("{DEVIATIONS}__notcontains"), ": total-row")];
         rows = scan.filter(&Query { filters, ..Query::default() }, rows, false)?;
     }
+
     let columns = gaps.into_iter().filter_map(|((name, _), mut lacking)| {
         lacking.intersect(&rows);
         (!lacking.is_empty()).then(|| name.clone())

@@ -33,7 +33,7 @@ struct Relation {
 impl Relation {
     /// Returns the grand total, if the other rows add up to far more than it.
     fn whole_above_hidden_levels(&self) -> Option<u32> {
-        self.whole.filter(|_| HIDDEN_LEVELS.contains(&self.ratio))
+        if HIDDEN_LEVELS.contains(&self.ratio) { self.whole } else { None }
     }
 }
 
@@ -41,35 +41,37 @@ impl<'s> Detector<'s> {
     fn relation(&self, totals: &Found<'s>, rows: &Bits) -> Relation {
         let mut ordinary = rows.clone();
         ordinary.subtract(&totals.rows);
-        let parts = self.size(&ordinary);
-        let of_parts = || Relation { whole: None, ratio: parts / self.size(&totals.rows) };
+        let ordinary_size = self.size(&ordinary);
+        let without_whole =
+            || Relation { whole: None, ratio: ordinary_size / self.size(&totals.rows) };
         let groups = self.measure.group(&totals.rows, &[Key::new(totals.cells)], false);
         let sizes = groups.iter().flatten().map(|group| (group.classes[0], group.sum.abs()));
         let Some((code, greatest)) = sizes.max_by(|one, other| one.1.total_cmp(&other.1)) else {
-            return of_parts();
+            return without_whole();
         };
 
         if self.covers_only_some_files(&totals.rows, &ordinary) {
-            return of_parts();
+            return without_whole();
         }
 
         // A county is not the whole of rows that include other counties.
-        if let Some(own) = totals.parts.get(&code)
+        if let Some(own_parts) = totals.parts.get(&code)
             && !is_bare_label(&totals.cells.text(code))
         {
             let mut outside = ordinary.clone();
-            let own: Vec<u32> = own.iter().copied().collect();
-            outside.subtract(&rows_with(totals.cells, &own, rows));
+            let own_parts: Vec<u32> = own_parts.iter().copied().collect();
+            outside.subtract(&rows_with(totals.cells, &own_parts, rows));
             if self.size(&outside) > 0.0 {
-                return of_parts();
+                return without_whole();
             }
         }
 
-        let ratio = parts / greatest;
+        let ratio = ordinary_size / greatest;
         // One label on both the subtotals and their total selects each amount several times.
         if [2.0, 3.0].iter().any(|levels| (ratio * levels - 1.0_f64).abs() < TOLERANCE) {
             return Relation { whole: None, ratio: 1.0 };
         }
+
         let is_alone = totals.codes.len() == 1;
         let is_grand =
             totals.evidence == Evidence::Stated || is_bare_label(&totals.cells.text(code));
@@ -78,7 +80,7 @@ impl<'s> Detector<'s> {
         if covers_parts || (is_grand && is_alone && HIDDEN_LEVELS.contains(&ratio)) {
             Relation { whole: Some(code), ratio }
         } else {
-            of_parts()
+            without_whole()
         }
     }
 
@@ -97,9 +99,14 @@ impl<'s> Detector<'s> {
         if !has_label || !self.is_compared(cells) {
             return None;
         }
-        let selected = values_in(cells, rows).count();
+
+        let has_most_values = values_in(cells, rows).count() * 2 > cells.len() as usize;
+        if !has_most_values {
+            return None;
+        }
+
         let all = Bits::all(self.scan.rows);
-        let totals = (selected * 2 > cells.len() as usize).then(|| self.among(cells, &all))??;
+        let totals = self.among(cells, &all)?;
         Some(self.relation(&totals, &all))
     }
 
@@ -114,31 +121,32 @@ impl<'s> Detector<'s> {
         if totals.evidence == Evidence::Blanks {
             return about_blanks(*cells, calculation);
         }
-        let mut parts = vec![description(totals), consequence(calculation)];
+
+        let mut sentences = vec![description(totals), consequence(calculation)];
         if calculation != Calculation::Sum {
-            parts.push(leave_out(codes.len()));
-            return warning(*cells, &parts, Vec::from_iter(without(*cells, codes)));
+            sentences.push(leave_out(codes.len()));
+            return warning(*cells, &sentences, Vec::from_iter(without(*cells, codes)));
         }
 
         let relation = self.relation(totals, rows);
         let whole = relation.whole.or_else(|| self.relation_in_table(*cells, rows)?.whole);
-        parts.extend(whole.map(|code| select_only(*cells, code)));
+        sentences.extend(whole.map(|code| select_only(*cells, code)));
         let mut remedies = Vec::from_iter(whole.map(|code| only(*cells, code)));
         if relation.whole_above_hidden_levels().is_some() {
-            parts.push(say(
+            sentences.push(say(
                 "De övriga raderna blir tillsammans mer än så, och verkar ha fler summor.",
                 "The other rows add up to more than that, so they seem to have further totals.",
             ));
         } else if whole.is_some() && relation.ratio < 1.0 - TOLERANCE {
-            parts.push(say(
+            sentences.push(say(
                 "De övriga raderna blir tillsammans mindre än så, och är alltså bara en del.",
                 "The other rows add up to less than that, so they are only a part of it.",
             ));
         } else {
-            parts.push(leave_out(codes.len()));
+            sentences.push(leave_out(codes.len()));
             remedies.extend(without(*cells, codes));
         }
-        warning(*cells, &parts, remedies)
+        warning(*cells, &sentences, remedies)
     }
 
     /// Warns if the rows lack a column's grand total, but have most of the other values, and those add
@@ -151,8 +159,8 @@ impl<'s> Detector<'s> {
             "Värdena i kolumnen ”{name}” blir tillsammans mer än ”{total}”, så några verkar vara summor av andra.",
             "The values in the column “{name}” add up to more than “{total}”, so some seem to be totals of others."
         );
-        let parts = [finding, consequence(Calculation::Sum), select_only(cells, code)];
-        Some(warning(cells, &parts, vec![only(cells, code)]))
+        let sentences = [finding, consequence(Calculation::Sum), select_only(cells, code)];
+        Some(warning(cells, &sentences, vec![only(cells, code)]))
     }
 
     /// Warns of a row whose number is the sum of all others, whatever its label is, if one of those
@@ -172,11 +180,12 @@ impl<'s> Detector<'s> {
                 && label
                     .codes_at(&[*row])
                     .iter()
-                    .any(|it| label.column.denies_total(&label.text(*it)))
+                    .any(|code| label.column.denies_total(&label.text(*code)))
         };
         if self.scan.columns().any(is_denied) {
             return None;
         }
+
         let code = *cells.codes_at(&[*row]).first()?;
         let name = excerpt(cells.column.key());
         let sum = excerpt(&cells.text(code));
@@ -186,14 +195,15 @@ impl<'s> Detector<'s> {
             "En rad ser ut som en totalsumma: ”{sum}” i kolumnen ”{name}” är summan av alla andra rader{swedish}.",
             "One row looks like a total: “{sum}” in the column “{name}” is the sum of all other rows{english}."
         );
+
         // In another file, an ordinary row may have the same amount.
-        let remedy =
-            without(cells, &[code]).filter(|_| rows_with(cells, &[code], rows).count() == 1);
-        Some(warning(
-            cells,
-            &[finding, consequence(calculation), leave_out(1)],
-            Vec::from_iter(remedy),
-        ))
+        let mut remedies = Vec::new();
+        if let Some(remedy) = without(cells, &[code])
+            && rows_with(cells, &[code], rows).count() == 1
+        {
+            remedies.push(remedy);
+        }
+        Some(warning(cells, &[finding, consequence(calculation), leave_out(1)], remedies))
     }
 }
 
@@ -211,9 +221,9 @@ fn remedy(cells: Cells<'_>, operator: &str, value: String) -> Remedy {
     Remedy { parameter: format!("{}__{operator}", cells.column.key()), value }
 }
 
-fn warning(cells: Cells<'_>, parts: &[Sentence], remedies: Vec<Remedy>) -> Warning {
+fn warning(cells: Cells<'_>, sentences: &[Sentence], remedies: Vec<Remedy>) -> Warning {
     let (swedish, english): (Vec<&str>, Vec<&str>) =
-        parts.iter().map(|part| (&*part.swedish, &*part.english)).unzip();
+        sentences.iter().map(|part| (&*part.swedish, &*part.english)).unzip();
     let message = say(swedish.join(" "), english.join(" "));
     let warning = Warning::from_code(WarningCode::IncludesTotals, message);
     Warning { remedies, ..warning.about(cells.column.key()) }
@@ -227,12 +237,14 @@ fn description(totals: &Found<'_>) -> Sentence {
         .take(NAMED_MAX)
         .map(|code| excerpt(&totals.cells.text(*code)))
         .collect();
+
     let mut swedish = format!("”{}”", named.join("”, ”"));
     let mut english = format!("“{}”", named.join("”, “"));
     if let more @ 1.. = totals.codes.len() - named.len() {
         swedish = format!("{swedish} och {more} till");
         english = format!("{english} and {more} more");
     }
+
     let is_stated =
         totals.cells.stated_totals().iter().filter(|code| totals.codes.contains(code)).count()
             == totals.codes.len();
@@ -282,7 +294,8 @@ fn without(cells: Cells<'_>, codes: &[u32]) -> Option<Remedy> {
     let values: Vec<_> =
         codes.iter().take(FILTER_BYTES_MAX).map(|code| cells.text(*code)).collect();
     let has_commas = values.iter().any(|value| value.contains(','));
-    let list = values.join(&if has_commas { BETWEEN } else { ',' }.to_string());
+    let separator = if has_commas { BETWEEN } else { ',' };
+    let list = values.join(&separator.to_string());
     let operator = if codes.len() == 1 { "differs" } else { "notin" };
     (list.len() < FILTER_BYTES_MAX).then(|| remedy(cells, operator, list))
 }

@@ -55,7 +55,8 @@ impl Detector<'_> {
 
         let codes: Vec<u32> = labels.iter().map(|label| label.code).collect();
         let has_ordinary_row = self.has_ordinary_row(&rows_with(cells, &codes, rows), rows);
-        let subtotals: f64 = labels.iter().filter(|it| !it.is_whole).map(|it| it.size).sum();
+        let subtotals: f64 =
+            labels.iter().filter(|label| !label.is_whole).map(|label| label.size).sum();
         let are_nested = subtotals > ordinary_size * (1.0 + TOLERANCE);
         let shares_file = !has_ordinary_row && self.has_two_values_in_a_file(cells, rows);
         labels.retain(|label| {
@@ -92,7 +93,8 @@ impl Detector<'_> {
         }
 
         labels.sort_by(|one, other| other.size.total_cmp(&one.size));
-        let undecided = labels.iter_mut().filter(|it| !it.is_whole && !is_supplier(&it.text));
+        let undecided =
+            labels.iter_mut().filter(|label| !label.is_whole && !is_supplier(&label.text));
         for label in undecided.take(WEIGHED_BY_FILE_MAX) {
             // A supplier may well be the largest in one short file.
             let shares = if may_be_name(&label.text) {
@@ -100,9 +102,9 @@ impl Detector<'_> {
             } else {
                 LABELLED_SHARE..f64::INFINITY
             };
-            let own = self.sizes_by_file(&rows_with(cells, &[label.code], candidates));
-            label.is_whole =
-                own.iter().zip(ordinary).any(|(own, others)| shares.contains(&(own / others)));
+            let label_sizes = self.sizes_by_file(&rows_with(cells, &[label.code], candidates));
+            let mut by_file = label_sizes.iter().zip(ordinary);
+            label.is_whole = by_file.any(|(size, others)| shares.contains(&(size / others)));
         }
         labels
     }
@@ -153,7 +155,9 @@ impl Detector<'_> {
         cells.each_code(rows, |code| {
             let row = positions.next().unwrap_or_default();
             let file = files.partition_point(|file| file.end <= row);
-            is_found |= previous.is_some_and(|(same, other)| same == file && other != code);
+            is_found |= previous.is_some_and(|(previous_file, previous_code)| {
+                previous_file == file && previous_code != code
+            });
             previous = Some((file, code));
         });
         is_found

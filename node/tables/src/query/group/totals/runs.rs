@@ -52,8 +52,8 @@ impl Detector<'_> {
         for code in blocks.iter().filter_map(|block| block.code) {
             *counts.entry(code).or_default() += 1;
         }
-        runs.retain(|code, own| {
-            let rows: BTreeSet<u32> = own.iter().map(|run| run.row).collect();
+        runs.retain(|code, code_runs| {
+            let rows: BTreeSet<u32> = code_runs.iter().map(|run| run.row).collect();
             counts.get(code).is_some_and(|count| rows.len() * 2 > *count)
         });
         runs
@@ -105,14 +105,14 @@ fn subtotals<'b>(blocks: impl Iterator<Item = &'b Block>) -> Vec<(u32, Run)> {
 
 /// Returns how many of the last blocks add up to a sum.
 fn count_parts(sum: f64, open: &[Block]) -> Option<usize> {
-    let mut run = 0.0;
+    let mut running_sum = 0.0;
     let mut ordinary_rows = 0;
     let others = open.iter().rev().take(BLOCKS_MAX).position(|block| {
-        run += block.sum;
+        running_sum += block.sum;
         ordinary_rows += if block.code.is_none() { block.rows.len() } else { 0 };
         // Two payments in a row are often alike, above all to one supplier.
         let tolerance = if ordinary_rows > 1 { TOLERANCE } else { f64::EPSILON };
-        ordinary_rows > 0 && (sum - run).abs() <= sum.abs() * tolerance
+        ordinary_rows > 0 && (sum - running_sum).abs() <= sum.abs() * tolerance
     })?;
     Some(others + 1)
 }

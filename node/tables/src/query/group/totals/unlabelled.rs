@@ -29,14 +29,20 @@ fn is_same(one: f64, other: f64) -> bool {
 /// Returns the values whose numbers are the sum of all others, or of those next to them.
 pub(super) fn by_arithmetic(cells: Cells<'_>, rows: &Bits, measure: &Measure<'_>) -> Parts {
     let groups = measure.group(rows, &[Key::new(cells)], false).unwrap_or_default();
-    let mut sums: Vec<(u32, f64)> =
-        groups.iter().filter(|it| it.sum != 0.0).map(|it| (it.classes[0], it.sum)).collect();
-    let (all, count) = sums.iter().fold((0.0, 0.0), |(all, count), it| (all + it.1, count + 1.0));
-    let has_decimals = sums.iter().any(|it| it.1.fract() != 0.0);
+    let mut sums: Vec<(u32, f64)> = groups
+        .iter()
+        .filter(|group| group.sum != 0.0)
+        .map(|group| (group.classes[0], group.sum))
+        .collect();
+    let (all, count) =
+        sums.iter().fold((0.0, 0.0), |(all, count), &(_, sum)| (all + sum, count + 1.0));
+    let has_decimals = sums.iter().any(|(_, sum)| sum.fract() != 0.0);
     if count < 4.0 || (all.abs() < count * PART_MIN && !has_decimals) {
         return Parts::new();
     }
-    let below = subtotals(&sums);
+
+    // A subtotal may follow its parts or precede them, so both directions are tried.
+    let after_parts = subtotals(&sums);
     sums.reverse();
     let whole = sums.iter().enumerate().filter(|(place, (_, sum))| {
         let is_at_end = *place == 0 || place + 1 == sums.len();
@@ -46,10 +52,12 @@ pub(super) fn by_arithmetic(cells: Cells<'_>, rows: &Bits, measure: &Measure<'_>
             is_large && is_at_end && (all - 2.0 * sum).abs() <= (count / 2.0).min(sum.abs() / 1e3);
         (is_near || is_same(2.0 * sum, all)) && (is_at_end || is_large)
     });
-    let others = |total: u32| sums.iter().map(|it| it.0).filter(|code| *code != total).collect();
-    let mut totals = below
+
+    let others =
+        |total: u32| sums.iter().map(|(code, _)| *code).filter(|code| *code != total).collect();
+    let mut totals = after_parts
         .or_else(|| subtotals(&sums))
-        .unwrap_or_else(|| whole.map(|(_, it)| (it.0, others(it.0))).collect());
+        .unwrap_or_else(|| whole.map(|(_, &(code, _))| (code, others(code))).collect());
 
     let is_ordinary = |group: &&Group| group.sum != 0.0 && !totals.contains_key(&group.classes[0]);
     let ordinary: Vec<&Group> = groups.iter().filter(is_ordinary).collect();
@@ -96,35 +104,40 @@ fn is_near_sum(total: &Group, parts: &[&Group]) -> bool {
 fn subtotals(sums: &[(u32, f64)]) -> Option<Parts> {
     let mut open = Vec::<(u32, f64)>::new();
     let mut totals = Parts::new();
-    let mut of_several = 0;
+    let mut with_several_parts = 0;
+
     let is_multiple =
         |unit: &f64| sums.iter().all(|(_, sum)| is_same(*sum, (sum / unit).round() * unit));
     let last_digit = [1.0, 0.1, 0.01].into_iter().find(is_multiple).unwrap_or(0.0);
+
     for (code, sum) in sums {
-        let mut run = 0.0;
+        let mut running_sum = 0.0;
         let mut rounding = last_digit / 2.0;
         let parts = open.iter().rev().take(PARTS_MAX).position(|(_, part)| {
-            run += part;
+            running_sum += part;
             rounding += last_digit / 2.0;
             // Each of several parts may have been rounded.
-            is_same(*sum, run)
+            is_same(*sum, running_sum)
                 || (rounding > last_digit
-                    && (sum - run).abs() <= rounding.min(sum.abs() / CERTAIN_MIN))
+                    && (sum - running_sum).abs() <= rounding.min(sum.abs() / CERTAIN_MIN))
         });
+
         if let Some(more) = parts {
             let mut below = BTreeSet::new();
             for (part, _) in open.drain(open.len() - more - 1..) {
                 below.insert(part);
                 below.extend(totals.get(&part).into_iter().flatten());
             }
-            of_several += usize::from(more > 0);
+            with_several_parts += usize::from(more > 0);
             totals.insert(*code, below);
         }
         open.push((*code, *sum));
     }
+
     let uncovered = open.iter().filter(|(code, _)| !totals.contains_key(code)).count();
-    (of_several > 1 && of_several * 2 >= totals.len() && uncovered * 4 <= sums.len())
-        .then_some(totals)
+    let most_have_several_parts = with_several_parts > 1 && with_several_parts * 2 >= totals.len();
+    let cover_most_values = uncovered * 4 <= sums.len();
+    (most_have_several_parts && cover_most_values).then_some(totals)
 }
 
 /// Returns the values whose codes begin those of others, as a county's begins its municipalities'.
@@ -133,16 +146,19 @@ pub(super) fn by_level(cells: Cells<'_>) -> Parts {
     cells.each(0..cells.column.ranked, |code, text| {
         let (digits, name) = text.trim().split_once(' ').unwrap_or((text.trim(), ""));
         if matches!(digits.len(), 2 | 4)
-            && digits.bytes().all(|it| it.is_ascii_digit())
+            && digits.bytes().all(|byte| byte.is_ascii_digit())
             && !name.starts_with(char::is_lowercase)
         {
             coded.push((code, digits.to_owned()));
         }
     });
+
     let below = |parent: &str| -> BTreeSet<u32> {
-        let children = coded.iter().filter(|it| it.1.len() == 4 && it.1.starts_with(parent));
-        children.map(|it| it.0).collect()
+        let children =
+            coded.iter().filter(|(_, digits)| digits.len() == 4 && digits.starts_with(parent));
+        children.map(|(code, _)| *code).collect()
     };
-    let parents = coded.iter().filter(|it| it.1.len() == 2).map(|it| (it.0, below(&it.1)));
+    let parents = coded.iter().filter(|(_, digits)| digits.len() == 2);
+    let parents = parents.map(|(code, digits)| (*code, below(digits)));
     parents.filter(|(_, parts)| !parts.is_empty()).collect()
 }
