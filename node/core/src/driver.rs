@@ -18,12 +18,11 @@ use dela_p2p::{Network, NetworkEvent};
 use dela_protocol::api;
 use dela_protocol::federation::Federation;
 use dela_protocol::federation::card::Card;
-use dela_protocol::id::{AgencyId, NodeId};
+use dela_protocol::id::NodeId;
 use dela_protocol::limits::{BYTES_PER_AGENCY_MAX, CHECKS_MAX, CLOCK_SET_BACK};
 use dela_protocol::record::Statement;
 use dela_protocol::replica::{
-    Budget, ChangeKeyError, Check, Event, Input, Output, Policy, PolicyError, PublishError,
-    Replica, Strike,
+    Budget, ChangeKeyError, Check, Event, Input, Output, Policy, PolicyError, PublishError, Replica,
 };
 use dela_protocol::time::Timestamp;
 use dela_search::indexer::Notifier;
@@ -37,9 +36,8 @@ use crate::control::status::{DriverStatus, HELD_FOR_TWIN};
 use crate::driver::startup_publish::StartupPublication;
 use crate::federation::own_details::Introduction;
 use crate::ops::alerts;
-use crate::ops::alerts::{Alerts, Findings};
+use crate::ops::alerts::Alerts;
 use crate::tasks::spawn_blocking;
-use crate::telemetry::Counts;
 
 mod agency_changes;
 mod applications;
@@ -50,19 +48,13 @@ mod full_disk;
 mod listing_changes;
 mod lone_start;
 mod rollback;
+mod snapshot;
 pub mod startup_publish;
 mod twin;
 
 /// The longest time between two status snapshots. Changes in traffic counters alone do not trigger
 /// an earlier one.
 const STATUS_INTERVAL: Duration = Duration::from_secs(1);
-
-/// The shortest time between two snapshots that changes trigger. A snapshot visits every agency,
-/// and a busy node has thousands of changes a second.
-const STATUS_INTERVAL_MIN: Duration = Duration::from_millis(20);
-
-/// Snapshots that changes trigger take at most one part in this many of the loop's time.
-const STATUS_TIME_SHARE: u32 = 50;
 
 /// How many changes the search index may lag before signature checks wait for it. Together with the
 /// records being checked, that many fit in the store's cache of recently read records.
@@ -306,13 +298,6 @@ impl Driver {
                 self.handle(input)?;
             }
         }
-    }
-
-    /// Returns the time until the next status snapshot is due.
-    fn status_due_in(&self) -> Duration {
-        let waits = (self.status_took * STATUS_TIME_SHARE).max(STATUS_INTERVAL_MIN);
-        let every = if self.is_status_stale { waits.min(STATUS_INTERVAL) } else { STATUS_INTERVAL };
-        every.saturating_sub(self.status_sent_at.elapsed())
     }
 
     fn handle(&mut self, input: Input) -> Result<(), StoreError> {
@@ -742,103 +727,4 @@ impl Driver {
             self.network.hush(peer, until.since(self.clock.0));
         }
     }
-
-    /// Returns a copy of a peer with its current traffic counters and strikes.
-    fn with_account(&self, peer: &api::Peer) -> api::Peer {
-        let mut peer = peer.clone();
-        let bytes = self.network.bytes(&peer.node);
-        peer.bytes_received = bytes.received;
-        peer.bytes_sent = bytes.sent;
-        let Some(account) = self.replica.account(&peer.node) else { return peer };
-        let totals = account.totals();
-        peer.records_received = totals.records_received;
-        peer.records_sent = totals.records_sent;
-        peer.announcements = totals.announcements;
-        peer.requests = totals.requests;
-        peer.throttled = (totals.throttled > 0).then(|| api::Throttled {
-            count: totals.throttled,
-            since: account.throttled_since(self.clock.0),
-        });
-        peer.strikes = u32::try_from(account.strikes(self.clock.0)).unwrap_or(u32::MAX);
-        peer.last_strikes = account.last_strikes().map(strike).collect();
-        peer
-    }
-
-    fn cut_off(&self) -> Vec<api::CutOff> {
-        let view = self.replica.cut_offs().map(|one| api::CutOff {
-            node: one.node,
-            at: one.at,
-            strikes: one.strikes.iter().map(strike).collect(),
-        });
-        let mut cut_off: Vec<_> = view.collect();
-        cut_off.reverse();
-        cut_off
-    }
-
-    fn throttled(&self) -> BTreeMap<AgencyId, api::AgencyThrottled> {
-        let throttled = self.replica.throttled_agencies().into_iter().map(|it| {
-            let reason = it.quota.to_string();
-            (it.agency, api::AgencyThrottled { reason, since: it.since, until: it.until })
-        });
-        throttled.collect()
-    }
-
-    /// Updates the alerts, and sends a new status snapshot.
-    fn send_status(&mut self) -> Result<(), StoreError> {
-        self.is_status_stale = false;
-        let begun = Instant::now();
-        let last_change = self.reader.last_change()?;
-        let recovery = self.replica.recovery();
-        self.answer_wait.report(self.replica.missing_answers());
-
-        if self.council.digest() != self.replica.federation().digest() {
-            self.council = Arc::new(self.replica.federation().clone());
-        }
-        self.update_applications();
-        self.report_failures();
-
-        self.network.current_peers().for_each(|peer| self.replica.offer_later_acts(peer));
-        self.network.set_members(&self.council, |peer| self.replica.is_member(peer));
-
-        let reflection = self.network.reflection();
-        let room = self.disk.room();
-        let turned_away = self.replica.turned_away();
-        self.troubles.set_held_for_twin(self.replica.is_paused());
-        self.troubles.update(&Findings { reflection, room, turned_away }, self.clock.0);
-        self.live.send_replace(DriverStatus {
-            troubles: self.troubles.list().to_vec(),
-            is_out_of_step: alerts::is_out_of_step(&reflection),
-            root: self.replica.root(),
-            node: self.network.node_id(),
-            addresses: self.network.addresses(),
-            peers: self.peers.values().map(|peer| self.with_account(peer)).collect(),
-            cut_off: self.cut_off(),
-            throttled: self.throttled(),
-            counts: Counts {
-                replica: self.replica.totals(),
-                bytes: self.network.bytes_total(),
-                dropped: self.network.dropped(),
-            },
-            behind: self.replica.behind() as u64,
-            withheld: self.replica.withheld(),
-            recovery,
-            arrival: self.opening.arrival(),
-            is_member: self.replica.belongs(),
-            council: Arc::clone(&self.council),
-            applications: Arc::clone(&self.applications),
-            policy: Arc::clone(&self.policy),
-            catalogues: self.replica.catalogues().count() as u64,
-            last_change,
-        });
-
-        self.lacks_acts
-            .send_replace(self.network.knows_others() && !self.replica.has_current_acts());
-        self.status_sent_at = Instant::now();
-        self.status_took = self.status_sent_at.duration_since(begun);
-        Ok(())
-    }
-}
-
-fn strike(strike: &Strike) -> api::Strike {
-    api::Strike { at: strike.at, reason: strike.reason.clone() }
 }
