@@ -110,6 +110,13 @@ impl CommandFailure {
     }
 }
 
+/// The last time given to the replica, and the instant at which it was read.
+#[derive(Debug)]
+struct ReplicaClock {
+    time: Timestamp,
+    read_at: Instant,
+}
+
 /// The node's main event loop.
 #[derive(Debug)]
 pub struct Driver {
@@ -117,14 +124,15 @@ pub struct Driver {
     reader: Reader,
     network: Network,
     commands: mpsc::Receiver<Command>,
-    live: watch::Sender<DriverStatus>,
+    status_sender: watch::Sender<DriverStatus>,
     search: Notifier,
     stop: CancellationToken,
     peers: BTreeMap<NodeId, api::Peer>,
     /// The channel for results of signature checks from blocking threads.
-    verified: (mpsc::Sender<Input>, mpsc::Receiver<Input>),
+    verified_sender: mpsc::Sender<Input>,
+    verified_receiver: mpsc::Receiver<Input>,
     /// The records to publish as soon as the agency may publish.
-    opening: StartupPublication,
+    startup: StartupPublication,
     /// Changes of the agency's details.
     introductions: watch::Receiver<Option<Introduction>>,
     lacks_acts: watch::Sender<bool>,
@@ -138,15 +146,14 @@ pub struct Driver {
     recovery_stalled_since: Option<Instant>,
     rollback: rollback::RollbackWatch,
     lone: lone_start::LoneStart,
-    troubles: Alerts,
+    alerts: Alerts,
     /// The council and the operator's policy, shared with the status snapshots.
     council: Arc<Federation>,
     policy: Arc<Policy>,
     applications: Arc<Vec<(Card, Timestamp)>>,
     /// Whether [`DriverStatus`] has changed since the last snapshot.
     is_status_stale: bool,
-    /// The last time given to the replica, and the instant at which it was taken.
-    clock: (Timestamp, Instant),
+    clock: ReplicaClock,
     /// When the last snapshot was made, and how long that took.
     status_sent_at: Instant,
     status_took: Duration,
@@ -157,6 +164,8 @@ impl Driver {
     pub fn new(parts: DriverParts) -> Self {
         let DriverParts { replica, reader, network, commands, live, search, opening, disk, stop } =
             parts;
+        let (verified_sender, verified_receiver) = mpsc::channel(CHECKS_MAX);
+
         Self {
             council: Arc::new(replica.federation().clone()),
             policy: Arc::new(replica.policy().clone()),
@@ -165,13 +174,14 @@ impl Driver {
             reader,
             network,
             commands,
-            live,
+            status_sender: live,
             search,
             stop,
             peers: BTreeMap::new(),
             applications: Arc::default(),
-            verified: mpsc::channel(CHECKS_MAX),
-            opening,
+            verified_sender,
+            verified_receiver,
+            startup: opening,
             introductions: watch::channel(None).1,
             lacks_acts: watch::Sender::default(),
             answer_wait: AnswerWait::default(),
@@ -182,9 +192,9 @@ impl Driver {
             failures: failures::DriverFailures::default(),
             recovery_stalled_since: None,
             rollback: rollback::RollbackWatch::default(),
-            troubles: Alerts::default(),
+            alerts: Alerts::default(),
             is_status_stale: true,
-            clock: (now(), Instant::now()),
+            clock: ReplicaClock { time: now(), read_at: Instant::now() },
             status_sent_at: Instant::now(),
             status_took: Duration::ZERO,
         }
@@ -220,13 +230,14 @@ impl Driver {
     pub async fn run(mut self) -> Result<ExitReason, StoreError> {
         self.disk.keep_reserve();
         self.load_applications();
-        let ended = self.run_loop().await;
+        let exit = self.run_loop().await;
+
         self.update_applications();
         self.network.shutdown().await;
         let mut store = self.replica.into_store();
         let flushed = dela_protocol::store::Store::flush(&mut store);
         store.note_growth();
-        flushed.and(ended)
+        flushed.and(exit)
     }
 
     async fn run_loop(&mut self) -> Result<ExitReason, StoreError> {
@@ -243,7 +254,8 @@ impl Driver {
             if status_due_in.is_zero() {
                 self.send_status()?;
             }
-            if self.clock.0.since(now()) > CLOCK_SET_BACK || self.detect_rollback()? {
+            let is_clock_set_back = self.clock.time.since(now()) > CLOCK_SET_BACK;
+            if is_clock_set_back || self.detect_rollback()? {
                 return Ok(ExitReason::SetBack);
             }
 
@@ -270,26 +282,19 @@ impl Driver {
                     Some(Input::Wake)
                 }
                 Some(command) = self.commands.recv() => {
-                    self.command(command)?;
+                    self.handle_command(command)?;
                     continue;
                 }
                 () = tokio::time::sleep_until(self.eraser.check_at) => {
-                    self.check_removals()?;
-                    self.check_agencies()?;
-                    if !self.replica.is_paused() {
-                        self.recover_without_erased_records()?;
-                        self.end_lone_wait();
-                    }
-                    self.follow_answer_wait()?;
-                    self.replica.store().flush_new_writes()?;
+                    self.run_periodic_checks()?;
                     continue;
                 }
-                Some(verified) = self.verified.1.recv() => Some(verified),
+                Some(verified) = self.verified_receiver.recv() => Some(verified),
                 event = self.network.next_gated(|peer| self.replica.may_read(peer)) => {
                     if matches!(event, NetworkEvent::Reflected) {
                         self.hold_if_twin()?;
                     }
-                    self.translate(event)
+                    self.handle_network_event(event)
                 }
                 () = tokio::time::sleep(status_due_in), if self.is_status_stale => continue,
                 () = tokio::time::sleep(wait.max(Duration::from_millis(1))) => Some(Input::Wake),
@@ -298,6 +303,19 @@ impl Driver {
                 self.handle(input)?;
             }
         }
+    }
+
+    /// Does the work that neither a command nor a network event triggers, and schedules its next run.
+    fn run_periodic_checks(&mut self) -> Result<(), StoreError> {
+        self.check_removals()?;
+        self.check_agencies()?;
+        if !self.replica.is_paused() {
+            self.recover_without_erased_records()?;
+            self.end_lone_wait();
+        }
+        self.follow_answer_wait()?;
+        self.replica.store().flush_new_writes()?;
+        Ok(())
     }
 
     fn handle(&mut self, input: Input) -> Result<(), StoreError> {
@@ -314,9 +332,9 @@ impl Driver {
     /// Returns a monotonic time for the replica. If the system clock is set back, this keeps
     /// advancing until the clock has caught up.
     fn now(&mut self) -> Timestamp {
-        let (time, at) = self.clock;
-        let now = now().max(time.after(at.elapsed()));
-        self.clock = (now, Instant::now());
+        let ReplicaClock { time, read_at } = self.clock;
+        let now = now().max(time.after(read_at.elapsed()));
+        self.clock = ReplicaClock { time: now, read_at: Instant::now() };
         now
     }
 
@@ -324,7 +342,8 @@ impl Driver {
     fn introduce(&mut self) {
         let introduction = self.introductions.borrow_and_update().clone();
         let Some(Introduction { profile, application }) = introduction else { return };
-        self.opening.replace_profile(profile);
+        self.startup.replace_profile(profile);
+
         if !self.replica.belongs()
             && let Some(card) = application
         {
@@ -338,13 +357,14 @@ impl Driver {
 
     /// Makes the startup publication, if it is pending and the agency may publish.
     fn publish_pending(&mut self) -> Result<(), StoreError> {
-        if self.opening.is_said() || self.replica.recovery().is_some() {
+        if self.startup.is_said() || self.replica.recovery().is_some() {
             return Ok(());
         }
+
         let now = self.now();
-        let before = self.opening.arrival();
-        let outputs = self.opening.publish(&mut self.replica, &self.reader, now)?;
-        self.is_status_stale |= before != self.opening.arrival();
+        let arrival_before = self.startup.arrival();
+        let outputs = self.startup.publish(&mut self.replica, &self.reader, now)?;
+        self.is_status_stale |= arrival_before != self.startup.arrival();
         self.carry_out(outputs);
         Ok(())
     }
@@ -352,7 +372,7 @@ impl Driver {
     /// Checks signatures on a blocking thread. It first waits briefly for a lagging search indexer,
     /// so that the indexer finds the checked records still in the store's cache.
     fn verify(&self, id: u64, checks: Vec<Check>) {
-        let verified = self.verified.0.clone();
+        let verified = self.verified_sender.clone();
         let reader = self.reader.clone();
         let search = self.search.clone();
         spawn_blocking(move || {
@@ -366,7 +386,7 @@ impl Driver {
     }
 
     /// Carries out a command. The reply is dropped if the caller has stopped waiting.
-    fn command(&mut self, command: Command) -> Result<(), StoreError> {
+    fn handle_command(&mut self, command: Command) -> Result<(), StoreError> {
         let now = self.now();
         match command {
             Command::Turn { reply } => {
@@ -381,28 +401,28 @@ impl Driver {
                 if matches!(changed, Ok(_) | Err(ChangeKeyError::Store(_))) {
                     self.save_retired_keys()?;
                 }
-                let done = match changed {
+                let result = match changed {
                     // The new key may or may not have signed, so send no refusal. The next start
                     // completes the change from the files on disk.
                     Err(ChangeKeyError::Store(error)) => return Err(error),
                     Err(error @ (ChangeKeyError::Recovering | ChangeKeyError::Unconfirmed)) => {
                         Err(CommandFailure::Refused(CommandRefused::NotYet(error.to_string())))
                     }
-                    done => done.map_err(CommandFailure::refused),
+                    result => result.map_err(CommandFailure::refused),
                 };
-                self.answer(done, reply)
+                self.respond(result, reply)
             }
             Command::Policy { policy, reply } => {
-                let done = match self.replica.set_policy(policy, now) {
+                let result = match self.replica.set_policy(policy, now) {
                     Err(PolicyError::Store(error)) => Err(CommandFailure::Store(error)),
-                    done => done.map_err(CommandFailure::refused),
+                    result => result.map_err(CommandFailure::refused),
                 };
                 self.policy = Arc::new(self.replica.policy().clone());
-                self.answer(done, reply)
+                self.respond(result, reply)
             }
             Command::Shown { agency, entity, reply } => {
                 self.announce(&[(agency, entity)])?;
-                self.answer(Ok(Vec::new()), reply)
+                self.respond(Ok(Vec::new()), reply)
             }
             Command::Piece { node, question, reply } => {
                 self.network.ask_piece(node, question, reply);
@@ -410,41 +430,40 @@ impl Driver {
             }
             Command::Act { reply, .. } if self.replica.is_paused() => {
                 let refusal = CommandRefused::NotYet(HELD_FOR_TWIN.to_owned());
-                self.answer(Err(CommandFailure::Refused(refusal)), reply)
+                self.respond(Err(CommandFailure::Refused(refusal)), reply)
             }
             Command::Act { acts, reply } => {
-                let (taken, outputs) = self.replica.take_acts(&acts, now)?;
-                let refused = taken.err().map(CommandFailure::refused);
+                let (accepted, outputs) = self.replica.take_acts(&acts, now)?;
+                let refused = accepted.err().map(CommandFailure::refused);
                 // The acts before the invalid one were accepted.
                 self.carry_out(outputs);
-                self.answer(refused.map_or(Ok(Vec::new()), Err), reply)
+                self.respond(refused.map_or(Ok(Vec::new()), Err), reply)
             }
         }
     }
 
     /// Carries out a command's outputs, and replies after a new status snapshot, so that a client
     /// that has just voted sees its vote.
-    fn answer(
+    fn respond(
         &mut self,
-        done: Result<Vec<Output>, CommandFailure>,
+        result: Result<Vec<Output>, CommandFailure>,
         reply: oneshot::Sender<Result<(), CommandRefused>>,
     ) -> Result<(), StoreError> {
-        let (answer, failed) = match done {
+        let response = match result {
             Ok(outputs) => {
                 self.carry_out(outputs);
-                self.send_status()?;
-                (Ok(()), Ok(()))
+                Ok(())
             }
-            Err(CommandFailure::Refused(reason)) => {
-                self.send_status()?;
-                (Err(reason), Ok(()))
-            }
+            Err(CommandFailure::Refused(reason)) => Err(reason),
             Err(CommandFailure::Store(error)) => {
-                (Err(CommandRefused::Refused(error.to_string())), Err(error))
+                drop(reply.send(Err(CommandRefused::Refused(error.to_string()))));
+                return Err(error);
             }
         };
-        drop(reply.send(answer));
-        failed
+
+        self.send_status()?;
+        drop(reply.send(response));
+        Ok(())
     }
 
     fn publish(
@@ -471,7 +490,7 @@ impl Driver {
             return Ok(());
         };
 
-        let answer = match published {
+        let response = match published {
             Ok((published, outputs)) => {
                 self.carry_out(outputs);
                 Ok(Published { position: published.position })
@@ -499,16 +518,16 @@ impl Driver {
             }
         };
 
-        drop(reply.send(answer));
+        drop(reply.send(response));
         Ok(())
     }
 
     /// Handles a network event, and returns the corresponding replica input, if there is one.
-    fn translate(&mut self, event: NetworkEvent) -> Option<Input> {
+    fn handle_network_event(&mut self, event: NetworkEvent) -> Option<Input> {
         match event {
             NetworkEvent::Connected { node, peer_id, address, outbound, network } => {
                 tracing::info!(peer.id = %peer_id, address, outbound, "peer connected");
-                self.connected(node, peer_id, address, outbound);
+                self.add_peer(node, peer_id, address, outbound);
                 self.replica.locate(node, network);
                 return Some(Input::Connected(node));
             }
@@ -570,7 +589,7 @@ impl Driver {
         None
     }
 
-    fn connected(&mut self, node: NodeId, peer_id: String, address: String, outbound: bool) {
+    fn add_peer(&mut self, node: NodeId, peer_id: String, address: String, outbound: bool) {
         self.is_status_stale = true;
         self.peers.insert(
             node,
@@ -609,17 +628,18 @@ impl Driver {
                 Output::Request { to, id, request } => self.network.request(to, id, request),
                 Output::Respond { token, response } => self.network.respond(token, response),
                 Output::Verify { id, checks } => self.verify(id, checks),
-                Output::Event(event) => self.note(event),
+                Output::Event(event) => self.handle_replica_event(event),
             }
         }
     }
 
     /// Logs a replica event, and updates the driver's state.
-    fn note(&mut self, event: Event) {
+    fn handle_replica_event(&mut self, event: Event) {
         self.is_status_stale = true;
         match event {
             Event::Changed { agency, records, from } => {
-                if let Some((peer, age)) = from.zip(self.replica.head_age(&agency, self.clock.0)) {
+                if let Some((peer, age)) = from.zip(self.replica.head_age(&agency, self.clock.time))
+                {
                     self.network.note_delivery(peer, age);
                 }
                 tracing::debug!(agency.id = %agency.short(), records, "catalogue changed");
@@ -724,7 +744,7 @@ impl Driver {
     fn throttle(&mut self, peer: NodeId, budget: Budget, until: Timestamp) {
         tracing::info!(peer.id = %peer.short(), ?budget, "peer exceeded a rate limit");
         if matches!(budget, Budget::Announcements | Budget::Checks) {
-            self.network.hush(peer, until.since(self.clock.0));
+            self.network.hush(peer, until.since(self.clock.time));
         }
     }
 }

@@ -40,6 +40,7 @@ impl Driver {
             policy: Arc::clone(&self.policy),
         });
         let is_first_check = last.is_none();
+
         let with_same_rules = last.filter(|last| {
             Arc::ptr_eq(&last.council, &self.council) && Arc::ptr_eq(&last.policy, &self.policy)
         });
@@ -51,6 +52,7 @@ impl Driver {
             }
             _ => self.reader.catalogues().iter().map(|catalogue| catalogue.id()).collect(),
         };
+
         agencies.into_iter().try_for_each(|agency| self.check_agency(agency, is_first_check))?;
         self.check_dropped_listers()
     }
@@ -69,12 +71,18 @@ impl Driver {
         let marks = self.listed.cache.of(&self.reader, &agency)?;
         let former = self.listed.announced.insert(agency, Arc::clone(&marks)).unwrap_or_default();
         let state_with = |marks: &Marks| {
-            let digest = (!marks.is_empty()).then(|| *marks.digest().as_bytes());
-            [name.as_bytes(), &[u8::from(is_served)], digest.as_ref().map_or(&[], |it| it)].concat()
+            let mut state = name.as_bytes().to_vec();
+            state.push(u8::from(is_served));
+            if !marks.is_empty() {
+                state.extend_from_slice(marks.digest().as_bytes());
+            }
+            state
         };
         let state = state_with(&marks);
+
         let mut outdated = match self.replica.store().agency_state(&agency)? {
             Some(known) if known == state => return Ok(()),
+            // Only the marks have changed. The entries that they concern are added below.
             Some(known)
                 if known == state_with(&former)
                     && former.decisions.aliases == marks.decisions.aliases =>
@@ -90,10 +98,11 @@ impl Driver {
                 self.entries_of(agency, Some(named_at))?
             }
         };
-        outdated.extend(self.marked_anew(agency, &former, &marks)?);
+        outdated.extend(self.entries_with_changed_marks(agency, &former, &marks)?);
         outdated.sort_unstable();
         outdated.dedup();
         self.announce(&outdated)?;
+
         let store = |driver: &mut Self| driver.replica.store().set_agency_state(&agency, &state);
         if self.disk.room() == DiskSpace::Ample { store(self) } else { self.with_reserve(store) }
     }
@@ -109,7 +118,9 @@ impl Driver {
             if before.is_some_and(|end| record.position() >= end) {
                 break;
             }
-            entries.extend(dataset_kind(record.kind()).map(|_| (agency, record.entity())));
+            if dataset_kind(record.kind()).is_some() {
+                entries.push((agency, record.entity()));
+            }
         }
         Ok(entries)
     }

@@ -30,8 +30,8 @@ impl Driver {
 
     /// Updates the snapshot of the applications, and stores it if they have changed.
     pub(super) fn update_applications(&mut self) {
-        let held = self.applications.iter().map(|(card, since)| (card, *since));
-        if self.replica.applications().eq(held) {
+        let snapshot = self.applications.iter().map(|(card, since)| (card, *since));
+        if self.replica.applications().eq(snapshot) {
             return;
         }
         let current =

@@ -17,7 +17,7 @@ use dela_store::StoreError;
 use super::Driver;
 
 /// How long the records are still requested. Every connected peer is tried several times by then.
-const PATIENCE: Duration = Duration::from_secs(20);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The most records that an erasure drops for one dataset: its list, and the schemas of each file.
 const DROPPED_PER_DATASET_MAX: u64 = 1 + DATASET_FILES_MAX as u64;
@@ -29,11 +29,13 @@ impl Driver {
             self.recovery_stalled_since = None;
             return Ok(());
         };
-        if self.recovery_stalled_since.get_or_insert_with(Instant::now).elapsed() < PATIENCE {
+        if self.recovery_stalled_since.get_or_insert_with(Instant::now).elapsed() < REQUEST_TIMEOUT
+        {
             return Ok(());
         }
         self.recovery_stalled_since = None;
-        let lists = self.erased_lists()?;
+
+        let lists = self.count_erased_lists()?;
         if lists > 0 && missing <= lists * DROPPED_PER_DATASET_MAX {
             tracing::warn!(missing, "recovering without the lists of files that removals erased");
             let now = self.now();
@@ -45,11 +47,12 @@ impl Driver {
 
     /// Counts the published datasets that have a removal or a retraction, and whose list of files is
     /// missing or still has the removed editions.
-    fn erased_lists(&self) -> Result<u64, StoreError> {
+    fn count_erased_lists(&self) -> Result<u64, StoreError> {
         let Some(own) = self.replica.own_agency() else { return Ok(0) };
         let Some(set) = self.reader.removals().of(&own) else { return Ok(0) };
         let mut datasets: BTreeSet<_> = set.removals().map(|removal| removal.dataset).collect();
         datasets.extend(set.retractions().map(|retraction| retraction.dataset));
+
         let mut count = 0;
         for dataset in &datasets {
             let record = self.reader.newest_of(&own, dataset)?;

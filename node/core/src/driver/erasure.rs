@@ -161,6 +161,7 @@ impl Driver {
         {
             removals.change(&own.agency, |set| self.replica.sign_removals(set));
         }
+
         if !removals.is_unsaved() {
             self.eraser.failed_saves = Failures::default();
             return Ok(());
@@ -182,6 +183,7 @@ impl Driver {
         self.drop_outdated_remainders()?;
         self.follow_changes()?;
         self.save_removals()?;
+
         let is_settled = self.eraser.last.is_some_and(|last| last.elapsed() >= DERIVED_FILES_WAIT);
         let is_done = is_settled && self.search.is_erased();
         if let Some(erasure) = self.eraser.running.take_if(|_| is_done) {
@@ -195,9 +197,11 @@ impl Driver {
 
     fn drop_outdated_remainders(&mut self) -> Result<(), StoreError> {
         let last_change = self.reader.last_change()?;
-        if core::mem::replace(&mut self.eraser.tidied_through, last_change) == last_change {
+        if self.eraser.tidied_through == last_change {
             return Ok(());
         }
+        self.eraser.tidied_through = last_change;
+
         let outdated = self.reader.outdated_remainders()?;
         if outdated.is_empty() {
             return Ok(());
@@ -239,10 +243,10 @@ impl Driver {
         let removals = self.reader.removals();
         let own = self.replica.own_agency();
         for id in removals.agencies().iter().filter(|id| Some(**id) != own) {
-            if let Some((set, held)) = removals.of(id).zip(self.reader.catalogue(id))
-                && held.agency.preferred(set.agency()).is_gt()
+            if let Some((set, catalogue)) = removals.of(id).zip(self.reader.catalogue(id))
+                && catalogue.agency.preferred(set.agency()).is_gt()
             {
-                removals.change(&held.agency, |set| set.rekey(&held.agency, false));
+                removals.change(&catalogue.agency, |set| set.rekey(&catalogue.agency, false));
             }
         }
     }
@@ -263,12 +267,14 @@ impl Driver {
         if marked.is_empty() && !is_wanted {
             return Ok(None);
         }
+
         // A time in the future came from a wrong clock.
         let now = dela_os::clock::now();
         let last = self.replica.store().last_routine_rewrite()?;
         if last.is_some_and(|last| last <= now && now.since(last) < ROUTINE_EVERY) {
             return Ok(None);
         }
+
         for agency in marked.keys() {
             // A rewrite would keep the node's own records until the publisher has replaced them.
             let is_own = self.replica.own_agency() == Some(*agency);
@@ -287,11 +293,12 @@ impl Driver {
             self.eraser.due = None;
             return Ok(None);
         };
+
         let now = Instant::now();
         let bytes: u64 = self.replica.catalogues().map(|catalogue| catalogue.bytes).sum();
         let pause = Duration::from_secs(bytes / BYTES_PER_PAUSE_SECOND);
-        let is_due = *self.eraser.due.get_or_insert(now + GRACE) <= now
-            && self.eraser.last.is_none_or(|last| last + pause <= now);
+        let due_at = *self.eraser.due.get_or_insert(now + GRACE);
+        let is_due = due_at <= now && self.eraser.last.is_none_or(|last| last + pause <= now);
         Ok(is_due.then_some(urgency))
     }
 
@@ -349,11 +356,13 @@ impl Driver {
         }
         let sets: Vec<&RemovalSet> = sets.iter().map(|set| &**set).collect();
         data_folder::delete_leftovers(removals.data_folder())?;
+
         // A damaged job may be the only record of its source, so only personal data justify this.
         let own_urgency = self.replica.own_agency().and_then(|own| removals.marked().remove(&own));
         if own_urgency == Some(Urgency::Prompt) {
             data_folder::empty_damaged_files(removals.data_folder())?;
         }
+
         let left = LeftFederation::all(removals.data_folder());
         left.iter().try_for_each(|left| self.erase_in(left, &sets))
     }
@@ -362,17 +371,17 @@ impl Driver {
     /// own records are replaced there, so that its catalogue is complete if it returns.
     fn erase_in(&self, left: &LeftFederation, sets: &[&RemovalSet]) -> Result<(), Box<dyn Error>> {
         let folder = left.folder.join(data_folder::STORE);
-        let mark = left.folder.join(data_folder::HIGH_WATER);
+        let high_water = left.folder.join(data_folder::HIGH_WATER);
         // A backup has no store of a former federation.
         if !folder.is_dir() {
             return Ok(());
         }
 
-        let store = SledStore::open(&folder, &mark, left.id)?.store;
+        let store = SledStore::open(&folder, &high_water, left.id)?.store;
         delete_set_aside(&folder)?;
-        let there = store.reader();
-        let now = self.clock.0;
-        if sets.iter().all(|set| there.catalogue(&set.agency().id()).is_none()) {
+        let reader = store.reader();
+        let now = self.clock.time;
+        if sets.iter().all(|set| reader.catalogue(&set.agency().id()).is_none()) {
             return Ok(());
         }
 
@@ -381,10 +390,11 @@ impl Driver {
         let mut replica = self.replica.open_other(store, federation(left.id))?;
         for set in sets {
             let agency = set.agency().id();
-            for covered in there.covered_records(set)? {
+            for covered in reader.covered_records(set)? {
                 let statements: Vec<Statement> = superseding(&covered);
-                if replica.own_agency() != Some(agency) || replica.publish(statements, now).is_err()
-                {
+                let is_replaced = replica.own_agency() == Some(agency)
+                    && replica.publish(statements, now).is_ok();
+                if !is_replaced {
                     replica.store().keep_remainder(
                         &agency,
                         &covered.remaining,

@@ -69,6 +69,6 @@ impl Driver {
         let closed = closed_listener.as_ref().map(|reason| format!("{reason}; restart the node"));
         monitor.reporter(&APPLICATIONS).record(saved);
         monitor.reporter(&LISTENING).record(closed.map_or(Ok(()), Err));
-        monitor.reporter(&PUBLISHING).record(self.opening.refusal().map_or(Ok(()), Err));
+        monitor.reporter(&PUBLISHING).record(self.startup.refusal().map_or(Ok(()), Err));
     }
 }

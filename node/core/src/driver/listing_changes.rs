@@ -30,7 +30,7 @@ impl Driver {
 
     /// Returns the published entries whose marks differ. One that was signed after its first mark has
     /// never been shown without it.
-    pub(super) fn marked_anew(
+    pub(super) fn entries_with_changed_marks(
         &self,
         agency: AgencyId,
         before: &Marks,
@@ -45,7 +45,9 @@ impl Driver {
                     .newest_position(&agency, &mark.entry)
                     .is_some_and(|at| Some(at) < after.marked_at(&mark.entry)),
             };
-            changed.extend(is_changed.then_some((agency, mark.entry)));
+            if is_changed {
+                changed.push((agency, mark.entry));
+            }
         }
 
         for (mark, _) in before.entries().filter(|(mark, _)| !after.is_listed(&mark.entry)) {

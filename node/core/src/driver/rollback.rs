@@ -41,7 +41,7 @@ impl Driver {
         let is_recovering = self.replica.is_recovering();
         let starts_recovery = watch.seems_current && is_recovering;
         // After a move, the newer catalogue is from an earlier stay.
-        watch.seems_current = !is_recovering && !self.opening.has_moved();
+        watch.seems_current = !is_recovering && !self.startup.has_moved();
 
         if core::mem::take(&mut watch.has_forked) || starts_recovery {
             tracing::warn!("the data folder is an old copy; `dela doctor` says what to check");
@@ -59,7 +59,9 @@ impl Driver {
     /// Saves the positions at which the agency's keys were retired, which outlast the store.
     pub(super) fn save_retired_keys(&self) -> Result<(), StoreError> {
         let own = self.replica.own_agency();
-        let Some(catalogue) = self.replica.catalogues().find(|it| Some(it.id()) == own) else {
+        let Some(catalogue) =
+            self.replica.catalogues().find(|catalogue| Some(catalogue.id()) == own)
+        else {
             return Ok(());
         };
         let data = self.reader.removals().data_folder();

@@ -24,17 +24,19 @@ const STATUS_TIME_SHARE: u32 = 50;
 impl Driver {
     /// Returns the time until the next status snapshot is due.
     pub(super) fn status_due_in(&self) -> Duration {
-        let waits = (self.status_took * STATUS_TIME_SHARE).max(STATUS_INTERVAL_MIN);
-        let every = if self.is_status_stale { waits.min(STATUS_INTERVAL) } else { STATUS_INTERVAL };
-        every.saturating_sub(self.status_sent_at.elapsed())
+        let pause = (self.status_took * STATUS_TIME_SHARE).max(STATUS_INTERVAL_MIN);
+        let interval =
+            if self.is_status_stale { pause.min(STATUS_INTERVAL) } else { STATUS_INTERVAL };
+        interval.saturating_sub(self.status_sent_at.elapsed())
     }
 
     /// Returns a copy of a peer with its current traffic counters and strikes.
-    fn with_account(&self, peer: &api::Peer) -> api::Peer {
+    fn with_counters(&self, peer: &api::Peer) -> api::Peer {
         let mut peer = peer.clone();
         let bytes = self.network.bytes(&peer.node);
         peer.bytes_received = bytes.received;
         peer.bytes_sent = bytes.sent;
+
         let Some(account) = self.replica.account(&peer.node) else { return peer };
         let totals = account.totals();
         peer.records_received = totals.records_received;
@@ -43,28 +45,28 @@ impl Driver {
         peer.requests = totals.requests;
         peer.throttled = (totals.throttled > 0).then(|| api::Throttled {
             count: totals.throttled,
-            since: account.throttled_since(self.clock.0),
+            since: account.throttled_since(self.clock.time),
         });
-        peer.strikes = u32::try_from(account.strikes(self.clock.0)).unwrap_or(u32::MAX);
+        peer.strikes = u32::try_from(account.strikes(self.clock.time)).unwrap_or(u32::MAX);
         peer.last_strikes = account.last_strikes().map(strike).collect();
         peer
     }
 
-    fn cut_off(&self) -> Vec<api::CutOff> {
-        let view = self.replica.cut_offs().map(|one| api::CutOff {
-            node: one.node,
-            at: one.at,
-            strikes: one.strikes.iter().map(strike).collect(),
+    fn cut_off_peers(&self) -> Vec<api::CutOff> {
+        let peers = self.replica.cut_offs().map(|peer| api::CutOff {
+            node: peer.node,
+            at: peer.at,
+            strikes: peer.strikes.iter().map(strike).collect(),
         });
-        let mut cut_off: Vec<_> = view.collect();
+        let mut cut_off: Vec<_> = peers.collect();
         cut_off.reverse();
         cut_off
     }
 
-    fn throttled(&self) -> BTreeMap<AgencyId, api::AgencyThrottled> {
-        let throttled = self.replica.throttled_agencies().into_iter().map(|it| {
-            let reason = it.quota.to_string();
-            (it.agency, api::AgencyThrottled { reason, since: it.since, until: it.until })
+    fn throttled_agencies(&self) -> BTreeMap<AgencyId, api::AgencyThrottled> {
+        let throttled = self.replica.throttled_agencies().into_iter().map(|entry| {
+            let reason = entry.quota.to_string();
+            (entry.agency, api::AgencyThrottled { reason, since: entry.since, until: entry.until })
         });
         throttled.collect()
     }
@@ -72,7 +74,7 @@ impl Driver {
     /// Updates the alerts, and sends a new status snapshot.
     pub(super) fn send_status(&mut self) -> Result<(), StoreError> {
         self.is_status_stale = false;
-        let begun = Instant::now();
+        let started_at = Instant::now();
         let last_change = self.reader.last_change()?;
         let recovery = self.replica.recovery();
         self.answer_wait.report(self.replica.missing_answers());
@@ -89,17 +91,17 @@ impl Driver {
         let reflection = self.network.reflection();
         let room = self.disk.room();
         let turned_away = self.replica.turned_away();
-        self.troubles.set_held_for_twin(self.replica.is_paused());
-        self.troubles.update(&Findings { reflection, room, turned_away }, self.clock.0);
-        self.live.send_replace(DriverStatus {
-            troubles: self.troubles.list().to_vec(),
+        self.alerts.set_held_for_twin(self.replica.is_paused());
+        self.alerts.update(&Findings { reflection, room, turned_away }, self.clock.time);
+        self.status_sender.send_replace(DriverStatus {
+            troubles: self.alerts.list().to_vec(),
             is_out_of_step: alerts::is_out_of_step(&reflection),
             root: self.replica.root(),
             node: self.network.node_id(),
             addresses: self.network.addresses(),
-            peers: self.peers.values().map(|peer| self.with_account(peer)).collect(),
-            cut_off: self.cut_off(),
-            throttled: self.throttled(),
+            peers: self.peers.values().map(|peer| self.with_counters(peer)).collect(),
+            cut_off: self.cut_off_peers(),
+            throttled: self.throttled_agencies(),
             counts: Counts {
                 replica: self.replica.totals(),
                 bytes: self.network.bytes_total(),
@@ -108,7 +110,7 @@ impl Driver {
             behind: self.replica.behind() as u64,
             withheld: self.replica.withheld(),
             recovery,
-            arrival: self.opening.arrival(),
+            arrival: self.startup.arrival(),
             is_member: self.replica.belongs(),
             council: Arc::clone(&self.council),
             applications: Arc::clone(&self.applications),
@@ -117,10 +119,11 @@ impl Driver {
             last_change,
         });
 
-        self.lacks_acts
-            .send_replace(self.network.knows_others() && !self.replica.has_current_acts());
+        let lacks_acts = self.network.knows_others() && !self.replica.has_current_acts();
+        self.lacks_acts.send_replace(lacks_acts);
+
         self.status_sent_at = Instant::now();
-        self.status_took = self.status_sent_at.duration_since(begun);
+        self.status_took = self.status_sent_at.duration_since(started_at);
         Ok(())
     }
 }

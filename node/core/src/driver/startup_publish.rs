@@ -25,8 +25,15 @@ pub struct StartupPublication {
     is_named: bool,
     carry: Option<Carry>,
     restored: Option<Restored>,
-    /// The last refusal, with the council's digest and the agency's position at that time.
-    refused: Option<(String, (Digest, Position))>,
+    refused: Option<Refusal>,
+}
+
+/// The last refusal to publish the pending records.
+#[derive(Debug)]
+struct Refusal {
+    reason: String,
+    /// The council's digest and the agency's position at that time.
+    circumstances: (Digest, Position),
 }
 
 impl StartupPublication {
@@ -71,7 +78,7 @@ impl StartupPublication {
 
     /// Returns the reason why the pending records were refused, if they were.
     pub(super) fn refusal(&self) -> Option<&str> {
-        self.refused.as_ref().map(|(reason, _)| reason.as_str())
+        self.refused.as_ref().map(|refusal| refusal.reason.as_str())
     }
 
     /// Returns the state of the records from a former federation.
@@ -79,7 +86,7 @@ impl StartupPublication {
         match (&self.carry, &self.refused) {
             (None, _) => Arrival::Complete,
             (Some(_), None) => Arrival::Waiting,
-            (Some(carry), Some((reason, _))) => Arrival::Refused(format!(
+            (Some(carry), Some(Refusal { reason, .. })) => Arrival::Refused(format!(
                 "the agency's catalogue from {} cannot be published in this federation: {reason}. \
                  The council can raise the agency's quota, or the node can move back",
                 carry.from()
@@ -100,8 +107,8 @@ impl StartupPublication {
         }
 
         let published = here.position_of(&self.agency);
-        let decided = (replica.federation().digest(), published.unwrap_or(Position::START));
-        if self.refused.as_ref().is_some_and(|(_, then)| *then == decided) {
+        let circumstances = (replica.federation().digest(), published.unwrap_or(Position::START));
+        if self.refused.as_ref().is_some_and(|refusal| refusal.circumstances == circumstances) {
             return Ok(Vec::new());
         }
 
@@ -115,7 +122,7 @@ impl StartupPublication {
             None => Vec::new(),
         };
         // A name from the settings takes precedence over the backup's, and that over a placeholder.
-        let has_name = statements.iter().any(|one| one.kind == RecordKind::Profile);
+        let has_name = statements.iter().any(|statement| statement.kind == RecordKind::Profile);
         if self.is_named || !has_name {
             statements.extend(self.profile.clone());
         }
@@ -128,8 +135,8 @@ impl StartupPublication {
         }
 
         match replica.publish(statements, now) {
-            Ok((published, more)) => {
-                outputs.extend(more);
+            Ok((published, publish_outputs)) => {
+                outputs.extend(publish_outputs);
                 self.refused = None;
                 self.profile = None;
                 if let Some(restored) = self.restored.take() {
@@ -147,7 +154,7 @@ impl StartupPublication {
             Err(PublishError::Store(error)) => Err(error),
             Err(error) => {
                 tracing::error!(%error, "cannot publish the agency's pending records");
-                self.refused = Some((error.to_string(), decided));
+                self.refused = Some(Refusal { reason: error.to_string(), circumstances });
                 Ok(outputs)
             }
         }
@@ -159,16 +166,17 @@ impl StartupPublication {
         &self,
         carried: &[Statement],
         replica: &mut Replica<SledStore>,
-        here: &Reader,
+        reader: &Reader,
         now: Timestamp,
     ) -> Result<Vec<Output>, StoreError> {
-        let Some(set) = here.removals().of(&self.agency) else { return Ok(Vec::new()) };
+        let Some(set) = reader.removals().of(&self.agency) else { return Ok(Vec::new()) };
         let mut withdrawals = Vec::new();
         for statement in carried {
             if let Some(dataset) = Editions::dataset_of(&statement.iri)
-                && let Some(held) = here.newest_of(&self.agency, &statement.entity(&self.agency))?
-                && held.body() == statement.body
-                && set.retracts_list(dataset, held.issued_at())
+                && let Some(record) =
+                    reader.newest_of(&self.agency, &statement.entity(&self.agency))?
+                && record.body() == statement.body
+                && set.retracts_list(dataset, record.issued_at())
             {
                 withdrawals.push(Statement::withdraw(&statement.iri, ""));
             }
