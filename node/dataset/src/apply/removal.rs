@@ -87,7 +87,9 @@ impl Change<'_> {
 
         self.sign_removals(removals, retractions);
         if let Some(name) = whole_file {
-            if let Some(file) = self.state.file(name).filter(|_| disposal != Disposal::Trash) {
+            if disposal != Disposal::Trash
+                && let Some(file) = self.state.file(name)
+            {
                 self.erase_closed(file.key);
             }
             self.end_file(name);
