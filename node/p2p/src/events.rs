@@ -139,7 +139,7 @@ impl Network {
             peer_id: peer.to_string(),
             address: place.to_string(),
             outbound,
-            network: address::network(&place).filter(|_| !is_wanted),
+            network: if is_wanted { None } else { address::network(&place) },
         });
 
         let link = Link {

@@ -87,8 +87,12 @@ impl Exchange {
 impl Network {
     /// Starts a round with a peer, or postpones it if one was started recently.
     pub(crate) fn compare_nodes(&mut self, peer: PeerId) {
+        if !self.discover {
+            return;
+        }
+        let Some(link) = self.links.get(&peer) else { return };
+
         let now = self.now();
-        let Some(link) = self.links.get(&peer).filter(|_| self.discover) else { return };
         let begun = self.exchange.begun.get(&peer);
         if begun.is_some_and(|at| now.instant.duration_since(*at) < ROUND_INTERVAL_MIN) {
             self.exchange.postponed.insert(peer);
@@ -304,7 +308,8 @@ impl Network {
     /// whether they have changed.
     pub(crate) fn renew_own_record(&mut self) -> bool {
         let now = self.now().wall;
-        let addresses = address::widest(self.own_addresses().filter(|_| !self.role.is_leaf()));
+        let addresses =
+            if self.role.is_leaf() { Vec::new() } else { address::widest(self.own_addresses()) };
 
         let held = self.book.own_record();
         let moved = held.is_none_or(|held| held.addresses() != addresses);

@@ -206,7 +206,7 @@ impl Network {
             Event::Message { message: Message::Response { request_id, response }, .. } => {
                 let Some(open) = self.presences.open.remove(&request_id) else { return };
                 let OpenRequest { peer, sent_at, is_probe } = open;
-                if let Some(node) = address::node_of(&peer).filter(|_| is_probe) {
+                if is_probe && let Some(node) = address::node_of(&peer) {
                     self.on_probed(peer, node, response.life);
                 }
 

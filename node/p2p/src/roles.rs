@@ -134,7 +134,7 @@ impl Network {
         Some(RoleMessage {
             is_hub: self.role.is_hub,
             addresses: address::widest(self.own_addresses().filter(is_shared)),
-            has_reached: self.dial_backs.has_reached(peer).filter(|_| !link.outbound),
+            has_reached: if link.outbound { None } else { self.dial_backs.has_reached(peer) },
             machine: self.role.machine(),
         })
     }
@@ -189,6 +189,11 @@ impl Network {
 
     /// Updates this node's role from its connections.
     pub(crate) fn observe_role(&mut self) {
+        // Without a council, as in a program that uses only this crate, a leaf would find no hubs.
+        if self.role.council.is_none() || self.role.is_declined {
+            return;
+        }
+
         let outbound = self.links.values().filter(|link| link.outbound);
         let horizon = outbound.map(|link| self.distance(link)).max().unwrap_or(Reach::Machine);
         let far = self.links.values().filter(|link| self.distance(link) >= horizon);
@@ -198,9 +203,7 @@ impl Network {
             None => None,
         });
 
-        // Without a council, as in a program that uses only this crate, a leaf would find no hubs.
-        let is_observed = self.role.council.is_some() && !self.role.is_declined;
-        let Some(is_hub) = evidence.max().filter(|_| is_observed) else { return };
+        let Some(is_hub) = evidence.max() else { return };
         if self.role.is_hub.replace(is_hub) == Some(is_hub) {
             return;
         }

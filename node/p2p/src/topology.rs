@@ -132,7 +132,7 @@ impl Network {
         let places = self.book.own_record().map(|own| address::read(own.addresses()));
         let mut own =
             located(*self.swarm.local_peer_id(), &places.unwrap_or_default(), self.role.machine());
-        own.host = own.host.or(Some(self.own.to_string())).filter(|_| !self.role.is_leaf());
+        own.host = if self.role.is_leaf() { None } else { own.host.or(Some(self.own.to_string())) };
         nodes.insert(self.own, NodeView { agency: self.agency, ..own });
 
         // A federation on one loopback address is a trial, whose nodes stand for separate hosts.
@@ -145,8 +145,11 @@ impl Network {
             }
         }
 
-        let unreachable = self.swarm.external_addresses().filter(|_| self.role.is_unreachable());
-        let unreachable = unreachable.map(ToString::to_string).collect();
+        let unreachable = if self.role.is_unreachable() {
+            self.swarm.external_addresses().map(ToString::to_string).collect()
+        } else {
+            Vec::new()
+        };
         let topology =
             Topology { is_hub: self.role.is_hub, nodes, unreachable, is_complete: self.discover };
         if **self.topology.borrow() != topology {
