@@ -112,7 +112,7 @@ impl Search {
         typed: &str,
         indexed: &[(String, String)],
     ) -> Result<Vec<String>, SearchError> {
-        let number = names::organisation_number(typed).filter(|_| term == Term::Publisher);
+        let number = if term == Term::Publisher { names::organisation_number(typed) } else { None };
         let wanted = number.unwrap_or_else(|| comparable(typed));
         let licence = (term == Term::Licence).then(|| vocabulary::licence_name(typed));
         let is_excel = term == Term::Format && is_excel(typed);

@@ -365,7 +365,8 @@ impl Shared {
     fn report(&self, (change, read): (u64, u64), step: &Result<Step, IndexerError>) {
         let mut state = self.state.lock();
         let failure = step.as_ref().err().map(ToString::to_string);
-        if let Some(failure) = failure.as_deref().filter(|_| state.indexed.failure.is_none()) {
+        let was_healthy = state.indexed.failure.is_none();
+        if was_healthy && let Some(failure) = failure.as_deref() {
             tracing::error!(failure, "cannot update the search index");
         }
         let current = matches!(step, Ok(Step::Idle)) && !state.notified;

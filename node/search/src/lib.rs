@@ -329,7 +329,7 @@ impl Search {
         let fingerprint = query.fingerprint();
         let after = query.after.as_deref().map(|cursor| SortPosition::read(cursor, fingerprint));
         let limit = query.limit.min(LIMIT_MAX);
-        let home = inner.home.get().copied().filter(|_| query.matching == Matching::Most);
+        let home = if query.matching == Matching::Most { inner.home.get().copied() } else { None };
         let page = Page { sort, home, after: after.transpose()?, limit: limit + 1 };
         let has_words = found.is_some();
         let found: Box<dyn Clause> = found.unwrap_or_else(|| Box::new(AllQuery));
@@ -371,9 +371,9 @@ impl Search {
 /// is a next page.
 fn hits_of(found: CollectedPage, limit: usize, fingerprint: u64, facets: Vec<Facet>) -> Hits {
     let CollectedPage { total, with_all_words, mut places } = found;
-    let more = places.len() > limit;
+    let has_more = places.len() > limit;
     places.truncate(limit);
-    let next = places.last().filter(|_| more).map(|place| place.cursor(fingerprint));
+    let next = if has_more { places.last().map(|place| place.cursor(fingerprint)) } else { None };
     let ids = places.iter().map(SortPosition::entity).collect();
     Hits { total, with_all_words, ids, facets, next, corrected: None }
 }

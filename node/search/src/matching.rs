@@ -138,7 +138,7 @@ impl Search {
             hits.with_all_words =
                 inner.check_damage(searcher.search(&with_all_words, &Count))? as u64;
         }
-        hits.corrected = question.corrections.corrected.filter(|_| hits.total > 0);
+        hits.corrected = if hits.total > 0 { question.corrections.corrected } else { None };
         let mut unmatched: Vec<String> = Vec::new();
         for word in ranking.unmatched().filter_map(|index| question.topic.get(index)) {
             if !unmatched.contains(word) {

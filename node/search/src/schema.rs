@@ -475,7 +475,10 @@ impl DocumentBuilder {
             (Some(words), &forms.words, &*text),
             (Some(words), &forms.folded, &*forms.folded),
         ] {
-            match field.filter(|_| !terms.is_empty()) {
+            if terms.is_empty() {
+                continue;
+            }
+            match field {
                 Some(field) if self.is_verbatim => filled.add_text(field, verbatim),
                 // The extra space leaves a gap in the positions, so that no phrase spans two texts.
                 Some(field) => self.gathered.entry(field).or_default().extend([terms, " "]),

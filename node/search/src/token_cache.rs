@@ -39,7 +39,8 @@ impl Forms {
     fn of_word(word: &str, analysis: &mut Analysis) -> Self {
         let spaced = |term: Option<String>| term.map_or_default(|term| term + " ");
         let swedish = analysis.swedish(word);
-        let compound = swedish.as_deref().filter(|_| word.chars().count() >= COMPOUND_CHARS_MIN);
+        let may_be_compound = word.chars().count() >= COMPOUND_CHARS_MIN;
+        let compound = if may_be_compound { swedish.as_deref() } else { None };
         let folded = analysis.folded(word);
         Self {
             words: spaced(analysis.words(word).pop()),

@@ -79,7 +79,7 @@ pub(crate) fn related(
     let title_words = vocabulary.fields.title_words;
     let mut forms = Vec::new();
 
-    let base = with_restored_vowel(word).filter(|_| !is_title_word);
+    let base = if is_title_word { None } else { with_restored_vowel(word) };
     let has_base =
         base.as_ref().map_or(Ok(false), |base| vocabulary.has_prefix(title_words, base))?;
     forms.push(Form::word(terms(&[title_words], base.as_deref(), Reach::Prefix), 1.0));
@@ -99,10 +99,10 @@ fn synonym(other: &Synonym, weight: f32, vocabulary: &mut Vocabulary<'_>) -> Vec
     let Fields { title, keyword, body, title_words, endings, .. } = *vocabulary.fields;
     let analysis = &mut vocabulary.analysis;
     let swedish = |word: &str, analysis: &mut Analysis| {
-        analysis.swedish(word).filter(|_| other.kinship != Kinship::InEnglish)
+        if other.kinship == Kinship::InEnglish { None } else { analysis.swedish(word) }
     };
     let english = |word: &str, analysis: &mut Analysis| {
-        analysis.english(word).filter(|_| other.kinship != Kinship::InSwedish)
+        if other.kinship == Kinship::InSwedish { None } else { analysis.english(word) }
     };
     let is_translation = other.kinship == Kinship::InSwedish;
     let swedish_fields = [title.swedish, keyword.swedish, body.swedish];

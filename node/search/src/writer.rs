@@ -209,7 +209,9 @@ impl Writer {
     /// Removes the document with this id, if there is one.
     pub fn remove(&mut self, id: &EntityId) {
         let field = self.search.inner.fields.id;
-        if let Some(engine) = self.engine.as_ref().filter(|_| self.seen.may_have(id)) {
+        if let Some(engine) = self.engine.as_ref()
+            && self.seen.may_have(id)
+        {
             engine.delete_term(Term::from_field_bytes(field, id.as_bytes()));
         }
     }
