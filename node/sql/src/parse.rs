@@ -51,9 +51,10 @@ impl Names {
     }
 
     pub(crate) fn spelling(&self, name: &str) -> String {
-        let common =
-            self.spellings.get(&name.to_lowercase()).filter(|_| !self.exact.contains(name));
-        common.map_or(name, String::as_str).to_owned()
+        if self.exact.contains(name) {
+            return name.to_owned();
+        }
+        self.spellings.get(&name.to_lowercase()).map_or(name, String::as_str).to_owned()
     }
 }
 

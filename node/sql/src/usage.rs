@@ -339,9 +339,11 @@ impl Walk<'_> {
             let is_number = |source: &&Source| {
                 self.field(source).is_some_and(|field| field.column().kind() == Kind::Number)
             };
-            let needed: Vec<usize> =
-                apart.iter().filter(is_number).map(|source| source.scan).collect();
-            self.computed.extend(needed.into_iter().filter(|_| function == Function::Sum));
+            if function == Function::Sum {
+                let needed: Vec<usize> =
+                    apart.iter().filter(is_number).map(|source| source.scan).collect();
+                self.computed.extend(needed);
+            }
 
             apart.retain(|source| values.iter().all(|value| !self.is_same_field(value, source)));
             let period = self.period_of(input, &call);
@@ -434,7 +436,7 @@ impl Walk<'_> {
             let column =
                 stored.column(&source.name).filter(|column| !column.reader.column.is_companion);
             let Some(field) = column.and(self.field(source)) else { continue };
-            let period = source.period.filter(|_| field.column().kind() == Kind::Date);
+            let period = if field.column().kind() == Kind::Date { source.period } else { None };
             let shortest = periods.entry(field.key()).or_insert(period);
             *shortest = period.max(*shortest);
         }

@@ -57,7 +57,9 @@ fn pieces(pattern: &str) -> Result<Vec<Piece<'_>>> {
         let field = rest.split_at(if is_padded { 0 } else { 2 }).1;
         let known = FIELDS.into_iter().find(|(name, _)| begins(field, name));
         let own;
-        if let Some(known) = known.filter(|_| !COMPOUND.iter().any(|name| begins(field, name))) {
+        if let Some(known) = known
+            && !COMPOUND.iter().any(|name| begins(field, name))
+        {
             (own, rest) = field.split_at(known.0.len());
             pieces.push(Piece::Field(own, known, is_padded));
         } else if let Some(quoted) = rest.strip_prefix('"') {

@@ -87,7 +87,8 @@ pub(crate) fn keys(join: &Join, side: usize) -> Vec<Expr> {
 /// Returns the conditions of a join, after [`counted`] has grouped one side by its keys.
 fn conditions(join: &Join, side: usize) -> Result<Vec<Expr>> {
     let grouped = |index| ident(format!("__key{index}"));
-    let Some(filter) = join.filter.clone().filter(|_| join.on.is_empty()) else {
+    let keyless_filter = if join.on.is_empty() { join.filter.clone() } else { None };
+    let Some(filter) = keyless_filter else {
         let others = keys(join, 1 - side).into_iter().enumerate();
         return Ok(others.map(|(index, key)| grouped(index).eq(key)).collect());
     };
