@@ -62,8 +62,12 @@ impl Encoding {
             return self.verify(&read_bytes(path, BYTES_MAX)?);
         }
 
+        if self != Self::Hashed {
+            return Ok(());
+        }
+
         // The files beside an edition have other names, and are rebuilt from it.
-        let Some(expected) = hash_in_name(path).filter(|_| self == Self::Hashed) else {
+        let Some(expected) = hash_in_name(path) else {
             return Ok(());
         };
         match StoredFile::open(path, &expected).and_then(|stored| stored.verify()) {
