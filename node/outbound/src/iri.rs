@@ -11,7 +11,10 @@ const UNSAFE: &AsciiSet = &CONTROLS.add(b'\\').add(b'^').add(b'`').add(b'{').add
 /// Returns the URI for an absolute IRI: with the host in Punycode, the path and query
 /// percent-encoded as UTF-8, and no fragment.
 pub fn to_uri(iri: &str) -> Option<String> {
-    Url::parse(iri).ok().filter(|_| iri.contains("://")).as_ref().map(serialise)
+    if !iri.contains("://") {
+        return None;
+    }
+    Url::parse(iri).ok().as_ref().map(serialise)
 }
 
 /// Resolves the value of a `Location` header against the URL of the request. Bytes that are not

@@ -43,8 +43,11 @@ impl Roots {
         File::open(path)
             .and_then(|file| file.take(FILE_BYTES_MAX as u64 + 1).read_to_end(&mut bytes))
             .map_err(|error| CaFileError::Unreadable(path.to_owned(), error))?;
-        let extra = parse(&bytes).filter(|_| bytes.len() <= FILE_BYTES_MAX);
-        let extra = extra.ok_or_else(|| CaFileError::Invalid(path.to_owned()))?;
+        if bytes.len() > FILE_BYTES_MAX {
+            return Err(CaFileError::Invalid(path.to_owned()));
+        }
+
+        let extra = parse(&bytes).ok_or_else(|| CaFileError::Invalid(path.to_owned()))?;
         Ok(Self { extra: Arc::new(extra), all: Arc::default() })
     }
 
