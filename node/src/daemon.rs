@@ -255,7 +255,9 @@ pub fn main_until(
     }
 
     // A running node logs it instead.
-    if let Some(warning) = config::unknown_variables().filter(|_| arguments.command.is_some()) {
+    if arguments.command.is_some()
+        && let Some(warning) = config::unknown_variables()
+    {
         drop(writeln!(io::stderr(), "warning: {warning}"));
     }
 

@@ -34,7 +34,8 @@ impl Supervisor {
         let number = |name| env::var(name).ok().and_then(|text| text.parse::<u64>().ok());
         let own = u64::from(std::process::id());
         let is_ours = number("WATCHDOG_PID").is_none_or(|id| id == own);
-        let watchdog = number("WATCHDOG_USEC").filter(|_| is_ours).map(Duration::from_micros);
+        let watchdog =
+            if is_ours { number("WATCHDOG_USEC").map(Duration::from_micros) } else { None };
         Self { socket: env::var_os("NOTIFY_SOCKET"), watchdog }
     }
 

@@ -234,7 +234,7 @@ fn make(
     let target = target_of(folder.as_ref(), args)?;
     let target = target.as_deref();
     let replaces = target.map_or(Ok(false), |file| overwrite::check(file, agency))?;
-    let replaced = target.filter(|_| replaces);
+    let replaced = if replaces { target } else { None };
     replaced.map(|path| overwrite::check_ancestry(path, data)).transpose()?;
 
     let newest = folder.as_ref().and_then(Generations::newest).map(Path::to_owned);
