@@ -500,10 +500,8 @@ async fn run_with_restarts(
     loop {
         let mut handover = None;
         supervisor.ready(&node);
-        let moving = node.moves();
-        let following = supervisor.follow(&node);
-        let mut moving = core::pin::pin!(moving);
-        let mut following = core::pin::pin!(following);
+        let mut moving = core::pin::pin!(node.moves());
+        let mut following = core::pin::pin!(supervisor.follow(&node));
 
         let begins_anew = loop {
             tokio::select! {

@@ -148,17 +148,10 @@ impl Node {
         let mailer = full.mailer(address)?;
         let FullConfig { hub, listing, base: config, .. } = full.clone();
 
-        let starting = begin(&config)?;
-        let mut store = open_store(program, &config, starting.home.federation.id())?;
-        record_address(&config.data, &endpoint);
-        let reader = store.reader();
-        let settings = network_config(&config, &starting.identity, &starting.home)?;
-        let (mut opening, beginning) =
-            first_publication::prepare(&config, &starting, &settings, &mut store, beginning)?;
-        let mut replica = open_replica(&config, store, &starting, &opening, &settings, beginning)?;
+        let OpenedCatalogue { starting, reader, settings, opening, mut replica } =
+            open_catalogue(program, &config, &endpoint, beginning)?;
         let StartupIdentity { identity, home, .. } = starting;
         let agency = identity.agency.id();
-        opening.publish(&mut replica, &reader, now())?;
 
         let (mut network, caller) = start_network(settings, &config, hub, &outbound)?;
         replica.introduce_as(network.node_id());
@@ -379,6 +372,35 @@ fn access(
     let access = access.shared_by(Tokens::open(&config.data)?, trace);
     let staff = full.staff_networks()?.map(|listed| StaffNetworks::new(listed, address.ip()));
     Ok(access.at_public_url(config.public_url.clone()).behind(config.proxies()?).confined_to(staff))
+}
+
+/// The parts of a node that are opened before its network starts.
+struct OpenedCatalogue {
+    starting: StartupIdentity,
+    reader: Reader,
+    settings: NetworkConfig,
+    opening: StartupPublication,
+    replica: Replica<SledStore>,
+}
+
+/// Opens the identity, the store and the replica, and runs the startup publication.
+fn open_catalogue(
+    program: Program,
+    config: &Config,
+    endpoint: &HttpEndpoint,
+    beginning: Beginning,
+) -> Result<OpenedCatalogue, StartError> {
+    let starting = begin(config)?;
+    let mut store = open_store(program, config, starting.home.federation.id())?;
+    record_address(&config.data, endpoint);
+    let reader = store.reader();
+    let settings = network_config(config, &starting.identity, &starting.home)?;
+
+    let (mut opening, beginning) =
+        first_publication::prepare(config, &starting, &settings, &mut store, beginning)?;
+    let mut replica = open_replica(config, store, &starting, &opening, &settings, beginning)?;
+    opening.publish(&mut replica, &reader, now())?;
+    Ok(OpenedCatalogue { starting, reader, settings, opening, replica })
 }
 
 /// The identity and the federation with which a node starts.
