@@ -49,7 +49,7 @@ pub struct Basis {
 impl Basis {
     /// Returns the days that it covers, if they are of one table whose periods are stated.
     pub fn stated_days(&self) -> Option<&DaySet> {
-        self.periods.shared().filter(|_| self.is_stated)
+        if self.is_stated { self.periods.shared() } else { None }
     }
 
     /// Moves the warnings that are only notes to [`Self::notes`].
@@ -95,7 +95,9 @@ impl Basis {
         let own = Coverage { with_rows: days.clone(), days, stated: None };
         let coverage = BTreeMap::from([(String::new(), own)]);
         let mut dating = Dating::new(&[time.key()], tally, &coverage);
-        if let Some(group) = dating.by_time.as_mut().filter(|_| dates != time.key()) {
+        if dates != time.key()
+            && let Some(group) = dating.by_time.as_mut()
+        {
             group.period = Some(Period::Year);
         }
         Ok(Self::new(table, tally, &publishers, Some(&dating)))
@@ -140,13 +142,15 @@ impl Basis {
             basis.periods = dating.periods(selected.map(|(publisher, _)| *publisher));
             basis.warnings.extend(dating.warnings(tally, &basis.periods));
             basis.absent = dating.absence(tally, publishers);
-            basis.warnings.extend(
-                basis.absent.clone().filter(|_| tally.has_totals && !dating.is_by_publisher),
-            );
+            if tally.has_totals && !dating.is_by_publisher {
+                basis.warnings.extend(basis.absent.clone());
+            }
         }
         for (publisher, files) in met {
             let mut own = add_up(publisher, &files, basis.periods.of(publisher));
-            own.repeated = own.repeated.filter(|_| table.knows_copies());
+            if !table.knows_copies() {
+                own.repeated = None;
+            }
             basis.publishers.push(own);
         }
         basis

@@ -156,8 +156,10 @@ impl Links {
     /// Returns the links that are not fetched because their files changed after a restored backup.
     pub(crate) fn stopped_by_restore(&self) -> Vec<DeclaredLink> {
         let state = self.state();
-        let checked = state.own().filter(|_| state.is_on && !state.is_restored);
-        let stopped = checked.filter(|entry| entry.is_stopped_by_restore());
+        if !state.is_on || state.is_restored {
+            return Vec::new();
+        }
+        let stopped = state.own().filter(|entry| entry.is_stopped_by_restore());
         stopped.map(|entry| entry.wanted.clone()).collect()
     }
 

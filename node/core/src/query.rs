@@ -406,9 +406,9 @@ impl Index {
         let indexed = self.parts.indexer.indexed().change;
         let fell_back = indexed < seen.indexed;
         seen.indexed = indexed;
-        let wanted = match seen.wanted.filter(|_| !fell_back) {
-            Some(wanted) => wanted,
-            None => self.parts.reader.last_change()?,
+        let wanted = match seen.wanted {
+            Some(wanted) if !fell_back => wanted,
+            _ => self.parts.reader.last_change()?,
         };
         seen.wanted = Some(wanted);
         Ok(indexed >= wanted)
@@ -448,10 +448,12 @@ impl Index {
     pub fn demand_in_step(&self) -> Result<(), IndexError> {
         let live = self.parts.live.borrow();
         let clock = live.troubles.iter().find(|trouble| trouble.kind == TroubleKind::Clock);
-        match clock.filter(|_| live.is_out_of_step) {
-            Some(clock) => Err(IndexError::OutOfStep(clock.message.clone())),
-            None => Ok(()),
+        if live.is_out_of_step
+            && let Some(clock) = clock
+        {
+            return Err(IndexError::OutOfStep(clock.message.clone()));
         }
+        Ok(())
     }
 
     /// Fails while the node is recovering lost data, since a missing entry may still arrive.
@@ -571,6 +573,6 @@ fn page_of_agencies<T>(
     }
     let has_more = all.len() > limit;
     all.truncate(limit);
-    let next = all.last().filter(|_| has_more).map(|one| id(one).to_string());
+    let next = if has_more { all.last().map(|last| id(last).to_string()) } else { None };
     Ok((all, next))
 }

@@ -234,7 +234,7 @@ impl Tables {
             (None, Some(hash)) => file.editions.iter().any(|one| one.file == *hash),
             (None, None) => file.has_table(),
         };
-        let any = || files.first().filter(|_| name.is_none());
+        let any = || if name.is_none() { files.first() } else { None };
         // Links and citations keep working when a file is replaced by one with another name.
         let had_the_name = |file: &&DataFile| {
             let schemas = file_schemas(&self.index, named, &file.name).ok().flatten();

@@ -76,7 +76,10 @@ impl Periods {
 
     /// Returns the days of all publishers, if they are known and the same.
     pub fn shared(&self) -> Option<&DaySet> {
-        self.of(self.0.keys().next()?).filter(|_| !self.differ())
+        if self.differ() {
+            return None;
+        }
+        self.of(self.0.keys().next()?)
     }
 
     /// Returns the longest unbroken period that every publisher covers.
@@ -101,8 +104,11 @@ impl Periods {
     /// Returns a warning if they differ, which names one publisher for each distinct period.
     pub(crate) fn inequality(&self) -> Option<Warning> {
         let distinct: BTreeMap<_, _> = self.0.iter().map(|(name, days)| (days, name)).collect();
-        let examples =
-            distinct.iter().filter(|_| distinct.len() > 1).map(|(days, name)| labelled(name, days));
+        if distinct.len() <= 1 {
+            return None;
+        }
+
+        let examples = distinct.iter().map(|(days, name)| labelled(name, days));
         naming(
             WarningCode::UnequalPeriods,
             examples,

@@ -291,7 +291,8 @@ impl Choice {
             if is_missing {
                 self.add_missing(participant, Some(&file.name), reason);
             } else {
-                self.skipped.push(skipped(file, None, twin.filter(|_| reason != Absence::NoFile)));
+                let twin = if reason == Absence::NoFile { None } else { twin };
+                self.skipped.push(skipped(file, None, twin));
             }
         }
         if names.is_empty() && self.missing.len() == missing_before {
@@ -383,7 +384,8 @@ fn format_rank(name: &str) -> Option<usize> {
 /// Returns a name without its extension: `a` for `A.csv`, `a.xlsx` and `a.csv.zip`.
 fn stem(name: &str) -> String {
     let stem = name.rsplit_once('.').map_or(name, |(stem, _)| stem);
-    let inner = stem.rsplit_once('.').filter(|_| format_rank(stem).is_some());
+    let has_inner_extension = format_rank(stem).is_some();
+    let inner = if has_inner_extension { stem.rsplit_once('.') } else { None };
     inner.map_or(stem, |(inner, _)| inner).to_lowercase()
 }
 

@@ -217,7 +217,7 @@ impl TableEntry {
             return Err(CombineError::Gone);
         };
         let is_same_plan = state.plan.as_ref().is_some_and(|old| Arc::ptr_eq(old, &plan));
-        let before = self.latest.lock().clone().filter(|_| is_same_plan);
+        let before = if is_same_plan { self.latest.lock().clone() } else { None };
         let is_in_use = goal != UpdateGoal::Dormant;
         if before.as_ref().is_none_or(|before| before.is_in_use != is_in_use) {
             *self.latest.lock() = None;

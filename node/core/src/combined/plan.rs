@@ -218,7 +218,7 @@ impl Plan {
         {
             let mut outdated = plan.outdated_by(index, &changes)?;
             outdated.participants |= then.has_expired() || then.gaps != now.gaps;
-            now.expires_at = then.expires_at.filter(|_| !outdated.participants);
+            now.expires_at = if outdated.participants { None } else { then.expires_at };
             if outdated.datasets.is_empty() && !outdated.participants {
                 return Ok(Some((Arc::clone(plan), now)));
             }

@@ -95,7 +95,8 @@ impl Services {
     pub(super) fn free_bytes_if_short(&self, bytes: u64) -> Option<u64> {
         let mut disk = Disk::of(self.data_folder());
         let is_short = disk.room() != DiskSpace::Ample || !disk.takes(bytes.saturating_mul(2));
-        self.measure_disk().filter(|_| is_short)
+        let free_bytes = self.measure_disk()?;
+        is_short.then_some(free_bytes)
     }
 
     /// Returns the tables, the most recently used first.

@@ -156,14 +156,19 @@ pub(super) fn about_formats(differing: &[SkippedFile], met: &[&Participant]) -> 
 pub(super) fn about_licences(met: &[&Participant]) -> Vec<Warning> {
     let licences: BTreeSet<&String> =
         met.iter().flat_map(|participant| &participant.licences).collect();
-    let several = naming(
-        WarningCode::SeveralLicences,
-        licences.iter().filter(|_| licences.len() > 1),
-        (
-            "Raderna har olika licenser: {}. Varje rad har sin datamängds licens.",
-            "The rows have different licences: {}. Each row has the licence of its dataset.",
-        ),
-    );
+    let several = if licences.len() > 1 {
+        naming(
+            WarningCode::SeveralLicences,
+            &licences,
+            (
+                "Raderna har olika licenser: {}. Varje rad har sin datamängds licens.",
+                "The rows have different licences: {}. Each row has the licence of its dataset.",
+            ),
+        )
+    } else {
+        None
+    };
+
     let unlicensed = met
         .iter()
         .filter(|participant| participant.licences.is_empty())

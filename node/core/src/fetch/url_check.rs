@@ -36,7 +36,7 @@ impl CheckedUrl {
         }
         let text = escaped(text.trim().split('#').next().unwrap_or_default());
         let uri = to_uri(&text).as_deref().unwrap_or(&text).parse::<Uri>().ok();
-        let uri = uri.filter(|_| !text.contains(char::is_control));
+        let uri = if text.contains(char::is_control) { None } else { uri };
         let uri = uri.ok_or_else(|| refuse("it is not a valid URL"))?;
         match uri.scheme_str() {
             Some("http" | "https") => {}

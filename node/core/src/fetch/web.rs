@@ -344,7 +344,8 @@ impl Web {
         query: PageQuery<'_>,
         left: Duration,
     ) -> Result<Response<Body>, ureq::Error> {
-        let source = self.named.as_ref().filter(|_| matches!(self.purpose, Purpose::Source));
+        let source =
+            if matches!(self.purpose, Purpose::Source) { self.named.as_ref() } else { None };
         let credential = source.and_then(|source| {
             Credential::header_for(&self.outbound.credentials, source.as_str(), address.as_str())
         });

@@ -200,7 +200,7 @@ impl AuditLog {
         }
         let has_more = found.len() > limit;
         let deeds: Vec<AuditEntry> = found.into_iter().rev().take(limit).collect();
-        let next = deeds.last().filter(|_| has_more).map(|deed| deed.number);
+        let next = if has_more { deeds.last().map(|deed| deed.number) } else { None };
         Ok((deeds, next))
     }
 }

@@ -202,7 +202,8 @@ impl JobEntry {
         job.query = change.query.or(job.query.take()).filter(stated);
         job.every_minutes = change.every_minutes.or(job.every_minutes);
         let is_daily = job.every_minutes.is_none_or(|minutes| minutes.is_multiple_of(DAY_MINUTES));
-        job.at = change.at.or(job.at.take().filter(|_| is_daily)).filter(stated);
+        let previous_time = if is_daily { job.at.take() } else { None };
+        job.at = change.at.or(previous_time).filter(stated);
         let has_new_source = (&job.from, &job.query) != (&before.from, &before.query);
         if has_new_source || change.is_paused == Some(false) {
             self.is_restored = false;

@@ -83,7 +83,7 @@ impl Folder {
         let folder = root.join(self.pattern.parent().unwrap_or(&self.pattern));
         let real = readable(folder.join(name).canonicalize())?;
         let is_hidden = access.hidden()?.iter().any(|secret| real.starts_with(secret));
-        let inside = real.strip_prefix(&root).ok().filter(|_| !is_hidden);
+        let inside = if is_hidden { None } else { real.strip_prefix(&root).ok() };
         let inside = inside.map(Path::to_owned).ok_or_else(|| {
             Reason::Forbidden
                 .because("the path leads out of the folder, or to the node's own files")

@@ -48,8 +48,12 @@ impl From<tokio_postgres::Error> for JobError {
         let code = error.code().code();
         let message = error.message();
         // A message about bad data quotes the cell, which may not be public.
-        let message =
-            message.split(['"', ':']).next().filter(|_| code.starts_with("22")).unwrap_or(message);
+        let is_data_exception = code.starts_with("22");
+        let message = if is_data_exception {
+            message.split(['"', ':']).next().unwrap_or(message)
+        } else {
+            message
+        };
         let is_query = ["0A", "21", "22", "25", "42"].iter().any(|class| code.starts_with(class));
         let reason = if is_query { Reason::Query } else { Reason::Database };
         reason.because(format!("PostgreSQL error {code}: {message}"))

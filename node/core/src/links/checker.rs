@@ -335,7 +335,11 @@ impl LinkChecker {
         {
             return Some(CheckOutcome::NotNow(Duration::ZERO));
         }
-        let listed = entry.wanted.listed.filter(|_| !entry.has_file())?;
+        if entry.has_file() {
+            return None;
+        }
+
+        let listed = entry.wanted.listed?;
         let (room, quota) = self.publisher.listing_quota();
         let reserved = if listed.priority == Priority::FollowsSpecification {
             0
@@ -435,8 +439,11 @@ impl LinkChecker {
         let is_table = entry.wanted.leads_to == LeadsTo::Table;
         let known_for = if is_table { TABLE_CACHED_FOR } else { FILE_CACHED_FOR };
         // A page may be unchanged although its table has grown.
-        let known =
-            entry.known(now, known_for).filter(|_| !is_paged(&entry.wanted.address)).cloned();
+        let known = if is_paged(&entry.wanted.address) {
+            None
+        } else {
+            entry.known(now, known_for).cloned()
+        };
         let address = entry.wanted.address.clone();
         let LinkAccess { networks, limits, pause, contact } = &*self.access;
         let networks = networks.clone();

@@ -285,8 +285,8 @@ impl LinkEntry {
 
     /// Returns the name of its file, and that of the file that it is yet to continue.
     pub(crate) fn file_names(&self) -> impl Iterator<Item = &String> {
-        let former = self.former.iter().filter(|_| self.shared_at.is_none());
-        former.map(|former| &former.name).chain([&self.wanted.file_name])
+        let former = if self.shared_at.is_none() { self.former.as_ref() } else { None };
+        former.map(|former| &former.name).into_iter().chain([&self.wanted.file_name])
     }
 
     /// Makes it deliver its file at once, as if for the first time.
@@ -344,6 +344,7 @@ impl LinkEntry {
             self.next_at = now.after(wait.max(LATER));
             return;
         }
+
         self.asked_at = Some(now);
         self.is_requested = false;
         let failure = outcome.failure(self.shared_at.is_some());
@@ -356,6 +357,7 @@ impl LinkEntry {
             self.next_at = backoff::next(now, EVERY, ended, chance);
             return;
         }
+
         if !outcome.may_mean_closed() {
             self.search = None;
         }
@@ -363,6 +365,11 @@ impl LinkEntry {
         self.failing_since = None;
         self.error = None;
         self.next_at = now.after(EVERY + Duration::from_millis(chance % SPREAD_MILLIS));
+        self.record_result(outcome, now);
+    }
+
+    /// Updates the state and the validators after a check that did not fail.
+    fn record_result(&mut self, outcome: CheckOutcome, now: Timestamp) {
         let is_unchanged = matches!(
             outcome,
             CheckOutcome::Unchanged(_) | CheckOutcome::Shared(SharedLinkFile { is_new: false, .. })
@@ -387,7 +394,9 @@ impl LinkEntry {
                 self.state = LinkState::Shared;
                 self.reason = warning;
                 self.known = Some((validators, now));
-                self.shared_at = self.shared_at.filter(|_| !is_new).or(Some(now));
+                if is_new || self.shared_at.is_none() {
+                    self.shared_at = Some(now);
+                }
                 self.bytes = bytes;
                 self.is_restored = false;
             }
@@ -402,6 +411,7 @@ impl LinkEntry {
             | CheckOutcome::NotNow(_)
             | CheckOutcome::NotStored => {}
         }
+
         if is_unchanged && self.state == LinkState::Shared {
             self.unchanged_at = Some(now);
         }
@@ -443,7 +453,7 @@ impl LinkEntry {
             asked_at: self.asked_at,
             next_at: self.is_checked().then_some(self.next_at),
             file_name: is_shared.then(|| self.wanted.file_name.clone()),
-            shared_at: self.shared_at.filter(|_| is_shared),
+            shared_at: if is_shared { self.shared_at } else { None },
         }
     }
 }

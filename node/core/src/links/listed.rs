@@ -135,7 +135,10 @@ impl LinkEntry {
     pub(crate) fn count_traffic(&mut self, bytes: u64, now: Timestamp) {
         if self.is_listed() && bytes > 0 {
             let earlier = self.daily_bytes(now);
-            let since = self.traffic.filter(|_| earlier > 0).map_or(now, |(since, _)| since);
+            let since = match self.traffic {
+                Some((since, _)) if earlier > 0 => since,
+                _ => now,
+            };
             self.traffic = Some((since, earlier.saturating_add(bytes)));
         }
     }

@@ -38,7 +38,8 @@ impl LinkEntry {
     /// does not wait for thousands of new ones, because its owner may have taken it down.
     fn urgency(&self) -> (Option<Priority>, Timestamp) {
         let is_urgent = self.is_requested || self.has_file();
-        let priority = self.wanted.listed.filter(|_| !is_urgent).map(|listed| listed.priority);
+        let priority =
+            if is_urgent { None } else { self.wanted.listed.map(|listed| listed.priority) };
         (priority, self.next_at)
     }
 }

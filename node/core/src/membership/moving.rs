@@ -280,8 +280,10 @@ fn is_live(record: &Record) -> bool {
 
 /// Returns the statement of a live record, if this version knows its kind and carries it over.
 fn carried_statement(record: &Record) -> Option<Statement> {
-    let is_carried = is_live(record) && record.kind() != Offer::KIND;
-    let iri = record.iri().ok().flatten().filter(|_| is_carried)?;
+    if !is_live(record) || record.kind() == Offer::KIND {
+        return None;
+    }
+    let iri = record.iri().ok().flatten()?;
     Some(Statement { iri, kind: record.kind(), body: record.body().to_vec() })
 }
 

@@ -45,8 +45,10 @@ impl Freshness {
         }
         let checked_at = SourceChecks::gather(index, jobs, now).get(view.summary.id, file);
         let deadline = checked_at.map_or(deadline, |at| deadline.renewed(at));
-        let recent = checked_at.filter(|_| !deadline.is_missed(now));
-        Some(recent.map_or(Self::Overdue(deadline.expected_at), Self::Confirmed))
+        Some(match checked_at {
+            Some(checked_at) if !deadline.is_missed(now) => Self::Confirmed(checked_at),
+            _ => Self::Overdue(deadline.expected_at),
+        })
     }
 }
 

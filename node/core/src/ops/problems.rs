@@ -401,9 +401,10 @@ impl Ledger {
     /// Writes the entries if they have changed. A full disk must not hide the problems, so a
     /// failure is only logged, and the next update tries again.
     fn save(&mut self) {
-        let Some(file) = self.file.as_deref().filter(|_| self.entries != self.saved) else {
+        let Some(file) = self.file.as_deref() else { return };
+        if self.entries == self.saved {
             return;
-        };
+        }
         match START_TIMES.write(file, &self.entries) {
             Ok(()) => self.saved.clone_from(&self.entries),
             Err(error) => tracing::warn!(%error, "could not save the start times of problems"),

@@ -414,7 +414,8 @@ impl Dispatcher {
             known.gone_at.get_or_insert(now);
         }
         // An entry stays for as long as the end of its problem has to be announced.
-        let finished = |known: &DeliveryState| known.gone_at.filter(|_| known.announced.is_none());
+        let finished =
+            |known: &DeliveryState| if known.announced.is_none() { known.gone_at } else { None };
         self.known
             .retain(|_, known| finished(known).is_none_or(|at| now.since(at) < FLAPPING_WINDOW));
         while self.known.len() > notices.len().saturating_add(REMEMBERED_MAX) {

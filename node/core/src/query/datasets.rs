@@ -191,7 +191,7 @@ impl Index {
             with_all_words: None,
             datasets: self.summaries_of(&found.ids)?,
             facets: Vec::new(),
-            next: found.ids.last().filter(|_| found.more).map(ToString::to_string),
+            next: if found.more { found.ids.last().map(ToString::to_string) } else { None },
             corrected: None,
         })
     }
@@ -350,10 +350,11 @@ impl Index {
     /// Returns the record of a live entry and its description.
     pub fn described(&self, name: &DatasetName) -> Result<Described, IndexError> {
         let record = self.record(name)?;
-        let described = description(&record)?
-            .filter(|_| dataset_kind(record.kind()).is_some())
-            .ok_or_else(|| IndexError::NotFound(shown(name)))?;
-        Ok(Described { record, description: described })
+        let is_entry = dataset_kind(record.kind()).is_some();
+        match description(&record)? {
+            Some(description) if is_entry => Ok(Described { record, description }),
+            _ => Err(IndexError::NotFound(shown(name))),
+        }
     }
 
     /// Returns the newest record of a live entry, as it was signed.

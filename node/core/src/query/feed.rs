@@ -148,7 +148,7 @@ impl Index {
         let entities = reader.entities_after(after).take(ENTITIES_PER_PAGE_MAX);
         let entities: Vec<EntityId> = entities.collect();
         let is_last = entities.len() < ENTITIES_PER_PAGE_MAX;
-        let end = entities.last().copied().filter(|_| !is_last);
+        let end = if is_last { None } else { entities.last().copied() };
         let marks = self.change_marks(entities.iter().copied())?;
         let is_in_the_log =
             |entity: &EntityId| marks.get(entity).is_some_and(|mark| mark.number >= first);

@@ -312,7 +312,7 @@ impl Index {
     fn name_or_card(&self, agency: &AgencyId) -> Result<String, IndexError> {
         let profile = self.profile(agency)?;
         let council = self.live_federation();
-        let member = council.member(agency).filter(|_| profile.names.is_empty());
+        let member = if profile.names.is_empty() { council.member(agency) } else { None };
         let name = member.map_or(&profile.name, |member| &member.card.statement().name);
         Ok(printable(name, NAME_CHARS_MAX))
     }

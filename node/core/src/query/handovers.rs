@@ -169,8 +169,10 @@ impl Index {
             }
             let iri = Handover::consent_iri(&entry);
             let consents = self.records_about(&iri)?;
-            let consent = consents.iter().find_map(Handover::of);
-            let Some(consent) = consent.filter(|_| !self.hidden().hides(&entry)) else { break };
+            let Some(consent) = consents.iter().find_map(Handover::of) else { break };
+            if self.hidden().hides(&entry) {
+                break;
+            }
             entry = consent.other_entry();
         }
         Ok(None)

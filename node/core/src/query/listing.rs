@@ -87,7 +87,7 @@ impl State {
     /// Returns when the search results last changed, or `None` while the search index lags behind
     /// the store and so is about to change.
     pub fn searchable_since(&self) -> Option<Timestamp> {
-        self.changed_at.filter(|_| self.searchable >= self.stored)
+        if self.searchable >= self.stored { self.changed_at } else { None }
     }
 }
 
@@ -137,7 +137,9 @@ impl Index {
             let signed_at = record.issued_at();
             entries.push(Listed { id, kind, agency, signed_at, description });
         }
-        Ok(Listing { total: found.total, entries, next: last.filter(|_| more) })
+
+        let next = if more { last } else { None };
+        Ok(Listing { total: found.total, entries, next })
     }
 
     /// Returns the same as [`Self::signed_at`], with the time of an entry's newest edition if that

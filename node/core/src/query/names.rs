@@ -52,9 +52,11 @@ impl Index {
         let wanted = names::fold(typed);
         let mut found: Vec<AgencyId> = if let Some(number) = names::organisation_number(typed) {
             self.agencies_with_number(&number)?
+        } else if wanted.is_empty() {
+            Vec::new()
         } else {
             let same = known.iter().filter(|(name, _)| names::fold(name) == wanted);
-            same.filter(|_| !wanted.is_empty()).map(|(_, id)| *id).collect()
+            same.map(|(_, id)| *id).collect()
         };
         found.dedup();
         let remark = match found.as_slice() {

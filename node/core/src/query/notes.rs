@@ -167,7 +167,9 @@ impl Index {
                 break;
             }
         }
-        Ok(NoteList { total: total.filter(|_| !is_chosen), notes, next: query.after })
+
+        let total = if is_chosen { None } else { total };
+        Ok(NoteList { total, notes, next: query.after })
     }
 
     /// Returns the newest unanswered requests and questions to this node's agency.
@@ -284,7 +286,10 @@ impl Index {
             for record in self.resolve_reference(&self.parts.own, iri)? {
                 let is_data =
                     dataset_kind(record.kind()).is_some_and(|kind| kind != DatasetKind::Note);
-                let Some(described) = description(&record)?.filter(|_| is_data) else { continue };
+                let Some(described) = description(&record)? else { continue };
+                if !is_data {
+                    continue;
+                }
                 // A lister cannot answer for another organisation's data.
                 if !self.marks(&record.agency())?.is_listed(&record.entity()) {
                     beside.push(profile_iri(&record.agency()));

@@ -64,12 +64,15 @@ impl RemovalService for Exchange {
     fn respond(&self, from: NodeId, kind: Kind, request: &Message, may_read: bool) -> Message {
         let removals = self.index.reader().removals();
         let Some((agency, theirs)) = &request.bundle else {
-            let digests = removals.digests(kind).into_iter().filter(|_| may_read);
-            return Message::new(digests.collect(), None);
+            if !may_read {
+                return Message::new(Vec::new(), None);
+            }
+            return Message::new(removals.digests(kind).into_iter().collect(), None);
         };
         let is_accepted = self.merge(kind, agency, theirs);
         let Some(set) = removals.of(agency) else { return Message::default() };
-        let digest = set.digest_of(kind).filter(|_| is_accepted).map(|digest| (*agency, digest));
+        let digest =
+            if is_accepted { set.digest_of(kind).map(|digest| (*agency, digest)) } else { None };
         // A suspended member that has restored a backup may not read, but needs its own removals.
         let offer = signed_offer(&self.index, agency).ok().flatten();
         let may_read = may_read || offer.is_some_and(|offer| offer.node == from);

@@ -298,26 +298,28 @@ impl Follower {
         let agency = catalogue.id();
         let before = self.agencies.get(&agency);
         let is_same = before.is_some_and(|it| Arc::ptr_eq(&it.catalogue, catalogue));
-        let is_whole = before
-            .filter(|_| is_same)
-            .map_or_else(|| is_whole(catalogue) && !is_stale(shared, catalogue), |it| it.is_whole);
+        let is_whole = match before {
+            Some(before) if is_same => before.is_whole,
+            _ => is_whole(catalogue) && !is_stale(shared, catalogue),
+        };
         let is_served = is_served(index, &agency);
         let has_gaps = before.is_some_and(|it| it.has_gaps);
         let has_arrived = is_filled(catalogue) && before.is_none_or(|it| !is_filled(&it.catalogue));
         let must_scan = before.is_none_or(|it| it.is_served != is_served)
             || (has_gaps && (is_whole || has_arrived));
-        let looked_up = match changed.filter(|_| !must_scan) {
-            Some(changed) => changed_datasets(shared, catalogue, changed)?,
-            None => None,
+        let looked_up = match changed {
+            Some(changed) if !must_scan => changed_datasets(shared, catalogue, changed)?,
+            _ => None,
         };
         let mut has_gaps = has_gaps && looked_up.is_some();
         let datasets = match looked_up {
             Some(datasets) => datasets,
             None => all_datasets(shared, &agency, is_served, before.is_some())?,
         };
-        let offer = match before.filter(|_| is_same && changed.is_some_and(BTreeSet::is_empty)) {
-            Some(before) => before.offer.clone(),
-            None => signed_offer(index, &agency)?,
+        let is_unchanged = is_same && changed.is_some_and(BTreeSet::is_empty);
+        let offer = match before {
+            Some(before) if is_unchanged => before.offer.clone(),
+            _ => signed_offer(index, &agency)?,
         };
         if !datasets.is_empty() {
             // A file may be moving from one dataset to another.

@@ -81,7 +81,10 @@ impl FileService for PeerService {
         let shared = &*self.0;
         let read = |place: Place| {
             let files = shared.files(place);
-            files.find_requested(file).filter(|_| shared.may_serve(place, file))?;
+            files.find_requested(file)?;
+            if !shared.may_serve(place, file) {
+                return None;
+            }
             files
                 .read_verified(question)
                 .map_err(|error| shared.report(place, file, &error))
@@ -227,9 +230,10 @@ impl Shared {
     /// Proves a chunk from the one piece that contains it.
     fn prove(&self, Challenge { key, chunk, .. }: &Challenge) -> Reply {
         let listing = self.state().planner.listing(key);
-        let Some((_, bytes)) = listing.filter(|_| self.is_servable(key)) else {
+        let Some((_, bytes)) = listing else { return Reply::Unlisted };
+        if !self.is_servable(key) {
             return Reply::Unlisted;
-        };
+        }
         if *chunk >= Proof::chunks(bytes) {
             return Reply::Absent;
         }

@@ -135,9 +135,12 @@ impl ReplicaStorage {
         holding: Holding,
         from: &Files,
     ) -> io::Result<bool> {
-        let path = from.find(&key.file).filter(|_| from.length(&key.file) == bytes);
+        let Some(path) = from.find(&key.file) else { return Ok(false) };
+        if from.length(&key.file) != bytes {
+            return Ok(false);
+        }
         // A cached file may be evicted at any moment.
-        let received = path.and_then(|path| self.files.receive_from(&path).ok());
+        let received = self.files.receive_from(&path).ok();
         let Some(received) = received.filter(|it| it.file == key.file) else { return Ok(false) };
         self.keep(key, bytes, holding, received.draft.path(), received.leaves())
     }

@@ -111,8 +111,10 @@ impl HealthReporter<'_> {
 
     /// Returns the unpublished submissions that a role may see.
     pub fn submissions_for(&self, role: Role) -> Vec<Received> {
-        let inbox = self.inbox.filter(|_| role >= SEES_SUBMISSIONS);
-        inbox.map_or_default(Inbox::waiting)
+        if role < SEES_SUBMISSIONS {
+            return Vec::new();
+        }
+        self.inbox.map_or_default(Inbox::waiting)
     }
 
     /// Examines the node for the holder of a token. Below [`SEES_SUBMISSIONS`], the report shows
@@ -120,7 +122,9 @@ impl HealthReporter<'_> {
     pub fn health_for(&self, role: Role, language: Language) -> Result<FullHealth, IndexError> {
         let mut report = self.health(language)?;
         let questions = report.base.parts.iter_mut().find(|one| one.part == HealthPart::Questions);
-        if let Some(questions) = questions.filter(|_| role < SEES_SUBMISSIONS) {
+        if role < SEES_SUBMISSIONS
+            && let Some(questions) = questions
+        {
             let message = if questions.state == HealthState::Good { NONE_OVERDUE } else { OVERDUE };
             message.text(language).clone_into(&mut questions.message);
         }

@@ -44,7 +44,11 @@ pub(super) fn read(
 
 /// Gives tables the notices of a redaction from their schemas, which no reading can find.
 fn with_notices(mut tables: Vec<Table>, schemas: &[TableSchema]) -> Vec<Table> {
-    for (table, schema) in tables.iter_mut().zip(schemas).filter(|_| is_redacted(schemas)) {
+    if !is_redacted(schemas) {
+        return tables;
+    }
+
+    for (table, schema) in tables.iter_mut().zip(schemas) {
         let notices = schema.warnings.iter().filter(|warning| is_notice(warning));
         table.set_warnings(notices.chain(table.warnings()).cloned().collect());
     }

@@ -32,7 +32,11 @@ pub(crate) fn read<T: DeserializeOwned>(
     file.read_at(end, &mut length)?;
     let length = u64::from_be_bytes(length);
     let start = end.checked_sub(length).ok_or(io::ErrorKind::InvalidData)?;
-    let length = usize::try_from(length).ok().filter(|_| length <= bytes_max);
+    if length > bytes_max {
+        return Err(io::ErrorKind::FileTooLarge.into());
+    }
+
+    let length = usize::try_from(length).ok();
     let mut json = vec![0; length.ok_or(io::ErrorKind::FileTooLarge)?];
     file.read_at(start, &mut json)?;
     Ok((serde_json::from_slice(&json)?, start))

@@ -118,7 +118,7 @@ pub(super) fn origin(template: &str) -> Option<&str> {
         && port.parse::<u16>().is_ok()
         && PLACEHOLDERS.iter().all(|name| path.contains(name))
         && filled.chars().all(|mark| mark.is_ascii_graphic() && !"{}#<>\"\\".contains(mark));
-    template.strip_suffix(path).filter(|_| is_valid)
+    if is_valid { template.strip_suffix(path) } else { None }
 }
 
 impl Tiles {

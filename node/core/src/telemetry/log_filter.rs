@@ -44,12 +44,12 @@ pub(super) fn with_current_paths(filter: &str) -> String {
 fn current_paths(prefix: &str) -> impl Iterator<Item = String> {
     let listed = MOVED_MODULES.iter().filter(move |(old, _)| old.starts_with(prefix));
     let is_listed = MOVED_MODULES.iter().any(|(old, _)| *old == prefix);
-    let with_parent = MOVED_MODULES
+    let closest_parent = MOVED_MODULES
         .iter()
         .filter_map(|(old, new)| Some((new, prefix.strip_prefix(old)?.strip_prefix("::")?)))
-        .min_by_key(|(_, child)| child.len())
-        .filter(|_| !is_listed)
-        .map(|(new, child)| format!("{new}::{child}"));
+        .min_by_key(|(_, child)| child.len());
+    let with_parent =
+        if is_listed { None } else { closest_parent.map(|(new, child)| format!("{new}::{child}")) };
     listed.map(|(_, new)| (*new).to_owned()).chain(with_parent)
 }
 

@@ -76,7 +76,11 @@ pub(super) async fn run(shared: &Arc<Shared>) {
                 (Follower::default(), false)
             }
         };
-        let Some(seen) = follower.seen.as_ref().filter(|_| is_current) else { continue };
+        if !is_current {
+            continue;
+        }
+
+        let Some(seen) = &follower.seen else { continue };
         let changed = async { live.wait_for(|live| !seen.is_current(live)).await.is_ok() };
         tokio::select! {
             is_running = changed => if !is_running { return },
@@ -137,8 +141,10 @@ impl Follower {
         has_same_rules: bool,
     ) -> Result<BTreeSet<EntityId>, IndexError> {
         let all = || self.datasets.keys().copied().collect();
-        let seen = self.seen.as_ref().filter(|_| has_same_rules);
-        let Some(seen) = seen.filter(|_| !self.datasets.is_empty()) else { return Ok(all()) };
+        let Some(seen) = &self.seen else { return Ok(all()) };
+        if !has_same_rules || self.datasets.is_empty() {
+            return Ok(all());
+        }
         let changes = index.reader().changes_after(seen.last_change, CHANGES_MAX)?;
         let has_gap = changes.first().is_some_and(|first| first.number > seen.last_change + 1);
         if has_gap || changes.len() >= CHANGES_MAX {

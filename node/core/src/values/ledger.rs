@@ -229,8 +229,12 @@ impl Ledger {
                 account.busy = Duration::ZERO;
             }
         }
+        if !self.is_tidy {
+            return Err(None);
+        }
+
         let waiting = || {
-            self.files().filter(|_| self.is_tidy).filter_map(|(source, state)| match *state {
+            self.files().filter_map(|(source, state)| match *state {
                 State::Waiting { failures, due, is_stored, .. } => {
                     let busy = self.accounts.get(&source.account()).map(|it| it.busy);
                     Some((due, (!is_stored, busy, failures, source.bytes), source))

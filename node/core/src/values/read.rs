@@ -9,7 +9,7 @@ use std::io;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use dela_files::{Condition, Draft, Instructions, StoredTable, table_in};
+use dela_files::{Condition, Draft, Files, Instructions, StoredTable, table_in};
 use dela_protocol::edition::Edition;
 use dela_protocol::file_replicas::FileKey;
 use dela_tables::TableFile;
@@ -126,9 +126,13 @@ fn read_stored(shared: &Shared, source: &Source) -> io::Result<Option<Unparsed>>
     if is_too_large || !shared.ledger().may_parse(source) {
         return Err(io::ErrorKind::FileTooLarge.into());
     }
-    let copy = shared.cache.files().find(file);
-    let copy = copy.filter(|_| shared.cache.files().condition(file) == Condition::Intact);
-    let own = shared.own.find(file).filter(|_| shared.own.condition(file) == Condition::Intact);
+
+    let intact_path = |files: &Files| {
+        let path = files.find(file)?;
+        (files.condition(file) == Condition::Intact).then_some(path)
+    };
+    let copy = intact_path(shared.cache.files());
+    let own = intact_path(&shared.own);
     let local = own.or(copy).or_else(|| shared.cache.intact_replica(file, source.bytes));
     // The publisher recovers its own lost files.
     let may_download = named.agency != index.own()

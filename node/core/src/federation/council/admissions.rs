@@ -97,7 +97,7 @@ impl Council {
             }
             let counts =
                 state.seats_for.len() >= state.needed || (has_signed(true) && !has_signed(false));
-            federation.refused_by(&state.motion.statement().decision).filter(|_| counts)
+            if counts { federation.refused_by(&state.motion.statement().decision) } else { None }
         });
         opposed.collect()
     }

@@ -16,8 +16,11 @@ impl Council {
     /// Returns the warnings about a motion. Reads the store.
     #[doc(hidden)]
     pub fn consequences(&self, motion: &MotionView) -> Result<Vec<Sentence>, CouncilError> {
-        let agency = motion.agency.filter(|_| motion.progress != MotionProgress::Refused);
-        Ok(match (motion.kind, agency) {
+        if motion.progress == MotionProgress::Refused {
+            return Ok(Vec::new());
+        }
+
+        Ok(match (motion.kind, motion.agency) {
             (MotionKind::Revoke, Some(agency)) => {
                 let mut warnings = Vec::from_iter(self.files_end(agency, &motion.name)?);
                 warnings.extend(self.index.dependants(&agency)?);

@@ -31,7 +31,9 @@ impl Council {
     pub fn foresee_vote(&self, new: &NewVote, now: Timestamp) -> Result<Voted, CouncilError> {
         let (motion, act) = self.sign_vote(new, now)?;
         let mut voted = self.foresee(motion, &[act])?;
-        if let Some(foresight) = voted.foresight.as_mut().filter(|_| !new.is_for) {
+        if !new.is_for
+            && let Some(foresight) = voted.foresight.as_mut()
+        {
             foresight.loses = None;
         }
         Ok(voted)

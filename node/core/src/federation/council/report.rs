@@ -89,7 +89,9 @@ impl Council {
     fn name(&self, motion: &mut MotionView) {
         let applications = self.index.applications();
         let card = applications.iter().find(|(card, _)| Some(card.id()) == motion.agency);
-        if let Some((card, _)) = card.filter(|_| motion.kind == MotionKind::Refuse) {
+        if motion.kind == MotionKind::Refuse
+            && let Some((card, _)) = card
+        {
             motion.name.clone_from(&card.statement().name);
         }
     }
@@ -174,9 +176,11 @@ fn member(
         domain_check,
         standing,
         disposition,
-        resigned_at: federation
-            .resigned_at(&member.card)
-            .filter(|_| member.standing == Standing::Resigned),
+        resigned_at: if member.standing == Standing::Resigned {
+            federation.resigned_at(&member.card)
+        } else {
+            None
+        },
         successor,
         generation: member.generation,
         records_max: member.records_max,

@@ -138,10 +138,13 @@ impl Council {
             self.ensure_complete()?;
         }
         moving::demand_unset(self.place.setting.as_deref(), Some(to))?;
-        match pending.filter(|_| !is_here && !goes_back) {
-            Some(pending) => Err(MembershipError::Carrying(pending.from().clone()).into()),
-            None => Ok(()),
+        if !is_here
+            && !goes_back
+            && let Some(pending) = pending
+        {
+            return Err(MembershipError::Carrying(pending.from().clone()).into());
         }
+        Ok(())
     }
 
     /// Returns whether an invitation is this node's own, and would lead it nowhere.
@@ -159,8 +162,10 @@ impl Council {
     /// Returns an invitation to the previous federation, while the agency's records wait there to
     /// be republished. Reads the disk.
     pub fn way_back(&self) -> Option<Invitation> {
-        let has_arrived = self.index.driver_status().arrival == Arrival::Complete;
-        let carry = Carry::pending(&self.place.folder).ok().flatten().filter(|_| !has_arrived)?;
+        if self.index.driver_status().arrival == Arrival::Complete {
+            return None;
+        }
+        let carry = Carry::pending(&self.place.folder).ok().flatten()?;
         Some(Invitation { home: CurrentFederation::new(carry.from().clone()), name: String::new() })
     }
 
@@ -197,8 +202,10 @@ impl Council {
             recovery.state == GateState::Confirming
                 && [recovery.held, recovery.newest] == [Position::START; 2]
         });
-        let reason = live.reason().filter(|_| !is_blank);
-        reason.map_or(Ok(()), |reason| Err(CouncilError::NotWhole(reason)))
+        if is_blank {
+            return Ok(());
+        }
+        live.reason().map_or(Ok(()), |reason| Err(CouncilError::NotWhole(reason)))
     }
 }
 

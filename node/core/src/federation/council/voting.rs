@@ -135,11 +135,11 @@ impl Council {
         if let Decision::Amend(next) = &decision {
             self.ensure_seats_can_vote(&federation, next)?;
             let equal = federation.equal_motion(&key.public(), &decision);
-            if let Some(next) = equal.and_then(proposed).filter(|_| !is_forced) {
+            if !is_forced && let Some(next) = equal.and_then(proposed) {
                 self.ensure_nothing_ends(&federation, charter, next)?;
             }
             let competing = federation.competing_amendment(&key.public(), equal.map(Motion::id));
-            if let Some(other) = competing.filter(|_| !is_forced) {
+            if !is_forced && let Some(other) = competing {
                 return Err(CouncilError::VotedOther(other.short()));
             }
         }
@@ -199,12 +199,14 @@ impl Council {
         }
         if new.is_for && state.progress != Progress::Passed {
             ensure_open(&federation, id)?;
-            if let Some(next) = next.filter(|_| !new.anyway) {
+            if !new.anyway
+                && let Some(next) = next
+            {
                 self.ensure_nothing_ends(&federation, state.council, next)?;
                 self.ensure_seats_can_vote(&federation, next)?;
             }
-            if let Some(objection) =
-                federation.objection(&key, state.motion).filter(|_| !new.anyway)
+            if !new.anyway
+                && let Some(objection) = federation.objection(&key, state.motion)
             {
                 return Err(objected(objection));
             }

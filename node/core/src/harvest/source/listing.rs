@@ -380,7 +380,7 @@ impl Selector<'_> {
         // A listing that has given way stays away after the member's withdrawal has expired.
         let publisher = &found.publishers[of];
         let is_confirmed = publisher.confirmed().any(|member| index.is_present(member));
-        let earlier = facts.marks.successor(id).filter(|_| is_confirmed);
+        let earlier = if is_confirmed { facts.marks.successor(id) } else { None };
         if let Some(successor) = index.confirmed_entry(&own, publisher, &entry.iri)?.or(earlier) {
             let was_listed = is_published || earlier.is_some();
             return Ok(if was_listed { Fate::Yields(successor) } else { Fate::OfMember });

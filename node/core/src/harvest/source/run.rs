@@ -214,7 +214,7 @@ impl Attempt<'_> {
         let entry = &self.begun.entry;
         // Nothing is fetched unless it can be published.
         self.publisher.refuse_while_recovering().map_err(PublishError::from)?;
-        let known = entry.known(self.begun.started_at).filter(|_| !self.whole).cloned();
+        let known = if self.whole { None } else { entry.known(self.begun.started_at).cloned() };
         let place = Place::Address { address: entry.address.clone(), kind: entry.kind, known };
         let CheckOptions { profile, language } = CheckOptions::default();
         let check = entry.strict.then_some(profile);
@@ -567,7 +567,7 @@ impl Attempt<'_> {
         tracing::warn!(source = entry.id, "a harvest lacks some records, so nothing is withdrawn");
         let mut memory = entry.memory.clone();
         memory.missing.retain(|entity, _| !entries.contains_key(entity));
-        let waiting = entry.waiting.clone().filter(|_| !memory.missing.is_empty());
+        let waiting = if memory.missing.is_empty() { None } else { entry.waiting.clone() };
         Verdict { memory, waiting, ..Verdict::default() }
     }
 

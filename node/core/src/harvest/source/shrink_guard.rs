@@ -141,8 +141,8 @@ fn judge(
     let withdraw: BTreeSet<EntityId> =
         missing.iter().filter(|(_, one)| is_due(one)).map(|(id, _)| *id).collect();
     missing.retain(|id, _| !withdraw.contains(id));
-    let suspicion = suspicion.filter(|_| !has_repeated);
-    let suspect = suspect.filter(|_| !has_repeated);
+    let suspicion = if has_repeated { None } else { suspicion };
+    let suspect = if has_repeated { None } else { suspect };
     let until = match (suspicion, &suspect) {
         (Some(Suspicion::Emptied), _) => None,
         (Some(_), Some(suspect)) => Some(suspect.since.after(hold)),

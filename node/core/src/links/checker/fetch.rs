@@ -119,7 +119,9 @@ impl LinkRequest {
         };
         // A server that returns only CSV cannot be paged. Its file is held as a possible part.
         let is_csv = document.media_type.as_ref().is_some_and(|it| it.starts_with("text/csv"));
-        if let Some(failure) = failure.filter(|_| !is_csv || !is_paged(address)) {
+        if let Some(failure) = failure
+            && !(is_csv && is_paged(address))
+        {
             return Ok(failure);
         }
         if let Some(completed) = visit.complete(&draft, &document, &links, readers).await? {

@@ -192,7 +192,7 @@ impl Examined<'_> {
         };
         let percent = free.saturating_mul(100) / total.max(1);
         let gigabytes = free / 1_000_000_000;
-        let name = folder.file_name().filter(|_| folder != self.folder.0);
+        let name = if folder == self.folder.0 { None } else { folder.file_name() };
         let place = name.map_or_else(String::new, |name| {
             format!(" {} {}", say.of("med mappen", "with the folder"), name.display())
         });

@@ -13,24 +13,26 @@ pub(crate) const KIND: &str = "link";
 /// for less than two days is not reported, because most outages end by themselves.
 pub(crate) fn find(links: &Links, say: Localiser) -> Vec<Problem> {
     let list = links.own_list();
-    let checked = list.links.iter().filter(|_| list.is_on);
-    let marked = links.own_held().into_iter().filter(|_| list.is_on).filter_map(|link| {
-        let cause = not_fetched((quoted(&link.address), quoted(&link.title)), say);
-        let remedy = say.of(
+    let mut problems = Vec::new();
+    if list.is_on {
+        problems.extend(list.links.iter().filter_map(|link| problem(link, say)));
+        problems.extend(links.own_held().into_iter().filter_map(|link| {
+            let cause = not_fetched((quoted(&link.address), quoted(&link.title)), say);
+            let remedy = say.of(
             "Det är oklart om filen är offentlig. Ange dess åtkomst i datamängden eller källan.",
             "It is unclear whether the file is public. State its access in the dataset or source.",
         );
-        let problem =
-            Problem::new(KIND, &format!("{} {}", link.dataset, link.address), cause, remedy);
-        Some(problem.about(link.dataset).with_detail(link.held?))
-    });
-    let stopped = links.stopped_by_restore().into_iter().map(|link| unknown_edition(&link, say));
-    checked
-        .filter_map(|link| problem(link, say))
-        .chain(marked)
-        .chain(stopped)
-        .chain((links.surplus() > 0).then(|| too_many(links.surplus(), say)))
-        .collect()
+            let problem =
+                Problem::new(KIND, &format!("{} {}", link.dataset, link.address), cause, remedy);
+            Some(problem.about(link.dataset).with_detail(link.held?))
+        }));
+    }
+
+    problems.extend(links.stopped_by_restore().iter().map(|link| unknown_edition(link, say)));
+    if links.surplus() > 0 {
+        problems.push(too_many(links.surplus(), say));
+    }
+    problems
 }
 
 fn too_many(surplus: usize, say: Localiser) -> Problem {

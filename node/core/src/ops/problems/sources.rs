@@ -22,8 +22,11 @@ const URGENT_AFTER: Duration = Duration::from_secs(24 * 60 * 60);
 pub(crate) fn find(sources: &[Source], now: Timestamp, say: Localiser) -> Vec<Problem> {
     let mut found = Vec::new();
     for source in sources {
-        let error = source.error.as_ref().filter(|_| !source.paused);
-        found.extend(error.map(|error| failing(source, error, now, say)));
+        if !source.paused
+            && let Some(error) = &source.error
+        {
+            found.push(failing(source, error, now, say));
+        }
         found.extend(suspicious(source, say));
     }
     found

@@ -40,11 +40,10 @@ impl Index {
         (lister, marks): (&AgencyId, &Marks),
         member: &AgencyId,
     ) -> Result<Arc<[Claim]>, IndexError> {
-        let catalogue = self.shown_catalogue(member).filter(|_| marks.has_entries());
-        let Some(catalogue) = catalogue.filter(|_| member != lister && !self.has_left(member))
-        else {
+        let Some(catalogue) = self.shown_catalogue(member) else { return Ok(Arc::default()) };
+        if !marks.has_entries() || member == lister || self.has_left(member) {
             return Ok(Arc::default());
-        };
+        }
         let is_listed = !self.origins_of(marks, member)?.is_empty();
         let of_lister = if is_listed { self.shown_catalogue(lister) } else { None };
         let version = (marks.digest(), version_of(&catalogue), of_lister.map(|it| version_of(&it)));

@@ -104,7 +104,10 @@ impl VisibleReader {
         let agency = record.agency();
         let is_entry =
             dataset_kind(record.kind()).is_some() || record.kind() == RecordKind::Withdrawal;
-        let Some(iri) = record.iri().ok().flatten().filter(|_| is_entry) else { return Vec::new() };
+        if !is_entry {
+            return Vec::new();
+        }
+        let Some(iri) = record.iri().ok().flatten() else { return Vec::new() };
 
         let mut twins = BTreeSet::new();
         for (lister, marks) in listers {

@@ -70,7 +70,10 @@ impl Index {
         for catalogue in &catalogues {
             let id = catalogue.id();
             let churn = since.and_then(|_| {
-                let before = held.get(&id).filter(|_| is_whole(catalogue))?;
+                if !is_whole(catalogue) {
+                    return None;
+                }
+                let before = held.get(&id)?;
                 let seen = seen.get(&id).copied().unwrap_or_default();
                 Some(churn_of(*before, catalogue.live_count, seen))
             });

@@ -318,7 +318,8 @@ fn text<'a>(
     let last = points.len().saturating_sub(1);
     let mut text = Vec::new();
     for (place, (agency, point)) in points.into_iter().enumerate() {
-        let counted = counted.filter(|_| agency.is_none() && place == last);
+        let is_final_federation_line = agency.is_none() && place == last;
+        let counted = if is_final_federation_line { counted } else { None };
         serde_json::to_writer(&mut text, &HistoryLine { agency, counted, point: point.clone() })?;
         text.push(b'\n');
     }

@@ -58,7 +58,7 @@ impl Index {
                 let known = keys
                     .get(&identity.key)
                     .or_else(|| keys.values().find(|known| known.is(&identity)));
-                let identity = known.filter(|_| is_listed).unwrap_or(&identity);
+                let identity = if is_listed { known.unwrap_or(&identity) } else { &identity };
                 let one = counted(&mut counts, agency, (&name, identity), is_listed);
                 one.listed_datasets = one.listed_datasets.max(u32::from(is_listed));
                 if !one.specifications.contains(&specification.id) {

@@ -45,7 +45,10 @@ impl Extract for SignedTotals {
         let summary =
             MonthlySummary::of(record).filter(|summary| summary.figures.len() >= FIGURES_MIN)?;
         let totals = Totals::signed(&summary.figures, summary.specifications.into_iter().collect());
-        let month = Month::parse(&summary.month).filter(|_| totals.is_possible())?;
+        let month = Month::parse(&summary.month)?;
+        if !totals.is_possible() {
+            return None;
+        }
         Some(Self { month, issued_at: record.issued_at(), totals: Arc::new(totals) })
     }
 }

@@ -46,7 +46,8 @@ pub(super) fn events(
     let mut sentences = Vec::new();
     if let Some(datasets) = value("datasets") {
         let change = figure("datasets").and_then(|figure| figure.change);
-        let change = change.filter(|_| report.compared == comparison.after.overview.counted);
+        let compares_all_members = report.compared == comparison.after.overview.counted;
+        let change = if compares_all_members { change } else { None };
         sentences.push(match change.map(|change| (change.signum(), change.unsigned_abs())) {
             None => say.of(
                 format!("Antalet datamängder är {datasets}."),
@@ -133,7 +134,7 @@ fn running_campaigns(
 /// States the progress of the first campaigns.
 fn campaigns(index: &Index, comparison: &Comparison<'_>) -> Result<Vec<String>, IndexError> {
     let Comparison { organisations, specifications, agency, language, .. } = comparison;
-    let Some(organisations) = organisations.as_ref().filter(|_| agency.is_none()) else {
+    let (Some(organisations), None) = (organisations, agency) else {
         return Ok(Vec::new());
     };
     let say = Localiser(*language);

@@ -131,7 +131,7 @@ impl Comparison<'_> {
     /// Counts the organisations in each combined table.
     pub(super) fn participants(&self) -> Vec<ReportFigure> {
         let mut rows = Vec::new();
-        let Some(found) = self.organisations.as_ref().filter(|_| self.agency.is_none()) else {
+        let (Some(found), None) = (&self.organisations, &self.agency) else {
             return rows;
         };
         for specification in &self.specifications {

@@ -113,8 +113,9 @@ impl<'a> Sources<'a> {
     pub(super) fn at(&self, month: Month) -> Snapshot {
         let (basis, totals) = self.totals_at(month);
         let mut carried = Vec::new();
-        for member in self.members.iter().filter(|_| basis == "signed") {
-            if let Some(summary) = self.summary(&member.id, month)
+        for member in &self.members {
+            if basis == "signed"
+                && let Some(summary) = self.summary(&member.id, month)
                 && summary.month < month
             {
                 carried.push(format!("{} ({})", member.name, summary.month));

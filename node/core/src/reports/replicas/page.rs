@@ -77,7 +77,7 @@ impl PageRequest {
         items.sort_by_cached_key(&cursor);
         let has_more = items.len() > self.limit;
         items.truncate(self.limit);
-        let next = items.last().filter(|_| has_more).map(|last| cursor(last).to_string());
+        let next = if has_more { items.last().map(|last| cursor(last).to_string()) } else { None };
         Page { total, items, next }
     }
 }

@@ -90,7 +90,11 @@ impl Figures {
             .aggregates
             .first()
             .is_some_and(|measure| ComparedAs::PerInhabitant.suits(measure.function));
-        for Figure { publisher, .. } in earlier.all.iter().filter(|_| is_total) {
+        if !is_total {
+            return;
+        }
+
+        for Figure { publisher, .. } in &earlier.all {
             if self.all.iter().all(|figure| figure.publisher != *publisher) {
                 self.all.push(Figure {
                     publisher: publisher.clone(),

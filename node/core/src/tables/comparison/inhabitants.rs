@@ -118,7 +118,10 @@ impl Figures {
         foreign: &BTreeMap<&str, Vec<&str>>,
     ) -> Result<Self, QueryError> {
         let column = source.specification.definition.municipality_column();
-        let Some(column) = column.filter(|_| !foreign.is_empty()) else { return Ok(self) };
+        let Some(column) = column else { return Ok(self) };
+        if foreign.is_empty() {
+            return Ok(self);
+        }
         let mut rows = source.table.matching_rows(&Query::default())?;
         for (index, (publisher, cells)) in foreign.iter().enumerate().take(SEPARATED_MAX + 1) {
             let one_of = |column: &str, values: &[&str]| Filter {

@@ -53,11 +53,16 @@ fn names_inhabitants(text: &str) -> bool {
 
 /// Returns the only period in a text such as `2025M12` or `Folkmängd 2025-12-31`.
 fn period_in(text: &str) -> Option<DayRange> {
+    if let Some(period) = DayRange::parse(text, false) {
+        return Some(period);
+    }
+
     let words = text
         .split([' ', '_', ',', '(', ')'])
         .map(|word| word.trim_start_matches(char::is_alphabetic));
     let mut periods = words.filter_map(|word| DayRange::parse(word, false));
-    DayRange::parse(text, false).or_else(|| periods.next().filter(|_| periods.next().is_none()))
+    let period = periods.next()?;
+    periods.next().is_none().then_some(period)
 }
 
 /// Chooses the last of the texts that is not after `year`, or else the first.
@@ -90,7 +95,7 @@ fn count_column<'t>(table: &'t TableFile, time: Option<&str>, year: i64) -> Opti
     }
     let best = closest(keys.iter().copied(), year).and_then(period_in);
     keys.retain(|key| period_in(key) == best);
-    keys.pop().filter(|_| keys.is_empty())
+    if keys.len() == 1 { keys.pop() } else { None }
 }
 
 /// Returns whether ages such as `0-4 år` and `100+` include everybody exactly once.

@@ -42,10 +42,10 @@ pub(super) async fn record_if_closed(
         Err(error) => matches!(error, FetchError::Status { .. } | FetchError::Unreachable { .. }),
     };
     let visit = Arc::clone(&client.visit);
-    let route = PxWebRoute::of(&visit.address);
-    let Some(route) = route.filter(|_| has_failed && visit.entry.is_search_due(visit.now)) else {
+    let Some(route) = PxWebRoute::of(&visit.address) else { return Ok(()) };
+    if !has_failed || !visit.entry.is_search_due(visit.now) {
         return Ok(());
-    };
+    }
     let empty = visit.files.draft();
     drop(File::create(empty.path())?);
     let last = visit.delivered.and_then(|file| visit.files.find(&file));
