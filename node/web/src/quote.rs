@@ -70,6 +70,7 @@ pub(crate) fn routes() -> Router<App> {
                 if matches!(form, Form::Page) && !title.is_empty() {
                     request.here = format!("{}&{}", request.here, url::query([(TITLE, &*title)]));
                 }
+
                 let compute =
                     move |app, id, request| Box::pin(serve(app, id, request, (tab, form), title));
                 match form {
@@ -107,6 +108,7 @@ async fn serve(
     {
         request.query.push_str("&_view=chart");
     }
+
     let quoted = Box::pin(Quoted::new(&app, &id, tab, &mut request)).await;
     let quoted = match form {
         Form::Page => {
@@ -124,6 +126,7 @@ async fn serve(
         }
         Form::Svg | Form::Png | Form::Csv => quoted?,
     };
+
     let stem = quoted.sheet.table.download_stem();
     let attached = |extension| attachment_disposition(&format!("{stem}.{extension}"));
     let (media_type, disposition, body) = match form {
@@ -150,6 +153,7 @@ async fn serve(
             blocking(move || quoted.svg()).await?.into(),
         ),
     };
+
     let headers = [
         (CONTENT_TYPE, media_type),
         (CONTENT_DISPOSITION, &disposition),
@@ -196,10 +200,11 @@ impl Quoted {
                 Box::pin(contents(app, &sheet, state, Purpose::Quote)).await?;
             let listing = listing.map_err(QueryError::Refused)?;
             let left_out = left_out_text(&frame, listing.left_out);
-            let warnings = picture.warnings.iter().map(|it| reading::brief(&frame, it));
+            let warnings = picture.warnings.iter().map(|warning| reading::brief(&frame, warning));
             let cautions = warnings.chain(left_out).collect();
             (sheet, picture, cautions)
         };
+
         let app = app.clone();
         blocking(move || {
             let link = picture.cited_link(&frame, &sheet, "table");

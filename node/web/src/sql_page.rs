@@ -29,13 +29,13 @@ const FOUND_MAX: usize = 8;
 pub(crate) async fn page(app: App, request: PageRequest) -> PageResult {
     let mut parameters = request.table_request()?;
     let mut query = take_query(&mut parameters);
-    let [find, add, remove] =
-        ["_find", "_add", "_remove"].map(|name| parameters.take(name).filter(|it| !it.is_empty()));
+    let [find, add, remove] = ["_find", "_add", "_remove"]
+        .map(|name| parameters.take(name).filter(|value| !value.is_empty()));
+
     if add.is_some() || remove.is_some() {
         query.tables.retain(|name, _| Some(name) != remove.as_ref());
-        query
-            .tables
-            .append(&mut take_query(&mut TableRequest::read(&add.unwrap_or_default())?).tables);
+        let mut added = take_query(&mut TableRequest::read(&add.unwrap_or_default())?);
+        query.tables.append(&mut added.tables);
         if query.sql.trim().is_empty()
             && let Some(name) = query.tables.keys().next()
         {
@@ -45,9 +45,11 @@ pub(crate) async fn page(app: App, request: PageRequest) -> PageResult {
             Redirect::to(&link(PATH, &query, &[("lang", request.language.tag())])).into_response()
         );
     }
+
     let tables =
         Box::pin(app.sql_tables(&query, parameters.conditions()?.needs_all_rows())).await?;
     let frame = frame_of(&app, &request).await?;
+
     let mut result = None;
     let mut error = None;
     if !query.sql.trim().is_empty() {
@@ -59,6 +61,7 @@ pub(crate) async fn page(app: App, request: PageRequest) -> PageResult {
             Err(refused) => error = Some(refused),
         }
     }
+
     let status = if error.is_some() { StatusCode::BAD_REQUEST } else { StatusCode::OK };
     let render = move || {
         let sources =
@@ -97,15 +100,16 @@ fn candidates(
     words: &str,
 ) -> Result<Vec<Candidate>, ApiError> {
     let mut found = Vec::new();
-    for it in index.find_specifications(words)?.iter().take(FOUND_MAX) {
+    for specification in index.find_specifications(words)?.iter().take(FOUND_MAX) {
         let detail = frame.text(crate::i18n::sql::COMBINED).to_owned();
         found.push(Candidate::new(
             query,
-            &it.title,
+            &specification.title,
             detail,
-            &[("specification", &it.id.to_string())],
+            &[("specification", &specification.id.to_string())],
         ));
     }
+
     let search =
         url::query([("q", words), ("has_table", "true"), ("limit", &FOUND_MAX.to_string())]);
     for hit in index.search(&search_request(&mut Parameters::read(&search)?)?)?.datasets {
@@ -115,9 +119,9 @@ fn candidates(
             file.editions
                 .iter()
                 .take(1)
-                .flat_map(|it| &it.tables)
+                .flat_map(|edition| &edition.tables)
                 .enumerate()
-                .map(move |it| (file, it))
+                .map(move |numbered| (file, numbered))
         });
         for (file, (number, table)) in tables.take(FOUND_MAX) {
             let detail = format!("{}, {} {}", hit.publisher_name(), file.name, table.title);

@@ -127,6 +127,7 @@ impl Opened {
         let choice = Choice::take(&mut question);
         let picked = Picked::take(&mut question);
         let state = MapState::take(&mut question)?;
+
         let mut sheet = if let Some(tab) = tab {
             let source = app.combined_if(id, &question.conditions()?).await?;
             let path = tab.path(&source.specification);
@@ -135,22 +136,28 @@ impl Opened {
             let dataset = id.parse::<DatasetName>()?;
             // A visitor who turns the page stays on the edition, even if a newer one has arrived.
             let pin = question.rest.iter().find(|(name, _)| name == table::PAGED_FROM);
-            if let Some(paged) =
-                pin.and_then(|(_, pin)| pin.split('-').next()?.parse::<FileId>().ok())
-                && !matches!(app.select(dataset.clone(), &question, Tables::select).await?.target, Target::File(shared, _) if shared.edition.file == paged)
-            {
-                question.rest.push((EDITION.to_owned(), paged.to_string()));
+            let paged = pin.and_then(|(_, pin)| pin.split('-').next()?.parse::<FileId>().ok());
+            if let Some(paged) = paged {
+                let is_selected = matches!(
+                    app.select(dataset.clone(), &question, Tables::select).await?.target,
+                    Target::File(shared, _) if shared.edition.file == paged
+                );
+                if !is_selected {
+                    question.rest.push((EDITION.to_owned(), paged.to_string()));
+                }
             }
             let table = app.find_table(dataset, &question).await?;
             blocking_query(move || TableView::of_dataset(table, question, language)).await?
         };
+
         request.here = sheet.for_other_language(&request.here);
         let frame = frame_of(app, request).await?;
         sheet.home = Home::of(&frame);
         sheet.has_streets = state.has_streets();
+
         let location = choice
-            .map(|it| it.location(&frame, &sheet))
-            .or_else(|| picked.map(|it| it.location(&frame, &sheet)));
+            .map(|selection| selection.location(&frame, &sheet))
+            .or_else(|| picked.map(|selection| selection.location(&frame, &sheet)));
         Ok(Self { sheet, frame, state, location })
     }
 }

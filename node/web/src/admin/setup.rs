@@ -99,6 +99,7 @@ pub(super) async fn save(app: App, request: Request) -> PageResult {
     let (signed, parts) = begin_upload(&app, request).await?;
     let language = signed.language();
     let details = own_details(&app)?;
+
     let mut submission = Submission::default();
     // A file beyond the limit of a request ends the form early, and is reported as too large.
     if submission.read(parts).await.is_err() && !submission.has_oversized_logo() {
@@ -109,6 +110,7 @@ pub(super) async fn save(app: App, request: Request) -> PageResult {
             msg::INCOMPLETE,
         ));
     }
+
     let Submission { typed, logo, is_from_guide } = submission;
     let had_logo = matches!(logo, LogoChange::Replace(_));
     let faults = match details.save(typed.clone(), logo, now()).await {
@@ -119,6 +121,7 @@ pub(super) async fn save(app: App, request: Request) -> PageResult {
         Err(SaveError::Invalid(faults)) => faults,
         Err(error) => return Err(ApiError::internal_for_operator(&error).into()),
     };
+
     let make = move |_: &_, ui: &AdminUi<'_>| {
         let details = &details;
         let values = &typed.over(&details.current());

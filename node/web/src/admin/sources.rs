@@ -89,26 +89,27 @@ fn page(
         "removed" => Some(msg::SOURCE_REMOVED),
         _ => None,
     };
-    let wrong = match fault {
+    let error = match fault {
         "address" => Some(msg::NO_ADDRESS),
         "number" => Some(msg::NUMBER_NEEDED),
         "whose" => Some(listings::ANSWER_WHOSE),
         "publishers" => Some(listings::BAD_PUBLISHERS),
         _ => None,
     };
+
     let SourcePage { shown, after, total } = sources;
     let link = |after: usize| ui.path_with(PATH, [("after", &*after.to_string())]);
     let main = html! {
         h1 { (text(msg::SOURCES)) }
         @if let Some(notice) = notice { (ui.success(notice)) }
-        @if let Some(wrong) = wrong { div.errors role="alert" { p { (text(wrong)) } } }
+        @if let Some(error) = error { div.errors role="alert" { p { (text(error)) } } }
         p { (text(msg::SOURCES_LEAD)) }
         @if *total == 0 { p { (text(msg::NO_SOURCES)) } }
         @for source in shown { (one(ui, source)) }
         @if *total > PAGE_SOURCES {
             (pages(ui.frame, *after..after.saturating_add(shown.len()), *total, PAGE_SOURCES, link))
         }
-        details open[wrong.is_some()] {
+        details open[error.is_some()] {
             summary { (text(msg::ADD_SOURCE)) }
             (form(ui, typed, fault))
         }
@@ -162,6 +163,7 @@ fn times(ui: &AdminUi<'_>, id: &str, minutes: &str, hours: &str) -> Html {
 fn one(ui: &AdminUi<'_>, ShownSource { source, is_incomplete, listing }: &ShownSource) -> Html {
     let language = ui.language();
     let text = |words| ui.text(words);
+
     html! {
         section.source id=(format!("s-{}", source.id)) {
             h2 { (source.address) }
@@ -278,6 +280,7 @@ pub(super) async fn add(app: App, Submitted { signed, fields }: Submitted) -> Pa
         grace_hours: number(&fields, "grace"),
         ..NewSource::default()
     };
+
     let listing = listing::read(&fields);
     let mut others = Vec::new();
     if listing.listed.is_none() {
@@ -286,6 +289,7 @@ pub(super) async fn add(app: App, Submitted { signed, fields }: Submitted) -> Pa
         others = preview.map_or_default(|preview| preview.other_publishers);
     }
     let is_unanswered = !others.is_empty();
+
     let typed = |name: &str| fields.one(name).chars().take(TYPED_CHARS_MAX).collect();
     let typed = RejectedInput {
         address: typed("address"),
@@ -297,12 +301,14 @@ pub(super) async fn add(app: App, Submitted { signed, fields }: Submitted) -> Pa
     };
     // The input is shown again only if it is rejected.
     app.with_workspace(&signed.key, |workspace| workspace.typed = typed);
+
     if new.every_minutes.is_none() || new.grace_hours.is_none() {
         return redirect(signed.language(), PATH, [("fault", "number")], "");
     }
     if is_unanswered {
         return redirect(signed.language(), PATH, [("fault", "whose")], "new-whose");
     }
+
     let added =
         run_blocking(move || Ok(app.scheduler()?.sources().add_with(&new, &listing, now())));
     redirect_to_list(&signed, added.await?, "added")

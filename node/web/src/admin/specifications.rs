@@ -90,9 +90,10 @@ fn listed(index: &Index) -> Result<Vec<Listed>, ApiError> {
 async fn list(app: App, signed: SignedIn) -> Response {
     let done = signed.param("done");
     let id = signed.param("id").parse::<EntityId>().ok();
+
     let make = move |index: &Index, ui: &AdminUi<'_>| {
         let listed = listed(index)?;
-        let published = listed.iter().find(|one| Some(one.specification.id) == id);
+        let published = listed.iter().find(|entry| Some(entry.specification.id) == id);
         let notice = match done.as_str() {
             "published" => Some(msg::IS_PUBLISHED),
             "unchanged" => Some(msg::IS_UNCHANGED),
@@ -100,26 +101,27 @@ async fn list(app: App, signed: SignedIn) -> Response {
             _ => None,
         };
         let authored: Vec<_> =
-            listed.iter().filter(|one| one.specification.agency == index.own()).collect();
-        let followed: Vec<_> = listed.iter().filter(|one| !one.own.is_empty()).collect();
+            listed.iter().filter(|entry| entry.specification.agency == index.own()).collect();
+        let followed: Vec<_> = listed.iter().filter(|entry| !entry.own.is_empty()).collect();
+
         let main = html! {
             h1 { (ui.text(msg::NAME)) }
             @if let Some(notice) = notice {
                 p.done role="status" {
                     "✓ " (ui.text(notice))
-                    @if let Some(one) = published { " " (combined_link(ui, &one.specification)) }
+                    @if let Some(entry) = published { " " (combined_link(ui, &entry.specification)) }
                 }
             }
             p { (ui.text(msg::LEAD)) " " a href=(ui.path("/specifications")) { (ui.text(msg::SEE_ALL)) } }
             section #followed {
                 h2 { (ui.text(msg::FOLLOWED)) }
                 @if followed.is_empty() { p { (ui.text(msg::NONE_FOLLOWED)) } }
-                @else { ul.own { @for one in followed { li { (followed_row(ui, one)) } } } }
+                @else { ul.own { @for entry in followed { li { (followed_row(ui, entry)) } } } }
             }
             section #authored {
                 h2 { (ui.text(msg::AUTHORED)) }
                 @if authored.is_empty() { p { (ui.text(msg::NONE_AUTHORED)) } }
-                @else { ul.own { @for one in authored { li { (authored_row(ui, one)) } } } }
+                @else { ul.own { @for entry in authored { li { (authored_row(ui, entry)) } } } }
                 @if ui.may_open(draft::PATH) {
                     p { a.button href=(ui.path(draft::PATH)) { (ui.text(msg::NEW)) } }
                 }

@@ -92,6 +92,7 @@ pub(super) async fn add(app: App, Submitted { signed, fields }: Submitted) -> Pa
     let new = NewToken { name: fields.one("name").to_owned(), role, until };
     signed.about.set_target(format_args!("{}: {role}", new.name));
     let is_own = fields.one("own") == "yes" && matches!(Actor::parse(&signed.who), Actor::Link(_));
+
     let tokens = app.access.tokens().clone();
     let who = signed.who.clone();
     let create = move || Ok(tokens.add_by(new, Actor::parse(&who), now()));
@@ -165,6 +166,7 @@ pub(super) fn reminder(ui: &AdminUi<'_>) -> Html {
 fn show(ui: &AdminUi<'_>, view: &AccessView<'_>, audit_log: &Html) -> Html {
     let text = |words| ui.text(words);
     let tokens = view.tokens.list(now()).tokens;
+
     let main = html! {
         h1 { (text(NAME)) }
         @if let Some(fault) = fault_text(&view.fault) {
@@ -310,6 +312,7 @@ fn form(ui: &AdminUi<'_>, latest_expiry: Option<&str>) -> Html {
 fn table_of_tokens(ui: &AdminUi<'_>, tokens: &[NamedToken], stored: &Tokens) -> Html {
     let text = |words| ui.text(words);
     let revoke = words("Ta bort", "Revoke");
+
     html! {
         (scrolling_table(ui.frame, [
             Plain(words("För", "For")),
@@ -318,32 +321,32 @@ fn table_of_tokens(ui: &AdminUi<'_>, tokens: &[NamedToken], stored: &Tokens) -> 
             Plain(msg::VALID_UNTIL),
             Plain(revoke),
         ], &html! {
-            @for one in tokens {
+            @for token in tokens {
                 tr {
-                    th scope="row" { (one.name) }
+                    th scope="row" { (token.name) }
                     td {
-                        @if let Some(dataset) = stored.dataset_of(&one.name) {
+                        @if let Some(dataset) = stored.dataset_of(&token.name) {
                             (text(words("Får bara ladda upp filer till", "Can only upload files to"))) " "
                             a href=(ui.path(&format!("/dataset/{dataset}"))) { (dataset.short()) }
-                        } @else { (role_name(ui, one.role)) }
+                        } @else { (role_name(ui, token.role)) }
                     }
                     td {
-                        (time::day(one.made_at))
-                        @if let Some(who) = stored.made_by(&one.name) {
+                        (time::day(token.made_at))
+                        @if let Some(who) = stored.made_by(&token.name) {
                             div.quiet { (text(msg::MADE_BY)) " " (audit_sentence::actor(&who, ui.language())) }
                         }
                     }
                     td {
-                        (one.until.as_deref().unwrap_or(text(msg::NO_EXPIRY)))
-                        @if one.has_ended { " " (text(words("(har gått ut)", "(expired)"))) }
-                        @if stored.is_disabled(&one.name) {
+                        (token.until.as_deref().unwrap_or(text(msg::NO_EXPIRY)))
+                        @if token.has_ended { " " (text(words("(har gått ut)", "(expired)"))) }
+                        @if stored.is_disabled(&token.name) {
                             div.bad { (text(words("Avstängd efter en återställning", "Disabled after a restore"))) }
-                            (ui.form("/share/access/enable", &[("name", &one.name)], &ui.button(words("Aktivera", "Enable"), &one.name)))
+                            (ui.form("/share/access/enable", &[("name", &token.name)], &ui.button(words("Aktivera", "Enable"), &token.name)))
                         }
                     }
                     td {
-                        (ui.form("/share/access/revoke", &[("name", &one.name)], &html! {
-                            button.plain type="submit" { (text(revoke)) span.hidden { " " (one.name) } }
+                        (ui.form("/share/access/revoke", &[("name", &token.name)], &html! {
+                            button.plain type="submit" { (text(revoke)) span.hidden { " " (token.name) } }
                         }))
                     }
                 }

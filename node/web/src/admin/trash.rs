@@ -86,19 +86,20 @@ fn page(
     done: &str,
     id: &str,
 ) -> Html {
-    let failure = |of: &str| if of == id { done } else { "" };
+    let failure = |entry_id: &str| if entry_id == id { done } else { "" };
     let success = match done {
         "restored" => Some(RESTORED),
         "all-restored" => Some(ALL_RESTORED),
         "deleted" => Some(DELETED),
         _ => None,
     };
+
     let main = html! {
         h1 { (ui.text(NAME)) }
         @if let Some(text) = success { (ui.success(text)) }
         p { (ui.text(if files.is_empty() { EMPTY } else { TEXT })) }
         @for (dataset, ids) in groups {
-            @let own: Vec<_> = ids.iter().filter_map(|id| files.iter().find(|it| it.id == *id)).collect();
+            @let own: Vec<_> = ids.iter().filter_map(|id| files.iter().find(|file| file.id == *id)).collect();
             @let dataset = dataset.to_string();
             (group(ui, &dataset, &own, failure(&dataset)))
         }
@@ -180,6 +181,7 @@ fn group(ui: &AdminUi<'_>, dataset: &str, files: &[&TrashedFile], failure: &str)
 fn entry(ui: &AdminUi<'_>, file: &TrashedFile, is_grouped: bool, failure: &str) -> Html {
     let name = file.name.as_deref().unwrap_or(ui.text(UNNAMED));
     let restore = if is_grouped { RESTORE_ONLY } else { RESTORE };
+
     html! {
         section.preview id={ "file-" (file.id) } tabindex="-1" {
             h2 { (name) }

@@ -97,6 +97,7 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
     if step.0 != PATH {
         return files::redirect_to(signed.language(), &step);
     }
+
     let publisher = app.publisher.clone();
     let stored = app.publisher.files().clone();
     let jobs = app.jobs().ok();
@@ -104,6 +105,7 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
         let upload = file.listed();
         let (path, pairs) = files::first_step(index, Chosen::Draft(&draft), &file)?;
         let as_new = ui.path_with(path, pairs.iter().map(|(name, value)| (*name, &**value)));
+
         let main = html! {
             h1 { (ui.text(TITLE)) }
             p { (ui.text(LEAD)) }
@@ -155,9 +157,11 @@ fn choice(
             }
         }
     };
+
     let upload = file.listed();
     // A job's file has the name that the job states.
     let is_namesake = similar.file.name == upload.name && file.job().is_some();
+
     html! {
         section.preview {
             h2 lang=[lang] { (title) }

@@ -165,6 +165,7 @@ impl WaitingFile {
             None => read.table(0).ok().flatten().and_then(|table| table.default_chart()),
         };
         let schemas = read.schemas_in_use();
+
         Ok(Self {
             origin,
             placement,
@@ -471,6 +472,7 @@ impl WaitingFile {
                 self.schemas.iter().skip(1).map(|other| self.confirmed_if_corrected(other));
             [main].into_iter().chain(others).collect::<Vec<_>>()
         });
+
         let mut options = self.options(schemas.clone(), language);
         options.anyway = anyway;
         // A draft names its specifications in its description.
@@ -478,11 +480,12 @@ impl WaitingFile {
             options.conforms_to.extend(self.joins.clone());
         }
         let plan = self.prepare(publisher, options).await?;
+
         let is_superseded = plan.replaced_edition() != self.replaced_edition
             && plan.replaced_edition() != Some(self.read.edition.file);
         if !is_superseded
             && self.looks_like(&plan.file)
-            && plan.concerns().iter().all(|it| self.concerns.contains(it))
+            && plan.concerns().iter().all(|concern| self.concerns.contains(concern))
         {
             let plan = if self.upload().is_none() && self.is_corrected && !self.is_corrected_alone {
                 Box::pin(publisher.correct_other_parts(plan)).await?

@@ -34,6 +34,7 @@ pub(super) async fn page(app: App, signed: SignedIn) -> Response {
         let [cause, remedy] = describe(&flag, ui.language());
         let silence = describe_silence(&index, ui.language());
         let is_held_for_twin = index.live().borrow().is_held_for_twin();
+
         let link = |path, label| html! { a href=(ui.path(path)) { (ui.text(label)) } };
         let main = html! {
             h1 { (ui.text(TITLE)) }

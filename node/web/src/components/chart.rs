@@ -290,13 +290,15 @@ impl Chart<'_> {
     ) -> Html {
         let name = |part: &str| format!("{}-{part}", self.id);
         // Columns below the baseline also show positive counts.
-        let named = |value: f64| if class == "columns" { value.abs() } else { value };
+        let axis_value = |value: f64| if class == "columns" { value.abs() } else { value };
         let class = format!("drawing {class}");
+
         let mut rules = String::new();
         for value in ticks.places() {
             write!(rules, "M0 {:.0}h{WIDTH}", ticks.height(value)).ok();
         }
-        let of_series = |index: usize| format!("s{}", index + 1);
+
+        let series_class = |index: usize| format!("s{}", index + 1);
         html! {
             figure.chart {
                 figcaption { (self.title) (details) }
@@ -306,7 +308,7 @@ impl Chart<'_> {
                         @for (index, series) in self.series.iter().enumerate() {
                             li {
                                 svg class={ "sample " (class) } viewBox="0 0 32 12" aria-hidden="true" {
-                                    path class=(of_series(index)) d=(if class.ends_with("lines") { "M1 6h30" } else { "M2 1h28v10h-28z" }) {}
+                                    path class=(series_class(index)) d=(if class.ends_with("lines") { "M1 6h30" } else { "M2 1h28v10h-28z" }) {}
                                 }
                                 (series.label)
                             }
@@ -315,7 +317,7 @@ impl Chart<'_> {
                 }
                 div.plot {
                     div.up aria-hidden="true" {
-                        @for value in ticks.places().rev() { span { (ticks.label(self.language, named(value))) } }
+                        @for value in ticks.places().rev() { span { (ticks.label(self.language, axis_value(value))) } }
                     }
                     svg class=(class) role="img" aria-labelledby=(name("title")) aria-describedby=(name("said"))
                         viewBox=(format!("0 0 {WIDTH} {HEIGHT}")) preserveAspectRatio="none" {
@@ -324,8 +326,8 @@ impl Chart<'_> {
                         path.rule d=(rules) {}
                         @if ticks.lowest <= 0.0 { path.ground d=(format!("M0 {:.0}h{WIDTH}", ticks.height(0.0))) {} }
                         @for (index, paths) in drawn.iter().enumerate() {
-                            path class=(of_series(index)) d=(paths.line) {}
-                            @if !paths.dots.is_empty() { path class={ (of_series(index)) " dots" } d=(paths.dots) {} }
+                            path class=(series_class(index)) d=(paths.line) {}
+                            @if !paths.dots.is_empty() { path class={ (series_class(index)) " dots" } d=(paths.dots) {} }
                         }
                     }
                     @if !ends.is_empty() {
@@ -333,7 +335,7 @@ impl Chart<'_> {
                         svg.ends.long[longest > Some(NAME_CHARS)] aria-hidden="true" {
                             @for (index, height) in ends {
                                 @if let Some(series) = self.series.get(*index) {
-                                    text class=(of_series(*index)) y=(format!("{:.1}%", height * 100.0 / HEIGHT)) dy="0.35em" {
+                                    text class=(series_class(*index)) y=(format!("{:.1}%", height * 100.0 / HEIGHT)) dy="0.35em" {
                                         (brief(series.label))
                                     }
                                 }

@@ -304,9 +304,11 @@ impl Masthead {
         let tagline = general::TAGLINE.text(self.language);
         let description = page.preview.description.as_deref().unwrap_or(tagline);
         let absolute = |path: &str| self.address.as_ref().map(|address| address.of(path));
+
         // Link previews do not support SVG images.
         let is_svg = |media_type: &str| media_type == "image/svg+xml";
         let logo = self.site.logo.as_ref().filter(|logo| !is_svg(logo.media_type));
+
         html! {
             head {
                 meta charset="utf-8";

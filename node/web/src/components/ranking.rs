@@ -89,9 +89,10 @@ impl Ranking {
     pub(crate) fn show(&self, language: Language, links: Option<&Links>) -> Html {
         let rounded = self.rounded(language);
         let is_rounded =
-            self.bars.iter().zip(&rounded.bars).any(|(exact, it)| exact.text != it.text);
+            self.bars.iter().zip(&rounded.bars).any(|(exact, shown)| exact.text != shown.text);
         let is_short =
-            rounded.bars.iter().all(|it| it.text.chars().count() <= SHORT_VALUE_CHARS_MAX);
+            rounded.bars.iter().all(|bar| bar.text.chars().count() <= SHORT_VALUE_CHARS_MAX);
+
         let headings =
             html! { tr { @for heading in &self.headings { th scope="col" { (heading) } } } };
         html! {
@@ -99,18 +100,18 @@ impl Ranking {
                 figcaption { (self.title) p.quiet.rests { (self.details) } }
                 table class=(if is_short { "bars short" } else { "bars" }) aria-label=(self.title) {
                     thead.hidden { (headings) }
-                    tbody { @for (one, from, to) in rounded.ends() { tr class=[one.is_home.then_some("home")] {
+                    tbody { @for (row, from, to) in rounded.ends() { tr class=[row.is_home.then_some("home")] {
                         th scope="row" {
-                            @match links.and_then(|links| Some((links.rows(&one.drill)?, links.window))) {
-                                Some((link, window)) => a href=(link) target=[window] rel="nofollow" { (one.label) },
-                                None => (one.label),
+                            @match links.and_then(|links| Some((links.rows(&row.drill)?, links.window))) {
+                                Some((link, window)) => a href=(link) target=[window] rel="nofollow" { (row.label) },
+                                None => (row.label),
                             }
-                            @if !one.note.is_empty() { " " small.quiet { (one.note) } }
+                            @if !row.note.is_empty() { " " small.quiet { (row.note) } }
                         }
                         td {
-                            (bar(from, to)) span { (one.text) }
-                            @if let Some(link) = links.and_then(|links| links.without(&one.drill)) {
-                                @let name = format!("{} {}", groups::EXCLUDE.text(language), one.label);
+                            (bar(from, to)) span { (row.text) }
+                            @if let Some(link) = links.and_then(|links| links.without(&row.drill)) {
+                                @let name = format!("{} {}", groups::EXCLUDE.text(language), row.label);
                                 a.without href=(link) rel="nofollow" aria-label=(name) title=(groups::EXCLUDE.text(language)) {}
                             }
                         }

@@ -222,10 +222,14 @@ fn listed_values(frame: &Frame, caption: &Caption) -> Html {
     let names: Vec<String> = chart.series.iter().map(|line| caption.series_name(line)).collect();
     let listed = NUMBERS_MAX / names.len().max(1);
     let spacing = spacing(caption);
+
     // The script shows the listed values at these positions.
-    let places =
-        (0..chart.labels.len()).rev().take(listed).map(|it| format!("{:.0}", spacing.at(it) * 1e3));
+    let places = (0..chart.labels.len())
+        .rev()
+        .take(listed)
+        .map(|place| format!("{:.0}", spacing.at(place) * 1e3));
     let places = places.collect::<Vec<_>>().join(" ");
+
     html! {
         details.numbers data-places=(places) data-hint=(frame.text(msg::READ_POINTS)) {
             summary { (frame.text(msg::AS_TABLE)) }

@@ -137,6 +137,7 @@ impl Failure {
         let this = if self.dataset().is_some() { msg::THE_DATASET } else { msg::THIS };
         let agency =
             withdrawn.map_or(self.text(msg::THE_AGENCY), |entry| entry.agency_name.as_str());
+
         html! {
             @match cause {
                 Cause::Withdrawn { at, reason, .. } => {
@@ -203,14 +204,16 @@ impl Failure {
         if kind == Kind::WrongHost {
             return links;
         }
-        let to = |path: &str| url::in_language(path, self.language.tag());
+
+        let localised = |path: &str| url::in_language(path, self.language.tag());
         // A path that begins with two slashes would be a link to another site.
         let here = format!("/{}", self.uri.path().trim_start_matches(['/', '\\']));
         let here_without = |left_out: Option<&str>| {
             let kept: Vec<_> =
                 self.parameters().filter(|(name, _)| Some(name.as_ref()) != left_out).collect();
-            to(&url::with_query(&here, kept.iter().map(|(name, value)| (&**name, &**value))))
+            localised(&url::with_query(&here, kept.iter().map(|(name, value)| (&**name, &**value))))
         };
+
         let is_temporary = self.error.status().is_server_error() || kind == Kind::Timeout;
         match cause {
             _ if !self.can_repeat => {}
@@ -219,11 +222,12 @@ impl Failure {
             }
             Some(cause) if cause.is_ended_state() => {
                 let latest = latest_version(&here, self.uri.query().unwrap_or_default());
-                links.extend(latest.map(|latest| (to(&latest), quote::SEE_LATEST)));
+                links.extend(latest.map(|latest| (localised(&latest), quote::SEE_LATEST)));
             }
             _ if is_temporary => links.push((here_without(None), msg::TRY_AGAIN)),
             _ => {}
         }
+
         let lacks_dataset = matches!(
             cause,
             Some(
@@ -233,18 +237,19 @@ impl Failure {
             )
         );
         if !lacks_dataset && let Some((id, true)) = self.dataset() {
-            links.push((to(&format!("/dataset/{id}")), msg::TO_DATASET));
+            links.push((localised(&format!("/dataset/{id}")), msg::TO_DATASET));
         }
         if let Some(entry) = withdrawn {
-            links.push((to(&format!("/agency/{}", entry.agency)), msg::TO_AGENCY));
+            links.push((localised(&format!("/agency/{}", entry.agency)), msg::TO_AGENCY));
         }
+
         let is_outside = matches!(cause, Some(Cause::Known(Situation::OutsideStaffNetworks)));
         if (is_admin_path(self.uri.path()) && !is_outside) || kind == Kind::Unauthorized {
-            links.push((to("/share"), msg::TO_OVERVIEW));
+            links.push((localised("/share"), msg::TO_OVERVIEW));
         } else if is_temporary {
-            links.push((format!("{}#contact", to("/about")), msg::CONTACT_US));
+            links.push((format!("{}#contact", localised("/about")), msg::CONTACT_US));
         } else {
-            links.push((to("/"), msg::TO_START));
+            links.push((localised("/"), msg::TO_START));
         }
         links
     }

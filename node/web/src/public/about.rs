@@ -50,6 +50,7 @@ pub(crate) fn page(
         }
         OwnPage::Privacy => (msg::PRIVACY, msg::PRIVACY_LEDE, privacy(frame, agency, features)),
     };
+
     let main = html! {
         div.wide.narrow.prose {
             h1 { (frame.text(title)) }
@@ -61,6 +62,7 @@ pub(crate) fn page(
             (text)
         }
     };
+
     let path = format!("/{}", page.name());
     frame.with_preview(frame.text(lede), &path).around(frame.text(title), &html! {}, &main)
 }
@@ -116,6 +118,7 @@ fn about(frame: &Frame, agency: Option<&AgencySummary>) -> Html {
         ("/feeds/dataset.atom", msg::API_ATOM),
         ("/feed", msg::API_LDES),
     ];
+
     html! {
         h2 { (frame.text(msg::WHO)) }
         p { (agency_name(frame)) " " (frame.text(msg::WHO_SITE)) }

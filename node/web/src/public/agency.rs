@@ -79,6 +79,7 @@ pub(crate) fn page(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Html {
     let id = agency.id.to_string();
     let none = AgencyProfile::default();
     let profile = agency.profile.as_ref().unwrap_or(&none);
+
     let feed = url::with_query(
         "/feeds/search.atom",
         [("agency", id.as_str()), ("lang", frame.language.tag())],
@@ -86,8 +87,10 @@ pub(crate) fn page(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Html {
     let head = html! {
         link rel="alternate" type="application/atom+xml" title=(agency.name) href=(feed);
     };
+
     let name = frame.language.choose_text(&profile.names);
     let (name, lang) = name.unwrap_or((&agency.name, None));
+
     let main = html! {
         div.wide.dataset {
             article {
@@ -209,6 +212,7 @@ fn contact(frame: &Frame, agency: &AgencySummary, profile: &AgencyProfile) -> Ht
     };
     let contacts: Vec<_> =
         profile.contact_point.iter().filter(has_values).take(CONTACTS_SHOWN).collect();
+
     html! {
         section {
             h2 { (frame.text(general::CONTACT)) }

@@ -63,28 +63,37 @@ pub(crate) fn picture(year: &AnnualReport, language: Language) -> Option<Html> {
     let (title, columns) = columns(year, language)?;
     let highest = columns.iter().filter_map(|(_, value)| *value).max().unwrap_or(0).max(1);
     let count = u64::try_from(columns.len()).unwrap_or(1).max(1);
-    let wide = WIDTH / count;
-    let room = HEIGHT - 2 * LINE;
-    let ground = HEIGHT - LINE;
+    let column_width = WIDTH / count;
+    let plot_height = HEIGHT - 2 * LINE;
+    let baseline = HEIGHT - LINE;
+
     let mut drawn = String::new();
     let mut alt_text = String::new();
     let mut texts = Vec::new();
     for (place, (name, value)) in (0..).zip(&columns) {
-        let middle = place * wide + wide / 2;
-        texts.push((middle, HEIGHT - 4, "#566064", name.clone()));
+        let centre = place * column_width + column_width / 2;
+        texts.push((centre, HEIGHT - 4, "#566064", name.clone()));
         let Some(value) = value else { continue };
-        let high = if *value == 0 { 0 } else { (value.saturating_mul(room) / highest).max(2) };
+        let bar_height =
+            if *value == 0 { 0 } else { (value.saturating_mul(plot_height) / highest).max(2) };
         let number = language.number(*value);
-        write!(drawn, "M{} {ground}v-{high}h{}v{high}z", place * wide + GAP / 2, wide - GAP).ok();
+        write!(
+            drawn,
+            "M{} {baseline}v-{bar_height}h{}v{bar_height}z",
+            place * column_width + GAP / 2,
+            column_width - GAP
+        )
+        .ok();
         write!(alt_text, "{name}: {number}. ").ok();
-        texts.push((middle, ground - high - 5, "#1d2426", number));
+        texts.push((centre, baseline - bar_height - 5, "#1d2426", number));
     }
+
     Some(html! {
         svg.columns-of-year xmlns="http://www.w3.org/2000/svg" viewBox=(format!("0 0 {WIDTH} {HEIGHT}"))
             role="img" aria-label=(format!("{}. {alt_text}", title.text(language)))
             font-family="system-ui, sans-serif" font-size="13" text-anchor="middle" {
             path fill="#0b5563" d=(drawn) {}
-            path stroke="#566064" d=(format!("M0 {ground}h{WIDTH}")) {}
+            path stroke="#566064" d=(format!("M0 {baseline}h{WIDTH}")) {}
             @for (x, y, colour, text) in &texts { text x=(x) y=(y) fill=(colour) { (text) } }
         }
     })
@@ -154,7 +163,7 @@ fn head(frame: &Frame, year: &AnnualReport) -> Html {
     let datasets = year.insight.datasets;
     let uses = year.uses.uses.total();
     let month = |place: Option<&dela_protocol::api::MonthUses>| {
-        place.map_or_default(|one| month(language, &one.month))
+        place.map_or_default(|entry| month(language, &entry.month))
     };
     let first = month(year.uses.months.first());
     let last = month(year.uses.months.last());
@@ -162,6 +171,7 @@ fn head(frame: &Frame, year: &AnnualReport) -> Html {
         1 => (msg::DATASET, msg::USED_ONE),
         _ => (msg::DATASETS, msg::USED),
     };
+
     html! {
         header {
             p.quiet { (frame.text(general::OPEN_DATA)) ", " (year.today.long(language)) }
@@ -236,13 +246,14 @@ fn datasets(frame: &Frame, year: &AnnualReport) -> Html {
             }
         }
     };
+
     html! {
         @if year.is_used() {
             section {
                 h3 { (frame.text(msg::MOST_USED)) }
                 ul {
-                    @for one in &year.uses.datasets {
-                        (row(one.dataset.to_string(), &one.title, html! { (frame.language.number(one.uses.total())) }, &[]))
+                    @for dataset in &year.uses.datasets {
+                        (row(dataset.dataset.to_string(), &dataset.title, html! { (frame.language.number(dataset.uses.total())) }, &[]))
                     }
                 }
             }
@@ -250,9 +261,9 @@ fn datasets(frame: &Frame, year: &AnnualReport) -> Html {
             section {
                 h3 { (frame.text(msg::NEWEST)) }
                 ul {
-                    @for one in &year.newest.datasets {
-                        @let about = if year.has_few() { &*one.description } else { &[] };
-                        (row(one.id.to_string(), &one.title, html! { (date(&one.modified)) }, about))
+                    @for dataset in &year.newest.datasets {
+                        @let about = if year.has_few() { &*dataset.description } else { &[] };
+                        (row(dataset.id.to_string(), &dataset.title, html! { (date(&dataset.modified)) }, about))
                     }
                 }
             }

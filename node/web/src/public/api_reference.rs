@@ -22,6 +22,7 @@ pub(crate) async fn page(app: App, request: PageRequest) -> Response {
     let has_sql = app.sql.check_available().is_ok();
     let entry = form_urlencoded::parse(request.query.as_bytes())
         .find_map(|(kind, name)| entry(&kind, &name));
+
     let shown = request.show(app, move |index, frame| {
         if let Some((title, entry)) = entry {
             let main = html! {
@@ -33,6 +34,7 @@ pub(crate) async fn page(app: App, request: PageRequest) -> Response {
             };
             return Ok(frame.around(&title, &html! {}, &main));
         }
+
         let main = html! {
             div.wide.api lang="en" {
                 h1 { "HTTP API" }

@@ -81,6 +81,7 @@ fn show(frame: &Frame, progress: &CampaignProgress, after: usize) -> Html {
         .iter()
         .filter_map(|party| municipalities::of_label(party.municipality.as_ref()?))
         .collect();
+
     let main = html! {
         div.wide {
             p.by { a href=(frame.path("/specifications#campaigns")) { (frame.text(msg::CAMPAIGNS)) } }
@@ -180,6 +181,7 @@ fn regions(frame: &Frame, progress: &CampaignProgress) -> Option<MapData> {
         (outside, 0.0, msg::STATE_OUTSIDE),
         (listed, 0.0, listings::IN_CAMPAIGN),
     ];
+
     let bars = groups.into_iter().flat_map(|(parties, value, text)| {
         let known = parties
             .iter()
@@ -191,6 +193,7 @@ fn regions(frame: &Frame, progress: &CampaignProgress) -> Option<MapData> {
             ..Bar::default()
         })
     });
+
     let details = match joined.iter().filter(|party| party.municipality.is_none()).count() {
         0 => String::new(),
         count => format!("{} {count}", frame.text(msg::UNMAPPED)),
@@ -216,6 +219,7 @@ fn over_time(frame: &Frame, joined: &[CampaignParty]) -> Html {
         names.insert(0, month(frame.language, &name));
         day = day.month_begin().before(1);
     }
+
     let values = counts.iter().map(|count| Some(chart::drawn(*count))).collect();
     let chart = Chart {
         id: "progress",
@@ -225,6 +229,7 @@ fn over_time(frame: &Frame, joined: &[CampaignParty]) -> Html {
         language: frame.language,
         series: vec![Series { label: frame.text(msg::JOINED), values }],
     };
+
     html! {
         @if names.len() > 1 {
             (chart.columns())

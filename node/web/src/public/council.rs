@@ -32,6 +32,7 @@ pub(crate) fn page(
 ) -> Html {
     let title = frame.text(msg::TITLE);
     let feed = frame.path("/feeds/council.atom");
+
     let main = html! {
         div.wide {
             h1 { (title) }
@@ -58,6 +59,7 @@ pub(crate) fn page(
             }
         }
     };
+
     let head = html! {
         link rel="alternate" type="application/atom+xml" title=(title) href=(feed);
     };
@@ -88,6 +90,7 @@ fn charter(frame: &Frame, charter: &CharterView) -> Html {
     let unit = frame.text(if seats == 1 { msg::OF_ONE_SEAT } else { msg::OF_SEATS });
     let of_seats = |needed: u16| format!("{needed} {} {seats} {unit}", frame.text(general::OF));
     let readers = if charter.guests_read { msg::ANYBODY } else { msg::MEMBERS_ONLY };
+
     html! {
         p { strong { (charter.name) } }
         @if !charter.purpose.is_empty() {
@@ -235,6 +238,7 @@ pub(crate) fn motion(frame: &Frame, one: &MotionView, outcome: Option<&str>) -> 
         (_, MotionProgress::Passed) => msg::PASSED,
         (_, MotionProgress::Refused) => msg::REFUSED,
     };
+
     html! {
         div.motion {
             h3 { (frame.text(label)) " " (one.name) }

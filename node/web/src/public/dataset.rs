@@ -59,10 +59,12 @@ pub(crate) fn page(
     let (title, lang) = frame.title(&summary.title);
     let description = frame.language.choose_text(&view.resource.description);
     let files = files::files(frame, view, tables);
+
     let is_long = description.is_some_and(|(text, _)| {
         text.chars().count() > SHORT_DESCRIPTION_CHARS_MAX
             || text.lines().count() > SHORT_DESCRIPTION_LINES_MAX
     });
+
     let has_links = distributions::has_data(view);
     let actions = html! {
         (files.actions)
@@ -72,6 +74,7 @@ pub(crate) fn page(
             }
         }
     };
+
     let main = html! {
         div.wide.dataset {
             article {
@@ -117,6 +120,7 @@ pub(crate) fn page(
             }
         }
     };
+
     let id = summary.id.to_string();
     let head = html! {
         link rel="alternate" type="text/turtle" href=(format!("/dataset/{id}.ttl"));
@@ -260,6 +264,7 @@ fn facts(frame: &Frame, view: &DatasetView, used: UsageTotals) -> Html {
     let licences = licences(frame.language, resource);
     let preferred = frame.language.preferred();
     let keywords = keywords(resource, preferred);
+
     html! {
         section {
             h2 { (frame.text(general::ABOUT)) }
@@ -269,7 +274,7 @@ fn facts(frame: &Frame, view: &DatasetView, used: UsageTotals) -> Html {
                 dt { (frame.text(general::CONTACT)) }
                 dd {
                     @if resource.contact_point.is_empty() { (frame.text(general::NO_CONTACT)) }
-                    @for one in resource.contact_point.iter().take(EACH_MAX) { (contact(one)) }
+                    @for contact_point in resource.contact_point.iter().take(EACH_MAX) { (contact(contact_point)) }
                 }
                 @if !resource.landing_page.is_empty() {
                     dt { (frame.text(general::MORE)) }
@@ -297,7 +302,7 @@ fn facts(frame: &Frame, view: &DatasetView, used: UsageTotals) -> Html {
                 }
                 @if !resource.temporal.is_empty() {
                     dt { (frame.text(general::PERIOD)) }
-                    dd { @for one in resource.temporal.iter().take(EACH_MAX) { div { (period(one)) } } }
+                    dd { @for range in resource.temporal.iter().take(EACH_MAX) { div { (period(range)) } } }
                 }
                 @let map = map::around(frame, &resource.geometry);
                 @if !resource.spatial.is_empty() || map.is_some() {
@@ -406,6 +411,7 @@ fn signature(frame: &Frame, view: &DatasetView) -> Html {
     } else {
         (general::SIGNED_BY, general::SIGNATURE_MEANS)
     };
+
     html! {
         section.signature {
             h3 { (frame.text(label)) ": " (view.summary.agency_name) }

@@ -35,6 +35,7 @@ pub(crate) fn page(frame: &Frame, shown: &FederationView, now: Timestamp) -> Htm
     let head = html! {
         link rel="alternate" type="application/atom+xml" title=(title) href=(feed);
     };
+
     let main = html! {
         div.wide {
             h1 { (title) }

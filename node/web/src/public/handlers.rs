@@ -117,6 +117,7 @@ async fn dataset_page(app: App, name: DatasetName, request: PageRequest) -> Resp
     let is_private = secret.is_some();
     let loader = app.clone();
     let usage = UsageRecorder::here();
+
     let table = async {
         match app.select(name.clone(), &TableRequest::default(), Tables::select).await.ok()?.target
         {
@@ -126,17 +127,20 @@ async fn dataset_page(app: App, name: DatasetName, request: PageRequest) -> Resp
     };
     let table = table.await;
     let files_from =
-        request.parse(|it| it.one(file_pages::FROM)).ok().flatten().unwrap_or_default();
+        request.parse(|query| query.one(file_pages::FROM)).ok().flatten().unwrap_or_default();
+
     let make = move |index: &Index, frame: &Frame| {
         let view = index.dataset(&name)?;
         if view.summary.kind == DatasetKind::Note {
             return Ok(notes::page(frame, &index.note(&name)?, secret.map(|_| index.own())));
         }
+
         let iri = view.summary.iri.as_str();
         let id = view.summary.id;
         let known = index.notes_at_hand(&NotesRequest::about_it(iri, NOTES_SHOWN))?;
         let known = notes::on_dataset(frame, iri, &id.to_string(), &known);
         usage.put(Use::Of(id, UsageKind::Opened));
+
         let description = frame.language.choose_text(&view.resource.description);
         let frame =
             frame.with_preview(description.map_or("", |(text, _)| text), &format!("/dataset/{id}"));
@@ -144,14 +148,20 @@ async fn dataset_page(app: App, name: DatasetName, request: PageRequest) -> Resp
             view.summary.agency == index.own() && view.summary.kind == DatasetKind::Dataset;
         let offer =
             if is_own { secret.map(|secret| admin::offer(&frame, &secret, &view)) } else { None };
+
         let tables = dataset::files::Tables::load(&loader, &view, table, &frame, &files_from)?;
         let used = index.used(&view.summary.agency, Some(&id), Day::of(now()))?;
-        let same = related::same_data(&frame, index, &view, tables.main_schema(&view));
-        let same = maud::html! { (dataset::succession::notices(&frame, index, &view)?) (same) (super::organisations::attachments(&frame, index, &view)?) };
+        let same_data = related::same_data(&frame, index, &view, tables.main_schema(&view));
+        let same = maud::html! {
+            (dataset::succession::notices(&frame, index, &view)?)
+            (same_data)
+            (super::organisations::attachments(&frame, index, &view)?)
+        };
         let parts = (offer.as_ref(), &same, &known);
         let freshness = Freshness::of(&view, index, loader.reporter().jobs, now());
         Ok(dataset::page(&frame, &view, &tables, parts, used, freshness))
     };
+
     let response = request.show(app, make).await;
     if is_private { admin::mark_private(response) } else { response }
 }

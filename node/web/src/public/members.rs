@@ -39,18 +39,21 @@ pub(crate) async fn page(app: App, request: PageRequest) -> PageResult {
         .iter()
         .find(|(key, _)| *key == sort && states.is_empty())
         .map(|(_, order)| *order);
+
     let wanted = request.parse(|query| {
         if by_figure.is_some() {
             query.one("sort")?;
         }
         agency_request(query, LISTED)
     })?;
+
     let shown = request.show(app, move |index, frame| {
         let (agencies, next) = select(index, &wanted, by_figure)?;
         let address = |after: Option<&str>| {
             let states = states.iter().map(|state| ("state", state.as_str()));
             frame.url("/agencies", states.chain([("sort", &*sort)]).chain(after.map(|id| ("after", id))))
         };
+
         let main = html! {
             div.wide {
                 h1 { (frame.text(network::MEMBERS)) }

@@ -87,11 +87,13 @@ fn tools(frame: &Frame, report: &NetworkReport, agency: Option<&str>) -> Html {
         "/api/v1/report.csv",
         query_for(&*report.period).chain([("language", frame.language.tag())]),
     );
+
     let previous = report.previous.month.as_str();
     let shortcuts = match report.period.split_once('-') {
         Some((year, _)) => vec![previous, year],
         None => previous.get(..4).into_iter().collect(),
     };
+
     html! {
         form.options action="/report" {
             input type="hidden" name="lang" value=(frame.language.tag());
@@ -187,6 +189,7 @@ fn figure_row(frame: &Frame, figure: &ReportFigure) -> Html {
 fn progress(frame: &Frame, months: &[ReportMonth]) -> Html {
     let months: Vec<_> = months.iter().filter(|totals| totals.members > 0).collect();
     let names: Vec<_> = months.iter().map(|totals| month(frame.language, &totals.month)).collect();
+
     let line = |label, value: fn(&ReportMonth) -> Option<u64>| Series {
         label: frame.text(label),
         values: months.iter().map(|totals| value(totals).map(chart::drawn)).collect(),
@@ -203,6 +206,7 @@ fn progress(frame: &Frame, months: &[ReportMonth]) -> Html {
             line(insight::MACHINE_READABLE, |totals| totals.machine_readable),
         ],
     };
+
     let amounts = [
         msg::COUNTED,
         general::DATASETS,
@@ -215,6 +219,7 @@ fn progress(frame: &Frame, months: &[ReportMonth]) -> Html {
         .into_iter()
         .chain(amounts.map(|name| (name, Flow::Amount)));
     let columns = columns.map(|(name, flow)| Column::new(frame.text(name), flow));
+
     let rows = months.iter().zip(names).map(|(totals, name)| {
         let basis = frame.text(network::basis(totals));
         let basis = match totals.carried {
@@ -232,6 +237,7 @@ fn progress(frame: &Frame, months: &[ReportMonth]) -> Html {
         ];
         [Cell::new(name).heading()].into_iter().chain(cells.map(Cell::new)).collect()
     });
+
     html! {
         @if months.len() > 1 { section {
             h2 { (frame.text(insight::OVER_TIME)) }

@@ -53,6 +53,7 @@ pub(crate) const KNOWN: [NoteKind; 3] = [NoteKind::Lesson, NoteKind::Use, NoteKi
 /// Returns the front page of notes, which begins with the unanswered ones.
 pub(crate) fn front(frame: &Frame, front: &Front) -> Html {
     let is_empty = front.waiting.notes.is_empty() && front.known.is_empty();
+
     let main = html! {
         (head(frame, &NotesRequest::default()))
         div.wide {
@@ -80,6 +81,7 @@ pub(crate) fn front(frame: &Frame, front: &Front) -> Html {
             (feed(frame, &[]))
         }
     };
+
     frame.with_preview(frame.text(msg::LEDE), "/notes").around(
         frame.text(msg::TITLE),
         &html! {},
@@ -97,6 +99,7 @@ pub(crate) fn list(frame: &Frame, query: &NotesRequest, about: &[String], list: 
         let pairs: Vec<_> = pairs.iter().map(|(name, value)| (*name, value.as_str())).collect();
         address(frame, &pairs)
     });
+
     let main = html! {
         (head(frame, query))
         div.wide {
@@ -224,10 +227,11 @@ fn row(frame: &Frame, summary: &NoteSummary) -> Html {
     let (title, lang) = title(frame, summary);
     let text = frame.language.choose_text(&summary.note.text);
     let has_excerpt = !summary.note.title.is_empty() || answered.is_some();
+
     html! {
         article.hit {
             h3 {
-                @match answered.and_then(|one| Some((one.id.as_ref()?, one))) {
+                @match answered.and_then(|subject| Some((subject.id.as_ref()?, subject))) {
                     Some((id, request)) => {
                         (frame.text(msg::ANSWERS_REQUEST)) ": "
                         a href=(frame.path(&format!("/note/{id}"))) { (name(frame, request)) }
@@ -356,6 +360,7 @@ pub(crate) fn page(frame: &Frame, view: &NoteView, staff_of: Option<AgencyId>) -
     let note = &summary.note;
     let (heading, lang) = title(frame, summary);
     let text = frame.language.choose_text(&note.text);
+
     let main = html! {
         div.wide.dataset {
             article {
@@ -382,13 +387,14 @@ pub(crate) fn page(frame: &Frame, view: &NoteView, staff_of: Option<AgencyId>) -
                 @if !view.joined.is_empty() {
                     section {
                         h2 { (frame.text(msg::HEADING_JOINED)) }
-                        @for one in &view.joined { (reply(frame, one)) (edit_link(frame, one, staff_of)) }
+                        @for joined in &view.joined { (reply(frame, joined)) (edit_link(frame, joined, staff_of)) }
                     }
                 }
             }
             aside aria-label=(frame.text(general::ABOUT)) { (facts(frame, summary)) (trust(frame, summary)) }
         }
     };
+
     let head = html! {
         link rel="alternate" type="text/turtle" href=(format!("/dataset/{}.ttl", summary.id));
     };

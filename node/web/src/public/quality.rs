@@ -27,6 +27,7 @@ pub(crate) fn page(frame: &Frame, report: &QualityReport, today: Day) -> Html {
     let pick = |swedish, english| words(swedish, english).text(frame.language);
     let id = report.agency.map(|id| id.to_string());
     let agency = id.as_deref().map(|id| ("agency", id));
+
     let main = html! {
         div.wide {
             (heading(frame, QUALITY, id.as_deref().zip(report.agency_name.as_deref())))
@@ -66,6 +67,7 @@ fn summary(frame: &Frame, report: &QualityReport) -> Html {
         (Rating::Sufficient, report.ratings.sufficient),
         (Rating::Bad, report.ratings.bad),
     ];
+
     html! {
         p.score {
             strong { (decimal(language, report.points)) }
@@ -134,29 +136,35 @@ fn dimensions(frame: &Frame, report: &QualityReport) -> Html {
         let found = Dimension::ALL.iter().find(|dimension| dimension.name() == name);
         found.map_or("", |dimension| dimension.words().text(language))
     };
+
     // Untested points count as neither gained nor missed.
     let untested = |name: &str| -> f64 {
-        let own = report.indicators.iter().filter(|one| one.dimension == name);
-        let points = |one: &IndicatorShare| {
-            if one.checked { one.points_untested() } else { f64::from(one.points_max) }
+        let own = report.indicators.iter().filter(|indicator| indicator.dimension == name);
+        let points = |indicator: &IndicatorShare| {
+            if indicator.checked {
+                indicator.points_untested()
+            } else {
+                f64::from(indicator.points_max)
+            }
         };
         own.map(points).sum()
     };
+
     html! {
         h2 { (words("Poäng", "Points").text(language)) }
         table.points {
             tbody {
-                @for one in &report.dimensions {
-                    @let untested = untested(&one.name);
-                    @let tested = f64::from(one.points_max) - untested;
+                @for dimension in &report.dimensions {
+                    @let untested = untested(&dimension.name);
+                    @let tested = f64::from(dimension.points_max) - untested;
                     tr {
-                        th scope="row" { (label(&one.name)) }
+                        th scope="row" { (label(&dimension.name)) }
                         td {
-                            meter min="0" max=(tested) value=(one.points)
-                                aria-label=(label(&one.name)) {}
+                            meter min="0" max=(tested) value=(dimension.points)
+                                aria-label=(label(&dimension.name)) {}
                         }
                         td.number {
-                            (decimal(language, one.points)) " / " (decimal(language, tested))
+                            (decimal(language, dimension.points)) " / " (decimal(language, tested))
                             @if untested >= 0.1 {
                                 div.quiet { (decimal(language, untested)) " " (frame.text(NOT_TESTED)) }
                             }
@@ -183,6 +191,7 @@ fn high_value(frame: &Frame, report: &HighValueReport) -> Html {
         (pick("har en öppen licens", "with an open licence"), report.with_open_licence),
         (pick("kan laddas ner", "can be downloaded"), report.with_download),
     ];
+
     html! {
         h2 { (frame.text(general::HIGH_VALUE_DATASETS)) }
         @if report.datasets == 0 {
@@ -195,8 +204,8 @@ fn high_value(frame: &Frame, report: &HighValueReport) -> Html {
             ul { @for (text, count) in parts { li { (language.number(count)) " " (text) } } }
             @if !report.categories.is_empty() {
                 ul.plain {
-                    @for one in &report.categories {
-                        li { (one.label) ": " (language.number(one.datasets)) }
+                    @for category in &report.categories {
+                        li { (category.label) ": " (language.number(category.datasets)) }
                     }
                 }
             }
@@ -233,6 +242,7 @@ fn trend(frame: &Frame, days: &[HistoryPoint], today: Day) -> Html {
 fn indicators(frame: &Frame, indicators: &[IndicatorShare]) -> Html {
     let language = frame.language;
     let pick = |swedish, english| words(swedish, english).text(language);
+
     html! {
         details {
             summary { (pick("Alla indikatorer", "All indicators")) }
@@ -241,22 +251,22 @@ fn indicators(frame: &Frame, indicators: &[IndicatorShare]) -> Html {
                 Number(words("Uppfyller", "Met by")),
                 Number(words("Poäng", "Points")),
             ], &html! {
-                @for one in indicators {
+                @for indicator in indicators {
                     tr {
-                        th scope="row" { (one.label) }
+                        th scope="row" { (indicator.label) }
                         td.number {
-                            @if one.checked {
-                                (language.number(one.met)) " / " (language.number(one.total))
-                                @if one.untested > 0 {
-                                    " (" (language.number(one.untested)) " " (frame.text(NOT_TESTED)) ")"
+                            @if indicator.checked {
+                                (language.number(indicator.met)) " / " (language.number(indicator.total))
+                                @if indicator.untested > 0 {
+                                    " (" (language.number(indicator.untested)) " " (frame.text(NOT_TESTED)) ")"
                                 }
                             } @else {
                                 (frame.text(NOT_TESTED))
                             }
                         }
                         td.number {
-                            @if one.checked { (decimal(language, one.points)) } @else { "–" }
-                            " / " (one.points_max)
+                            @if indicator.checked { (decimal(language, indicator.points)) } @else { "–" }
+                            " / " (indicator.points_max)
                         }
                     }
                 }

@@ -31,6 +31,7 @@ fn fields(view: &DatasetView, language: Language) -> Map<String, Value> {
             fields.insert(name.to_owned(), value);
         }
     };
+
     set("@context", json!("https://schema.org/"));
     set("@type", json!(schema_type(view.summary.kind)));
     set("@id", json!(resource.iri));
@@ -39,10 +40,12 @@ fn fields(view: &DatasetView, language: Language) -> Map<String, Value> {
     let description =
         description.map(|text| text.chars().take(DESCRIPTION_CHARS_MAX).collect::<String>());
     set("description", json!(description));
+
     let landing = resource.landing_page.iter().find_map(|url| followable(url));
     set("url", json!(landing));
     // Every node has a page for the dataset. This lets search engines merge them.
     set("sameAs", json!(followable(&resource.iri).or(landing.clone())));
+
     set("identifier", json!(resource.identifier));
     set("keywords", resource.keyword.iter().map(|word| json!(word.text)).collect());
     set("dateModified", json!(vocabulary::changed(&with_files(resource, &view.files))));
@@ -50,6 +53,7 @@ fn fields(view: &DatasetView, language: Language) -> Map<String, Value> {
     set("inLanguage", json!(resource.language));
     let mut licences = super::dataset::licences(language, resource).into_iter();
     set("license", json!(licences.find_map(|licence| licence.address)));
+
     let organisation = |name: &str| json!({ "@type": "Organization", "name": name });
     let other = super::dataset::other_publisher(language, view);
     let publisher = organisation(other.map_or(&view.summary.agency_name, |(name, _)| name));
@@ -59,6 +63,7 @@ fn fields(view: &DatasetView, language: Language) -> Map<String, Value> {
     set("provider", other.map_or(Value::Null, |_| organisation(&view.summary.agency_name)));
     let catalogue = json!({ "@type": "DataCatalog", "name": view.summary.agency_name });
     set("includedInDataCatalog", catalogue);
+
     let places = resource.spatial.iter().map(|place| vocabulary::written(place));
     set(
         "spatialCoverage",
@@ -72,10 +77,10 @@ fn fields(view: &DatasetView, language: Language) -> Map<String, Value> {
                 .then(|| format!("{}/{}", part(&period.start), part(&period.end)))
         })),
     );
-    let downloads = resource
-        .distribution
-        .iter()
-        .flat_map(|one| data_urls(one).into_iter().map(move |address| download(one, &address)));
+
+    let downloads = resource.distribution.iter().flat_map(|distribution| {
+        data_urls(distribution).into_iter().map(move |address| download(distribution, &address))
+    });
     set("distribution", downloads.collect());
     fields
 }

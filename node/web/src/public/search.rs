@@ -67,6 +67,7 @@ pub(crate) fn page(
         format!("{} – {}", query.words, frame.text(general::SEARCH_LABEL))
     };
     let page = |after: Option<&str>| address(frame, query, &filters(query), after);
+
     let main = html! {
         div.hero.compact[!is_blank] {
             div.wide {
@@ -97,6 +98,7 @@ pub(crate) fn page(
             }
         }
     };
+
     let head = html! {
         @for (media_type, extension) in FORMS {
             link rel="alternate" type=(media_type) href=(as_rdf(query, extension));
@@ -325,6 +327,7 @@ fn facets(frame: &Frame, query: &SearchRequest, facets: &[Facet]) -> Html {
     // The publisher facet only repeats the agency facet if every agency publishes for itself.
     let has_other_publishers = count(Term::Publisher) > count(Term::Agency)
         || facets.iter().any(|facet| facet.name == "listed_by");
+
     let mut open: Vec<(Filter, Vec<&FacetValue>)> = facets
         .iter()
         .filter(|facet| has_other_publishers || facet.name != Term::Publisher.name())
@@ -341,10 +344,12 @@ fn facets(frame: &Frame, query: &SearchRequest, facets: &[Facet]) -> Html {
             Some((filter, values)).filter(|(_, values)| !values.is_empty())
         })
         .collect();
+
     // The table filter is a single line, and comes first in addition to the others.
     open.sort_by_key(|(filter, _)| *filter != Filter::HasTable);
     let has_table = open.iter().any(|(filter, _)| *filter == Filter::HasTable);
     let (first, others) = open.split_at(open.len().min(FACETS_SHOWN + usize::from(has_table)));
+
     html! {
         h2 { (frame.text(general::FILTERS)) }
         @for (filter, values) in first { (choices(frame, query, *filter, values)) }
@@ -413,10 +418,12 @@ fn chosen(frame: &Frame, query: &SearchRequest, found: &SearchPage) -> Html {
         },
         other => other.label(value, frame.language),
     };
+
     let without = |index: usize| -> Vec<(&'static str, &str)> {
         let others = active.iter().enumerate().filter(|(place, _)| *place != index);
         others.map(|(_, (filter, value))| (filter.name(), *value)).collect()
     };
+
     html! {
         @if !active.is_empty() {
             ul.chosen {
@@ -450,6 +457,7 @@ fn show(frame: &Frame, hit: &DatasetSummary, leads: &Leads, highlighter: &mut Hi
     // Many titles are the description with a year after it.
     let description =
         frame.language.choose_text(&hit.description).filter(|(text, _)| !title.0.starts_with(text));
+
     html! {
         article.hit {
             h3 {
@@ -468,7 +476,7 @@ fn show(frame: &Frame, hit: &DatasetSummary, leads: &Leads, highlighter: &mut Hi
                 p lang=[language] { (excerpt(text, highlighter)) }
             }
             p.tags {
-                @for keyword in matching(hit.keyword.iter().map(|one| one.text.as_str()), highlighter) {
+                @for keyword in matching(hit.keyword.iter().map(|word| word.text.as_str()), highlighter) {
                     span.tag.keyword { mark { (keyword) } }
                 }
                 @for column in matching(hit.columns.iter().map(String::as_str), highlighter) {

@@ -50,6 +50,7 @@ pub(crate) fn footer(frame: &Frame, status: SourcesStatus) -> Html {
 pub(crate) fn page(frame: &Frame, sources: &[Source]) -> Html {
     let language = frame.language;
     let pick = |swedish, english| pick(language, swedish, english);
+
     let main = html! {
         div.wide {
             h1 { (name(language)) }

@@ -186,7 +186,8 @@ pub(crate) fn gaps(frame: &Frame, source: &CombinedTable) -> Vec<String> {
 fn lead(frame: &Frame, source: &CombinedTable) -> Html {
     let included = publishers(source);
     let [lost, lacking, absent] = incomplete(source);
-    let why = frame.path(&format!("{}#missing", Tab::Coverage.path(&source.specification)));
+    let missing_url = frame.path(&format!("{}#missing", Tab::Coverage.path(&source.specification)));
+
     html! {
         p.lede {
             @if included.is_empty() {
@@ -200,13 +201,13 @@ fn lead(frame: &Frame, source: &CombinedTable) -> Html {
                 (names(frame, &included)) "."
             }
             @if !absent.is_empty() {
-                " " a href=(why) { (frame.text(msg::NO_ROWS_FROM)) " " (names(frame, &absent)) } "."
+                " " a href=(missing_url) { (frame.text(msg::NO_ROWS_FROM)) " " (names(frame, &absent)) } "."
             }
         }
         @if !lacking.is_empty() {
             p.warning.doubts role="note" {
                 span aria-hidden="true" { "⚠ " } (frame.text(msg::NOT_ALL_SHARED)) " "
-                (names(frame, &lacking)) ". " a href=(why) { (frame.text(msg::SEE_WHY)) }
+                (names(frame, &lacking)) ". " a href=(missing_url) { (frame.text(msg::SEE_WHY)) }
             }
         }
         @if source.is_partial() {
@@ -216,7 +217,7 @@ fn lead(frame: &Frame, source: &CombinedTable) -> Html {
                 @if !lost.is_empty() {
                     " " (frame.text(msg::PARTIAL_EFFECT)) " "
                     @if source.lacks(Absence::Pending) { (frame.text(msg::RELOAD)) " " }
-                    a href=(why) { (frame.text(msg::SEE_WHY)) }
+                    a href=(missing_url) { (frame.text(msg::SEE_WHY)) }
                 }
             }
         }

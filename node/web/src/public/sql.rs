@@ -130,7 +130,7 @@ pub(crate) fn page(frame: &Frame, editor: &Editor) -> Html {
                 @for (source, table) in tables { (described(frame, source, table, result.is_none())) }
                 @if tables.len() < TABLES_MAX { (search(frame, editor.found.as_deref())) }
             }
-            @if let Some(downloads) = result.as_ref().and_then(|(sheet, it)| it.downloads(sheet)) { (downloads.section(frame)) }
+            @if let Some(downloads) = result.as_ref().and_then(|(sheet, contents)| contents.downloads(sheet)) { (downloads.section(frame)) }
         }
     };
     frame.around(frame.text(msg::TITLE), &html! { meta name="robots" content="noindex"; }, &main)
@@ -159,14 +159,15 @@ fn described(frame: &Frame, source: &SqlSource, table: &OpenTable, is_open: bool
     let path = source
         .specification
         .map(|id| format!("/specification/{id}/coverage"))
-        .or(file.map(|it| format!("/dataset/{}", it.origin.dataset)));
+        .or(file.map(|edition| format!("/dataset/{}", edition.origin.dataset)));
+
     html! {
         h3 { code { (source.name) } }
         p {
-            a href=[path.map(|it| frame.path(&it))] { (cut(&source.title)) } ": "
+            a href=[path.map(|target| frame.path(&target))] { (cut(&source.title)) } ": "
             (rows(frame, table.rows() as u64)) " " (frame.text(general::FROM)) " "
-            (names(frame, &all.editions.iter().map(|it| &*it.origin.publisher).collect()))
-            @if let Some(it) = file { " · " (cut(&it.file)) ", " (Day::of(it.issued_at).long(frame.language)) }
+            (names(frame, &all.editions.iter().map(|edition| &*edition.origin.publisher).collect()))
+            @if let Some(edition) = file { " · " (cut(&edition.file)) ", " (Day::of(edition.issued_at).long(frame.language)) }
             " · " @if all.licences.is_empty() { (frame.text(msg::NO_LICENCE)) } @else { (cut(&all.licences.join(", "))) }
             " " button.small type="submit" form="query" name="_remove" value=(source.name) {
                 (frame.text(msg::REMOVE)) span.hidden { " " (source.name) }
@@ -177,7 +178,7 @@ fn described(frame: &Frame, source: &SqlSource, table: &OpenTable, is_open: bool
             ul.sql-columns {
                 @for column in columns.iter().take(COLUMNS_MAX) { li {
                     code { (cut(&identifier(&column.name))) } " " small { (type_name(column.value_type)) }
-                    @if let Some(unit) = table.fields().get(column.index).and_then(|it| it.column().unit()) { small { ", " (cut(unit)) } }
+                    @if let Some(unit) = table.fields().get(column.index).and_then(|field| field.column().unit()) { small { ", " (cut(unit)) } }
                 } }
                 @if columns.len() > COLUMNS_MAX { li { "…" } }
             }

@@ -36,14 +36,16 @@ pub(crate) fn page(
 ) -> Result<Html, IndexError> {
     let front = &index.front(today)?;
     let shown = front.news.agencies.iter().take(NEWS_SHOWN);
-    let rows = shown.map(|one| {
-        let is_edition = index.is_new_edition(one)?;
-        Ok(row(frame, one, (is_edition, front.news.is_cut), today))
+    let rows = shown.map(|news| {
+        let is_edition = index.is_new_edition(news)?;
+        Ok(row(frame, news, (is_edition, front.news.is_cut), today))
     });
     let rows: Vec<Html> = rows.collect::<Result<_, IndexError>>()?;
+
     let specifications = specification::list::featured(frame, index)?;
     let previews = Previews::find(frame, index, tables, today, front.own > 0)?;
     let combined = index.specifications()?.len() as u64;
+
     let main = html! {
         div.front {
             div.wide {
@@ -67,6 +69,7 @@ pub(crate) fn page(
             (news(frame, &front.news, &rows))
         }
     };
+
     let teaser = (front.datasets > 0).then(|| description(frame, front));
     Ok(frame.with_preview(&teaser.unwrap_or_default(), "/").around(
         &frame.site_name(),
@@ -144,6 +147,7 @@ fn own_data(
     if front.own == 0 {
         return Ok(html! {});
     }
+
     let agency = front.agency.to_string();
     let newest = index.search(&SearchRequest {
         filters: Filters::default().with(Term::Agency, [agency.clone()]),
@@ -154,6 +158,7 @@ fn own_data(
     let mut named = newest.datasets;
     named.retain(|dataset| previews.own.iter().all(|(id, _)| *id != dataset.id));
     named.truncate(OWN_NAMED);
+
     Ok(html! {
         section #own {
             h2 { (frame.text(msg::OWN_DATA)) }

@@ -52,20 +52,21 @@ pub(crate) fn tabs(frame: &Frame, view: View, agency: Option<&str>) -> Html {
         (View::Uses, "/insight/uses", used::TITLE),
         (View::FailedSearches, "/insight/sought", used::FAILED_SEARCHES),
     ];
+
     let page = if parts.iter().any(|(part, ..)| *part == view) { View::Report } else { view };
     html! {
         nav.tabs aria-label=(frame.text(general::NETWORK)) {
-            @for (of, path, name) in pages {
-                @if of != View::Listed || of == page || frame.has_listings() {
-                    a href=(frame.path(path)) aria-current=[(of == page).then_some("true")] { (frame.text(name)) }
+            @for (tab, path, name) in pages {
+                @if tab != View::Listed || tab == page || frame.has_listings() {
+                    a href=(frame.path(path)) aria-current=[(tab == page).then_some("true")] { (frame.text(name)) }
                 }
             }
         }
         @if page == View::Report { nav.options aria-label=(frame.text(msg::VIEWS)) {
-            @for (of, path, name) in parts {
-                @let agency = if of == View::FailedSearches { None } else { agency };
+            @for (tab, path, name) in parts {
+                @let agency = if tab == View::FailedSearches { None } else { agency };
                 a href=(frame.url(path, agency.map(|id| ("agency", id))))
-                    aria-current=[(of == view).then_some("page")] { (frame.text(name)) }
+                    aria-current=[(tab == view).then_some("page")] { (frame.text(name)) }
             }
         } }
     }
@@ -166,10 +167,12 @@ fn key_figures(frame: &Frame, report: &InsightReport) -> Html {
     let all = report.datasets;
     let files =
         if report.distributions == 1 { msg::DISTRIBUTION_SMALL } else { msg::DISTRIBUTIONS_SMALL };
+
     let share = |name: Words, part: u64, long: Words| {
         let more = html! { (number(part)) " " (frame.text(long)) };
         figure(frame.text(name), &percent(language, part, all), &more)
     };
+
     html! {
         section aria-label=(frame.text(msg::KEY_FIGURES)) {
             dl.figures {

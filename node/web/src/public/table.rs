@@ -107,6 +107,7 @@ pub(crate) fn page(
     let file = sheet.name();
     let (title, lang) = frame.title(&view.summary.title);
     let subtitle = subtitle(view, sheet, title);
+
     let main = html! {
         div.wide.sheet {
             p.by { a href=(frame.path(&format!("/dataset/{}", view.summary.id))) { (frame.text(msg::ABOUT_DATASET)) } }

@@ -58,15 +58,20 @@ impl Source {
         let outline = sheet.table.outline();
         let mut source = Self::default();
         let rows = app.tables.source("", &sheet.table)?.rows;
-        source.datasets =
-            rows.editions.into_iter().map(|it| (it.origin.publisher, it.origin.dataset)).collect();
+        source.datasets = rows
+            .editions
+            .into_iter()
+            .map(|edition| (edition.origin.publisher, edition.origin.dataset))
+            .collect();
         if source.datasets.contains_key(sheet.given(PUBLISHER)) {
             source.datasets.retain(|name, _| name == sheet.given(PUBLISHER));
         }
+
         let publishers = names(frame, &source.datasets.keys().map(String::as_str).collect());
-        let page = sheet.quote_path().and_then(|it| frame.absolute(it)).unwrap_or_default();
+        let page = sheet.quote_path().and_then(|path| frame.absolute(path)).unwrap_or_default();
         let link = cited.unwrap_or_else(|| sheet.link(frame, |_, _| true, None));
         source.link = frame.absolute(&link).unwrap_or(link);
+
         let mut warnings = Vec::new();
         let (dated, terms): (_, Vec<_>) = match sheet.table.origin() {
             Origin::Edition(shared, index) => {
@@ -84,12 +89,20 @@ impl Source {
                 source.citation = format!("{publishers}. {}{dated}. {page}", source.heading);
                 source.warnings = gaps(frame, combined);
                 warnings.extend(
-                    combined.warnings.iter().filter(|it| it.is(WarningCode::NoLicence)).cloned(),
+                    combined
+                        .warnings
+                        .iter()
+                        .filter(|warning| warning.is(WarningCode::NoLicence))
+                        .cloned(),
                 );
-                (dated, rows.licences.iter().map(|it| licence_label(it, language)).collect())
+                (
+                    dated,
+                    rows.licences.iter().map(|licence| licence_label(licence, language)).collect(),
+                )
             }
             Origin::Sql(_) => return Err(page_not_found()),
         };
+
         if let Some(whole) = &sheet.table.notices().part_of {
             source.warnings.push(format!(
                 "{} {}. {} {}.",
@@ -99,6 +112,7 @@ impl Source {
                 frame.counted(whole.files as u64, multi_file::FILES)
             ));
         }
+
         let terms = if terms.is_empty() {
             frame.text(general::NO_LICENCE).to_owned()
         } else {
@@ -110,13 +124,14 @@ impl Source {
             frame.text(general::LICENCE)
         );
         source.identity.push(page);
+
         let mut seen = BTreeSet::new();
         source.warnings.extend(
             warnings
                 .iter()
-                .map(|it| in_language(&it.message, language))
+                .map(|warning| in_language(&warning.message, language))
                 .chain(cautions)
-                .filter(|it| seen.insert(it.clone())),
+                .filter(|text| seen.insert(text.clone())),
         );
         Ok(source)
     }

@@ -64,20 +64,24 @@ pub(super) fn all(file: &WaitingFile) -> Vec<Sheet> {
         if file.read.redacted().is_some() { file.read.source_tables() } else { Vec::new() };
     let mut unpaired: Vec<usize> = (0..file.schemas.len()).collect();
     let source_of = |table: usize| file.schemas.get(table).map_or("", |schema| &schema.source);
+
     let mut sheets = Vec::new();
     for source in &sources {
         let is_dropped =
             |header: &String| rules.iter().any(|rule| drops_column(rule, &source.name, header));
         let is_ticked = !rules.iter().any(|rule| drops_sheet(rule, &source.name));
         let is_kept = is_ticked && !source.columns.iter().all(is_dropped);
+
         // Writing the redacted file may change a sheet's name, but not the order.
         let named = unpaired.iter().position(|table| source_of(*table) == source.name);
         let renamed = || {
-            let is_new = |table: &usize| sources.iter().all(|it| it.name != source_of(*table));
+            let is_new =
+                |table: &usize| sources.iter().all(|original| original.name != source_of(*table));
             unpaired.iter().position(is_new)
         };
         let position = if is_kept { named.or_else(renamed) } else { None };
         let table = position.map(|position| unpaired.remove(position));
+
         let columns = match table.and_then(|table| file.schemas.get(table)) {
             Some(schema) => merged(&source.columns, schema),
             None => source
@@ -92,6 +96,7 @@ pub(super) fn all(file: &WaitingFile) -> Vec<Sheet> {
         };
         sheets.push(Sheet { name: source.name.clone(), table, is_ticked, columns });
     }
+
     for (table, schema) in unpaired.into_iter().filter_map(|at| Some((at, file.schemas.get(at)?))) {
         let name = schema.source.clone();
         let columns = merged(&[], schema);

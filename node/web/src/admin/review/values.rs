@@ -76,6 +76,7 @@ pub(super) fn list(form: &Form<'_>) -> Html {
 fn columns(form: &Form<'_>) -> Result<(Vec<Html>, usize), QueryError> {
     let frame = form.ui.frame;
     let file = form.file;
+
     let mut shown = Vec::new();
     let mut more = 0;
     for (position, sheet) in form.sheets.iter().enumerate() {
@@ -86,6 +87,7 @@ fn columns(form: &Form<'_>) -> Result<(Vec<Html>, usize), QueryError> {
                 more += 1;
                 continue;
             }
+
             let mut values = table.values(column.field.key(), VALUES_SHOWN)?;
             let is_partial = values.len() < column.field.distinct();
             values.retain(|value| !value.trim().is_empty());
@@ -96,6 +98,7 @@ fn columns(form: &Form<'_>) -> Result<(Vec<Html>, usize), QueryError> {
                 ..View::of_sheet(position)
             };
             let name = cut(column.field.key());
+
             shown.push(html! {
                 p {
                     @if form.sheets.len() > 1 { (sheet.label(position)) ": " }

@@ -58,14 +58,17 @@ impl DetailsForm<'_> {
         if let Some(value) = self.details.fixed().get(field) {
             return self.fixed(field, value);
         }
+
         let ui = self.ui;
         let id = id(field);
-        let fault = self.faults.iter().find(|(of, _)| *of == field).map(|(_, fault)| *fault);
+        let fault =
+            self.faults.iter().find(|(faulty, _)| *faulty == field).map(|(_, fault)| *fault);
         let hint_id = format!("{id}-hint");
         let error_id = format!("{id}-error");
         let described_by =
             if fault.is_some() { format!("{hint_id} {error_id}") } else { hint_id.clone() };
         let invalid = fault.map(|_| "true");
+
         let value = self.values.get(field).unwrap_or_default();
         let (mode, autocomplete) = match field {
             Field::Name => ("text", "organization"),
@@ -73,6 +76,7 @@ impl DetailsForm<'_> {
             Field::Contact | Field::Domain => ("url", "off"),
             _ => ("text", "off"),
         };
+
         html! {
             div.field {
                 label for=(id) {

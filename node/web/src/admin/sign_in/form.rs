@@ -82,10 +82,12 @@ pub(super) async fn page_to(
             if is_up == Ok(true) { SignOn::Up } else { SignOn::Down }
         }
     };
+
     if notice.is_some() {
         // The link to the other language must not repeat the failed attempt.
         request.here = url::with_query("/share", [("to", to.as_str())]);
     }
+
     let view = SignInView {
         to,
         is_signed_out: param(&request, "done") == "signed-out",
@@ -101,12 +103,13 @@ pub(super) async fn page_to(
 
 fn show(frame: &Frame, view: &SignInView) -> Html {
     let text = |words| frame.text(words);
-    let is_about = |title: Words| view.notice.as_ref().is_some_and(|one| one.title == title);
+    let is_about = |title: Words| view.notice.as_ref().is_some_and(|notice| notice.title == title);
     let is_wrong_token = is_about(msg::WRONG_TOKEN);
     let pairs = [("to", view.to.as_str()), ("lang", frame.language.tag())];
     // The provider returns to the public URL, so the cookie must be set there. It is a link because
     // the content security policy does not let a form lead to another site.
     let begin = frame.absolute(&url::with_query(sign_on::PATH, pairs));
+
     html! {
         div.wide.narrow.share {
             h1 { (text(NAME)) }

@@ -81,11 +81,13 @@ pub(super) async fn finish(app: App, place: ClientInfo, mut request: PageRequest
     let Some(provider) = app.oidc.clone() else {
         return redirect(request.language, "/share", [], "");
     };
+
     let response = read_response(&Fields::from_query(&request.query));
     let page = return_to(&response.state).unwrap_or_default();
     let tag = page.rsplit_once("lang=").map(|(_, tag)| tag);
     request.language = tag.and_then(Language::of_tag).unwrap_or(request.language);
     let to = destination(&page, request.language);
+
     if app.sessions.check_rate_limit(Attempt::SignOn, place.client, now()).is_err() {
         return Ok(page_to(app, request, place, Some(Notice::too_many()), to).await);
     }
@@ -97,12 +99,14 @@ pub(super) async fn finish(app: App, place: ClientInfo, mut request: PageRequest
             return Ok(page_to(app, request, place, Some(notice(&error)), to).await);
         }
     };
+
     app.access.record_sign_in(&holder.name, &Method::GET, CALLBACK_PATH, StatusCode::OK);
     let credential =
         Credential::Grant { holder, ends_at: now().after(provider.session_lifetime()) };
     // The error page must be in the language that the state names.
     let session = begin_session(&app, &request, place, credential)
         .map_err(|error| Rejection::with(respond(Err(error), &request)))?;
+
     request.here.clone_from(&to);
     let shown = request.show(app, move |_, frame| {
         let head = html! { meta http-equiv="refresh" content={ "0; url=" (to) }; };

@@ -66,6 +66,7 @@ pub(super) fn fields(
         ("publishers", &settings.publishers, msg::ONLY, msg::ONLY_HINT),
         ("excluded", &settings.excluded_publishers, msg::EXCLUDED, msg::EXCLUDED_HINT),
     ];
+
     html! {
         fieldset.field id={ (id) "-whose" } {
             legend { (ui.text(msg::WHOSE)) }
@@ -82,7 +83,7 @@ pub(super) fn fields(
                 }
             }
         }
-        details open[lists.iter().any(|(_, names, ..)| names.as_ref().is_some_and(|it| !it.is_empty()))] {
+        details open[lists.iter().any(|(_, names, ..)| names.as_ref().is_some_and(|list| !list.is_empty()))] {
             summary { (ui.text(msg::PUBLISHERS)) }
             @for (name, names, label, hint) in lists {
                 @let field = format!("{id}-{name}");

@@ -154,7 +154,7 @@ impl Upload {
     /// Returns `None` if the body is not a form. Files beyond the limits are dropped.
     async fn read(form: &mut Multipart) -> Option<Self> {
         let mut upload = Self::default();
-        let mut room = 2 * SCHEMA_BYTES_MAX;
+        let mut bytes_left = 2 * SCHEMA_BYTES_MAX;
         for count in 0.. {
             let mut part = match form.next_field().await {
                 Ok(Some(part)) if count < PARTS_MAX => part,
@@ -162,14 +162,16 @@ impl Upload {
                 Err(error) if error.status() != StatusCode::PAYLOAD_TOO_LARGE => return None,
                 _ => return Some(Self { is_too_large: true, ..upload }),
             };
+
             let mut bytes = Vec::new();
             while let Some(chunk) = part.chunk().await.ok()? {
-                let Some(left) = room.checked_sub(chunk.len()) else {
+                let Some(left) = bytes_left.checked_sub(chunk.len()) else {
                     return Some(Self { is_too_large: true, ..upload });
                 };
-                room = left;
+                bytes_left = left;
                 bytes.extend_from_slice(&chunk);
             }
+
             let is_chosen = part.file_name().is_some_and(|name| !name.is_empty());
             let text = || {
                 let text = String::from_utf8_lossy(&bytes).replace("\r\n", "\n");
@@ -200,6 +202,7 @@ impl Upload {
         if self.is_too_large {
             return Err(format!("{} {} MiB.", text(msg::TOO_LARGE), SCHEMA_BYTES_MAX >> 20));
         }
+
         let table = match (self.table.split_once(':'), &schema) {
             (Some(_), Some(_)) => return Err(text(msg::TWO_SOURCES)),
             (Some((dataset, file)), None) => {
@@ -213,6 +216,7 @@ impl Upload {
             }
             (None, _) => None,
         };
+
         let kept = self.staged.definition.clone();
         let warnings = self.staged.warnings.clone();
         let read = move || -> Result<Option<(Definition, Vec<Warning>)>, Refusal> {
@@ -229,12 +233,14 @@ impl Upload {
             let schema = definition.to_table_schema().to_string();
             Definition::import(schema.as_bytes(), &aliases).map(Some)
         };
+
         let read = blocking_large(move || Ok::<_, ApiError>(read())).await;
         let read = read.map_err(|_| text(msg::TABLE_UNREADABLE))?;
         let read = read.map_err(|refusal| {
             let sentences = [&refusal.message].into_iter().chain(&refusal.hint);
-            sentences.map(|one| in_language(one, language)).collect::<Vec<_>>().join(" ")
+            sentences.map(|sentence| in_language(sentence, language)).collect::<Vec<_>>().join(" ")
         })?;
+
         let (definition, warnings) = read.ok_or_else(|| text(msg::NO_SOURCE))?;
         self.staged.definition = Some(Arc::new(definition));
         self.staged.warnings = warnings;

@@ -81,6 +81,7 @@ impl Form<'_> {
     fn page(&self, tables: &[(String, String)], population: &Html) -> Html {
         let Self { ui, staged } = *self;
         let heading = ui.text(if staged.of.is_some() { msg::NEW_VERSION } else { msg::NEW });
+
         let main = html! {
             h1 { (heading) }
             p { (ui.text(if staged.of.is_some() { msg::VERSION_LEAD } else { msg::NEW_LEAD })) }

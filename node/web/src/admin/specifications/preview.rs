@@ -42,6 +42,7 @@ pub(super) async fn show(app: App, signed: SignedIn) -> PageResult {
     else {
         return back();
     };
+
     let publisher = app.publisher.clone();
     let planned = match blocking(move || publisher.plan_specification(&draft, language)).await {
         Ok(planned) => planned,
@@ -54,8 +55,9 @@ pub(super) async fn show(app: App, signed: SignedIn) -> PageResult {
         }
         Err(error) => return Err(error.into()),
     };
+
     let make = move |index: &Index, ui: &AdminUi<'_>| {
-        let replaced = index.specifications()?.into_iter().find(|one| one.id == planned.id);
+        let replaced = index.specifications()?.into_iter().find(|known| known.id == planned.id);
         let main = html! {
             h1 { (ui.text(msg::PREVIEW_TITLE)) }
             p { (ui.text(msg::PREVIEW_LEAD)) }

@@ -53,7 +53,8 @@ fn item(ui: &AdminUi<'_>, user: &UserAccess, viewer: Actor<'_>) -> Html {
     let actor = Actor::parse(&user.who);
     let name = audit_sentence::actor(&user.who, ui.language());
     let is_own =
-        viewer.id() == user.id || user.tokens.iter().any(|one| Actor::Token(one) == viewer);
+        viewer.id() == user.id || user.tokens.iter().any(|token| Actor::Token(token) == viewer);
+
     html! {
         h3 { (name) }
         p {

@@ -40,14 +40,17 @@ pub(crate) fn figure(frame: &Frame, data: &MapData, links: Option<&Links>) -> Ht
     let Some(view) = &data.view else {
         return html! { div #map { (undrawn) } };
     };
+
     let (title, details) = data.texts(frame);
     let offered = if data.regions.is_none() { frame.site().tiles().zip(links) } else { None };
     let tiles = offered.filter(|(_, links)| links.has_streets).map(|(tiles, _)| tiles);
     let is_list = data.needs_streets() && offered.is_none();
     let has_links = links.is_some();
+
     let drill = data.regions.as_ref().and_then(Regions::drill);
     let area_rows = drill.zip(links.filter(|links| links.window.is_none()));
     let area_rows = area_rows.map(|((name, shared), links)| (name, links.rows_with(shared)));
+
     let map = html! {
         div.map-view id=[has_links.then_some("map-view")] {
             @if let Some(links) = links {
@@ -55,7 +58,7 @@ pub(crate) fn figure(frame: &Frame, data: &MapData, links: Option<&Links>) -> Ht
                 (controls(frame, data, view, links))
                 a.skip-part href="#map-notes" { (frame.text(msg::SKIP)) }
             }
-            div.map-box data-view=[links.map(|it| it.view(Some(*view)))]
+            div.map-box data-view=[links.map(|links| links.view(Some(*view)))]
                 data-rows=[area_rows.as_ref().map(|(_, link)| link)] data-column=[area_rows.as_ref().map(|(name, _)| name)] {
                 svg.map role=(if links.is_some() { "group" } else { "img" })
                     aria-label=(format!("{}: {title}", frame.text(MAP))) {
@@ -74,6 +77,7 @@ pub(crate) fn figure(frame: &Frame, data: &MapData, links: Option<&Links>) -> Ht
             @if view.zoom >= OVERVIEW_ZOOM_MIN { (overview(frame, view)) }
         }
     };
+
     html! {
         figure.chart.places id=[links.map(|_| "map")] {
             figcaption {
@@ -157,6 +161,7 @@ fn drawing(
         basemap::add_names(view, &mut labels, 0);
         return html! { (basemap::scaled(view, &regions.shapes(view))) (labels.markup()) };
     }
+
     let wide = view.with_sides();
     let mut specks = String::new();
     for (x, y) in &data.specks {
@@ -168,6 +173,7 @@ fn drawing(
     let shapes = html! {
         @for (class, path) in paths { @if !path.is_empty() { path class=(class) d=(path) {} } }
     };
+
     let percent = |part: f64| format!("{:.0}%", 100.0 * part);
     html! {
         @if links.is_none() { (basemap::background(view, tiles)) }
@@ -201,11 +207,13 @@ fn places(
         let radius = if marker.places > 1 { TARGET_RADIUS } else { DOT_RADIUS + 1.0 };
         labels.add_marker(Area::at(marker.pixel).widened(radius));
     }
+
     let scale = if is_side {
         html! {}
     } else {
         scale(view, &mut labels)
     };
+
     // Tiles have their own names. Otherwise a few towns come first, to find one's way by.
     if tiles.is_none() {
         basemap::add_towns(view, &mut labels, 3);
@@ -220,6 +228,7 @@ fn places(
     if tiles.is_none() {
         basemap::add_names(view, &mut labels, if is_side { 5 } else { 12 });
     }
+
     html! {
         (labels.markup())
         (scale)
@@ -246,6 +255,7 @@ fn marker(
             circle.dot cx=(x) cy=(y) r=(DOT_RADIUS) {}
         }
     };
+
     html! {
         @if let Some(links) = links {
             @let link = match marker.target {
@@ -269,6 +279,7 @@ fn scale(view: &View, labels: &mut Labels) -> Html {
     if view.zoom < 2.5 {
         return html! {};
     }
+
     let longest = view.pixel_kilometres() * view.size.0 / 4.0;
     let power = 10.0_f64.powf(longest.log10().floor());
     let steps = [5.0, 2.0].map(|step| step * power);
@@ -278,16 +289,18 @@ fn scale(view: &View, labels: &mut Labels) -> Html {
     } else {
         format!("{length:.0} km")
     };
+
     let (width, height) = view.size;
     let bar = length / view.pixel_kilometres();
     let side = bar.max(56.0);
-    let room = |(x, y): (f64, f64)| Area { least: (x, y - 20.0), greatest: (x + side, y + 2.0) };
+    let area_at = |(x, y): (f64, f64)| Area { least: (x, y - 20.0), greatest: (x + side, y + 2.0) };
     let right = width - side - 8.0;
     let bottom = height - 8.0;
     let corners = [(8.0, bottom), (right, bottom), (8.0, 24.0), (right, 24.0)];
-    let start = corners.into_iter().find(|corner| !labels.meets_marker(room(*corner)));
+    let start = corners.into_iter().find(|corner| !labels.meets_marker(area_at(*corner)));
     let start = start.unwrap_or((8.0, bottom));
-    labels.taken.push(room(start));
+    labels.taken.push(area_at(start));
+
     let (x1, y) = percentages(start, view.size);
     let (x2, _) = percentages((start.0 + bar, start.1), view.size);
     html! {

@@ -134,6 +134,7 @@ pub(super) fn outside(frame: &Frame, data: &MapData, links: Option<&Links>) -> H
     } else {
         vec![(data.outside, "rests")]
     };
+
     html! {
         @for (count, class) in counts.into_iter().filter(|(count, _)| *count > 0) {
             p class=(class) {

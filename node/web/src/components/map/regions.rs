@@ -94,24 +94,30 @@ impl MapData {
         locate: impl Fn(&str) -> Option<&'static Municipality>,
     ) -> Option<Self> {
         let mut by_code: BTreeMap<_, Vec<&Bar>> = BTreeMap::new();
-        for bar in ranking.bars.iter().filter(|it| it.value.is_some()) {
-            by_code.entry(locate(&bar.label).map(|it| it.code)).or_default().push(bar);
+        for bar in ranking.bars.iter().filter(|candidate| candidate.value.is_some()) {
+            by_code
+                .entry(locate(&bar.label).map(|municipality| municipality.code))
+                .or_default()
+                .push(bar);
         }
+
         let mut placed = BTreeMap::new();
         let mut unplaced = Vec::new();
         for (code, bars) in by_code {
             match (code, bars.as_slice()) {
                 (Some(code), [bar]) => placed.extend([(code, (*bar).clone())]),
-                _ => unplaced.extend(bars.iter().map(|it| it.label.clone())),
+                _ => unplaced.extend(bars.iter().map(|bar| bar.label.clone())),
             }
         }
+
         let area = placed
             .keys()
-            .filter_map(|it| BORDERS.get(it))
+            .filter_map(|code| BORDERS.get(code))
             .flatten()
-            .map(|it| it.area)
+            .map(|ring| ring.area)
             .reduce(Area::and)?;
         let view = state.view.unwrap_or_else(|| View::fitting(area, SIZE, 4.0, 7.0));
+
         let regions = Regions {
             classes: classes(placed.values().collect()),
             ranking,

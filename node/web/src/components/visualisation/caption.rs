@@ -237,16 +237,21 @@ impl Caption {
         if chart.operation == Operation::Each && self.grouped_rows.is_none() {
             sentences.push(self.text(msg::AS_IN_FILE).to_owned());
         }
+
         let mut fixed = [&*chart.only, &*chart.constants].concat();
         // A column that is masked in every row selects nothing.
         fixed.retain(|it| it.1 != MASK || chart.only.contains(it));
         sentences.extend(selection(self.language, &fixed, self.query.as_ref()));
+
         if !chart.units.is_empty() {
-            let units =
-                chart.units.iter().map(|(of, unit)| format!("{} ({})", name(of), name(unit)));
+            let units = chart
+                .units
+                .iter()
+                .map(|(column, unit)| format!("{} ({})", name(column), name(unit)));
             let units = units.collect::<Vec<_>>().join("; ");
             sentences.push(format!("{} {units}.", self.text(msg::UNITS_DIFFER)));
         }
+
         let joined = chart.joined_dates.iter().map(|(first, last)| (&chart.along, first, last));
         let mixed = chart.mixed_periods.iter().map(|(column, first, last)| (column, first, last));
         // Bars of sums have no other word about time.
@@ -261,6 +266,7 @@ impl Caption {
                 sentences.push(format!("{label} {column}: {} – {}.", name(first), name(last)));
             }
         }
+
         let count = self.grouped_rows.unwrap_or(chart.rows);
         let rows = self.text(if count == 1 { general::ROW } else { general::ROWS });
         sentences.push(format!("{} {} {rows}.", self.text(msg::RESTS_ON), self.count(count)));
@@ -301,6 +307,7 @@ impl Caption {
     fn omissions(&self) -> Vec<String> {
         let chart = &self.chart;
         let mut sentences = Vec::new();
+
         let (label, shown) = match chart.step {
             // A line without a name has all the other values.
             Some(_) if chart.series.iter().any(|line| line.name.is_none()) => {
@@ -320,6 +327,7 @@ impl Caption {
                 self.text(general::OF)
             ));
         }
+
         sentences.extend(self.list(msg::COLUMNS_LEFT_OUT, &chart.columns_left_out));
         if chart.totals_left_out > 0 {
             let mut names: Vec<String> =
@@ -328,6 +336,7 @@ impl Caption {
             names.extend((more > 0).then(|| format!("+{}", self.count(more))));
             sentences.push(format!("{} {}.", self.text(msg::TOTALS_LEFT_OUT), names.join("; ")));
         }
+
         let (without_number, without_label) = match self.grouped_rows {
             Some(_) => (groups::WITHOUT_NUMBER, groups::WITHOUT_LABEL),
             None => (msg::WITHOUT_NUMBER, msg::WITHOUT_LABEL),
@@ -391,6 +400,7 @@ impl Caption {
                 .all(|label| label.get(..4).is_some_and(|year| year.parse::<u16>().is_ok()));
         // The file's own `2025-01` may be a week, and so is not named as a month.
         let is_written = self.chart.step == Some(Step::Month) && !self.names_periods;
+
         for (end, rests) in
             PERIODS.into_iter().filter(|(end, _)| has_periods && (*end == 4 || !is_written))
         {
@@ -404,6 +414,7 @@ impl Caption {
                 7 => Day::parse(&format!("{}-01", label.get(..7)?)).map(|day| day.month(language)),
                 _ => Day::parse(label).map(|day| format!("{} {}", day.short(language), day.year())),
             };
+
             let marks = labels.iter().enumerate().filter(begins);
             let marks: Vec<Mark> =
                 marks.filter_map(|(place, label)| Some((place, name(label)?))).collect();
@@ -411,6 +422,7 @@ impl Caption {
                 return thinned(marks);
             }
         }
+
         let marks = labels.iter().enumerate().map(|(place, label)| (place, self.label(label)));
         thinned(marks.collect())
     }
@@ -458,6 +470,7 @@ pub(crate) fn condition(language: Language, filter: &Filter) -> String {
     if filter.column == columns::EDITION && filter.comparison == Comparison::Exact {
         return format!("{} {:.8}", quote::EDITION.text(language), filter.value);
     }
+
     let column = column_name(&filter.column);
     let relation = match filter.comparison {
         Comparison::Exact => "=",

@@ -70,6 +70,7 @@ impl GroupChart {
         let Groups { request, fields, matching_rows: rows, .. } = *groups;
         let language = sheet.language;
         let table = &sheet.table;
+
         let is_amount =
             |field: &&Field| field.aggregate().is_some() && field.column().kind() == Kind::Number;
         let sorted_by = request.query.sort.as_ref().map(|(column, _)| column.as_str());
@@ -80,6 +81,7 @@ impl GroupChart {
         if keys.len() < request.groups.len() || !table.outline().is_whole() {
             return None;
         }
+
         let is_ascending = request
             .query
             .sort
@@ -89,6 +91,7 @@ impl GroupChart {
             .map(|chart| (chart, Vec::new()))
             .or_else(|| bars(sheet, groups, &keys, measure, is_ascending))?;
         let drawn = measure.aggregate()?;
+
         let is_by_period = request.groups.iter().any(|group| group.period.is_some());
         if chart.step.is_some() {
             chart.along = sheet.label(&chart.along);
@@ -98,6 +101,7 @@ impl GroupChart {
             }
         }
         chart.measure = Some(aggregate::name(language, table, drawn));
+
         let query = sheet.labelled_query(request);
         let operation = match drawn.function {
             Function::Avg | Function::Per => Operation::Mean,

@@ -54,11 +54,13 @@ pub(crate) fn draw(
     source: &[String],
 ) -> Html {
     let (title, details) = figure.texts(frame);
+
     let mut canvas = Canvas { parts: Vec::new(), bottom: MARGIN / 2.0 };
     canvas.paragraph(heading, 24.0, INK);
     canvas.paragraph(&title, 18.0, INK);
     canvas.paragraph(&details, 14.0, QUIET);
     canvas.bottom += 16.0;
+
     match figure {
         Figure::Lines(caption) => canvas.lines(caption),
         Figure::Bars(ranking) => {
@@ -67,6 +69,7 @@ pub(crate) fn draw(
         Figure::Map(data) => canvas.map(frame, data),
         Figure::Cross(_) => {}
     }
+
     canvas.bottom += 8.0;
     for note in notes {
         canvas.paragraph(note, 14.0, "#8a3b00");
@@ -75,6 +78,7 @@ pub(crate) fn draw(
     for line in source {
         canvas.paragraph(line, SMALL, QUIET);
     }
+
     let height = (canvas.bottom + MARGIN).ceil();
     html! {
         svg xmlns="http://www.w3.org/2000/svg" width=(WIDTH) height=(height)
@@ -116,11 +120,13 @@ impl Canvas {
         if caption.chart.by.is_some() {
             self.legend(&names);
         }
+
         let chart = line_chart(caption, "", "", &names);
         let spacing = spacing(caption);
         let ticks = chart.near_ticks();
         let rules: Vec<(f64, String)> =
             ticks.places().map(|value| (value, ticks.label(caption.language, value))).collect();
+
         let widest = rules.iter().map(|(_, label)| ems(label)).fold(0.0, f64::max);
         let left = MARGIN + widest * SMALL + 8.0;
         let top = self.bottom;
@@ -128,6 +134,7 @@ impl Canvas {
         let down = |value: f64| top + LINES_HEIGHT * ticks.depth(value);
         let paths = chart.paths(&spacing, |at, value| (left + width * at, down(value)));
         let marks = chart.fitting_marks(width / SMALL, |place| spacing.at(place));
+
         self.parts.push(html! {
             @for (value, label) in &rules {
                 path d=(format!("M{} {}h{}", pixels(left), pixels(down(*value)), pixels(width))) stroke="#d4d4d4" {}

@@ -206,13 +206,14 @@ pub(crate) fn form(
     if offered(columns, is_axis).next().is_none() {
         return html! {};
     }
+
     let field = |name: &str, label, chosen: Option<&str>, choices: Vec<(&str, &str)>| {
         let id = format!("chart{name}");
         html! {
             div {
                 label for=(id) { (frame.text(label)) }
                 select id=(id) name=(name) {
-                    @let missing = chosen.filter(|it| choices.iter().all(|(value, _)| value != it));
+                    @let missing = chosen.filter(|wanted| choices.iter().all(|(value, _)| value != wanted));
                     @for (value, text) in choices.into_iter().chain(missing.zip(missing)) {
                         option value=(value) selected[Some(value) == chosen] { (text) }
                     }
@@ -220,6 +221,7 @@ pub(crate) fn form(
             }
         }
     };
+
     let wish = options.wish();
     let (along, by) = match chart {
         Some(chart) => (Some(chart.along.as_str()), chart.by.as_deref()),
@@ -230,6 +232,7 @@ pub(crate) fn form(
     let measures = measures.iter().map(|(value, text)| (value.as_str(), text.as_str())).collect();
     let lines = [(NONE, frame.text(general::NO_BREAKDOWN))].into_iter();
     let lines = lines.chain(offered(columns, |role| role == Role::Category)).collect();
+
     html! {
         details.change open[chart.is_none() && wish != Wish::default()] {
             summary { (frame.text(if chart.is_some() { msg::CHANGE } else { msg::CREATE })) }

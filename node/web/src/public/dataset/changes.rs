@@ -107,12 +107,14 @@ pub(crate) fn rows(frame: &Frame, difference: &Difference, limit: usize) -> Html
         headings.map(|name| Column::new(name, Flow::Text)).collect(),
         listed.iter().map(|change| row(frame, change, &columns)).collect(),
     );
+
     let counts = difference.counts;
-    let part = |label, shown: usize, all: usize| {
+    let partial_count = |label, shown: usize, all: usize| {
         let label = frame.text(label);
         let of = frame.text(general::OF);
         html! { @if shown < all { " " (label) " " (shown) " " (of) " " (number(frame, all)) "." } }
     };
+
     html! {
         @if !listed.is_empty() && !columns.is_empty() {
             (table.show())
@@ -122,8 +124,8 @@ pub(crate) fn rows(frame: &Frame, difference: &Difference, limit: usize) -> Html
                 } @else if counts.added > 0 && counts.removed > 0 {
                     (frame.text(msg::MATCHED_WHOLE))
                 }
-                (part(msg::ROWS_LISTED, listed.len(), counts.changed + counts.added + counts.removed))
-                (part(msg::COLUMNS_LISTED, columns.len(), difference.columns.len()))
+                (partial_count(msg::ROWS_LISTED, listed.len(), counts.changed + counts.added + counts.removed))
+                (partial_count(msg::COLUMNS_LISTED, columns.len(), difference.columns.len()))
             }
         }
     }

@@ -84,25 +84,31 @@ impl Decimals {
     ) -> Self {
         let read = table.map(Table::schema);
         let stated = read.as_ref().or(schema).into_iter().flat_map(|schema| &schema.columns);
-        let stated: BTreeMap<&str, &ColumnSchema> = stated.map(|it| (&*it.name, it)).collect();
+        let stated: BTreeMap<&str, &ColumnSchema> =
+            stated.map(|declared| (&*declared.name, declared)).collect();
         let quantities = table.filter(|table| table.rows() > 0).map(Table::quantities);
+
         let mut styles = BTreeMap::new();
         for (place, column) in outline.columns.iter().enumerate() {
             let stated = stated.get(column.name.as_str()).copied();
             if column.kind != "number" || stated.is_some_and(is_label) {
                 continue;
             }
+
             let values = outline.first_rows.iter().filter_map(|row| row.get(place));
             let mark = stated.and_then(stated_mark).or_else(|| evident_mark(values.clone()));
-            let is_measure = stated.is_some_and(|it| it.meaning.role == Some(ColumnRole::Measure));
+            let is_measure =
+                stated.is_some_and(|declared| declared.meaning.role == Some(ColumnRole::Measure));
             let is_quantity =
                 quantities.as_ref().map_or(is_measure || !column.unit.is_empty(), |all| {
                     all.contains(&column.name.as_str())
                 });
+
             let numbers = values.filter_map(|value| Number::parse(value, mark?));
-            let most = numbers.map(|number| number.decimal_count()).max().unwrap_or_default();
-            let is_filled = is_quantity && most <= FILLED_DECIMALS_MAX.into();
-            let decimals = if is_filled { most } else { 0 };
+            let decimals_max =
+                numbers.map(|number| number.decimal_count()).max().unwrap_or_default();
+            let is_filled = is_quantity && decimals_max <= FILLED_DECIMALS_MAX.into();
+            let decimals = if is_filled { decimals_max } else { 0 };
             styles.insert(column.name.clone(), Style { mark, is_quantity, decimals });
         }
         Self { language, styles }

@@ -44,12 +44,14 @@ pub(super) fn distributions(frame: &Frame, view: &DatasetView) -> Html {
     let (listed, unlisted) = split(&all, LISTED_MAX);
     let (shown, more) = split(listed, SHOWN);
     let origins = Origins::of(view);
-    let one = |one: &Distribution| {
+
+    let item = |entry: &Distribution| {
         html! {
-            (distribution(frame, one))
-            @if let Some(file) = origins.of_distribution(one) { (read_here(frame, view, file)) }
+            (distribution(frame, entry))
+            @if let Some(file) = origins.of_distribution(entry) { (read_here(frame, view, file)) }
         }
     };
+
     html! {
         section aria-labelledby="data" {
             h2 #data { (frame.text(general::DISTRIBUTIONS)) }
@@ -58,11 +60,11 @@ pub(super) fn distributions(frame: &Frame, view: &DatasetView) -> Html {
             @if all.is_empty() && resource.endpoint_url.is_empty() && landing_page.is_none() {
                 p { (frame.text(general::NO_DISTRIBUTIONS)) }
             }
-            ul.distributions { @for form in shown { li { (one(form)) } } }
+            ul.distributions { @for form in shown { li { (item(form)) } } }
             @if !more.is_empty() {
                 details {
                     summary { "+ " (more.len()) }
-                    ul.distributions { @for form in more { li { (one(form)) } } }
+                    ul.distributions { @for form in more { li { (item(form)) } } }
                 }
             }
             @if !unlisted.is_empty() {

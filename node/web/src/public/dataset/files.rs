@@ -291,6 +291,7 @@ impl Glance<'_> {
         let columns = columns.filter(|(_, column)| column.kind != "geometry" || is_alone);
         let columns: Vec<(usize, &ColumnOutline)> = columns.take(COLUMNS_SHOWN).collect();
         let rows = || outline.first_rows.iter().take(ROWS_SHOWN);
+
         let is_odd = |column: &ColumnOutline, value: &str| {
             let column = self.table.and_then(|table| table.column(&column.name));
             column.is_some_and(|column| column.is_odd(value))
@@ -298,6 +299,7 @@ impl Glance<'_> {
         let has_odd = columns.iter().any(|(place, column)| {
             rows().filter_map(|row| row.get(*place)).any(|value| is_odd(column, value))
         });
+
         let decimals = Decimals::of_outline(frame.language, outline, self.schema, self.table);
         let heading = |(_, column): &(usize, &ColumnOutline)| {
             let unit = cut(&column.unit);
@@ -312,6 +314,7 @@ impl Glance<'_> {
             };
             columns.iter().map(cell).collect()
         };
+
         let name = format!("{} {}", frame.text(msg::FIRST_ROWS), self.name);
         let headings = columns.iter().map(heading).collect();
         let shown = DataTable::new(&name, headings, rows().map(cells).collect());
@@ -352,24 +355,31 @@ pub(super) fn files(frame: &Frame, view: &DatasetView, tables: &Tables) -> Shown
     let mut articles = Vec::new();
     let mut parts = Vec::new();
     let computed = tables.main.as_deref().map(Table::default_chart);
+
     for (file, edition, has_rows) in tables.listed(view) {
         let schema = tables.schemas.get(&file.name);
         let origin = origins.of_file(&file.name);
         let leading = tables.leading(file);
         let is_part = tables.parts.contains(&file.name);
         let link_name = tables.addresses.get(&file.name).unwrap_or(&file.name);
+
         let glance = Glance {
             name: &file.name,
             outline: if has_rows { edition.tables.first() } else { None },
             schema: if has_rows { schema.and_then(|schema| schema.tables.first()) } else { None },
-            chart: computed.as_ref().or(schema.map(|it| &it.chart)).and_then(Option::as_ref),
+            chart: computed
+                .as_ref()
+                .or(schema.map(|signed| &signed.chart))
+                .and_then(Option::as_ref),
             table: leading.and(tables.main.as_deref()),
         };
+
         let warnings = html! {
             @if let Some((origin, table)) = origin.zip(glance.outline) { (lacking(frame, origin, table)) }
             (reading::doubts(frame, glance.warnings()))
         };
         let masking = reading::masking(frame, glance.warnings());
+
         let content = if let Some(LeadingFile { note, .. }) = leading {
             let link = |form: &str| {
                 frame
@@ -391,6 +401,7 @@ pub(super) fn files(frame: &Frame, view: &DatasetView, tables: &Tables) -> Shown
             let label = if is_part { SHOW_FILE } else { msg::SHOW_ALL };
             html! { (actions(frame, view, file, (link_name, label), None)) (warnings) (glance.rows(frame)) (masking) }
         };
+
         let status = glance.schema.map(|schema| schema.status).or(glance.table.map(Table::status));
         shown.technical = html! {
             (shown.technical)
@@ -399,9 +410,11 @@ pub(super) fn files(frame: &Frame, view: &DatasetView, tables: &Tables) -> Shown
             (checksums(edition))
             @if !is_part { (for_programs(frame, view, (file, edition), link_name)) }
         };
+
         let article = shared(frame, view, (file, edition), (origin, schema), &glance, &content);
         if is_part { &mut parts } else { &mut articles }.push(article);
     }
+
     shown.list = list(frame, view, tables, &shown.list, (&parts, &articles));
     shown
 }
@@ -614,6 +627,7 @@ fn citations(frame: &Frame, view: &DatasetView, file: &DataFile) -> Html {
     let address = address(view, file);
     let has_table = file.newest().is_some_and(|edition| !edition.tables.is_empty());
     let heading = if file.editions.len() > 1 { msg::EDITIONS } else { msg::CITE };
+
     html! {
         details {
             summary { (frame.text(heading)) }

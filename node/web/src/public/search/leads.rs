@@ -74,6 +74,7 @@ impl Leads {
         let lang = frame.language.tag();
         let first_file = values.first().map(|value| &value.found.file);
         let has_many_files = values.iter().any(|value| Some(&value.found.file) != first_file);
+
         html! {
             @if !values.is_empty() {
                 ul.cells {

@@ -104,6 +104,7 @@ fn for_programs(frame: &Frame, specification: &Specification, api: &str) -> Html
     let whole = |format, options| download(&format!("{api}/rows"), format, options, Extent::Whole);
     // The IRI is untrusted, and must be quoted for the shell.
     let iri = specification.iri().replace('\'', "'\\''");
+
     let commands = [
         (msg::API_ROWS, format!("curl '{api}/rows?_typed=true&_limit=10'")),
         (
@@ -114,6 +115,7 @@ fn for_programs(frame: &Frame, specification: &Specification, api: &str) -> Html
         (msg::API_COVERAGE, format!("curl '{api}/coverage'")),
         (msg::API_JOIN, format!("dela put data.csv --dataset ID --conforms-to '{iri}'")),
     ];
+
     let texts = specification.definition.columns.iter().filter(|term| is_text(term.kind, None));
     let texts: Vec<&str> = texts.map(|term| term.name.as_str()).collect();
     html! {

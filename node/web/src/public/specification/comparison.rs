@@ -193,12 +193,14 @@ pub(crate) fn page(
     let relation = &comparison.relation;
     let view = comparison.view(frame, source, sheet);
     let picture = &comparison.picture;
+
     let measures = form(frame, sheet, comparison.measure.as_ref(), &relation.fields(frame, source));
     let actions = picture.actions(frame, sheet, &html! {
         (folded("extras", frame.text(msg::MEASURES), view.is_none(), &measures))
         (filters::form(frame, sheet, &comparison.choices))
         @if let Some(view) = view.as_ref().filter(|it| !it.figures.all.is_empty()) { (view.downloads(picture)) }
     });
+
     let content = html! {
         @if source.table.rows() == 0 {
             (invitation(frame, specification))
@@ -215,6 +217,7 @@ pub(crate) fn page(
             (filters::search(frame, sheet, false))
         }
     };
+
     let lead = lead(frame, source);
     Layout { specification, tab: Tab::Comparison, lead, sheet: Some(sheet) }
         .around(&picture.previewed(frame, sheet), &content)
@@ -272,12 +275,14 @@ impl View<'_> {
                 (table::basis::show(frame, &figures.basis.publishers, &figures.basis.notes))
             };
         }
+
         let title = self.title();
         let is_plain = self.relation.method.compared_as == ComparedAs::Total;
         let total = figures.all.len();
         let after = sheet.given("_after").parse::<usize>().unwrap_or(0).min(total);
         let end = total.min(after + BARS);
-        let is_map = picture.figures.iter().any(|it| it.view() == visualisation::View::Map);
+        let is_map = picture.figures.iter().any(|figure| figure.view() == visualisation::View::Map);
+
         html! {
             (picture.switch(frame, sheet))
             @if !is_map {
@@ -351,7 +356,8 @@ impl View<'_> {
         let values = || figures.all.iter().filter_map(|bar| bar.value);
         let least = values().fold(0.0, f64::min);
         let greatest = values().fold(0.0, f64::max);
-        let part = |value: f64| (value - least) / (greatest - least).max(f64::MIN_POSITIVE);
+        let fraction = |value: f64| (value - least) / (greatest - least).max(f64::MIN_POSITIVE);
+
         let path = Tab::Rows.path(&self.source.specification);
         let has_periods = figures.basis.periods.differ();
         let link = |bar: &Figure| {
@@ -359,6 +365,7 @@ impl View<'_> {
             let link = sheet.link_to(&path, frame, is_kept, [(PUBLISHER, bar.publisher.as_str())]);
             format!("{link}#result")
         };
+
         html! {
             table.comparison #rows aria-label=(title) {
                 thead.hidden { tr {
@@ -371,7 +378,7 @@ impl View<'_> {
                         @let notes = self.notes(bar, has_periods);
                         @if !notes.is_empty() { " " small { (notes.join(" · ")) } }
                     }
-                    td { (ranking::bar(part(0.0), part(bar.value.unwrap_or_default()))) span { (self.text(bar)) } }
+                    td { (ranking::bar(fraction(0.0), fraction(bar.value.unwrap_or_default()))) span { (self.text(bar)) } }
                 } } }
             }
         }
@@ -391,6 +398,7 @@ impl View<'_> {
                 None => frame.text(msg::NO_INHABITANTS).to_owned(),
             });
         }
+
         if self.relation.method.compared_as == ComparedAs::Change && bar.value.is_none() {
             notes.push(frame.text(msg::NO_EARLIER).to_owned());
         }
@@ -398,7 +406,8 @@ impl View<'_> {
             let period = figures.basis.periods.of(&bar.publisher).map(ToString::to_string);
             notes.push(period.unwrap_or_else(|| frame.text(msg::NO_PERIOD).to_owned()));
         }
-        let lost = source.missing.iter().filter(|it| it.reason.makes_partial());
+
+        let lost = source.missing.iter().filter(|missing| missing.reason.makes_partial());
         let outdated = source.sources.iter().map(|file| &file.participant).filter(|participant| {
             source.gaps.iter().any(|gap| gap.agency == Some(participant.named.agency))
         });
@@ -406,11 +415,13 @@ impl View<'_> {
         if incomplete.any(|participant| participant.publisher == bar.publisher) {
             notes.push(format!("⚠ {}", frame.text(msg::INCOMPLETE)));
         }
+
         // Any agency can name any publisher.
         let own = source.sources.iter().map(|file| &file.participant);
-        let own = own.filter(|it| it.publisher == bar.publisher);
-        let agencies: BTreeSet<_> =
-            own.map(|it| (it.named.agency, it.agency_name.as_str())).collect();
+        let own = own.filter(|participant| participant.publisher == bar.publisher);
+        let agencies: BTreeSet<_> = own
+            .map(|participant| (participant.named.agency, participant.agency_name.as_str()))
+            .collect();
         if agencies.len() > 1 {
             let names = listed(frame, agencies.iter().map(|(_, name)| *name), 3);
             notes.push(format!("{} {names}", frame.text(msg::SEVERAL_AGENCIES)));

@@ -86,9 +86,10 @@ fn participant_link(frame: &Frame, source: &CombinedTable, participant: &Partici
 /// Lists the datasets whose rows are missing, under each reason.
 fn missing(frame: &Frame, source: &CombinedTable) -> Html {
     let mut by_reason: BTreeMap<_, Vec<&MissingData>> = BTreeMap::new();
-    for one in &source.missing {
-        by_reason.entry((!one.reason.makes_partial(), one.reason.code())).or_default().push(one);
+    for file in &source.missing {
+        by_reason.entry((!file.reason.makes_partial(), file.reason.code())).or_default().push(file);
     }
+
     let entry = |files: &[&MissingData]| {
         let Some(first) = files.first() else { return html! {} };
         html! {
@@ -100,6 +101,7 @@ fn missing(frame: &Frame, source: &CombinedTable) -> Html {
             }
         }
     };
+
     let reason = |all: &[&MissingData]| {
         let datasets: Vec<_> =
             all.chunk_by(|a, b| a.participant.named == b.participant.named).collect();
@@ -114,6 +116,7 @@ fn missing(frame: &Frame, source: &CombinedTable) -> Html {
             }
         }
     };
+
     html! {
         @if !by_reason.is_empty() {
             section #missing {
@@ -322,6 +325,7 @@ fn citation(frame: &Frame, source: &CombinedTable, today: Day) -> Html {
         frame.text(msg::RETRIEVED),
         frame.absolute(&path).unwrap_or(path),
     );
+
     html! {
         section #cite {
             h2 { (frame.text(msg::CITE)) }

@@ -72,31 +72,34 @@ pub(crate) fn page(
 ) -> Result<Html, IndexError> {
     let all = index.specifications()?;
     let mut claims: BTreeMap<String, usize> = BTreeMap::new();
-    for iri in all.iter().flat_map(|one| &one.iris) {
+    for iri in all.iter().flat_map(|specification| &specification.iris) {
         *claims.entry(iri_key(iri)).or_default() += 1;
     }
-    let is_contested = |one: &Specification| {
-        let own = |key: &str| one.iris.iter().filter(|iri| iri_key(iri) == key).count();
-        let mut keys = one.iris.iter().map(|iri| iri_key(iri));
+
+    let is_contested = |specification: &Specification| {
+        let own = |key: &str| specification.iris.iter().filter(|iri| iri_key(iri) == key).count();
+        let mut keys = specification.iris.iter().map(|iri| iri_key(iri));
         keys.any(|key| claims.get(&key).is_some_and(|count| *count > own(&key)))
     };
+
     let after = after.min(all.len());
     let mut shown = Vec::new();
-    for one in all.iter().skip(after).take(LISTED) {
-        shown.push((one, index.specification_summary(one)?.datasets));
+    for specification in all.iter().skip(after).take(LISTED) {
+        shown.push((specification, index.specification_summary(specification)?.datasets));
     }
     let link = |after: usize| frame.url("/specifications", [("after", after.to_string().as_str())]);
+
     let main = html! {
         div.wide {
             h1 { (frame.text(msg::TITLE)) }
             p.lede { (frame.text(msg::INTRODUCTION)) }
             @if all.is_empty() { p { (frame.text(msg::NONE_YET)) } }
             ul.specifications {
-                @for (one, datasets) in &shown {
+                @for (specification, datasets) in &shown {
                     li {
-                        h2 { (title(frame, one)) }
-                        (summary(frame, one, *datasets))
-                        @if is_contested(one) { p.quiet.rests { (frame.text(msg::SAME_ADDRESS)) } }
+                        h2 { (title(frame, specification)) }
+                        (summary(frame, specification, *datasets))
+                        @if is_contested(specification) { p.quiet.rests { (frame.text(msg::SAME_ADDRESS)) } }
                     }
                 }
             }
@@ -104,6 +107,7 @@ pub(crate) fn page(
             (crate::public::campaigns::list(frame, &index.campaigns()?, campaigns_after))
         }
     };
+
     let frame = frame.with_preview(frame.text(msg::INTRODUCTION), "/specifications");
     Ok(frame.around(frame.text(msg::TITLE), &html! {}, &main))
 }

@@ -38,27 +38,30 @@ pub(crate) fn page(
     after: usize,
 ) -> Option<Html> {
     let is_own = |participant: &Participant| participant.named.dataset == dataset;
-    let files: Vec<_> = source.sources.iter().filter(|it| is_own(&it.participant)).collect();
-    let missing: Vec<_> = source.missing.iter().filter(|it| is_own(&it.participant)).collect();
-    let unneeded: Vec<_> = source.skipped.iter().filter(|it| is_own(&it.participant)).collect();
-    let participant = files.first().map(|it| &it.participant);
-    let participant = participant.or_else(|| missing.first().map(|it| &it.participant));
-    let participant = participant.or_else(|| unneeded.first().map(|it| &it.participant))?;
+    let files: Vec<_> = source.sources.iter().filter(|file| is_own(&file.participant)).collect();
+    let missing: Vec<_> = source.missing.iter().filter(|file| is_own(&file.participant)).collect();
+    let unneeded: Vec<_> = source.skipped.iter().filter(|file| is_own(&file.participant)).collect();
+
+    let participant = files.first().map(|file| &file.participant);
+    let participant = participant.or_else(|| missing.first().map(|file| &file.participant));
+    let participant = participant.or_else(|| unneeded.first().map(|file| &file.participant))?;
+
     let specification = &*source.specification;
     let coverage = Tab::Coverage.path(specification);
     let after = after.min(files.len());
     let link = |after: usize| {
         frame.url(&format!("{coverage}/{dataset}"), [("after", after.to_string().as_str())])
     };
+
     let content = html! {
         p.back { a href=(frame.path(&coverage)) { (frame.text(msg::ALL_PARTICIPANTS)) } }
         (heading(frame, participant))
         @if !missing.is_empty() {
             div.warning.doubts role="note" { ul {
-                @for one in missing.iter().take(LISTED_MAX) {
+                @for absent in missing.iter().take(LISTED_MAX) {
                     li {
-                        @if let Some(file) = &one.file { (cut(file)) ": " }
-                        (reading::message(frame, &one.reason.message()))
+                        @if let Some(file) = &absent.file { (cut(file)) ": " }
+                        (reading::message(frame, &absent.reason.message()))
                     }
                 }
                 @if missing.len() > LISTED_MAX { li { "…" (and_more(frame, missing.len() - LISTED_MAX)) } }
@@ -71,6 +74,7 @@ pub(crate) fn page(
             (skipped(frame, &unneeded))
         }
     };
+
     let lead = lead(frame, source);
     Some(Layout { specification, tab: Tab::Coverage, lead, sheet: None }.around(frame, &content))
 }
@@ -97,6 +101,7 @@ fn report(frame: &Frame, source: &CombinedTable, file: &IncludedFile) -> Html {
     let specification = &*source.specification;
     let report = &*file.report;
     let dataset = file.participant.named.dataset.to_string();
+
     let link = |text: Words, filter: Option<(&str, &str)>| {
         let mut filters =
             vec![(columns::DATASET, dataset.as_str()), (columns::FILE, file.file.as_str())];
@@ -107,6 +112,7 @@ fn report(frame: &Frame, source: &CombinedTable, file: &IncludedFile) -> Html {
             }
         }
     };
+
     html! {
         article.file.measure {
             h3 {
@@ -124,8 +130,8 @@ fn report(frame: &Frame, source: &CombinedTable, file: &IncludedFile) -> Html {
             (reading::warnings(frame, &report.warnings))
             @if !report.deviations.is_empty() {
                 ul.findings {
-                    @for one in report.deviations.iter().take(LISTED_MAX) {
-                        li { (deviation(frame, &specification.definition, file, one)) }
+                    @for found in report.deviations.iter().take(LISTED_MAX) {
+                        li { (deviation(frame, &specification.definition, file, found)) }
                     }
                     @if report.deviations.len() > LISTED_MAX {
                         li { "…" (and_more(frame, report.deviations.len() - LISTED_MAX)) }

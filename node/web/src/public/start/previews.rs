@@ -140,15 +140,19 @@ impl CardMaker<'_> {
             candidates.extend(newest.max_by_key(|candidate| candidate.edition.issued_at));
         }
         candidates.sort_by_key(|candidate| Reverse(candidate.edition.issued_at));
+
         let mut cards = Vec::new();
         let mut agencies = Vec::new();
-        let mut plain = Vec::new();
+        let mut without_figure = Vec::new();
         let mut combined = BTreeSet::new();
         while cards.len() < count && !candidates.is_empty() {
-            let other = candidates.iter().position(|one| !agencies.contains(&one.dataset.agency));
+            let other = candidates
+                .iter()
+                .position(|candidate| !agencies.contains(&candidate.dataset.agency));
             let candidate = candidates.remove(other.unwrap_or_default());
             let agency = candidate.dataset.agency;
             let id = candidate.dataset.id;
+
             if combines && let Some(joined) = index.specifications_of(&agency, &id)?.first() {
                 if !combined.insert(joined.id) {
                     continue;
@@ -158,6 +162,7 @@ impl CardMaker<'_> {
                     continue;
                 }
             }
+
             let (figure, rows) = candidate.preview(frame, index, tables)?;
             agencies.extend(figure.as_ref().or(rows.as_ref()).map(|_| agency));
             match figure {
@@ -165,11 +170,12 @@ impl CardMaker<'_> {
                     let figure = html! { (figure) (folded_notes(frame, &BTreeSet::new())) };
                     cards.push((id, candidate.card(frame, Some(&figure), today)));
                 }
-                None => plain.push((candidate, rows)),
+                None => without_figure.push((candidate, rows)),
             }
         }
-        plain.sort_by_key(|(_, rows)| rows.is_none());
-        for (candidate, rows) in plain.iter().take(count - cards.len()) {
+
+        without_figure.sort_by_key(|(_, rows)| rows.is_none());
+        for (candidate, rows) in without_figure.iter().take(count - cards.len()) {
             cards.push((candidate.dataset.id, candidate.card(frame, rows.as_ref(), today)));
         }
         Ok(cards)
@@ -198,13 +204,13 @@ fn fits(figure: &Html) -> bool {
 
 /// Returns the card of a combined table, if it is ready, whole and small, and has a figure.
 fn combined_card(frame: &Frame, tables: &Tables, specification: &Specification) -> Option<Html> {
-    let source = tables
-        .combined_local(&specification.id.to_string())
-        .ok()?
-        .1
-        .filter(|it| !it.is_partial() && it.table.rows() as u64 <= TABLE_ROWS_MAX)?;
+    let source = tables.combined_local(&specification.id.to_string()).ok()?.1?;
+    if source.is_partial() || source.table.rows() as u64 > TABLE_ROWS_MAX {
+        return None;
+    }
     let publishers =
-        names(frame, &source.sources.iter().map(|it| &*it.participant.publisher).collect());
+        names(frame, &source.sources.iter().map(|file| &*file.participant.publisher).collect());
+
     let sheet = TableView::of_combined(
         source,
         Tab::Rows.path(specification),
@@ -216,14 +222,16 @@ fn combined_card(frame: &Frame, tables: &Tables, specification: &Specification) 
     let picture =
         Picture::new(&sheet, &listing, MapState::default(), DefaultChart::Unknown, Purpose::Quote)
             .ok()?;
+
     let page = frame.path(sheet.path());
     let title = cut(&specification.title);
     let warnings = [listing.all_warnings(), picture.warnings.clone()].concat();
     let notes: BTreeSet<_> = warnings
         .iter()
-        .map(|it| reading::message(frame, &it.message))
+        .map(|warning| reading::message(frame, &warning.message))
         .chain(gaps(frame, sheet.combined()?))
         .collect();
+
     let card = html! {
         h3 { a href=(page) { (title) } }
         p.by { (publishers) }
@@ -256,6 +264,7 @@ impl Candidate<'_> {
         let named = DatasetRef { agency: dataset.agency, dataset: dataset.id };
         let signed = edition_schema(index, named, name, &edition.file)?;
         let schema = signed.as_ref().and_then(|signed| signed.tables.first());
+
         let is_extract = outline
             .columns
             .iter()
@@ -269,18 +278,21 @@ impl Candidate<'_> {
         if *is_part || !warnings.is_empty() {
             return Ok((None, first_rows(frame, outline, schema)));
         }
+
         let chart = signed.as_ref().and_then(|signed| chart(frame, signed));
         let map = || {
             let shared = tables.edition(&DatasetName::Id(dataset.id), Some(name), None).ok()?;
             let table = tables
                 .open_local(&shared, 0)
                 .ok()?
-                .filter(|it| it.rows() as u64 <= TABLE_ROWS_MAX && it.is_small())?;
+                .filter(|opened| opened.rows() as u64 <= TABLE_ROWS_MAX && opened.is_small())?;
             let data =
                 MapData::read(&table, &Request::from(Query::default()), &MapState::default())
                     .ok()??;
-            Some(map::figure(frame, &data, None))
-                .filter(|it| data.has_view() && !data.needs_streets() && fits(it))
+            if !data.has_view() || data.needs_streets() {
+                return None;
+            }
+            Some(map::figure(frame, &data, None)).filter(fits)
         };
         Ok((chart.or_else(map), first_rows(frame, outline, schema)))
     }

@@ -31,18 +31,18 @@ pub(crate) fn values<'a>(
         table.values {
             (headings(frame, [Plain(name), Number(general::DATASETS), Share(msg::SHARE)]))
             tbody {
-                @for one in values {
+                @for count in values {
                     tr {
                         th scope="row" {
-                            @match address(&one.value) {
-                                Some(address) => a href=(address) rel="nofollow" { (one.label) },
-                                None => (one.label),
+                            @match address(&count.value) {
+                                Some(address) => a href=(address) rel="nofollow" { (count.label) },
+                                None => (count.label),
                             }
                         }
-                        td.number { (language.number(one.datasets)) }
+                        td.number { (language.number(count.datasets)) }
                         td.share {
-                            (chart::bar(one.datasets, datasets))
-                            span { (percent(language, one.datasets, datasets)) }
+                            (chart::bar(count.datasets, datasets))
+                            span { (percent(language, count.datasets, datasets)) }
                         }
                     }
                 }
@@ -120,15 +120,17 @@ pub(super) fn high_value(frame: &Frame, report: &HighValueReport, files: &Files<
         label: frame.text(name).to_owned(),
         datasets,
     });
+
     let categories: Vec<ValueCount> = report
         .categories
         .iter()
-        .map(|one| ValueCount {
-            value: one.iri.clone(),
-            label: one.label.clone(),
-            datasets: one.datasets,
+        .map(|category| ValueCount {
+            value: category.iri.clone(),
+            label: category.label.clone(),
+            datasets: category.datasets,
         })
         .collect();
+
     html! {
         section {
             h2 { (frame.text(general::HIGH_VALUE_DATASETS)) }

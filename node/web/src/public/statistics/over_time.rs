@@ -150,6 +150,7 @@ fn trend_table(frame: &Frame, trend: &Trend) -> Html {
         general::HIGH_VALUE_DATASETS,
         msg::POINTS,
     ];
+
     let cells = |row: &Row| {
         let state = &row.state;
         let counts = [
@@ -165,6 +166,7 @@ fn trend_table(frame: &Frame, trend: &Trend) -> Html {
         ];
         counts.map(|count| count.map_or("–".to_owned(), |count| language.number(count)))
     };
+
     html! {
         details {
             summary { (frame.text(msg::AS_TABLE)) }

@@ -55,6 +55,7 @@ pub(crate) fn uses(frame: &Frame, report: &CountReport, agency_name: Option<&str
     let id = report.agency.map(|id| id.to_string());
     let files = Files { frame, agency: id.as_deref() };
     let is_of_one = report.dataset.is_some();
+
     let main = html! {
         div.wide {
             (heading(frame, msg::TITLE, id.as_deref().zip(agency_name)))
@@ -190,6 +191,7 @@ fn request_url(frame: &Frame, words: &str) -> String {
 /// Returns the page of searches that found nothing.
 pub(crate) fn failed_searches(frame: &Frame, searches: &[Sought]) -> Html {
     let files = Files { frame, agency: None };
+
     let main = html! {
         div.wide {
             (heading(frame, msg::FAILED_SEARCHES_TITLE, None))
@@ -207,12 +209,12 @@ pub(crate) fn failed_searches(frame: &Frame, searches: &[Sought]) -> Html {
                             }
                         }
                         tbody {
-                            @for one in searches {
+                            @for search in searches {
                                 tr {
-                                    th scope="row" { (one.words) }
-                                    td.number { (frame.language.number(one.days)) }
-                                    td { (month(frame.language, &one.month)) }
-                                    td { a href=(request_url(frame, &one.words)) rel="nofollow" { (frame.text(msg::ASK)) } }
+                                    th scope="row" { (search.words) }
+                                    td.number { (frame.language.number(search.days)) }
+                                    td { (month(frame.language, &search.month)) }
+                                    td { a href=(request_url(frame, &search.words)) rel="nofollow" { (frame.text(msg::ASK)) } }
                                 }
                             }
                         }

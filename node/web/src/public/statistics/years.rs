@@ -21,6 +21,7 @@ pub(super) fn years(frame: &Frame, report: &InsightReport, files: &Files<'_>) ->
     let shown = report.changed_in.get(report.changed_in.len().saturating_sub(YEARS_SHOWN)..);
     let shown = shown.unwrap_or_default();
     let unknown = undated(report);
+
     let labels = shown.iter().map(|year| year.year.to_string());
     let labels: Vec<String> = labels.chain([frame.text(msg::YEAR_UNKNOWN).to_owned()]).collect();
     let values = shown.iter().map(|year| Some(drawn(year.datasets)));
@@ -31,6 +32,7 @@ pub(super) fn years(frame: &Frame, report: &InsightReport, files: &Files<'_>) ->
         .take(3)
         .map(|year| format!("{}: {}.", year.year, language.number(year.datasets)))
         .chain([format!("{}: {}.", frame.text(msg::YEAR_UNKNOWN), language.number(unknown))]);
+
     let chart = Chart {
         id: "years",
         title: frame.text(msg::CHART_YEARS),
@@ -39,6 +41,7 @@ pub(super) fn years(frame: &Frame, report: &InsightReport, files: &Files<'_>) ->
         language,
         series: vec![Series { label: frame.text(general::DATASETS), values }],
     };
+
     html! {
         @if report.datasets > 0 {
             section {

@@ -71,6 +71,7 @@ pub(crate) fn show(frame: &Frame, basis: &[PublisherBasis], notes: &[Warning]) -
     if basis.is_empty() {
         return notes;
     }
+
     let mut shown = Vec::from_iter(basis);
     shown.sort_by_key(|own| Reverse(own.doubtful()));
     let columns = [
@@ -83,6 +84,7 @@ pub(crate) fn show(frame: &Frame, basis: &[PublisherBasis], notes: &[Warning]) -
     ];
     let columns = columns.map(|(name, flow)| Column::new(frame.text(name), flow));
     let rows = shown.into_iter().take(SHOWN_MAX).map(|own| cells(frame, own)).collect();
+
     html! {
         details.remarks #basis {
             summary { (summary(frame, basis)) }

@@ -96,6 +96,7 @@ fn row(
                 cell.is_odd,
             )),
         };
+
         let value = reading::cell(frame, &text, cell.is_odd);
         if linked == Some(index)
             && let Some(link) = link
@@ -114,6 +115,7 @@ fn row(
             Cell::new(value)
         }
     };
+
     let cells = listing.rows.get(number).into_iter().flatten();
     listing.fields.iter().zip(cells).enumerate().map(show).collect()
 }

@@ -163,6 +163,7 @@ fn fieldset(
         shown.push(name);
         markup
     };
+
     let controls = if is_range(field) {
         html! { (input("greater", general::FROM)) (input("less", msg::TO)) }
     } else if let Some(choices) = choices {
@@ -181,6 +182,7 @@ fn fieldset(
     } else {
         html! { (input("contains", general::CONTAINS)) (input("notcontains", picture::LACKS)) }
     };
+
     html! {
         fieldset.range[choices.is_none()] {
             legend { (sheet.title(field)) }

@@ -55,22 +55,27 @@ impl Choice {
     /// Returns the URL of the result. It always counts the rows. Groups by time are in order of
     /// time, and others have the largest first.
     pub(crate) fn location(&self, frame: &Frame, sheet: &TableView) -> String {
-        let mut groups: Vec<_> = self.groups.iter().filter_map(|it| it.split_once(':')).collect();
+        let mut groups: Vec<_> =
+            self.groups.iter().filter_map(|group| group.split_once(':')).collect();
         // A result has one column for each name, so the second choice of a column replaces the first.
         groups.reverse();
         groups.dedup_by_key(|(_, column)| *column);
         groups.reverse();
+
         let is_time = |(_, column): &(&str, &str)| {
-            let is_time = |it: &Field| it.column().kind() == Kind::Date || it.role() == Role::Time;
+            let is_time =
+                |field: &Field| field.column().kind() == Kind::Date || field.role() == Role::Time;
             sheet.table.field(column).is_some_and(is_time)
         };
+
         let mut added: Vec<(String, &str)> = Vec::new();
         for (period, column) in &groups {
             let is_text =
-                sheet.table.field(column).is_some_and(|it| it.column().kind() == Kind::Text);
-            let how = if self.ignores_case && is_text { GroupBy::IGNORE_CASE } else { period };
-            added.push((format!("{column}__groupby"), how));
+                sheet.table.field(column).is_some_and(|field| field.column().kind() == Kind::Text);
+            let grouping = if self.ignores_case && is_text { GroupBy::IGNORE_CASE } else { period };
+            added.push((format!("{column}__groupby"), grouping));
         }
+
         let rows = Aggregate::new("", Function::Count).key();
         let mut chosen = None;
         if let Some((column, divisor)) = self.column.as_deref().zip(self.divisor.as_deref()) {
@@ -83,10 +88,12 @@ impl Choice {
         } else if let Some((column, function)) = self.column.as_deref().zip(self.function) {
             added.push((chosen.insert(Aggregate::new(column, function).key()).clone(), ""));
         }
+
         added.push((rows.clone(), ""));
         if !groups.is_empty() && !groups.iter().any(is_time) {
             added.push(("_sort_desc".to_owned(), chosen.as_ref().unwrap_or(&rows).as_str()));
         }
+
         let added = added.iter().map(|(name, value)| (name.as_str(), *value));
         format!("{}#result", sheet.link(frame, |name, _| sheet.selects_rows(name), added))
     }
@@ -162,13 +169,16 @@ pub(super) fn form(frame: &Frame, sheet: &TableView) -> Html {
     let request = sheet.request().unwrap_or_default();
     let option = |value: &str, text: Words| (value.to_owned(), frame.text(text).to_owned());
     let group = |index: usize, field: (&str, Words), nothing: Words| {
-        let ways = sheet.fields().take(COLUMNS_SHOWN).flat_map(|it| ways_to_group(sheet, it));
+        let ways =
+            sheet.fields().take(COLUMNS_SHOWN).flat_map(|offered| ways_to_group(sheet, offered));
         let options: Vec<_> = [option("", nothing)].into_iter().chain(ways).collect();
         let chosen = request.groups.get(index);
-        let chosen =
-            chosen.and_then(|it| Some(group_option(sheet, table.field(&it.column)?, it.period)));
+        let chosen = chosen.and_then(|group_by| {
+            Some(group_option(sheet, table.field(&group_by.column)?, group_by.period))
+        });
         select(frame, field, &options, chosen.as_ref())
     };
+
     let function = |function: Function| option(function.word(), function_name(function));
     let functions = [
         Function::Sum,
@@ -181,26 +191,34 @@ pub(super) fn form(frame: &Frame, sheet: &TableView) -> Html {
     ];
     let functions =
         [option(ROWS_ONLY, general::NUMBER_OF_ROWS)].into_iter().chain(functions.map(function));
+
     let column = |field: &Field| (field.key().to_owned(), sheet.title(field));
     // Texts can be counted.
-    let texts = sheet.fields().filter(|it| matches!(it.column().kind(), Kind::Text | Kind::Code));
+    let texts =
+        sheet.fields().filter(|field| matches!(field.column().kind(), Kind::Text | Kind::Code));
     let columns: Vec<_> =
         operands(sheet).into_iter().chain(texts).take(COLUMNS_SHOWN).map(column).collect();
-    let mut aggregates = request.aggregates.iter().filter(|one| !one.column.is_empty());
-    let chosen = aggregates.find_map(|one| {
-        let own = if one.divisor.is_some() { Function::Sum } else { one.function };
-        Some((function(own), column(table.field(&one.column)?)))
+
+    let mut aggregates = request.aggregates.iter().filter(|aggregate| !aggregate.column.is_empty());
+    let chosen = aggregates.find_map(|aggregate| {
+        let own = if aggregate.divisor.is_some() { Function::Sum } else { aggregate.function };
+        Some((function(own), column(table.field(&aggregate.column)?)))
     });
     let numbers = operands(sheet).into_iter().filter(|field| field.column().kind() == Kind::Number);
     let divisors: Vec<_> =
         [option("", msg::NOT_DIVIDED)].into_iter().chain(numbers.map(column)).collect();
-    let divisor =
-        request.aggregates.iter().find_map(|one| table.field(one.divisor.as_ref()?)).map(column);
+    let divisor = request
+        .aggregates
+        .iter()
+        .find_map(|aggregate| table.field(aggregate.divisor.as_ref()?))
+        .map(column);
     let (chosen_function, chosen_column) = chosen.unzip();
+
     let is_grouped = sheet.non_empty_pairs().any(|(name, _)| sheet.is_grouping(name));
     // A combined table has its comparison instead.
     let needs_groups = !table.fits_in_memory() && sheet.combined().is_none();
     let [first, second] = GROUPS;
+
     html! {
         details.change.grouping open[is_grouped || needs_groups] {
             summary { (frame.text(msg::GROUP)) }

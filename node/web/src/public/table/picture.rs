@@ -78,11 +78,12 @@ impl Picture {
         if listing.total == 0 || listing.matching_rows == 0 {
             return Ok(picture);
         }
+
         if listing.request.is_grouped() {
             picture.add_groups(sheet, listing);
             picture.add_cross_table(sheet, listing, purpose)?;
             picture.warnings = listing.all_warnings();
-            let keys = listing.request.groups.iter().rev().map(|it| &*it.column);
+            let keys = listing.request.groups.iter().rev().map(|group| &*group.column);
             picture.picker = Picker::new(sheet, keys, None)?;
         } else {
             let Query { filters, search, .. } = listing.request.query.clone();
@@ -98,8 +99,11 @@ impl Picture {
                 picture.add_chart(sheet, listing, &query, &rows)?;
             }
         }
+
         picture.views.push(View::Table);
-        picture.figures.retain(|it| sheet.chart.view().is_none_or(|view| view == it.view()));
+        picture
+            .figures
+            .retain(|figure| sheet.chart.view().is_none_or(|view| view == figure.view()));
         match purpose {
             Purpose::Page => picture.warnings.retain(|warning| {
                 let is_noted =
@@ -217,18 +221,24 @@ impl Picture {
         rows: usize,
     ) -> Result<(), TableError> {
         self.picker = Picker::new(sheet, [PUBLISHER].into_iter(), None)?;
+
         let is_summed = |key: &str| {
             sheet
                 .table
                 .field(key)
-                .is_some_and(|it| it.column().meaning().summing == Summing::Always)
+                .is_some_and(|field| field.column().meaning().summing == Summing::Always)
         };
-        let events = sheet.combined().and_then(|it| it.specification.definition.event_columns());
-        let Some((date, amount)) = events.filter(|it| is_summed(it.1)) else { return Ok(()) };
-        if sheet.chart.view().map_or(rows > UNASKED_ROWS_MAX, |it| it != View::Chart) {
+        let events =
+            sheet.combined().and_then(|combined| combined.specification.definition.event_columns());
+        let Some((date, amount)) = events else { return Ok(()) };
+        if !is_summed(amount) {
+            return Ok(());
+        }
+        if sheet.chart.view().map_or(rows > UNASKED_ROWS_MAX, |view| view != View::Chart) {
             self.views.push(View::Chart);
             return Ok(());
         }
+
         request.groups =
             vec![GroupBy::new(date, Some(Period::Month)), GroupBy::new(PUBLISHER, None)];
         request.aggregates = vec![Aggregate::new(amount, Function::Sum)];
@@ -422,6 +432,7 @@ impl Picture {
             self.answer(sheet, listing, &mut chart)?;
             self.chart = Some(chart);
         }
+
         if table.outline().is_whole() && (rows.count() > 1 || self.chart.is_some()) {
             self.columns = table.chart_columns();
         }
@@ -430,6 +441,7 @@ impl Picture {
             self.figures.reverse();
             self.views.reverse();
         }
+
         let Some(chart) = &self.chart else {
             self.picker = Picker::new(sheet, wish.along.into_iter(), None)?;
             let has_offers =
@@ -439,15 +451,17 @@ impl Picture {
             }
             return Ok(());
         };
+
         let municipal = municipal_column(sheet)?;
         let shown = if chart.step.is_some() {
             chart.by.as_deref().or(wish.by)
         } else {
             Some(&*chart.along)
         };
-        let others = sheet.fields().filter(|it| it.role() == Role::Category).map(Field::key);
+        let others = sheet.fields().filter(|field| field.role() == Role::Category).map(Field::key);
         self.picker =
             Picker::new(sheet, shown.into_iter().chain(municipal).chain(others), Some(chart))?;
+
         if self.has_places {
             return Ok(());
         }
@@ -464,7 +478,7 @@ impl Picture {
                 self.answer(sheet, listing, &mut bars)?;
                 let map = MapData::of_regions(self.ranking(sheet, bars, query)?, &self.state);
                 let map = map.map(|map| map.selected(sheet.filters_by(key)));
-                self.figures.extend(map.map(|it| Figure::Map(it.into())));
+                self.figures.extend(map.map(|data| Figure::Map(data.into())));
             }
         }
         Ok(())

@@ -105,6 +105,7 @@ impl Snapshots {
         };
         let kept = sheet.non_empty_pairs().filter(|(name, _)| !is_replaced(name));
         let selected = self.period().unwrap_or(sheet.given(&self.parameter));
+
         html! {
             form.periods method="get" action=(action) {
                 (sheet.hidden_fields(frame, kept.chain(sheet.chart.pairs())))

@@ -88,14 +88,15 @@ impl super::View<'_> {
         let Self { frame, sheet, figures, .. } = *self;
         let has_periods = figures.basis.periods.differ();
         let home = self.home();
-        let bars = figures.all.iter().map(|it| Bar {
-            label: cut(&it.publisher),
-            value: it.value,
-            text: self.text(it),
-            note: self.notes(it, has_periods).join(" · "),
-            is_home: Some(&*it.publisher) == home,
+        let bars = figures.all.iter().map(|figure| Bar {
+            label: cut(&figure.publisher),
+            value: figure.value,
+            text: self.text(figure),
+            note: self.notes(figure, has_periods).join(" · "),
+            is_home: Some(&*figure.publisher) == home,
             ..Bar::default()
         });
+
         let filters =
             selection(frame.language, &[], Some(&sheet.labelled_query(&sheet.request()?)));
         let details =
@@ -106,8 +107,10 @@ impl super::View<'_> {
             headings: [sheet.label(PUBLISHER), self.title()],
             bars: bars.collect(),
         };
+
         let mut picture = Picture::empty(state);
         picture.picker = Picker::new(sheet, [PUBLISHER].into_iter(), None)?;
+
         let organisations = self.source.organisations().into_iter();
         let codes: BTreeMap<_, _> = organisations
             .filter_map(|(name, own)| Some((cut(name), own.municipal_code()?)))
@@ -117,13 +120,17 @@ impl super::View<'_> {
         if placed > 1 && 2 * placed >= ranking.bars.len() {
             picture.views = vec![View::Chart, View::Map];
         }
-        let map = (sheet.chart.view() == Some(View::Map))
-            .then(|| MapData::of_located(ranking.clone(), &picture.state, locate));
-        picture.figures.extend(
-            map.flatten()
-                .map(|it| Figure::Map(it.selected(sheet.filters_by(PUBLISHER)).into()))
-                .or_else(|| (!ranking.bars.is_empty()).then_some(Figure::Bars(ranking))),
-        );
+
+        let map = if sheet.chart.view() == Some(View::Map) {
+            MapData::of_located(ranking.clone(), &picture.state, locate)
+        } else {
+            None
+        };
+        if let Some(map) = map {
+            picture.figures.push(Figure::Map(map.selected(sheet.filters_by(PUBLISHER)).into()));
+        } else if !ranking.bars.is_empty() {
+            picture.figures.push(Figure::Bars(ranking));
+        }
         Ok(picture)
     }
 }

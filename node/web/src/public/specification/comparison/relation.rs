@@ -59,6 +59,7 @@ impl Relation {
             ComparedAs::Change => source.specification.definition.time_column().is_some(),
             ComparedAs::Total | ComparedAs::Share => true,
         };
+
         let option = |(value, choice): (&str, ComparedAs)| {
             (value.to_owned(), frame.text(name(choice)).to_owned())
         };
@@ -69,6 +70,7 @@ impl Relation {
             .collect();
         let chosen =
             ComparedAs::NAMED.into_iter().find(|(_, choice)| *choice == self.method.compared_as);
+
         html! {
             (grouping::select(frame, (COMPARED_AS, msg::BASIS), &offered, chosen.map(option).as_ref()))
             @if has_population { div {
