@@ -7,8 +7,9 @@ use dela_protocol::api::{
 use serde_json::Value;
 
 use super::fixture::{Node, node};
+use super::requests::try_put_file;
 use super::share::{Browser, cycles, hidden_field};
-use super::{Answer, get, write};
+use super::{get, write};
 
 const SAMPLES: &str = "Badplats;Halt\nÅviken;12\nAlsjön;15\n";
 
@@ -20,15 +21,12 @@ async fn bare_dataset(node: &Node) -> String {
     published.json::<PublishReport>().id.to_string()
 }
 
-async fn put(node: &Node, id: &str, name: &str, media_type: &str, file: &str) -> Answer {
-    write(node, "POST", &format!("/api/v1/datasets/{id}/files?name={name}"), media_type, file).await
-}
-
 #[tokio::test]
 async fn caches_revalidate_an_edition_and_shared_html_stays_in_a_sandbox() {
     let node = node();
     let id = bare_dataset(&node).await;
-    let report: EditionReport = put(&node, &id, "a.html", "text/html", "<p>Hej</p>").await.json();
+    let report: EditionReport =
+        try_put_file(&node, &id, "name=a.html", "text/html", "<p>Hej</p>").await.json();
     let path = format!("/dataset/{id}/file/a.html?edition={}", report.edition.file);
     let file = get(&node, &path).await;
     assert_eq!(file.header("content-type"), "text/html");
@@ -43,13 +41,14 @@ async fn a_name_that_changes_the_text_direction_is_refused() {
     let node = node();
     let id = bare_dataset(&node).await;
     for (encoded, shown) in [("%E2%80%AE", "202e"), ("%E2%81%A7", "2067"), ("%D8%9C", "61c")] {
-        let refused = put(&node, &id, &format!("a{encoded}vsc.exe"), "text/csv", SAMPLES).await;
+        let refused =
+            try_put_file(&node, &id, &format!("name=a{encoded}vsc.exe"), "text/csv", SAMPLES).await;
         assert_eq!(refused.status, StatusCode::BAD_REQUEST, "{encoded}");
         let problem: Problem = refused.json();
         assert!(problem.detail.contains(&format!("a\\u{{{shown}}}vsc.exe")), "{problem:?}");
         assert!(problem.hint.unwrap().contains("text-direction"));
     }
-    let hebrew = put(&node, &id, "%D7%90%D7%91.csv", "text/csv", SAMPLES).await;
+    let hebrew = try_put_file(&node, &id, "name=%D7%90%D7%91.csv", "text/csv", SAMPLES).await;
     assert_eq!(hebrew.status, StatusCode::OK, "right-to-left letters are no controls");
 }
 
@@ -65,7 +64,7 @@ async fn a_shared_file_counts_as_a_distribution_in_the_score() {
     };
     assert!(!is_sufficient().await);
 
-    put(&node, &id, "a.csv", "text/csv", SAMPLES).await;
+    try_put_file(&node, &id, "name=a.csv", "text/csv", SAMPLES).await;
     let with: DatasetQuality = get(&node, &path).await.json();
     let outcome = |name| with.indicators.iter().find(|one| one.name == name).unwrap().outcome;
     assert_eq!(outcome("download_url"), IndicatorOutcome::Met);

@@ -8,15 +8,11 @@ use dela_protocol::api::{DatasetView, EditionReport, Problem, SearchPage};
 use dela_protocol::id::AgencyId;
 
 use super::fixture::{Node, node};
+use super::requests::try_put_csv;
 use super::share::{Browser, cycles, hidden_field};
-use super::{Answer, get, send, write};
+use super::{get, send, write};
 
 const SAMPLES: &str = "Badplats;Datum;E. coli\nÅviken;2026-06-01;1 200\nAlsjön;2026-06-01;15\n";
-
-async fn put(node: &Node, dataset: &str, query: &str, file: &str) -> Answer {
-    let path = format!("/api/v1/datasets/{dataset}/files?{query}");
-    write(node, "POST", &path, "text/csv", file).await
-}
 
 async fn dataset_of(node: &Node, agency: AgencyId) -> String {
     let page = get(node, &format!("/api/v1/datasets?agency={agency}&kind=dataset")).await;
@@ -27,11 +23,13 @@ async fn dataset_of(node: &Node, agency: AgencyId) -> String {
 async fn a_file_is_listed_queried_downloaded_and_withdrawn_with_its_dataset() {
     let node = node();
     let id = dataset_of(&node, node.own).await;
-    let answer = put(&node, &id, "name=prover.csv", SAMPLES).await;
+    let answer = try_put_csv(&node, &id, "name=prover.csv", SAMPLES).await;
     assert_eq!(answer.status, StatusCode::OK, "{}", answer.text());
     let report: EditionReport = answer.json();
     assert!(report.is_new && report.no_table.is_none());
-    assert!(!put(&node, &id, "name=prover.csv", SAMPLES).await.json::<EditionReport>().is_new);
+    assert!(
+        !try_put_csv(&node, &id, "name=prover.csv", SAMPLES).await.json::<EditionReport>().is_new
+    );
 
     let view: DatasetView = get(&node, &format!("/api/v1/datasets/{id}")).await.json();
     let table = &view.files[0].editions[0].tables[0];
@@ -86,7 +84,7 @@ async fn a_chart_covers_all_rows_or_the_filtered_ones() {
         writeln!(file, "Torget;2025-{month:02};{};57,5;12,1", 1_000 * month).unwrap();
         writeln!(file, "Hamnen;2025-{month:02};500;57,6;12,2").unwrap();
     }
-    put(&node, &id, "name=antal.csv", &file).await;
+    try_put_csv(&node, &id, "name=antal.csv", &file).await;
     // The table has more rows than the signed preview, and all are on the map and in the chart.
     let page = get(&node, &format!("/dataset/{id}?lang=sv")).await.text();
     assert!(page.contains("<figcaption>2 platser</figcaption>"), "{page}");
@@ -116,13 +114,13 @@ async fn a_dataset_is_found_by_the_columns_of_its_tables_as_long_as_it_has_them(
     };
     assert!(found("syrehalt").await.is_empty());
 
-    put(&node, &id, "name=sjo.csv", "Sjö;syrehalt_mg\nAlsjön;8,1\n").await;
+    try_put_csv(&node, &id, "name=sjo.csv", "Sjö;syrehalt_mg\nAlsjön;8,1\n").await;
     let columns = vec!["Sjö".to_owned(), "syrehalt_mg".to_owned()];
     assert_eq!(found("syrehalt").await, [(id.clone(), columns)]);
     let page = get(&node, "/search?lang=sv&q=syrehalt").await.text();
     assert!(page.contains("kolumn <mark>syrehalt_mg</mark>"), "{page}");
 
-    put(&node, &id, "name=sjo.csv", "Sjö;Djup\nAlsjön;8,1\n").await;
+    try_put_csv(&node, &id, "name=sjo.csv", "Sjö;Djup\nAlsjön;8,1\n").await;
     assert!(found("syrehalt").await.is_empty(), "another edition has other columns");
     let path = format!("/api/v1/datasets/{id}/files?name=sjo.csv");
     assert_eq!(write(&node, "DELETE", &path, "", "").await.status, StatusCode::NO_CONTENT);
@@ -134,12 +132,12 @@ async fn a_file_with_privacy_findings_needs_confirmation() {
     let node = node();
     let id = dataset_of(&node, node.own).await;
     let file = "Namn;Personnummer\nEva Provperson;19121212-1212\n";
-    let refused = put(&node, &id, "name=a.csv&language=sv", file).await;
+    let refused = try_put_csv(&node, &id, "name=a.csv&language=sv", file).await;
     assert_eq!(refused.status, StatusCode::UNPROCESSABLE_ENTITY, "{}", refused.text());
     let problem: Problem = refused.json();
     assert_eq!(problem.findings.len(), 1);
     assert!(!refused.text().contains("1212-1212"), "the number is not repeated");
-    let shared = put(&node, &id, "name=a.csv&anyway=true", file).await;
+    let shared = try_put_csv(&node, &id, "name=a.csv&anyway=true", file).await;
     assert_eq!(shared.status, StatusCode::OK, "{}", shared.text());
 }
 
@@ -152,18 +150,22 @@ async fn an_invalid_upload_is_refused_with_a_hint() {
         ("name=../key", StatusCode::BAD_REQUEST),
         ("name=a.csv&nme=b", StatusCode::BAD_REQUEST),
     ] {
-        let refused = put(&node, &id, query, SAMPLES).await;
+        let refused = try_put_csv(&node, &id, query, SAMPLES).await;
         assert_eq!(refused.status, status, "{query}: {}", refused.text());
         assert!(refused.json::<Problem>().hint.is_some());
     }
     let others = dataset_of(&node, node.other).await;
-    assert_eq!(put(&node, &others, "name=a.csv", SAMPLES).await.status, StatusCode::FORBIDDEN);
+    assert_eq!(
+        try_put_csv(&node, &others, "name=a.csv", SAMPLES).await.status,
+        StatusCode::FORBIDDEN
+    );
     let path = format!("/api/v1/datasets/{id}/files?name=a.csv");
     let anonymous = Request::post(&path).body(Body::from(SAMPLES)).unwrap();
     assert_eq!(send(&node.router, anonymous).await.status, StatusCode::UNAUTHORIZED);
-    let report: EditionReport = put(&node, &id, "name=tom.csv", "").await.json();
+    let report: EditionReport = try_put_csv(&node, &id, "name=tom.csv", "").await.json();
     assert_eq!((report.edition.bytes, report.no_table.is_some()), (0, true));
-    let report: EditionReport = put(&node, &id, "name=a.pdf", "%PDF-1.7 \u{1}").await.json();
+    let report: EditionReport =
+        try_put_csv(&node, &id, "name=a.pdf", "%PDF-1.7 \u{1}").await.json();
     assert!(report.no_table.is_some(), "any file is shared, and not every one has a table");
     let asked = get(&node, &format!("/api/v1/datasets/{id}/rows")).await;
     assert_eq!(asked.status, StatusCode::NOT_FOUND, "{}", asked.text());
@@ -173,7 +175,7 @@ async fn an_invalid_upload_is_refused_with_a_hint() {
 async fn harvesters_find_a_shared_file_as_a_distribution() {
     let node = node();
     let id = dataset_of(&node, node.own).await;
-    put(&node, &id, "name=prover%202026.csv", SAMPLES).await;
+    try_put_csv(&node, &id, "name=prover%202026.csv", SAMPLES).await;
     for path in ["/datasets/dcat?format=turtle", "/catalog.ttl"] {
         let text = get(&node, path).await.text();
         let address = format!("/dataset/{id}/file/prover%202026.csv>");
@@ -265,7 +267,7 @@ async fn a_short_file_with_a_huge_response_does_not_exhaust_memory() {
         values('b').join(","),
         "1 ".repeat(40_000)
     );
-    let report: EditionReport = put(&node, &id, "name=prov.px", &file).await.json();
+    let report: EditionReport = try_put_csv(&node, &id, "name=prov.px", &file).await.json();
     assert_eq!(report.edition.tables[0].rows, 40_000, "{:?}", report.no_table);
     let refused = get(&node, &format!("/api/v1/datasets/{id}/rows?_format=csv")).await;
     assert_eq!(refused.status, StatusCode::BAD_REQUEST);

@@ -609,10 +609,7 @@ fn start_at(
     site: Option<Site>,
 ) -> Node {
     let (dir, config) = settings(change);
-    let store = dir.path().join("store");
-    let high_water = dir.path().join("high-water");
-    let opened = SledStore::open_with(&store, &high_water, federation(), options);
-    let store = opened.unwrap().store;
+    let store = open_store(dir.path(), options);
     let search = Search::open(&dir.path().join("search")).unwrap();
     let shown = ShownReader::new(store.reader(), Hidden::default());
     let indexer = if stalled {
@@ -620,10 +617,12 @@ fn start_at(
     } else {
         Indexer::start(SearchSource::new(shown.clone()), &search).unwrap()
     };
+
     let own = TestAgency::new(1, "2100-01-01T00:00:00Z");
     let other = TestAgency::new(3, "2026-01-02T00:00:00Z");
     let own_id = own.id();
     let other_id = other.id();
+
     let (live, watched) = watch::channel(live());
     let history = History::default();
     let counting = Counting::default();
@@ -640,11 +639,13 @@ fn start_at(
         links: links.clone(),
         started_at: then(),
     });
+
     let keys = council_keys(&own, dir.path());
     let world = World { store, indexer, own, other, live, stalled, commands: 0, now: then() };
     let world = Arc::new(Mutex::new(world));
     let (commands, received) = mpsc::channel(8);
     tokio::spawn(drive(world.clone(), received));
+
     let access = access(&config);
     let stop = CancellationToken::new();
     let home = Home::new(Belonging::Open("test".to_owned()));
@@ -652,6 +653,7 @@ fn start_at(
     let place = Place::new(&config.base, &home);
     let domains = Domains::open(dir.path(), Networks::default(), None, stop.clone());
     let council = Council::new(index.clone(), commands.clone(), keys, place, domains);
+
     let files = Files::own(dir.path()).unwrap();
     let publisher = Publisher::new(index.clone(), Readers::in_this_process(), files, commands);
     let sources = Sources::open(&dir.path().join("sources"), publisher.shares().clone()).unwrap();
@@ -659,10 +661,12 @@ fn start_at(
     let link_reader = link_reader(&links, &index, &publisher, &link_reach, &stop);
     let keeper = Keeper::new(sources, publisher.clone(), own_id, source_reach, stop.clone());
     let withdrawals = Withdrawals::open(dir.path().join("withdrawals"), publisher.clone());
+
     let app = App::new(index.clone(), publisher.clone(), access, Metrics::new(), stop.clone());
     let app = app.keeping(keeper.clone()).withdrawing(withdrawals.clone());
     let app = app.linking(links).receiving(inbox(&dir)).counting(Some(counting.clone()));
     let app = configured(app, &config, site, council);
+
     Node {
         router: router(app.clone()),
         app,
@@ -680,6 +684,12 @@ fn start_at(
         publisher,
         dir,
     }
+}
+
+fn open_store(folder: &std::path::Path, options: Options) -> SledStore {
+    let high_water = folder.join("high-water");
+    let opened = SledStore::open_with(&folder.join("store"), &high_water, federation(), options);
+    opened.unwrap().store
 }
 
 /// Handles commands as the real driver does.

@@ -5,7 +5,7 @@ use dela_protocol::api::{DatasetView, MadeToken, SpecificationList, Trace};
 use serde_json::{Value, json};
 
 use super::fixture::{Node, node};
-use super::requests::assert_has;
+use super::requests::{assert_has, put_csv};
 use super::share::{Browser, cycles, hidden_field};
 use super::{Answer, get, write};
 
@@ -29,13 +29,14 @@ const BEACHES: &str = "ID;Name;Latitude;Longitude;Deepest\n\
 
 const MORE: &str = "ID;Name;Latitude;Longitude;Deepest\nb1;Greyrock;11,60;58,01;7,5\n";
 
-struct Clerk<'a> {
+/// A signed-in clerk who fits datasets to a specification.
+struct JoiningClerk<'a> {
     node: &'a Node,
     browser: Browser<'a>,
     specification: String,
 }
 
-impl<'a> Clerk<'a> {
+impl<'a> JoiningClerk<'a> {
     /// Signs in at a node that has the specification.
     async fn new(node: &'a Node) -> Self {
         let body = json!({ "title": "Beaches", "iris": [IRI], "schema": SCHEMA });
@@ -49,15 +50,9 @@ impl<'a> Clerk<'a> {
         let body = json!({ "title": text, "description": text });
         let id = post(self.node, "/api/v1/datasets", &body).await;
         for (name, content) in files {
-            self.put(&id, name, content).await;
+            put_csv(self.node, &id, name, content).await;
         }
         id
-    }
-
-    async fn put(&self, dataset: &str, name: &str, content: &str) {
-        let path = format!("/api/v1/datasets/{dataset}/files?name={name}");
-        let answer = write(self.node, "POST", &path, "text/csv", content).await;
-        assert_eq!(answer.status, StatusCode::OK, "{}", answer.text());
     }
 
     async fn open(&self, path: &str) -> String {
@@ -120,7 +115,7 @@ async fn post(node: &Node, path: &str, body: &Value) -> String {
 #[tokio::test]
 async fn a_new_dataset_follows_a_suggested_specification_despite_its_deviations() {
     let node = node();
-    let clerk = Clerk::new(&node).await;
+    let clerk = JoiningClerk::new(&node).await;
     let form = clerk.page(&clerk.browser.begin_with_file("", "beaches.csv", BEACHES).await).await;
     assert_has(&form, &["Filen liknar specifikationen Beaches", "Kopplade kolumner: 4 av 5."]);
     let draft = hidden_field(&form, "draft");
@@ -151,7 +146,7 @@ async fn a_new_dataset_follows_a_suggested_specification_despite_its_deviations(
 #[tokio::test]
 async fn a_suggestion_that_is_ignored_or_declined_joins_nothing() {
     let node = node();
-    let clerk = Clerk::new(&node).await;
+    let clerk = JoiningClerk::new(&node).await;
     let id = clerk.dataset(&[]).await;
     let target = ("dataset", id.as_str());
     let sent = clerk.browser.send_file(&id, "b.csv", "Year;Visits\n2025;4\n").await;
@@ -173,7 +168,7 @@ async fn a_suggestion_that_is_ignored_or_declined_joins_nothing() {
 #[tokio::test]
 async fn the_mapping_of_an_accepted_file_applies_to_the_next_edition_and_to_similar_files() {
     let node = node();
-    let clerk = Clerk::new(&node).await;
+    let clerk = JoiningClerk::new(&node).await;
     let id = clerk.dataset(&[]).await;
     let target = ("dataset", id.as_str());
     clerk.browser.send_file(&id, "may.csv", BEACHES).await;
@@ -184,10 +179,10 @@ async fn the_mapping_of_an_accepted_file_applies_to_the_next_edition_and_to_simi
     let next = BEACHES.replace("<b>deep</b>", "3,5").replace("4,5", "unknown depth");
     let review = clerk.page(&clerk.browser.send_file(&id, "may.csv", &next).await).await;
     assert_has(&review, &["Mapped columns: 5 of 5.", "Row 3: "]);
-    clerk.put(&id, "june.csv", MORE).await;
+    put_csv(&node, &id, "june.csv", MORE).await;
     assert!(clerk.depths().await.contains(&"b1=7.5".to_owned()));
     let wider = MORE.replace("b1", "c1").replace('\n', ";Extra\n");
-    clerk.put(&id, "july.csv", &wider).await;
+    put_csv(&node, &id, "july.csv", &wider).await;
     assert!(
         clerk.depths().await.contains(&"c1=7.5".to_owned()),
         "one more column keeps the mapping"
@@ -197,7 +192,7 @@ async fn the_mapping_of_an_accepted_file_applies_to_the_next_edition_and_to_simi
 #[tokio::test]
 async fn a_published_dataset_joins_remaps_and_leaves_without_confirming_its_schema() {
     let node = node();
-    let clerk = Clerk::new(&node).await;
+    let clerk = JoiningClerk::new(&node).await;
     let id = clerk.dataset(&[("a.csv", BEACHES), ("b.csv", MORE)]).await;
     let target = ("dataset", id.as_str());
     let begin = [("name", "a.csv"), ("do", "begin")];
@@ -213,7 +208,7 @@ async fn a_published_dataset_joins_remaps_and_leaves_without_confirming_its_sche
     assert_has(&get(&node, &format!("/dataset/{id}/table?lang=en")).await.text(), &[INFERRED]);
     assert_has(&clerk.open("/share/specifications?lang=en").await, &["Our beaches"]);
 
-    clerk.put(&id, "a.csv", &MORE.replace("b1", "a9")).await;
+    put_csv(&node, &id, "a.csv", &MORE.replace("b1", "a9")).await;
     assert_eq!(clerk.depths().await, ["a9=7.5", "b1=7.5"], "an inferred schema keeps it too");
     assert_has(&get(&node, &format!("/dataset/{id}/table?lang=en")).await.text(), &[INFERRED]);
     clerk.submit(MAPPING, target, &begin).await;
@@ -228,7 +223,7 @@ async fn a_published_dataset_joins_remaps_and_leaves_without_confirming_its_sche
 #[tokio::test]
 async fn saving_a_mapping_does_not_sign_corrections_that_were_not_accepted() {
     let node = node();
-    let clerk = Clerk::new(&node).await;
+    let clerk = JoiningClerk::new(&node).await;
     let id = clerk.dataset(&[("a.csv", BEACHES)]).await;
     let target = ("dataset", id.as_str());
     clerk.submit(MAPPING, target, &[("name", "a.csv"), ("do", "begin")]).await;
@@ -242,7 +237,7 @@ async fn saving_a_mapping_does_not_sign_corrections_that_were_not_accepted() {
 #[tokio::test]
 async fn a_dataset_without_a_table_can_join() {
     let node = node();
-    let clerk = Clerk::new(&node).await;
+    let clerk = JoiningClerk::new(&node).await;
     let id = clerk.dataset(&[]).await;
     let done = clerk.submit("/share/files/join?lang=en", ("dataset", &id), &[]).await;
     assert_has(&done, &["The dataset has no table yet."]);
@@ -252,7 +247,7 @@ async fn a_dataset_without_a_table_can_join() {
 #[tokio::test]
 async fn a_specification_is_previewed_published_revised_and_withdrawn() {
     let node = node();
-    let clerk = Clerk::new(&node).await;
+    let clerk = JoiningClerk::new(&node).await;
     let files = [("schema", SCHEMA), ("aliases", "column,alias\ndepth,Deepest\n")];
     let faulty = clerk.draft(&[("title", " "), ("iris", "no address")], &files).await;
     assert_has(&faulty, &["Enter a title.", "one complete web address", ">no address<"]);
@@ -288,7 +283,7 @@ async fn a_specification_is_previewed_published_revised_and_withdrawn() {
 #[tokio::test]
 async fn a_specification_is_made_from_a_table_and_a_wrong_source_is_explained() {
     let node = node();
-    let clerk = Clerk::new(&node).await;
+    let clerk = JoiningClerk::new(&node).await;
     let id = clerk.dataset(&[("a.csv", "Street;Lamps\nHigh Street;4\nMill Lane;9\n")]).await;
     let table = format!("{id}:a.csv");
     let title = ("title", "Lamps");
@@ -307,7 +302,7 @@ async fn a_specification_is_made_from_a_table_and_a_wrong_source_is_explained() 
 #[tokio::test]
 async fn a_reader_sees_the_list_and_no_form_works_without_its_role_and_secret() {
     let node = node();
-    let clerk = Clerk::new(&node).await;
+    let clerk = JoiningClerk::new(&node).await;
     let body = r#"{"name": "reader", "role": "read"}"#;
     let token = write(&node, "POST", "/api/v1/tokens", "application/json", body).await;
     let reader = Browser::sign_in_with(&node, &token.json::<MadeToken>().token).await;
@@ -334,11 +329,11 @@ async fn a_reader_sees_the_list_and_no_form_works_without_its_role_and_secret() 
 #[tokio::test]
 async fn the_population_table_is_chosen_in_the_form() {
     let node = node();
-    let clerk = Clerk::new(&node).await;
+    let clerk = JoiningClerk::new(&node).await;
     let text = json!([{ "text": "Folkmängd per kommun", "language": "sv" }]);
     let table =
         post(&node, "/api/v1/datasets", &json!({ "title": text, "description": text })).await;
-    clerk.put(&table, "folk.csv", "kommun;folkmängd\nHabo;13000\nHjo;9000\n").await;
+    put_csv(&node, &table, "folk.csv", "kommun;folkmängd\nHabo;13000\nHjo;9000\n").await;
     let of = clerk.specification.as_str();
     let form = format!("/share/specifications/draft?lang=en&of={of}");
     assert_has(&clerk.open(&form).await, &[&format!("value=\"{table}\">Folkmängd per kommun")]);

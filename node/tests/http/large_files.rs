@@ -13,9 +13,10 @@ use dela_protocol::table_schema::FileSchemas;
 use dela_tables::limits::LOADED_BYTES_MAX;
 use serde_json::{Value, json};
 
-use super::fixture::{Node, TOKEN, node};
+use super::fixture::{TOKEN, node};
+use super::requests::put_csv;
 use super::share::Browser;
-use super::{get, id_of, send, write};
+use super::{get, id_of, send};
 
 const ROWS: u64 = 2_000;
 
@@ -28,13 +29,6 @@ fn large_table() -> String {
         writeln!(file, "{place};{row};{text} {row}").unwrap();
     }
     file
-}
-
-async fn put(node: &Node, dataset: &str, file: &str) -> Value {
-    let path = format!("/api/v1/datasets/{dataset}/files?name=a.csv");
-    let answer = write(node, "POST", &path, "text/csv", file).await;
-    assert_eq!(answer.status, StatusCode::OK, "{}", answer.text());
-    answer.json()
 }
 
 #[tokio::test]
@@ -66,7 +60,7 @@ async fn a_file_beyond_the_limit_is_refused_by_its_declared_length() {
 async fn a_table_that_is_too_large_to_load_is_reviewed_and_corrected() {
     let node = node();
     let dataset = id_of(&node, "badplatser").await;
-    put(&node, &dataset, "Ort;Belopp;Text\nProvby;1;a\n").await;
+    put_csv(&node, &dataset, "a.csv", "Ort;Belopp;Text\nProvby;1;a\n").await;
     let browser = Browser::sign_in(&node).await;
     let sent = browser.send_file(&dataset, "a.csv", &large_table()).await;
     let preview = browser.follow(&sent).await.text();
@@ -99,8 +93,8 @@ async fn a_table_that_is_too_large_to_load_is_reviewed_and_corrected() {
 async fn a_table_that_the_release_stored_but_could_not_query_is_rebuilt() {
     let node = node();
     let dataset = id_of(&node, "badplatser").await;
-    put(&node, &dataset, "Ort;Belopp;Text\nProvby;1;a\n").await;
-    let report = put(&node, &dataset, &large_table()).await;
+    put_csv(&node, &dataset, "a.csv", "Ort;Belopp;Text\nProvby;1;a\n").await;
+    let report: Value = put_csv(&node, &dataset, "a.csv", &large_table()).await.json();
     assert_eq!(report["schemas"][0]["fields"][1]["name"], "Belopp");
     assert!(report["warnings"].as_array().unwrap().iter().any(|one| one["rule"] == "not-compared"));
 

@@ -8,7 +8,7 @@ use dela_protocol::table_schema::FileSchemas;
 use serde_json::json;
 
 use super::fixture::{Node, empty_node};
-use super::requests::{assert_has, call, ok, page};
+use super::requests::{assert_has, call, ok, page, try_put_csv};
 use super::share::Browser;
 use super::{Answer, get, write};
 
@@ -65,8 +65,7 @@ impl Ledger {
     }
 
     async fn put(&self, query: &str, content: &str) -> Answer {
-        let path = format!("/api/v1/datasets/{}/files?{query}", self.id);
-        write(&self.node, "POST", &path, "text/csv", content).await
+        try_put_csv(&self.node, &self.id, query, content).await
     }
 
     async fn files(&self) -> Vec<DataFile> {

@@ -14,12 +14,12 @@ use dela_protocol::api::{
     ImportFiles, ImportReport, Problem, PublishReport, Source, SourceFiles, SourceReport,
     TrashList, TrashedFile, UploadNotices,
 };
-use dela_protocol::id::{EntityId, FileId};
+use dela_protocol::id::EntityId;
 use dela_protocol::time::Timestamp;
 use tokio::sync::mpsc;
 
 use super::fixture::{Node, empty_node};
-use super::requests::call;
+use super::requests::{call, dataset_id, file_id, try_put_csv};
 use super::share::{Browser, cycles, hidden_field};
 use super::site::Site;
 use super::{Answer, get, write};
@@ -43,10 +43,6 @@ fn turtle(name: &str, more: &str) -> String {
     )
 }
 
-fn id(node: &Node, name: &str) -> EntityId {
-    EntityId::of(&node.own, &format!("https://data.example.org/{name}"))
-}
-
 async fn import(node: &Node, query: &str, catalogue: &str) -> Imported {
     let path = format!("/api/v1/imports?{query}");
     let answer = write(node, "POST", &path, "text/turtle", catalogue).await;
@@ -55,8 +51,7 @@ async fn import(node: &Node, query: &str, catalogue: &str) -> Imported {
 }
 
 async fn put(node: &Node, dataset: &str, query: &str, file: &str) -> Answer {
-    let path = format!("/api/v1/datasets/{}/files?{query}", id(node, dataset));
-    write(node, "POST", &path, "text/csv", file).await
+    try_put_csv(node, &dataset_id(node, dataset), query, file).await
 }
 
 /// A node with the datasets `bad` and `skolor`, where `bad` has two editions of `prover.csv`.
@@ -70,11 +65,11 @@ async fn with_file() -> Node {
 }
 
 async fn download(node: &Node, query: &str) -> Answer {
-    get(node, &format!("/dataset/{}/file/prover.csv{query}", id(node, "bad"))).await
+    get(node, &format!("/dataset/{}/file/prover.csv{query}", dataset_id(node, "bad"))).await
 }
 
 async fn view(node: &Node, dataset: &str) -> DatasetView {
-    get(node, &format!("/api/v1/datasets/{}", id(node, dataset))).await.json()
+    get(node, &format!("/api/v1/datasets/{}", dataset_id(node, dataset))).await.json()
 }
 
 async fn trash(node: &Node) -> Vec<TrashedFile> {
@@ -86,16 +81,16 @@ async fn check(node: &Node, name: &str) -> HealthCheck {
     checks.into_iter().find(|check| check.part == name).unwrap()
 }
 
-fn hash(bytes: &str) -> FileId {
-    FileId::from_bytes(*blake3::hash(bytes.as_bytes()).as_bytes())
-}
-
 fn stored(node: &Node, bytes: &str) -> PathBuf {
-    node.dir.path().join("files").join(hash(bytes).to_string())
+    node.dir.path().join("files").join(file_id(bytes).to_string())
 }
 
 fn named(node: &Node) -> Vec<DatasetFiles> {
-    vec![DatasetFiles::new(id(node, "bad"), "bad".to_owned(), vec!["prover.csv".to_owned()])]
+    vec![DatasetFiles::new(
+        dataset_id(node, "bad"),
+        "bad".to_owned(),
+        vec!["prover.csv".to_owned()],
+    )]
 }
 
 #[tokio::test]
@@ -113,7 +108,7 @@ async fn an_import_keeps_and_names_a_dataset_with_uploaded_files() {
     let report = import(&node, "withdraw_files", &turtle("skolor", "")).await;
     assert_eq!((report.withdrawn, &report.more.trashed_files), (1, &named(&node)));
     assert_eq!(download(&node, "").await.status, StatusCode::GONE);
-    assert_eq!(trash(&node).await[0].editions, [hash(SECOND), hash(FIRST)]);
+    assert_eq!(trash(&node).await[0].editions, [file_id(SECOND), file_id(FIRST)]);
 }
 
 #[tokio::test]
@@ -128,7 +123,7 @@ async fn an_add_only_import_withdraws_nothing() {
     assert!(refused.json::<Problem>().hint.unwrap().contains("--add-only"));
     let report = import(&node, "add_only", &page).await;
     assert_eq!((report.created, report.withdrawn, &*report.warnings[0].rule), (1, 0, "one-page"));
-    assert_eq!(view(&node, "skolor").await.summary.id, id(&node, "skolor"));
+    assert_eq!(view(&node, "skolor").await.summary.id, dataset_id(&node, "skolor"));
 }
 
 #[tokio::test]
@@ -165,7 +160,7 @@ async fn a_source_keeps_a_dataset_with_uploaded_files_until_its_withdrawal_is_co
 async fn the_files_of_a_withdrawn_dataset_wait_in_the_trash_and_are_restored_with_it() {
     let node = with_file().await;
     let before = view(&node, "bad").await;
-    let path = format!("/api/v1/datasets/{}", id(&node, "bad"));
+    let path = format!("/api/v1/datasets/{}", dataset_id(&node, "bad"));
     let report: PublishReport = call(&node, "DELETE", &path).await.json();
     assert_eq!(report.warnings[0].rule, "files-trashed");
     assert_eq!(node.files_in("files"), 0, "nothing in the trash is served to peers");
@@ -181,7 +176,7 @@ async fn the_files_of_a_withdrawn_dataset_wait_in_the_trash_and_are_restored_wit
     assert_eq!(restored.status, StatusCode::OK, "{}", restored.text());
     let after = view(&node, "bad").await;
     assert_eq!((after.resource, after.files), (before.resource, before.files));
-    assert_eq!(download(&node, &format!("?edition={}", hash(FIRST))).await.text(), FIRST);
+    assert_eq!(download(&node, &format!("?edition={}", file_id(FIRST))).await.text(), FIRST);
     assert_eq!(trash(&node).await, []);
     assert_eq!(check(&node, "trash").await.state, HealthState::Good);
 }
@@ -203,9 +198,9 @@ async fn only_a_take_back_or_emptying_the_trash_deletes() {
     let node = with_file().await;
     // The same bytes in another dataset are a file of their own.
     put(&node, "skolor", "name=kopia.csv", SECOND).await;
-    call(&node, "DELETE", &format!("/api/v1/datasets/{}", id(&node, "skolor"))).await;
+    call(&node, "DELETE", &format!("/api/v1/datasets/{}", dataset_id(&node, "skolor"))).await;
     assert_eq!(download(&node, "").await.text(), SECOND);
-    let files = format!("/api/v1/datasets/{}/files?name=prover.csv", id(&node, "bad"));
+    let files = format!("/api/v1/datasets/{}/files?name=prover.csv", dataset_id(&node, "bad"));
     assert_eq!(call(&node, "DELETE", &files).await.status, StatusCode::NO_CONTENT);
     assert_eq!(node.files_in("files"), 0);
     let names: Vec<_> = trash(&node).await.into_iter().map(|file| file.name.unwrap()).collect();
@@ -234,7 +229,7 @@ async fn a_damaged_or_lost_file_is_reported_not_served_and_repaired_by_an_upload
         |path| fs::remove_file(path).unwrap(),
     ];
     let node = with_file().await;
-    let rows = format!("/api/v1/datasets/{}/rows", id(&node, "bad"));
+    let rows = format!("/api/v1/datasets/{}/rows", dataset_id(&node, "bad"));
     for damage in damages {
         assert_eq!(check(&node, "files").await.state, HealthState::Good);
         assert_eq!(download(&node, "").await.text(), SECOND);
@@ -291,7 +286,7 @@ async fn a_dataset_is_not_taken_away_while_its_only_copy_is_being_fetched_back()
     tokio::spawn(node.publisher.clone().tidy_with(cache, stop));
     let _unanswered = sent.recv().await;
 
-    let withdrawal = format!("/api/v1/datasets/{}?reason=Fel", id(&node, "bad"));
+    let withdrawal = format!("/api/v1/datasets/{}?reason=Fel", dataset_id(&node, "bad"));
     let restricted = turtle("bad", NON_PUBLIC);
     for answer in [
         call(&node, "DELETE", &withdrawal).await,
@@ -311,7 +306,7 @@ async fn a_withdrawal_names_the_files_whose_editions_cannot_reach_the_trash() {
     fs::remove_file(stored(&node, FIRST)).unwrap();
     let planned = import(&node, "add_only&dry_run", &turtle("bad", NON_PUBLIC)).await;
     assert!(format!("{:?}", planned.warnings).contains("editions-missing"));
-    let path = format!("/api/v1/datasets/{}?reason=Fel", id(&node, "bad"));
+    let path = format!("/api/v1/datasets/{}?reason=Fel", dataset_id(&node, "bad"));
     assert!(call(&node, "DELETE", &path).await.text().contains("editions-missing"));
 }
 
@@ -319,7 +314,7 @@ async fn a_withdrawal_names_the_files_whose_editions_cannot_reach_the_trash() {
 async fn lost_tables_are_rebuilt_from_the_file() {
     let node = with_file().await;
     fs::write(stored(&node, SECOND).with_extension("tables"), "").unwrap();
-    let rows = get(&node, &format!("/api/v1/datasets/{}/rows", id(&node, "bad"))).await;
+    let rows = get(&node, &format!("/api/v1/datasets/{}/rows", dataset_id(&node, "bad"))).await;
     assert_eq!(rows.json::<serde_json::Value>()["total"], 2, "{}", rows.text());
 }
 
@@ -333,7 +328,7 @@ async fn a_restricted_dataset_takes_no_file() {
         assert!(refused.json::<Problem>().detail.contains("non-public"));
     }
     let browser = Browser::sign_in(&node).await;
-    let refused = browser.send_file(&id(&node, "bad").to_string(), "a.csv", FIRST).await;
+    let refused = browser.send_file(&dataset_id(&node, "bad").to_string(), "a.csv", FIRST).await;
     assert_eq!(refused.status, StatusCode::UNPROCESSABLE_ENTITY);
     assert!(refused.text().contains("access to this dataset is restricted"), "{}", refused.text());
     assert_eq!(node.files_in("files"), 0);
@@ -368,7 +363,7 @@ async fn restricting_a_dataset_withdraws_its_editions_and_keeps_the_bytes() {
     let node = with_file().await;
     let report = import(&node, "add_only", &turtle("bad", NON_PUBLIC)).await;
     assert_eq!(report.more.trashed_files, named(&node));
-    let editions = dela_protocol::edition::Editions::iri(&id(&node, "bad"));
+    let editions = dela_protocol::edition::Editions::iri(&dataset_id(&node, "bad"));
     let record = node.index.reader().newest(&EntityId::of(&node.own, &editions)).unwrap().unwrap();
     assert_eq!(record.kind(), dela_protocol::record::RecordKind::Withdrawal, "for older nodes");
     assert_eq!(download(&node, "").await.status, StatusCode::NOT_FOUND);
@@ -440,11 +435,11 @@ async fn replacing_a_file_with_findings_offers_to_delete_the_old_edition() {
     let node = with_file().await;
     put(&node, "bad", "name=prover.csv&anyway", PERSONAL).await;
     let report: Uploaded = put(&node, "bad", "name=prover.csv", FIRST).await.json();
-    assert_eq!(report.more.editions_with_findings, [hash(PERSONAL)]);
+    assert_eq!(report.more.editions_with_findings, [file_id(PERSONAL)]);
     assert_eq!(report.more.warnings[0].rule, "earlier-edition-has-findings");
 
     let browser = Browser::sign_in(&node).await;
-    let dataset = id(&node, "bad").to_string();
+    let dataset = dataset_id(&node, "bad").to_string();
     let page = browser.get(&format!("/share/files?lang=en&dataset={dataset}")).await.text();
     let edition = hidden_field(&page, "edition");
     let fields = [
@@ -455,7 +450,7 @@ async fn replacing_a_file_with_findings_offers_to_delete_the_old_edition() {
     ];
     let done = browser.post("/share/files/take-back?lang=en", &fields).await;
     assert!(browser.follow(&done).await.text().contains("The edition has been deleted."));
-    let gone = download(&node, &format!("?edition={}", hash(PERSONAL))).await;
+    let gone = download(&node, &format!("?edition={}", file_id(PERSONAL))).await;
     assert_eq!(gone.status, StatusCode::GONE);
     assert!(!stored(&node, PERSONAL).exists());
     assert_eq!((download(&node, "").await.text(), trash(&node).await), (FIRST.to_owned(), vec![]));
@@ -464,8 +459,8 @@ async fn replacing_a_file_with_findings_offers_to_delete_the_old_edition() {
 #[tokio::test]
 async fn taking_back_the_newest_edition_shows_the_one_before() {
     let node = with_file().await;
-    let dataset = id(&node, "bad");
-    let edition = hash(SECOND);
+    let dataset = dataset_id(&node, "bad");
+    let edition = file_id(SECOND);
     let path = format!("/api/v1/datasets/{dataset}/files?name=prover.csv&edition={edition}");
     assert_eq!(call(&node, "DELETE", &path).await.status, StatusCode::NO_CONTENT);
     let file = view(&node, "bad").await.files.remove(0);

@@ -12,7 +12,7 @@ use dela_protocol::removal::Removal;
 use dela_protocol::time::Timestamp;
 
 use super::fixture::{Node, agency_of, empty_node};
-use super::requests::call;
+use super::requests::{call, file_id, put_csv};
 use super::share::Browser;
 use super::site::Site;
 use super::{get, write};
@@ -29,11 +29,6 @@ async fn publish(node: &Node, name: &str, more: &str) -> EntityId {
     let answer = write(node, "POST", "/api/v1/imports?add_only", "text/turtle", &turtle).await;
     assert_eq!(answer.status, StatusCode::OK, "{}", answer.text());
     EntityId::of(&node.own, &iri)
-}
-
-async fn put(node: &Node, dataset: EntityId, name: &str, content: &str) {
-    let path = format!("/api/v1/datasets/{dataset}/files?name={name}");
-    assert_eq!(write(node, "POST", &path, "text/csv", content).await.status, StatusCode::OK);
 }
 
 async fn remove(node: &Node, dataset: EntityId, query: &str) {
@@ -60,26 +55,22 @@ async fn restore(node: &Node) -> StatusCode {
     call(node, "POST", "/api/v1/trash/x.csv/restore").await.status
 }
 
-fn hash(content: &str) -> FileId {
-    FileId::from_bytes(*blake3::hash(content.as_bytes()).as_bytes())
-}
-
 #[tokio::test]
 async fn an_ordinary_removal_spares_other_copies_and_a_later_upload() {
     let node = empty_node();
     let first = publish(&node, "a", "").await;
     let second = publish(&node, "b", "").await;
     for (dataset, name) in [(second, "x.csv"), (first, "copy.csv"), (first, "x.csv")] {
-        put(&node, dataset, name, RIGHT).await;
+        put_csv(&node, &dataset, name, RIGHT).await;
     }
     for _ in 0..2 {
         remove(&node, first, "name=x.csv").await;
         assert_eq!(get(&node, &format!("/dataset/{first}/file/copy.csv")).await.text(), RIGHT);
         assert_eq!(editions(&node, first).await.len() + editions(&node, second).await.len(), 2);
-        put(&node, first, "x.csv", RIGHT).await;
+        put_csv(&node, &first, "x.csv", RIGHT).await;
         assert_eq!(get(&node, &format!("/dataset/{first}/file/x.csv")).await.text(), RIGHT);
     }
-    assert!(!node.publisher.is_removed_as_personal_data(&hash(RIGHT)));
+    assert!(!node.publisher.is_removed_as_personal_data(&file_id(RIGHT)));
 }
 
 #[tokio::test]
@@ -88,10 +79,10 @@ async fn personal_data_is_removed_from_every_dataset_and_the_trash_in_one_action
     let mut datasets = Vec::new();
     for name in ["a", "b", "c"] {
         let dataset = publish(&node, name, "").await;
-        put(&node, dataset, &format!("{name}.csv"), WRONG).await;
+        put_csv(&node, &dataset, &format!("{name}.csv"), WRONG).await;
         datasets.push(dataset);
     }
-    put(&node, datasets[1], "b.csv", RIGHT).await;
+    put_csv(&node, &datasets[1], "b.csv", RIGHT).await;
     withdraw(&node, datasets[2]).await;
     assert_eq!(trashed(&node).await, 1);
 
@@ -104,11 +95,11 @@ async fn personal_data_is_removed_from_every_dataset_and_the_trash_in_one_action
     assert!(browser.follow(&done).await.text().contains("data protection officer"));
 
     assert_eq!(editions(&node, datasets[0]).await, []);
-    assert_eq!(editions(&node, datasets[1]).await, [hash(RIGHT)]);
+    assert_eq!(editions(&node, datasets[1]).await, [file_id(RIGHT)]);
     assert_eq!(trashed(&node).await, 0);
-    assert!(!node.dir.path().join("files").join(hash(WRONG).to_string()).exists());
-    assert!(node.publisher.is_removed_as_personal_data(&hash(WRONG)));
-    assert!(!node.publisher.is_removed_as_personal_data(&hash(RIGHT)));
+    assert!(!node.dir.path().join("files").join(file_id(WRONG).to_string()).exists());
+    assert!(node.publisher.is_removed_as_personal_data(&file_id(WRONG)));
+    assert!(!node.publisher.is_removed_as_personal_data(&file_id(RIGHT)));
 }
 
 #[tokio::test]
@@ -116,16 +107,16 @@ async fn staff_can_withdraw_one_edition_and_erase_the_file_of_a_withdrawn_datase
     let node = empty_node();
     let dataset = publish(&node, "a", "").await;
     for content in [WRONG, RIGHT] {
-        put(&node, dataset, "x.csv", content).await;
+        put_csv(&node, &dataset, "x.csv", content).await;
     }
     let browser = Browser::sign_in(&node).await;
     let id = dataset.to_string();
     let page = browser.get(&format!("/share/files?lang=en&dataset={id}")).await.text();
-    let wrong = hash(WRONG).to_string();
+    let wrong = file_id(WRONG).to_string();
     assert!(page.contains(&format!("name=\"edition\" value=\"{wrong}\"")), "{page}");
     let fields = [("dataset", id.as_str()), ("name", "x.csv"), ("edition", &wrong)];
     browser.post("/share/files/take-back?lang=en", &fields).await;
-    assert_eq!((editions(&node, dataset).await, trashed(&node).await), (vec![hash(RIGHT)], 1));
+    assert_eq!((editions(&node, dataset).await, trashed(&node).await), (vec![file_id(RIGHT)], 1));
 
     withdraw(&node, dataset).await;
     remove(&node, dataset, "name=x.csv").await;
@@ -160,7 +151,7 @@ async fn the_link_of_a_removed_file_fetches_nothing_until_it_is_resumed() {
     let resumed = call(&node, "POST", &format!("/api/v1/datasets/{dataset}/links/resume")).await;
     assert_eq!(resumed.json::<PausedLinkList>(), paused);
     check(2).await;
-    assert_eq!(editions(&node, dataset).await, [hash(RIGHT)]);
+    assert_eq!(editions(&node, dataset).await, [file_id(RIGHT)]);
 }
 
 #[tokio::test]
@@ -170,27 +161,28 @@ async fn a_web_page_is_no_csv_file_even_without_a_predecessor() {
                           <tr><td>Aby</td><td>1</td></tr><tr><td>Beby</td><td>2</td></tr></table>";
     let node = empty_node();
     let dataset = publish(&node, "a", "").await;
-    put(&node, dataset, "x.csv", RIGHT).await;
+    put_csv(&node, &dataset, "x.csv", RIGHT).await;
     remove(&node, dataset, "name=x.csv").await;
 
     let path = format!("/api/v1/datasets/{dataset}/files?name=x.csv");
     let problem: Problem = write(&node, "POST", &path, "text/csv", PAGE).await.json();
     assert_eq!((problem.status, &*problem.findings[0].rule), (422, "failed-export"));
     assert_eq!(editions(&node, dataset).await, []);
-    put(&node, dataset, "x.csv&anyway=true", PAGE).await;
-    put(&node, dataset, "guide.html", PAGE).await;
-    put(&node, dataset, "export.xls", EXPORT).await;
+    put_csv(&node, &dataset, "x.csv&anyway=true", PAGE).await;
+    put_csv(&node, &dataset, "guide.html", PAGE).await;
+    put_csv(&node, &dataset, "export.xls", EXPORT).await;
 }
 
 #[tokio::test]
 async fn a_removal_covers_earlier_names_but_not_the_files_that_have_them_now() {
     let node = empty_node();
     let dataset = publish(&node, "a", "").await;
-    put(&node, dataset, "first.csv", WRONG).await;
-    put(&node, dataset, "second.csv&replaces=first.csv", &format!("{WRONG}2026-03;Öppet\n")).await;
+    put_csv(&node, &dataset, "first.csv", WRONG).await;
+    put_csv(&node, &dataset, "second.csv&replaces=first.csv", &format!("{WRONG}2026-03;Öppet\n"))
+        .await;
     let view: DatasetView = get(&node, &format!("/api/v1/datasets/{dataset}")).await.json();
     let first_issue = view.files[0].editions[1].issued_at;
-    put(&node, dataset, "first.csv", RIGHT).await;
+    put_csv(&node, &dataset, "first.csv", RIGHT).await;
 
     remove(&node, dataset, "name=second.csv&personal_data=true").await;
     let set = node.index.reader().removals().of(&node.own).unwrap();
@@ -200,7 +192,8 @@ async fn a_removal_covers_earlier_names_but_not_the_files_that_have_them_now() {
     assert_eq!(get(&node, &format!("/dataset/{dataset}/file/first.csv")).await.text(), RIGHT);
 
     // A file that takes the removed name keeps its older editions.
-    put(&node, dataset, "second.csv&replaces=first.csv", &format!("{RIGHT}2026-03;Öppet\n")).await;
+    put_csv(&node, &dataset, "second.csv&replaces=first.csv", &format!("{RIGHT}2026-03;Öppet\n"))
+        .await;
     assert_eq!(editions(&node, dataset).await.len(), 2);
 }
 
@@ -208,17 +201,17 @@ async fn a_removal_covers_earlier_names_but_not_the_files_that_have_them_now() {
 async fn an_ordinary_removal_spares_an_earlier_file_of_that_name_in_the_trash() {
     let node = empty_node();
     let dataset = publish(&node, "a", "").await;
-    put(&node, dataset, "x.csv", WRONG).await;
+    put_csv(&node, &dataset, "x.csv", WRONG).await;
     withdraw(&node, dataset).await;
     publish(&node, "a", "").await;
-    put(&node, dataset, "x.csv", RIGHT).await;
+    put_csv(&node, &dataset, "x.csv", RIGHT).await;
     remove(&node, dataset, "name=x.csv").await;
     assert_eq!(trashed(&node).await, 1);
 
     let restored =
         write(&node, "POST", "/api/v1/trash/x.csv/restore", "application/json", "{}").await;
     assert_eq!(restored.status, StatusCode::OK, "{}", restored.text());
-    assert_eq!(editions(&node, dataset).await, [hash(WRONG)]);
+    assert_eq!(editions(&node, dataset).await, [file_id(WRONG)]);
 }
 
 #[tokio::test]
@@ -228,11 +221,11 @@ async fn removing_a_file_deletes_its_held_edition_but_removing_one_edition_does_
     let later: Vec<_> = (3..=9).map(|month| format!("2026-0{month};Öppet\n")).collect();
     let long = format!("{RIGHT}{}", later.concat());
     for content in [WRONG, &long] {
-        put(&node, dataset, "x.csv", content).await;
+        put_csv(&node, &dataset, "x.csv", content).await;
     }
     let path = format!("/api/v1/datasets/{dataset}/files?name=x.csv&guard=true");
     write(&node, "POST", &path, "text/csv", RIGHT).await;
-    remove(&node, dataset, &format!("name=x.csv&edition={}", hash(WRONG))).await;
+    remove(&node, dataset, &format!("name=x.csv&edition={}", file_id(WRONG))).await;
     assert_eq!(super::held::waiting(&node).await.len(), 1);
     remove(&node, dataset, "name=x.csv").await;
     assert_eq!(super::held::waiting(&node).await.len(), 0);
@@ -246,7 +239,7 @@ async fn view(node: &Node, dataset: EntityId) -> DatasetView {
 
 /// Shares a long table as `x.csv`, and then has a much shorter one held.
 async fn hold_edition(node: &Node, dataset: EntityId) {
-    put(node, dataset, "x.csv", &format!("{RIGHT}{}", "2026-03;Öppet\n".repeat(50))).await;
+    put_csv(node, &dataset, "x.csv", &format!("{RIGHT}{}", "2026-03;Öppet\n".repeat(50))).await;
     let path = format!("/api/v1/datasets/{dataset}/files?name=x.csv&guard=true");
     write(node, "POST", &path, "text/csv", RIGHT).await;
     assert_eq!(super::held::waiting(node).await.len(), 1);
@@ -258,15 +251,15 @@ async fn removing_an_edition_from_a_fast_clock_does_not_misdate_later_uploads() 
     let daily = "; <http://purl.org/dc/terms/accrualPeriodicity> \
                  <http://publications.europa.eu/resource/authority/frequency/DAILY>";
     let dataset = publish(&node, "a", daily).await;
-    put(&node, dataset, "x.csv", WRONG).await;
+    put_csv(&node, &dataset, "x.csv", WRONG).await;
     let mut files = view(&node, dataset).await.files;
     files[0].editions[0].issued_at = now().after(YEAR);
     node.world.lock().unwrap().publish(true, &[Editions { dataset, files }.statement()]);
     assert!(call(&node, "GET", "/api/v1/problems").await.text().contains("dated in the future"));
 
     remove(&node, dataset, "name=x.csv&personal_data=true").await;
-    put(&node, dataset, "x.csv", RIGHT).await;
-    assert_eq!(editions(&node, dataset).await, [hash(RIGHT)]);
+    put_csv(&node, &dataset, "x.csv", RIGHT).await;
+    assert_eq!(editions(&node, dataset).await, [file_id(RIGHT)]);
     assert!(view(&node, dataset).await.files[0].editions[0].issued_at <= now());
 }
 
@@ -274,7 +267,7 @@ async fn removing_an_edition_from_a_fast_clock_does_not_misdate_later_uploads() 
 async fn a_removal_from_a_fast_clock_counts_as_earlier_than_what_follows_it() {
     let node = empty_node();
     let dataset = publish(&node, "a", "").await;
-    put(&node, dataset, "y.csv", WRONG).await;
+    put_csv(&node, &dataset, "y.csv", WRONG).await;
     let edition = view(&node, dataset).await.files.remove(0).editions.remove(0);
     let mut misdated = Removal::new(dataset, "x.csv", &edition, now().after(YEAR));
     misdated.is_personal_data = true;
@@ -288,7 +281,7 @@ async fn a_removal_from_a_fast_clock_counts_as_earlier_than_what_follows_it() {
     assert!(set.removals().any(|removal| removal.removed_at > misdated.removed_at));
 
     let other = publish(&node, "b", "").await;
-    put(&node, other, "z.csv&anyway=true", WRONG).await;
+    put_csv(&node, &other, "z.csv&anyway=true", WRONG).await;
     withdraw(&node, other).await;
     remove(&node, dataset, "name=x.csv").await;
     assert_eq!(trashed(&node).await, 1, "a person has shared these bytes since");
@@ -299,7 +292,7 @@ async fn removing_a_file_deletes_the_edition_that_is_held_under_its_earlier_name
     let node = empty_node();
     let dataset = publish(&node, "a", "").await;
     hold_edition(&node, dataset).await;
-    put(&node, dataset, "y.csv&replaces=x.csv", WRONG).await;
+    put_csv(&node, &dataset, "y.csv&replaces=x.csv", WRONG).await;
     remove(&node, dataset, "name=y.csv&personal_data=true").await;
     assert_eq!(super::held::waiting(&node).await.len(), 0);
 }
@@ -309,7 +302,7 @@ async fn a_revert_at_the_limit_on_editions_deletes_none() {
     let node = empty_node();
     let dataset = publish(&node, "a", "").await;
     for number in 0..12 {
-        put(&node, dataset, "x.csv", &format!("{RIGHT}2026-03;Rum {number}\n")).await;
+        put_csv(&node, &dataset, "x.csv", &format!("{RIGHT}2026-03;Rum {number}\n")).await;
     }
     let mut expected = editions(&node, dataset).await;
     expected.swap(0, 1);
@@ -323,13 +316,13 @@ async fn a_revert_at_the_limit_on_editions_deletes_none() {
 async fn removing_one_edition_covers_it_in_a_list_from_before_a_rename() {
     let node = empty_node();
     let dataset = publish(&node, "a", "").await;
-    put(&node, dataset, "x.csv", WRONG).await;
+    put_csv(&node, &dataset, "x.csv", WRONG).await;
     let mut outdated = Editions { dataset, files: view(&node, dataset).await.files };
-    put(&node, dataset, "y.csv&replaces=x.csv", RIGHT).await;
-    remove(&node, dataset, &format!("name=y.csv&edition={}", hash(WRONG))).await;
+    put_csv(&node, &dataset, "y.csv&replaces=x.csv", RIGHT).await;
+    remove(&node, dataset, &format!("name=y.csv&edition={}", file_id(WRONG))).await;
     node.index.reader().removals().of(&node.own).unwrap().strip(&mut outdated);
     assert_eq!(outdated.files, []);
-    assert_eq!(editions(&node, dataset).await, [hash(RIGHT)]);
+    assert_eq!(editions(&node, dataset).await, [file_id(RIGHT)]);
 }
 
 #[tokio::test]
@@ -337,11 +330,11 @@ async fn a_removal_can_be_repeated_as_one_for_personal_data() {
     let node = empty_node();
     let dataset = publish(&node, "a", "").await;
     for name in ["x.csv", "copy.csv"] {
-        put(&node, dataset, name, WRONG).await;
+        put_csv(&node, &dataset, name, WRONG).await;
     }
     remove(&node, dataset, "name=x.csv").await;
     remove(&node, dataset, "name=x.csv&personal_data=true").await;
-    assert!(node.publisher.is_removed_as_personal_data(&hash(WRONG)));
+    assert!(node.publisher.is_removed_as_personal_data(&file_id(WRONG)));
     assert_eq!(editions(&node, dataset).await, []);
 }
 
@@ -349,7 +342,7 @@ async fn a_removal_can_be_repeated_as_one_for_personal_data() {
 async fn the_trash_does_not_lift_a_restriction_from_after_the_file_came_there() {
     let node = empty_node();
     let dataset = publish(&node, "a", "").await;
-    put(&node, dataset, "x.csv", WRONG).await;
+    put_csv(&node, &dataset, "x.csv", WRONG).await;
     withdraw(&node, dataset).await;
     let restricted = "; <http://purl.org/dc/terms/accessRights> \
                       <http://publications.europa.eu/resource/authority/access-right/NON_PUBLIC>";
@@ -362,15 +355,15 @@ async fn the_trash_does_not_lift_a_restriction_from_after_the_file_came_there() 
 
 #[tokio::test]
 async fn an_expired_edition_is_removed_as_personal_data_by_its_hash_or_with_a_copy() {
-    for query in [format!("name=x.csv&edition={}", hash(WRONG)), "name=copy.csv".to_owned()] {
+    for query in [format!("name=x.csv&edition={}", file_id(WRONG)), "name=copy.csv".to_owned()] {
         let node = empty_node();
         let dataset = publish(&node, "a", "").await;
         for name in ["x.csv", "copy.csv"] {
-            put(&node, dataset, name, WRONG).await;
+            put_csv(&node, &dataset, name, WRONG).await;
         }
         let mut outdated = Editions { dataset, files: view(&node, dataset).await.files };
         for number in 0..12 {
-            put(&node, dataset, "x.csv", &format!("{RIGHT}2026-03;Rum {number}\n")).await;
+            put_csv(&node, &dataset, "x.csv", &format!("{RIGHT}2026-03;Rum {number}\n")).await;
         }
         remove(&node, dataset, &format!("{query}&personal_data=true")).await;
         node.index.reader().removals().of(&node.own).unwrap().strip(&mut outdated);
@@ -385,7 +378,7 @@ async fn an_ordinary_removal_from_a_slow_clock_spares_an_older_file_in_the_trash
 
     let node = empty_node();
     let dataset = publish(&node, "a", "").await;
-    put(&node, dataset, "x.csv", WRONG).await;
+    put_csv(&node, &dataset, "x.csv", WRONG).await;
     withdraw(&node, dataset).await;
     let retraction = Retraction::of_file(dataset, "x.csv", now(), false);
     node.index.reader().removals().change(&agency_of(1).0, |set| {
@@ -393,7 +386,7 @@ async fn an_ordinary_removal_from_a_slow_clock_spares_an_older_file_in_the_trash
         set.retract(&[retraction], Timestamp::default());
     });
     publish(&node, "a", "").await;
-    put(&node, dataset, "y.csv", RIGHT).await;
+    put_csv(&node, &dataset, "y.csv", RIGHT).await;
     remove(&node, dataset, "name=y.csv").await;
     assert_eq!(trashed(&node).await, 1);
 }
@@ -404,7 +397,7 @@ async fn the_trash_says_that_a_restored_file_may_lack_later_changes() {
 
     let node = empty_node();
     let dataset = publish(&node, "a", "").await;
-    put(&node, dataset, "x.csv", WRONG).await;
+    put_csv(&node, &dataset, "x.csv", WRONG).await;
     for (backed_up_at, is_outdated) in [(Timestamp::default(), true), (now(), false)] {
         withdraw(&node, dataset).await;
         RestorePoint::record(node.dir.path(), backed_up_at).unwrap();
@@ -420,14 +413,14 @@ async fn personal_data_is_removed_from_copies_of_expired_editions_but_not_of_an_
         let node = empty_node();
         let dataset = publish(&node, "a", "").await;
         let other = publish(&node, "b", "").await;
-        put(&node, dataset, "x.csv", WRONG).await;
-        put(&node, other, "copy.csv", WRONG).await;
+        put_csv(&node, &dataset, "x.csv", WRONG).await;
+        put_csv(&node, &other, "copy.csv", WRONG).await;
         for number in 0..12 {
-            put(&node, dataset, "x.csv", &format!("{RIGHT}2026-03;Rum {number}\n")).await;
+            put_csv(&node, &dataset, "x.csv", &format!("{RIGHT}2026-03;Rum {number}\n")).await;
         }
         if is_replaced {
             remove(&node, dataset, "name=x.csv").await;
-            put(&node, dataset, "x.csv", RIGHT).await;
+            put_csv(&node, &dataset, "x.csv", RIGHT).await;
         }
         remove(&node, dataset, "name=x.csv&personal_data=true").await;
         assert_eq!(editions(&node, other).await.len(), copies_left);
@@ -439,12 +432,12 @@ async fn a_removal_to_the_trash_can_be_undone_until_it_is_erased() {
     for erasure in ["name=x.csv", "name=x.csv&personal_data=true&trash=true"] {
         let node = empty_node();
         let dataset = publish(&node, "a", "").await;
-        put(&node, dataset, "x.csv", WRONG).await;
-        put(&node, dataset, "x.csv", RIGHT).await;
+        put_csv(&node, &dataset, "x.csv", WRONG).await;
+        put_csv(&node, &dataset, "x.csv", RIGHT).await;
         remove(&node, dataset, "name=x.csv&trash=true").await;
         assert_eq!((editions(&node, dataset).await, trashed(&node).await), (vec![], 1));
         assert_eq!(restore(&node).await, StatusCode::OK);
-        assert_eq!(editions(&node, dataset).await, [hash(RIGHT), hash(WRONG)]);
+        assert_eq!(editions(&node, dataset).await, [file_id(RIGHT), file_id(WRONG)]);
 
         remove(&node, dataset, "name=x.csv&trash=true").await;
         remove(&node, dataset, erasure).await;
@@ -457,12 +450,13 @@ async fn an_edition_returns_from_the_trash_to_its_former_place() {
     for removed in [RIGHT, WRONG] {
         let node = empty_node();
         let dataset = publish(&node, "a", "").await;
-        put(&node, dataset, "x.csv", WRONG).await;
-        put(&node, dataset, "x.csv", RIGHT).await;
-        remove(&node, dataset, &format!("name=x.csv&trash=true&edition={}", hash(removed))).await;
+        put_csv(&node, &dataset, "x.csv", WRONG).await;
+        put_csv(&node, &dataset, "x.csv", RIGHT).await;
+        remove(&node, dataset, &format!("name=x.csv&trash=true&edition={}", file_id(removed)))
+            .await;
         assert_eq!(restore(&node).await, StatusCode::OK);
-        assert_eq!(editions(&node, dataset).await, [hash(RIGHT), hash(WRONG)]);
-        let url = format!("/dataset/{dataset}/file/x.csv?edition={}", hash(removed));
+        assert_eq!(editions(&node, dataset).await, [file_id(RIGHT), file_id(WRONG)]);
+        let url = format!("/dataset/{dataset}/file/x.csv?edition={}", file_id(removed));
         assert_eq!(get(&node, &url).await.text(), removed);
     }
 }
@@ -471,12 +465,12 @@ async fn an_edition_returns_from_the_trash_to_its_former_place() {
 async fn uploading_a_lost_earlier_edition_only_repairs_it() {
     let node = empty_node();
     let dataset = publish(&node, "a", "").await;
-    put(&node, dataset, "x.csv", WRONG).await;
-    put(&node, dataset, "x.csv", RIGHT).await;
-    std::fs::remove_file(node.dir.path().join("files").join(hash(WRONG).to_string())).unwrap();
-    put(&node, dataset, "x.csv", WRONG).await;
-    assert_eq!(editions(&node, dataset).await, [hash(RIGHT), hash(WRONG)]);
-    let earlier = format!("/dataset/{dataset}/file/x.csv?edition={}", hash(WRONG));
+    put_csv(&node, &dataset, "x.csv", WRONG).await;
+    put_csv(&node, &dataset, "x.csv", RIGHT).await;
+    std::fs::remove_file(node.dir.path().join("files").join(file_id(WRONG).to_string())).unwrap();
+    put_csv(&node, &dataset, "x.csv", WRONG).await;
+    assert_eq!(editions(&node, dataset).await, [file_id(RIGHT), file_id(WRONG)]);
+    let earlier = format!("/dataset/{dataset}/file/x.csv?edition={}", file_id(WRONG));
     assert_eq!(get(&node, &earlier).await.text(), WRONG);
 }
 
@@ -494,7 +488,7 @@ async fn a_removal_of_personal_data_names_the_backups_that_may_have_them() {
         receipt.save(data).unwrap();
     };
     back_up("before.tar", Timestamp::from_millis(1));
-    put(&node, dataset, "x.csv", WRONG).await;
+    put_csv(&node, &dataset, "x.csv", WRONG).await;
     back_up("after.tar", now());
     let browser = Browser::sign_in(&node).await;
     let id = dataset.to_string();

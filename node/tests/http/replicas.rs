@@ -22,6 +22,7 @@ use serde_json::{Value, json};
 use tokio::sync::{mpsc, watch};
 
 use super::fixture::{Node, node};
+use super::requests::put_csv;
 use super::share::Browser;
 use super::{Answer, get, send, write};
 
@@ -96,16 +97,15 @@ fn other_offers_room(node: &Node) {
 }
 
 /// Shares a file with one of the agency's datasets, and returns the dataset's id.
-async fn put(node: &Node, name: &str, content: &str) -> EntityId {
+async fn share_with_baths(node: &Node, name: &str, content: &str) -> EntityId {
     let id = EntityId::of(&node.own, BATHS);
-    let path = format!("/api/v1/datasets/{id}/files?name={name}");
-    assert_eq!(write(node, "POST", &path, "text/csv", content).await.status, StatusCode::OK);
+    put_csv(node, &id, name, content).await;
     id
 }
 
 /// Shares [`SAMPLES`] as the other agency, and returns the dataset's id.
 async fn other_shares(node: &Node) -> EntityId {
-    let own = put(node, "prover.csv", SAMPLES).await;
+    let own = share_with_baths(node, "prover.csv", SAMPLES).await;
     let view: DatasetView = get(node, &format!("/api/v1/datasets/{own}")).await.json();
     let dataset = EntityId::of(&node.other, FLOWS);
     let editions = Editions { dataset, files: view.files };
@@ -140,7 +140,7 @@ async fn check(node: &Node, name: &str) -> Value {
 #[tokio::test]
 async fn a_lone_node_states_its_shortfall_without_a_warning() {
     let (node, _) = start();
-    let id = put(&node, "prover.csv", SAMPLES).await;
+    let id = share_with_baths(&node, "prover.csv", SAMPLES).await;
     let path = format!("datasets/{id}/replicas");
     let file =
         &until(&node, &path, "/files/0/shortfall", json!("too-few-offers")).await["files"][0];
@@ -164,8 +164,8 @@ async fn a_lone_node_states_its_shortfall_without_a_warning() {
 async fn holders_and_shortfalls_are_reported_and_never_reused_from_a_cache() {
     let (node, _) = start();
     other_offers_room(&node);
-    let id = put(&node, "prover.csv", SAMPLES).await;
-    put(&node, "platser.csv", "Plats\nAlsjön\n").await;
+    let id = share_with_baths(&node, "prover.csv", SAMPLES).await;
+    share_with_baths(&node, "platser.csv", "Plats\nAlsjön\n").await;
     let path = format!("datasets/{id}/replicas");
     until(&node, &path, "/files/0/holders/0/name", json!(OTHER_NAME)).await;
     let full = &until(&node, &path, "/files/1/others/0/state", json!("full")).await["files"][1];
@@ -195,7 +195,7 @@ async fn holders_and_shortfalls_are_reported_and_never_reused_from_a_cache() {
 async fn a_removal_waits_until_the_holder_confirms_it() {
     let (node, confirms) = start();
     other_offers_room(&node);
-    let id = put(&node, "prover.csv", SAMPLES).await;
+    let id = share_with_baths(&node, "prover.csv", SAMPLES).await;
     until(&node, &format!("datasets/{id}/replicas"), "/files/0/replicas", json!(1)).await;
     call(&node, "DELETE", &format!("datasets/{id}/files?name=prover.csv"), "").await;
     let waiting = format!("replicas/removals?unconfirmed&dataset={}", id.short());

@@ -1,7 +1,10 @@
 //! Requests and assertions that several test modules share.
 
+use std::fmt::Display;
+
 use axum::body::Body;
 use axum::http::{Request, StatusCode};
+use dela_protocol::id::{EntityId, FileId};
 use serde_json::Value;
 
 use super::fixture::Node;
@@ -27,6 +30,40 @@ pub(super) async fn get_with(node: &Node, path: &str, headers: &[(&str, &str)]) 
 /// Sends a request with the operator's token and no body.
 pub(super) async fn call(node: &Node, method: &str, path: &str) -> Answer {
     write(node, method, path, "application/json", "").await
+}
+
+/// Uploads a file with the operator's token. The query names the file, and may have options.
+pub(super) async fn try_put_file(
+    node: &Node,
+    dataset: &impl Display,
+    query: &str,
+    media_type: &str,
+    content: &str,
+) -> Answer {
+    let path = format!("/api/v1/datasets/{dataset}/files?{query}");
+    write(node, "POST", &path, media_type, content).await
+}
+
+/// Uploads a CSV file, as [`try_put_file`] does.
+pub(super) async fn try_put_csv(
+    node: &Node,
+    dataset: &impl Display,
+    query: &str,
+    content: &str,
+) -> Answer {
+    try_put_file(node, dataset, query, "text/csv", content).await
+}
+
+/// Uploads a CSV file under this name, which options may follow. The status must be 200.
+pub(super) async fn put_csv(
+    node: &Node,
+    dataset: &impl Display,
+    name: &str,
+    content: &str,
+) -> Answer {
+    let answer = try_put_csv(node, dataset, &format!("name={name}"), content).await;
+    assert_eq!(answer.status, StatusCode::OK, "{}", answer.text());
+    answer
 }
 
 /// Follows a link, which may have a fragment, and returns the page. The status must be 200.
@@ -60,4 +97,14 @@ pub(super) fn between<'a>(text: &'a str, start: &str, end: &str) -> &'a str {
 pub(super) fn address_of(name: &str) -> String {
     let hash = dela_protocol::removal::name_hash(name);
     format!("t-{}", data_encoding::HEXLOWER.encode(&hash.as_bytes()[..5]))
+}
+
+/// Returns the id of the node's own dataset with the IRI `https://data.example.org/{name}`.
+pub(super) fn dataset_id(node: &Node, name: &str) -> EntityId {
+    EntityId::of(&node.own, &format!("https://data.example.org/{name}"))
+}
+
+/// Returns the id of a file with this content.
+pub(super) fn file_id(content: &str) -> FileId {
+    FileId::from_bytes(*blake3::hash(content.as_bytes()).as_bytes())
 }

@@ -6,9 +6,9 @@ use axum::http::StatusCode;
 use dela_protocol::api::{DatasetView, SearchPage};
 
 use super::fixture::{Node, node};
-use super::requests::assert_has;
+use super::requests::{assert_has, try_put_file};
 use super::share::{Browser, cycles, hidden_field};
-use super::{Answer, get, id_of, write};
+use super::{Answer, get, id_of};
 
 mod ticks;
 
@@ -22,13 +22,13 @@ const PUBLISH: &str = "id=\"publish\"";
 const VISITS: &str = "Bad;Besök\nÅviken;120\nAlsjön;45\nBergtjärn;80\n";
 
 /// A signed-in clerk who works on one of the agency's datasets.
-struct Clerk<'a> {
+struct ReviewingClerk<'a> {
     node: &'a Node,
     browser: Browser<'a>,
     dataset: String,
 }
 
-impl<'a> Clerk<'a> {
+impl<'a> ReviewingClerk<'a> {
     async fn new(node: &'a Node) -> Self {
         let own = get(node, &format!("/api/v1/datasets?agency={}&kind=dataset", node.own)).await;
         let dataset = own.json::<SearchPage>().datasets[0].id.to_string();
@@ -70,9 +70,10 @@ impl<'a> Clerk<'a> {
     }
 
     /// Shares a file as a program does, without a review.
-    async fn put(&self, name: &str, content: &str) {
-        let path = format!("/api/v1/datasets/{}/files?name={name}", self.dataset);
-        let answer = write(self.node, "POST", &path, "application/octet-stream", content).await;
+    async fn share_unreviewed(&self, name: &str, content: &str) {
+        let query = format!("name={name}");
+        let media_type = "application/octet-stream";
+        let answer = try_put_file(self.node, &self.dataset, &query, media_type, content).await;
         assert_eq!(answer.status, StatusCode::OK, "{}", answer.text());
     }
 
@@ -107,7 +108,7 @@ fn assert_lacks(page: &str, texts: &[&str]) {
 #[tokio::test]
 async fn one_click_confirms_the_table_and_the_chart_that_were_shown() {
     let node = node();
-    let clerk = Clerk::new(&node).await;
+    let clerk = ReviewingClerk::new(&node).await;
     let review = clerk.upload("bad.csv", VISITS).await;
     assert_has(&review, &["Åviken</td>", CHART, PUBLISH]);
     assert_eq!(clerk.files().await, []);
@@ -121,7 +122,7 @@ async fn one_click_confirms_the_table_and_the_chart_that_were_shown() {
 #[tokio::test]
 async fn a_reading_that_was_not_the_one_shown_is_not_confirmed() {
     let node = node();
-    let clerk = Clerk::new(&node).await;
+    let clerk = ReviewingClerk::new(&node).await;
     let shown = hidden_field(&clerk.upload("bad.csv", VISITS).await, "shown");
     clerk.correct(&[("candidate", "none")]).await;
     assert_has(&clerk.submit(SHARE, &[("shown", &shown)]).await, &["Check it again"]);
@@ -133,7 +134,7 @@ async fn a_reading_that_was_not_the_one_shown_is_not_confirmed() {
 #[tokio::test]
 async fn the_header_the_units_and_the_notes_are_corrected() {
     let node = node();
-    let clerk = Clerk::new(&node).await;
+    let clerk = ReviewingClerk::new(&node).await;
     let file = "Provby;Miljökontoret\n\nBad;Djup\n;meter\nÅviken;12\nAlsjön;4\nOsäkert;7\n";
     clerk.upload("djup.csv", file).await;
     assert_has(
@@ -153,7 +154,7 @@ async fn the_header_the_units_and_the_notes_are_corrected() {
 #[tokio::test]
 async fn the_delimiter_and_the_main_list_are_chosen() {
     let node = node();
-    let clerk = Clerk::new(&node).await;
+    let clerk = ReviewingClerk::new(&node).await;
     clerk.upload("namn.csv", "Efternamn, förnamn\nProv, Eva\nTest, Bo\n").await;
     clerk.correct(&[("encoding", "utf-8"), ("delimiter", "none")]).await;
     assert_has(
@@ -173,7 +174,7 @@ async fn the_delimiter_and_the_main_list_are_chosen() {
 #[tokio::test]
 async fn an_ambiguous_column_keeps_its_warning_until_a_reading_is_chosen() {
     let node = node();
-    let clerk = Clerk::new(&node).await;
+    let clerk = ReviewingClerk::new(&node).await;
     let file = "Bad;Dag\nÅviken;01/02/2025\nAlsjön;03/04/2025\n";
     assert_has(&clerk.upload("prov.csv", file).await, &["Please note"]);
     let form = clerk.corrections("").await;
@@ -200,7 +201,7 @@ async fn an_ambiguous_column_keeps_its_warning_until_a_reading_is_chosen() {
 #[tokio::test]
 async fn a_sum_is_drawn_once_it_is_chosen_and_leaves_out_the_total() {
     let node = node();
-    let clerk = Clerk::new(&node).await;
+    let clerk = ReviewingClerk::new(&node).await;
     let file = "Skola;Vara;Belopp\nNorra;Mat;100\nNorra;Mat;11\nSödra;Mat;200\nSödra;Bok;22\n\
                 Nämnden;Mat;311\nNämnden;Bok;22\n";
     clerk.upload("inkop.csv", file).await;
@@ -226,7 +227,7 @@ async fn a_sum_is_drawn_once_it_is_chosen_and_leaves_out_the_total() {
 #[tokio::test]
 async fn a_wide_table_is_corrected_some_columns_at_a_time() {
     let node = node();
-    let clerk = Clerk::new(&node).await;
+    let clerk = ReviewingClerk::new(&node).await;
     let mut rows = ["Bad".to_owned(), "Åviken".to_owned(), "Alsjön".to_owned()];
     for column in 1..250 {
         write!(rows[0], ";Mått {column}").unwrap();
@@ -246,9 +247,9 @@ async fn a_wide_table_is_corrected_some_columns_at_a_time() {
 #[tokio::test]
 async fn a_file_with_another_name_waits_for_the_answer_whether_it_replaces_one() {
     let node = node();
-    let clerk = Clerk::new(&node).await;
-    clerk.put("schema.csv", "Dag;Tid\nMåndag;8\nTisdag;9\n").await;
-    clerk.put("bad_2024_11.csv", VISITS).await;
+    let clerk = ReviewingClerk::new(&node).await;
+    clerk.share_unreviewed("schema.csv", "Dag;Tid\nMåndag;8\nTisdag;9\n").await;
+    clerk.share_unreviewed("bad_2024_11.csv", VISITS).await;
     let corrected = "Bad;Besök\nÅviken;121\nAlsjön;45\nNyvik;7\n";
     let page = clerk.upload("bad_2024_12.csv", corrected).await;
     let place = |name: &str| page.find(&format!("Yes, it replaces {name}")).unwrap();
@@ -279,7 +280,7 @@ async fn a_file_with_another_name_waits_for_the_answer_whether_it_replaces_one()
 #[tokio::test]
 async fn a_correction_that_deletes_text_offers_to_delete_the_earlier_edition() {
     let node = node();
-    let clerk = Clerk::new(&node).await;
+    let clerk = ReviewingClerk::new(&node).await;
     clerk.share("bad.csv", "Id;Bad;Kommentar\n1;Åviken;\n2;Alsjön;Vakten är sjuk\n").await;
     clerk.upload("bad.csv", "Id;Bad;Kommentar\n1;Åviken;\n2;Alsjön;\n").await;
     assert_has(&clerk.submit(SHARE, &[]).await, &["still in the earlier edition"]);
@@ -290,7 +291,7 @@ async fn a_correction_that_deletes_text_offers_to_delete_the_earlier_edition() {
 #[tokio::test]
 async fn a_new_edition_that_no_longer_fits_is_accepted_only_with_its_new_reading() {
     let node = node();
-    let clerk = Clerk::new(&node).await;
+    let clerk = ReviewingClerk::new(&node).await;
     clerk.share("bad.csv", VISITS).await;
     let page = clerk.upload("bad.csv", &VISITS.replace("Besök", "Antal gäster")).await;
     assert_has(&page, &["The file replaces bad.csv", "does not fit the settings", "New columns:"]);
@@ -308,7 +309,7 @@ async fn a_new_edition_that_no_longer_fits_is_accepted_only_with_its_new_reading
 #[tokio::test]
 async fn the_file_of_a_new_dataset_is_corrected_without_losing_the_form() {
     let node = node();
-    let clerk = Clerk::new(&node).await;
+    let clerk = ReviewingClerk::new(&node).await;
     let browser = &clerk.browser;
     let form = clerk.page(&browser.begin_with_file("", "bad.csv", VISITS).await).await;
     assert_has(&form, &[CHART]);
@@ -329,13 +330,13 @@ async fn the_file_of_a_new_dataset_is_corrected_without_losing_the_form() {
 #[tokio::test]
 async fn the_public_sees_odd_cells_rows_left_out_and_why_a_file_has_no_table() {
     let node = node();
-    let clerk = Clerk::new(&node).await;
+    let clerk = ReviewingClerk::new(&node).await;
     let mut file = "Prov;Halt\nFörsta;<0,5\n".to_owned();
     for number in 1..=20 {
         writeln!(file, "Prov {number};{number},5").unwrap();
     }
-    clerk.put("halt.csv", &file).await;
-    clerk.put("rapport.pdf", "%PDF-1.7 \u{1}").await;
+    clerk.share_unreviewed("halt.csv", &file).await;
+    clerk.share_unreviewed("rapport.pdf", "%PDF-1.7 \u{1}").await;
     let odd = ["<mark class=\"odd\">&lt;0,5", "left out of comparisons and sums", INFERRED];
     let page = clerk.public("", "").await;
     assert_has(&page, &odd);
@@ -348,7 +349,7 @@ async fn the_public_sees_odd_cells_rows_left_out_and_why_a_file_has_no_table() {
 #[tokio::test]
 async fn every_row_and_the_text_of_new_and_sparse_columns_can_be_read_before_sharing() {
     let node = node();
-    let clerk = Clerk::new(&node).await;
+    let clerk = ReviewingClerk::new(&node).await;
     let mut old = "Bad;Besök;Anm\n".to_owned();
     let mut new = "Bad;Besök;Anm;Vakt\n".to_owned();
     for row in 1..=250 {
@@ -377,7 +378,7 @@ async fn every_row_and_the_text_of_new_and_sparse_columns_can_be_read_before_sha
 #[tokio::test]
 async fn a_chart_that_needs_a_choice_is_offered_to_the_publisher() {
     let node = node();
-    let clerk = Clerk::new(&node).await;
+    let clerk = ReviewingClerk::new(&node).await;
     let file = |year: u32| {
         format!(
             "År;Ort;Kön;Antal\n{year};Aby;män;5\n{year};Aby;kvinnor;6\n{year};Beby;män;20\n{year};Beby;kvinnor;23\n"
@@ -390,7 +391,7 @@ async fn a_chart_that_needs_a_choice_is_offered_to_the_publisher() {
     let review = clerk.correct(&[("candidate", "0")]).await;
     assert_lacks(&review, &["No chart is shown."]);
     clerk.accept().await;
-    clerk.put("folk.csv", &file(2025)).await;
+    clerk.share_unreviewed("folk.csv", &file(2025)).await;
     assert_eq!(clerk.public("/chart.csv", "").await, "Ort,Sum of Antal\r\nBeby,43\r\nAby,11\r\n");
     assert_has(&clerk.public("", "").await, &[CONFIRMED, "År = 2025"]);
 }
@@ -398,7 +399,7 @@ async fn a_chart_that_needs_a_choice_is_offered_to_the_publisher() {
 #[tokio::test]
 async fn a_stated_convention_and_a_denied_total_hold_for_the_next_edition() {
     let node = node();
-    let clerk = Clerk::new(&node).await;
+    let clerk = ReviewingClerk::new(&node).await;
     let file = "Nämnd;Hus;Belopp\nSkola;Ek;100\n;Al;200\nOmsorg;Bok;400\n;Lind;700\n";
     assert_has(&clerk.upload("a.csv", file).await, &["may also hold for the empty cells"]);
     let form = clerk.corrections("&view=column-1").await;
@@ -416,7 +417,7 @@ async fn a_stated_convention_and_a_denied_total_hold_for_the_next_edition() {
         ])
         .await;
     clerk.accept().await;
-    clerk.put("a.csv", &file.replace("Omsorg", "Vård")).await;
+    clerk.share_unreviewed("a.csv", &file.replace("Omsorg", "Vård")).await;
     assert_has(&clerk.csv().await, &["Skola,Al,200", "Vård,Lind,700"]);
     assert_has(&clerk.public("/chart.csv", "").await, &["Lind,700"]);
     assert_lacks(&clerk.public("/table", "&Belopp__sum").await, &["looks like a total"]);
@@ -426,7 +427,7 @@ async fn a_stated_convention_and_a_denied_total_hold_for_the_next_edition() {
 #[tokio::test]
 async fn a_range_and_a_title_hold_for_the_next_edition() {
     let node = node();
-    let clerk = Clerk::new(&node).await;
+    let clerk = ReviewingClerk::new(&node).await;
     let file = "Skola;Elever;;Förskola;Barn\nNorr;320;;Ekorren;45\nSöder;410;;Myran;38\n";
     assert_has(&clerk.upload("skolor.csv", file).await, &["In column D, another table"]);
     let refused = clerk.correct(&[("range", "D1")]).await;
@@ -452,7 +453,7 @@ async fn a_range_and_a_title_hold_for_the_next_edition() {
 #[tokio::test]
 async fn a_chart_title_with_a_year_ends_with_its_edition() {
     let node = node();
-    let clerk = Clerk::new(&node).await;
+    let clerk = ReviewingClerk::new(&node).await;
     let file = "Förskola;Barn\nEkorren;45\nMyran;38\n";
     clerk.upload("barn.csv", file).await;
     clerk
@@ -472,7 +473,7 @@ async fn a_chart_title_with_a_year_ends_with_its_edition() {
 #[tokio::test]
 async fn every_table_is_listed_and_keeps_its_correction() {
     let node = node();
-    let clerk = Clerk::new(&node).await;
+    let clerk = ReviewingClerk::new(&node).await;
     let table = "<table><tr><th>Bad<th>Besök<tr><td>Åviken<td>120\
         <tr><td>Alsjön<td>45<tr><td>Rest<td>8</table>";
     clerk.upload("bad.xls", &format!("<html><body>{}</body></html>", table.repeat(12))).await;

@@ -10,15 +10,11 @@ use dela_protocol::table_schema::FileSchemas;
 use serde_json::{Value, json};
 
 use super::fixture::{Node, TOKEN, empty_node};
-use super::requests::ok;
+use super::requests::{dataset_id, ok, try_put_csv};
 use super::{Answer, get, send, write};
 
 const AMBIGUOUS: &str = "Plats,Halt\nÅviken,\"1,250\"\nAlsjön,\"2,500\"\n";
 const NEXT_MONTH: &str = "Plats,Halt\nÅviken,\"1,750\"\nAlsjön,\"2,500\"\nEkudden,\"3,125\"\n";
-
-fn id(node: &Node, name: &str) -> EntityId {
-    EntityId::of(&node.own, &format!("https://data.example.org/{name}"))
-}
 
 async fn describe(node: &Node, name: &str, more: &str) {
     let turtle = format!(
@@ -37,11 +33,11 @@ async fn sharing(file: &str) -> (Node, Value) {
 }
 
 fn path(node: &Node, rest: &str) -> String {
-    format!("/api/v1/datasets/{}/{rest}", id(node, "bad"))
+    format!("/api/v1/datasets/{}/{rest}", dataset_id(node, "bad"))
 }
 
 async fn put(node: &Node, query: &str, file: &str) -> Answer {
-    write(node, "POST", &path(node, &format!("files?{query}")), "text/csv", file).await
+    try_put_csv(node, &dataset_id(node, "bad"), query, file).await
 }
 
 async fn read(node: &Node, rest: &str) -> Value {
@@ -66,7 +62,7 @@ fn codes(warnings: &Value, field: &str) -> Vec<String> {
 }
 
 fn record(node: &Node, name: &str) -> Record {
-    let entity = EntityId::of(&node.own, &FileSchemas::iri(&id(node, "bad"), name));
+    let entity = EntityId::of(&node.own, &FileSchemas::iri(&dataset_id(node, "bad"), name));
     node.index.reader().newest(&entity).unwrap().unwrap()
 }
 
@@ -212,7 +208,7 @@ async fn two_datasets_with_the_same_bytes_each_get_their_own_reading() {
     let (node, _) = sharing(AMBIGUOUS).await;
     ok(&set(&node, "", &decimal_comma()).await);
     describe(&node, "annat", "").await;
-    let other = format!("/api/v1/datasets/{}", id(&node, "annat"));
+    let other = format!("/api/v1/datasets/{}", dataset_id(&node, "annat"));
     ok(&write(&node, "POST", &format!("{other}/files?name=b.csv"), "text/csv", AMBIGUOUS).await);
     for _ in 0..2 {
         assert_eq!(read(&node, "rows").await["rows"][0]["Halt"], 1.25);
@@ -273,7 +269,7 @@ async fn a_schema_goes_with_its_edition_and_comes_back_from_the_trash() {
 /// Shares a file as release 0.1.0 did: with these outlines, and without a schema.
 async fn shared_by_release(file: &str, outlines: &[(&[&str], &[&str])]) -> Node {
     let (node, _) = sharing(file).await;
-    let dataset = id(&node, "bad");
+    let dataset = dataset_id(&node, "bad");
     let mut files =
         get(&node, &format!("/api/v1/datasets/{dataset}")).await.json::<DatasetView>().files;
     let texts = |texts: &[&str]| texts.iter().map(|text| (*text).to_owned()).collect::<Vec<_>>();
@@ -304,7 +300,7 @@ async fn an_edition_of_the_release_keeps_its_column_names_until_a_schema_is_conf
         ok(&put(&node, "name=prover.csv", file).await);
     }
     assert_eq!(read(&node, "files").await["files"][0]["warnings"][0]["rule"], "read-differently");
-    let page = get(&node, &format!("/dataset/{}", id(&node, "bad"))).await.text();
+    let page = get(&node, &format!("/dataset/{}", dataset_id(&node, "bad"))).await.text();
     assert!(!page.contains("<figure"), "{page}");
 
     let schema = json!({ "fields": [{ "name": "region" }, { "name": "2024", "type": "integer" }] });

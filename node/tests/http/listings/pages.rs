@@ -3,14 +3,8 @@
 use dela_protocol::id::EntityId;
 
 use super::{CC0, LEDGER, Lister, PREFIXES, catalogue, get, iri};
+use crate::http::requests::assert_has;
 use crate::http::share::Browser;
-
-#[track_caller]
-fn has(page: &str, texts: &[&str]) {
-    for text in texts {
-        assert!(page.contains(text), "{text} is missing from {page}");
-    }
-}
 
 #[tokio::test]
 async fn pages_name_the_publisher_first_and_give_no_badge() {
@@ -19,23 +13,23 @@ async fn pages_name_the_publisher_first_and_give_no_badge() {
     let page = async |path: &str| get(&lister.node, &format!("{path}lang=en")).await.text();
 
     let dataset = page(&format!("/dataset/{id}?")).await;
-    has(&dataset, &["Grannby kommun</a>, listed by ", "mailto:data@grannby.example"]);
+    assert_has(&dataset, &["Grannby kommun</a>, listed by ", "mailto:data@grannby.example"]);
     assert!(!dataset.contains("Verified source") && !dataset.contains("of 405"), "{dataset}");
-    has(&page("/search?q=reskontra&").await, &["Grannby kommun, listed by "]);
-    has(
+    assert_has(&page("/search?q=reskontra&").await, &["Grannby kommun, listed by "]);
+    assert_has(
         &page(&format!("/search?listed_by={}&", lister.node.own)).await,
         &["listed by Sjöviks kommun"],
     );
-    has(
+    assert_has(
         &page(&format!("/dataset/{id}/embed?")).await,
         &["Grannby kommun, listed by Sjöviks kommun"],
     );
 
-    has(&page("/organisations?").await, &["Grannby kommun</a>", "Sjöviks kommun</a>"]);
+    assert_has(&page("/organisations?").await, &["Grannby kommun</a>", "Sjöviks kommun</a>"]);
     let found = page("/organisations?q=SJOVIK&").await;
     assert!(found.contains("Sjöviks kommun</a>") && !found.contains("Grannby"), "{found}");
     let own_page = page("/organisations?name=Grannby+kommun&").await;
-    has(&own_page, &["data@grannby.example", &format!("/dataset/{id}")]);
+    assert_has(&own_page, &["data@grannby.example", &format!("/dataset/{id}")]);
 }
 
 #[tokio::test]
@@ -47,12 +41,12 @@ async fn a_question_about_others_data_leads_to_their_publisher() {
     let form = async |id: &str| get(node, &format!("/ask?lang=en&about={id}")).await.text();
 
     let listed = form(&lister.id("grannby").to_string()).await;
-    has(
+    assert_has(
         &listed,
         &["belongs to <strong>Grannby kommun", "mailto:data@grannby.example", "is not forwarded"],
     );
     let others = form(&EntityId::of(&node.other, &iri("alv")).to_string()).await;
-    has(&others, &["belongs to <strong>Myndigheten för älvar"]);
+    assert_has(&others, &["belongs to <strong>Myndigheten för älvar"]);
     let own = lister.hits(&format!("agency={}", node.own)).await.remove(0);
     assert!(!form(own["id"].as_str().unwrap()).await.contains("belongs to"));
 }
@@ -65,7 +59,7 @@ async fn the_page_asks_whose_catalogue_it_is_and_then_manages_it() {
     let mut fields = vec![("address", &*address), ("every", "360"), ("grace", "72")];
     let browser = Browser::sign_in(&lister.node).await;
     let asked = browser.follow(&browser.post("/share/sources?lang=en", &fields).await).await.text();
-    has(&asked, &["Choose whose catalogue it is", "Grannby kommun (1)", &address]);
+    assert_has(&asked, &["Choose whose catalogue it is", "Grannby kommun (1)", &address]);
     assert_eq!(lister.read("sources").await["sources"].as_array().unwrap().len(), 0);
 
     fields.extend([
@@ -81,22 +75,22 @@ async fn the_page_asks_whose_catalogue_it_is_and_then_manages_it() {
 
     let browser = Browser::sign_in(&lister.node).await;
     let id = lister.id("grannby").to_string();
-    has(&browser.get("/share/sources?lang=en").await.text(), &["Listed datasets"]);
-    has(
+    assert_has(&browser.get("/share/sources?lang=en").await.text(), &["Listed datasets"]);
+    assert_has(
         &browser.get("/share/organisations?lang=en").await.text(),
         &["Similar to a specification", "Copied", &id],
     );
     let attach = [("dataset", &*id), ("specification", &*lister.specification)];
     browser.follow(&browser.post("/share/organisations/attach", &attach).await).await;
     assert_eq!(lister.sums().await.0, ["Grannby kommun 14"]);
-    has(
+    assert_has(
         &browser.get(&format!("/share/files?lang=en&dataset={id}")).await.text(),
         &["You only list", "Supplier ledger"],
     );
 
     let refused = browser.post("/share/organisations/exclude", &[("organisation", "Granby")]).await;
     assert_eq!(refused.status, 422);
-    has(&refused.text(), &["value=\"Granby\""]);
+    assert_has(&refused.text(), &["value=\"Granby\""]);
     browser
         .follow(
             &browser

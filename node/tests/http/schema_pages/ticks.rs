@@ -2,11 +2,11 @@
 
 use super::super::requests::between;
 use super::super::share::untouched;
-use super::{Clerk, PUBLISH, REVIEW, SHARE, assert_has, assert_lacks, get, node};
+use super::{PUBLISH, REVIEW, ReviewingClerk, SHARE, assert_has, assert_lacks, get, node};
 
 const PREMISES: &str = "Lokal;Hyra;Hyresgäst\nSal 1;900;Prov Provsson\nSal 2;931;Test Testsson\n";
 
-impl Clerk<'_> {
+impl ReviewingClerk<'_> {
     /// Presses a button of the review as a browser would. A change to an empty value unticks a box.
     async fn press(&self, page: &str, button: &str, changes: &[(&str, &str)]) -> String {
         let all = untouched(page);
@@ -28,7 +28,7 @@ impl Clerk<'_> {
 #[tokio::test]
 async fn one_press_leaves_out_a_column_and_keeps_the_settings_of_the_others() {
     let node = node();
-    let clerk = Clerk::new(&node).await;
+    let clerk = ReviewingClerk::new(&node).await;
     let review = clerk.upload("lokaler.csv", PREMISES).await;
     let done = clerk.press(&review, "publish", &[("publish-0", ""), ("c1-unit", "kr")]).await;
     assert_has(&done, &["The file has been published."]);
@@ -44,7 +44,7 @@ async fn one_press_leaves_out_a_column_and_keeps_the_settings_of_the_others() {
 #[tokio::test]
 async fn a_column_can_be_ticked_again_until_the_file_is_published() {
     let node = node();
-    let clerk = Clerk::new(&node).await;
+    let clerk = ReviewingClerk::new(&node).await;
     let review = clerk.upload("lokaler.csv", PREMISES).await;
     let review = clerk.press(&review, "go:view=layout", &[("publish-2", "")]).await;
     assert_lacks(&review, &["Provsson"]);
@@ -58,7 +58,7 @@ async fn a_column_can_be_ticked_again_until_the_file_is_published() {
 #[tokio::test]
 async fn a_file_without_a_ticked_column_is_not_published() {
     let node = node();
-    let clerk = Clerk::new(&node).await;
+    let clerk = ReviewingClerk::new(&node).await;
     let review = clerk.upload("lokaler.csv", PREMISES).await;
     clerk
         .press(&review, "publish", &[("publish-0", ""), ("publish-1", ""), ("publish-2", "")])
@@ -69,7 +69,7 @@ async fn a_file_without_a_ticked_column_is_not_published() {
 #[tokio::test]
 async fn identity_numbers_are_marked_and_left_out_with_the_unticked_columns() {
     let node = node();
-    let clerk = Clerk::new(&node).await;
+    let clerk = ReviewingClerk::new(&node).await;
     let file = "Klubb;Belopp;Ombud;Personnummer\nÖSK;900;Tolvan;19121212-1212\nIFK;400;Ingen;\n";
     let review = clerk.upload("bidrag.csv", file).await;
     assert_has(&review, &["id=\"first-mark\">19121212-1212", "Leave out these columns"]);
@@ -82,7 +82,7 @@ async fn identity_numbers_are_marked_and_left_out_with_the_unticked_columns() {
 #[tokio::test]
 async fn a_sheet_is_left_out_of_a_format_that_the_node_cannot_write() {
     let node = node();
-    let clerk = Clerk::new(&node).await;
+    let clerk = ReviewingClerk::new(&node).await;
     let table = |heading: &str, value: &str| {
         format!("<table><tr><th>{heading}<th>Antal<tr><td>{value}<td>12<tr><td>Annan<td>4</table>")
     };
@@ -100,7 +100,7 @@ async fn a_sheet_is_left_out_of_a_format_that_the_node_cannot_write() {
 #[tokio::test]
 async fn the_review_of_forty_columns_names_them_all_in_less_than_100_kb() {
     let node = node();
-    let clerk = Clerk::new(&node).await;
+    let clerk = ReviewingClerk::new(&node).await;
     let line = |cell: &dyn Fn(usize) -> String| (0..40).map(cell).collect::<Vec<_>>().join(";");
     let mut lines = vec![line(&|column| format!("Uppgift om ärendet {column}"))];
     lines.extend((0..300).map(|row| {
@@ -117,7 +117,7 @@ async fn the_review_of_forty_columns_names_them_all_in_less_than_100_kb() {
 #[tokio::test]
 async fn text_and_cells_outside_the_table_are_shown_and_have_a_tick() {
     let node = node();
-    let clerk = Clerk::new(&node).await;
+    let clerk = ReviewingClerk::new(&node).await;
     let file = format!("Hyror 2026;;\nFråga Eva, som är sjuk;;\n;;\n{PREMISES}");
     let review = clerk.upload("lokaler.csv", &file).await;
     assert_has(between(&review, "class=\"outside", "</div>"), &["Hyror 2026", "som är sjuk"]);
@@ -135,7 +135,7 @@ async fn a_total_row_is_set_aside_before_or_after_a_column_is_unticked() {
     let file = format!("Lokal;Hyra;Ombud\n{}Summa;4500;\n", rows.collect::<Vec<_>>().concat());
     for buttons in [["total-row", "show"], ["show", "total-row"]] {
         let node = node();
-        let clerk = Clerk::new(&node).await;
+        let clerk = ReviewingClerk::new(&node).await;
         let mut review = clerk.upload("lokaler.csv", &file).await;
         for button in buttons {
             assert_has(&review, &[&format!("value=\"{button}\"")]);
@@ -152,7 +152,7 @@ async fn a_total_row_is_set_aside_before_or_after_a_column_is_unticked() {
 #[tokio::test]
 async fn a_column_that_another_file_still_shows_is_named_before_publishing() {
     let node = node();
-    let clerk = Clerk::new(&node).await;
+    let clerk = ReviewingClerk::new(&node).await;
     clerk.share("januari.csv", PREMISES).await;
     clerk.upload("februari.csv", &PREMISES.replace('9', "8")).await;
     let review = clerk.correct(&[("do", "place"), ("placement", "joins:januari.csv")]).await;
@@ -165,7 +165,7 @@ async fn a_column_that_another_file_still_shows_is_named_before_publishing() {
 #[tokio::test]
 async fn the_review_says_when_it_shows_only_some_of_the_notes() {
     let node = node();
-    let clerk = Clerk::new(&node).await;
+    let clerk = ReviewingClerk::new(&node).await;
     let notes: Vec<String> =
         (1..=20).map(|number| format!("Anmärkning nummer {number}.\n")).collect();
     let review = clerk.upload("lokaler.csv", &format!("{PREMISES}\n{}", notes.concat())).await;
