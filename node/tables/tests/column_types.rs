@@ -3,11 +3,7 @@
 use dela_tables::limits::WARNED_COLUMNS_MAX;
 use dela_tables::{Csv, Kind, Query, Table, write_csv, write_json_value};
 
-use crate::tables;
-
-fn table(file: &str) -> Table {
-    tables(file.as_bytes()).remove(0)
-}
+use crate::first_table;
 
 /// Returns the cells of a column as JSON, separated by spaces.
 pub(crate) fn json(table: &Table, key: &str) -> String {
@@ -37,7 +33,8 @@ fn csv(delimiter: char, a: &[&str], b: &str) -> String {
 
 #[test]
 fn odd_cells_are_kept_marked_and_counted() {
-    let table = table(&csv(';', &["0,45", "<0,5", "12,1", "..", "12 kr", "", "<0,5", "3"], "x"));
+    let table =
+        first_table(&csv(';', &["0,45", "<0,5", "12,1", "..", "12 kr", "", "<0,5", "3"], "x"));
     let column = table.column("A").unwrap();
     assert_eq!((column.kind(), column.odd_cells()), (Kind::Number, 3));
     let odd: Vec<&str> = column.different().filter(|value| column.is_odd(value)).collect();
@@ -52,7 +49,7 @@ fn odd_cells_are_kept_marked_and_counted() {
 
 #[test]
 fn csv_has_odd_cells_and_missing_markers_as_they_stand() {
-    let table = table(&csv(';', &["1 200,5", "2,5", "3,5", "4,5", "4.5", "7 %", ".."], "x"));
+    let table = first_table(&csv(';', &["1 200,5", "2,5", "3,5", "4,5", "4.5", "7 %", ".."], "x"));
     let query = Query::parse([("_columns", "A")]).unwrap();
     let mut out = Vec::new();
     write_csv(&table.query(&query).unwrap(), Csv::Comma, &mut out).unwrap();
@@ -64,7 +61,7 @@ fn csv_has_odd_cells_and_missing_markers_as_they_stand() {
 
 #[test]
 fn a_bare_number_among_percentages_is_odd() {
-    let table = table(&csv(';', &["12 %", "13,5 %", "0,5"], "x"));
+    let table = first_table(&csv(';', &["12 %", "13,5 %", "0,5"], "x"));
     let column = table.column("A").unwrap();
     assert_eq!((column.kind(), column.unit()), (Kind::Number, Some("%")));
     assert_eq!(json(&table, "A"), r#""12 %" "13,5 %" "0,5""#);
@@ -90,7 +87,7 @@ fn evidence_settles_the_decimal_mark_without_a_warning() {
         (',', &["566,216", "1176"], "1,130,345", "566216 1176"),
         (',', &grouped, "x", "2666 498 3108 22927 577 1611 14230"),
     ] {
-        let table = table(&csv(delimiter, a, b));
+        let table = first_table(&csv(delimiter, a, b));
         assert_eq!(json(&table, "A"), expected, "{delimiter} {a:?} {b}");
         assert_eq!(warnings(&table), [""; 0], "{delimiter} {a:?} {b}");
     }
@@ -110,7 +107,7 @@ fn a_number_with_two_readings_stays_text() {
         (';', &["1.250", "18,5", "19,5", "2.5"], "x"),
         (';', &["1.250", "850"], "01,5"),
     ] {
-        let table = table(&csv(delimiter, a, b));
+        let table = first_table(&csv(delimiter, a, b));
         assert_eq!(table.column("A").unwrap().kind(), Kind::Text, "{delimiter} {a:?} {b}");
         assert_eq!(warnings(&table), ["ambiguous-number A"], "{delimiter} {a:?} {b}");
         let message = &table.warnings()[0].message;
@@ -121,14 +118,14 @@ fn a_number_with_two_readings_stays_text() {
 
 #[test]
 fn typed_numbers_say_nothing_about_numbers_in_text_cells() {
-    let typed = table(r#"[{"A":1.234,"B":"18,5"},{"A":2.345,"B":"3"}]"#);
+    let typed = first_table(r#"[{"A":1.234,"B":"18,5"},{"A":2.345,"B":"3"}]"#);
     assert_eq!((json(&typed, "A"), warnings(&typed)), ("1.234 2.345".to_owned(), vec![]));
     for file in [
         r#"[{"A":"1,250","B":18.5},{"A":"3","B":2}]"#,
         r#"[{"A":"1,250","B":1},{"A":18.5,"B":2}]"#,
         r#"[{"A":1.234,"B":1},{"A":"18,5","B":2}]"#,
     ] {
-        assert_eq!(warnings(&table(file)), ["ambiguous-number A"], "{file}");
+        assert_eq!(warnings(&first_table(file)), ["ambiguous-number A"], "{file}");
     }
 }
 
@@ -143,7 +140,7 @@ fn evidence_settles_the_order_of_day_and_month() {
         (["02/02/2025", "01/01/2025", "2025-03-04"], "x", "01/01/2025"),
         (["1 maj 2025", "March 3, 2025", "12 dec. 2024"], "x", "12 dec. 2024"),
     ] {
-        let table = table(&csv(';', &a, b));
+        let table = first_table(&csv(';', &a, b));
         let column = table.column("A").unwrap();
         assert_eq!((column.kind(), column.different().next()), (Kind::Date, Some(first)), "{a:?}");
         assert_eq!(warnings(&table), [""; 0], "{a:?}");
@@ -153,7 +150,7 @@ fn evidence_settles_the_order_of_day_and_month() {
 #[test]
 fn a_date_with_two_readings_stays_text() {
     for a in [&["01/02/2025", "03/03/2025"][..], &["01-02-2025", "13-02-2025", "02-13-2025"]] {
-        let table = table(&csv(';', a, "x"));
+        let table = first_table(&csv(';', a, "x"));
         assert_eq!(table.column("A").unwrap().kind(), Kind::Text);
         assert_eq!(warnings(&table), ["ambiguous-date A"]);
         assert!(table.warnings()[0].message.english.contains("2025-02-01 or 2025-01-02"));
@@ -167,7 +164,7 @@ fn other_reasons_for_text_are_named() {
         (["13/02/2025", "02/13/2025"], "mixed-dates A"),
         (["1 200 kr", "900 kr"], "currency-in-cells A"),
     ] {
-        let table = table(&csv(';', &a, "x"));
+        let table = first_table(&csv(';', &a, "x"));
         assert_eq!(table.column("A").unwrap().kind(), Kind::Text);
         assert_eq!(warnings(&table), [warning]);
     }
@@ -177,7 +174,7 @@ fn other_reasons_for_text_are_named() {
 fn the_warnings_of_a_wide_table_count_all_columns() {
     let row = |cell: &str| format!("x{}\n", format!(";{cell}").repeat(40));
     let names: Vec<String> = (0..=40).map(|column| format!("Halt {column}")).collect();
-    let table = table(&[names.join(";") + "\n", row("1"), row("<1"), row("2")].concat());
+    let table = first_table(&[names.join(";") + "\n", row("1"), row("<1"), row("2")].concat());
     assert_eq!(table.warnings().len(), WARNED_COLUMNS_MAX + 1);
     let last = &table.warnings()[WARNED_COLUMNS_MAX].message.english;
     assert!(last.contains(&format!("{} more columns", 40 - WARNED_COLUMNS_MAX)), "{last}");
@@ -185,7 +182,7 @@ fn the_warnings_of_a_wide_table_count_all_columns() {
 
 #[test]
 fn missing_and_repeated_names_are_warnings() {
-    let table = table("Plats;Antal;Antal;;Djup\nÅviken;1;2;3;4\nAlsjön;5;6;7;8\n");
+    let table = first_table("Plats;Antal;Antal;;Djup\nÅviken;1;2;3;4\nAlsjön;5;6;7;8\n");
     assert_eq!(warnings(&table), ["unnamed-columns -", "duplicate-names Antal_3"]);
 }
 
@@ -203,12 +200,12 @@ fn tabs_say_nothing_about_the_decimal_mark() {
 #[test]
 fn dates_saved_as_serial_numbers_get_a_warning() {
     for name in ["Datum", "Provdatum", "Sample date", "Uppdaterad"] {
-        let table = table(&format!("Plats;{name}\nA;45444\nB;45451,5\n"));
+        let table = first_table(&format!("Plats;{name}\nA;45444\nB;45451,5\n"));
         assert_eq!(warnings(&table), [format!("serial-dates {name}")]);
         assert!(table.warnings()[0].message.english.contains("“45444” would be 2024-06-01"));
     }
     for (name, value) in [("Antal per dag", 45444), ("Invånare", 45444), ("Dag", 17)] {
-        let table = table(&format!("Plats;{name}\nA;{value}\nB;{}\n", value + 1));
+        let table = first_table(&format!("Plats;{name}\nA;{value}\nB;{}\n", value + 1));
         assert_eq!(warnings(&table), [""; 0], "{name}");
     }
 }
@@ -219,7 +216,7 @@ fn numbers_that_follow_much_text_still_decide_the_type() {
         let cell = |row| if row < texts { format!("se bilaga {row}") } else { format!("{row},5") };
         let rows: Vec<String> = (0..100).map(|row| format!("Plats {row};{}", cell(row))).collect();
         let file = format!("Plats;Halt\n{}\n", rows.join("\n"));
-        table(&file).columns()[1].kind()
+        first_table(&file).columns()[1].kind()
     };
     assert_eq!(kind(49), Kind::Number);
     assert_eq!(kind(51), Kind::Text);

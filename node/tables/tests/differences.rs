@@ -6,20 +6,16 @@ use dela_tables::diff::{Counts, Difference, compare};
 use dela_tables::limits::{COLUMNS_MAX, DIFFERENCE_BYTES_MAX, DIFFERENCE_ROWS_MAX, EXCERPT_CHARS};
 use dela_tables::{Hint, Table, read_with};
 
-use crate::tables;
-
-fn table(text: &str) -> Table {
-    tables(text.as_bytes()).remove(0)
-}
+use crate::first_table;
 
 fn keyed(text: &str, key: &str) -> Table {
-    let mut schema = table(text).schema();
+    let mut schema = first_table(text).schema();
     schema.primary_key = vec![key.to_owned()];
     read_with(text.as_bytes(), Hint::default(), &[schema]).unwrap().remove(0)
 }
 
 fn difference(old: &str, new: &str) -> Difference {
-    compare(&table(old), &table(new))
+    compare(&first_table(old), &first_table(new))
 }
 
 /// Returns the numbers of added, removed, changed and unchanged rows.
@@ -89,13 +85,14 @@ fn a_new_period_is_not_a_correction_of_the_last() {
 fn the_primary_key_of_either_edition_is_used_if_it_is_unique() {
     let old = "Ort;Namn;Antal\nAlby;Ek;1\nBo;Al;2\n";
     let new = "Ort;Namn;Antal\nAlby;Al;2\nBo;Ek;1\n";
-    for found in
-        [compare(&keyed(old, "Namn"), &table(new)), compare(&table(old), &keyed(new, "Namn"))]
-    {
+    for found in [
+        compare(&keyed(old, "Namn"), &first_table(new)),
+        compare(&first_table(old), &keyed(new, "Namn")),
+    ] {
         assert_eq!(found.key, ["Namn"]);
         assert_eq!(listed(&found)[0], "Some(2) Bo|Al|2 > Some(1) Alby|Al|2");
     }
-    let repeated = compare(&keyed(old, "Namn"), &table(&format!("{old}Ce;Ek;5\n")));
+    let repeated = compare(&keyed(old, "Namn"), &first_table(&format!("{old}Ce;Ek;5\n")));
     assert_eq!(counts(&repeated), [1, 0, 0, 2]);
     assert_eq!(repeated.key, ["Ort", "Namn"]);
 }
@@ -188,8 +185,8 @@ fn a_table_that_is_not_whole_gives_a_partial_difference() {
                 if row % 100 == 99 { wide.clone() } else { format!("a{row};1") }
             },
         );
-    let cut = table(&uneven);
-    let whole = table("Ort;Antal\na0;1\n");
+    let cut = first_table(&uneven);
+    let whole = first_table("Ort;Antal\na0;1\n");
     assert!(!cut.is_whole());
     assert!(compare(&cut, &whole).is_partial && compare(&whole, &cut).is_partial);
 }

@@ -10,6 +10,8 @@ mod shapefile;
 
 use dela_tables::{Hint, Refusal, Table, read, read_with};
 
+use crate::warning_codes;
+
 /// Reads a file with one table.
 fn table(bytes: impl AsRef<[u8]>) -> Table {
     let mut all = tables(bytes);
@@ -26,17 +28,13 @@ fn tables(bytes: impl AsRef<[u8]>) -> Vec<Table> {
         again.iter().map(lines).collect::<Vec<_>>(),
         all.iter().map(lines).collect::<Vec<_>>()
     );
-    assert!(again.iter().all(|table| !codes(table).contains(&"schema-misfit")));
+    assert!(again.iter().all(|table| !warning_codes(table).contains(&"schema-misfit")));
     all
 }
 
 /// Returns the names of the columns and then the rows.
 fn lines(table: &Table) -> Vec<String> {
     crate::shown(table).split_off(1)
-}
-
-fn codes(table: &Table) -> Vec<&str> {
-    table.warnings().iter().map(|warning| warning.code.as_str()).collect()
 }
 
 fn warnings(table: &Table) -> Vec<&str> {

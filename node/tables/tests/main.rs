@@ -43,6 +43,16 @@ fn tables(bytes: &[u8]) -> Vec<Table> {
     read(bytes, Hint::default()).unwrap_or_else(|error| panic!("{error}"))
 }
 
+/// Reads the first table of a text file.
+fn first_table(text: &str) -> Table {
+    tables(text.as_bytes()).remove(0)
+}
+
+/// Returns the codes of a table's warnings.
+fn warning_codes(table: &Table) -> Vec<&str> {
+    table.warnings().iter().map(|warning| warning.code.as_str()).collect()
+}
+
 /// Shows a table as lines: its title, the names of its columns, its rows.
 fn shown(table: &Table) -> Vec<String> {
     let title = table.title().unwrap_or("-").to_owned();

@@ -6,7 +6,7 @@ use std::time::Instant;
 use dela_tables::{Csv, Page, Query, Table, write_csv, write_json, write_json_lines};
 use oorandom::Rand32;
 
-use crate::tables;
+use crate::{first_table, tables};
 
 const BATHS: &str = "Namn;Kod;Djup (m);Öppnar;Öppen\n\
     Örnviken;0020;1,5;2024-06-01;ja\nÅsjön;0164;12;2024-05-15;nej\nalsjön;1480;..;2024-06-15;ja\n\
@@ -62,13 +62,9 @@ fn rows_are_filtered_and_sorted_by_column_type() {
     }
 }
 
-fn table(file: &str) -> Table {
-    tables(file.as_bytes()).remove(0)
-}
-
 #[test]
 fn odd_cells_sort_last_and_are_counted_when_left_out() {
-    let table = table(
+    let table = first_table(
         "Plats;Halt;Dag\nA;<0,5;03.01.2024\nB;0,45;15.12.2023\nC;0,8;pågår\nD;12,1;20.06.2024\n\
          E;..;\nF;1,3;1.2.2024\n",
     );
@@ -90,7 +86,7 @@ fn odd_cells_sort_last_and_are_counted_when_left_out() {
 
 #[test]
 fn numbers_and_dates_in_a_text_column_are_not_compared_as_text() {
-    let table = table(
+    let table = first_table(
         "Plats;Vikt;Pris;Halt;Dag;Kort;Läsår\nA;1.200;90 kr;0,8;01/02/2025;1/2/25;2010-11\n\
          B;2.500;1 200 kr;okänd;02/01/2025;2/1/25;2011-12\n",
     );
@@ -110,7 +106,7 @@ fn numbers_and_dates_in_a_text_column_are_not_compared_as_text() {
 
 #[test]
 fn a_day_or_period_in_a_filter_is_all_of_it() {
-    let table = table(
+    let table = first_table(
         "Plats;Tid\nA;2023-12-31 23:59\nB;2024-06-01\nC;2024-06-30 14:30\n\
          D;2024-07-01T00:30+02:00\nE;2024-06-30T23:30-05:00\nF;2024-12-31 12:00\n",
     );
@@ -137,7 +133,7 @@ fn a_day_or_period_in_a_filter_is_all_of_it() {
 
 #[test]
 fn a_week_belongs_to_the_year_of_its_thursday() {
-    let table = table("Plats;Vecka\nA;2024-W52\nB;2025-W01\nC;2025-W02\n");
+    let table = first_table("Plats;Vecka\nA;2024-W52\nB;2025-W01\nC;2025-W02\n");
     assert_eq!(names(&table, "Vecka=2025"), "B C");
     assert_eq!(names(&table, "Vecka__lte=2024"), "A");
     assert_eq!(names(&table, "Vecka=2025-W01"), "B");
@@ -145,7 +141,7 @@ fn a_week_belongs_to_the_year_of_its_thursday() {
 
 #[test]
 fn a_cell_is_found_by_its_own_text() {
-    let table = table("Plats;Belopp\nÅsa;1.200\nÖn;1,5\nVik;-0\n");
+    let table = first_table("Plats;Belopp\nÅsa;1.200\nÖn;1,5\nVik;-0\n");
     for (question, expected) in [
         ("Belopp=1.200", "Åsa"),
         ("Belopp=1.5", "Ön"),
@@ -161,7 +157,7 @@ fn a_cell_is_found_by_its_own_text() {
 
 #[test]
 fn column_names_may_contain_commas() {
-    let table = table("a;b;a,b;Belopp;Belopp, tkr;\"c, \"\"d\"\"\"\n1;2;3;4;5;6\n");
+    let table = first_table("a;b;a,b;Belopp;Belopp, tkr;\"c, \"\"d\"\"\"\n1;2;3;4;5;6\n");
     for (columns, expected) in [
         ("a,b", "1 2"),
         ("Belopp, tkr", "5"),
@@ -314,7 +310,7 @@ fn spreadsheet_fields_are_never_formulas() {
 
 #[test]
 fn a_point_is_ambiguous_in_a_column_that_groups_thousands_with_it() {
-    let grouped = table("Namn;Belopp\nA;950,50\nB;1.200\nC;12.500,75\n");
+    let grouped = first_table("Namn;Belopp\nA;950,50\nB;1.200\nC;12.500,75\n");
     for filter in ["Belopp__strictly_greater", "Belopp", "Belopp__in"] {
         let error = grouped.matching(&Query::parse([(filter, "1.201")]).unwrap()).unwrap_err();
         assert!(format!("{error:?}").contains("write 1201 for the whole number, or 1.2010"));
@@ -324,5 +320,5 @@ fn a_point_is_ambiguous_in_a_column_that_groups_thousands_with_it() {
     {
         assert_eq!(names(&grouped, &format!("Belopp__strictly_greater={operand}")), expected);
     }
-    assert_eq!(names(&table("Namn;Halt\nA;1,5\nB;2,25\n"), "Halt=1.500"), "A");
+    assert_eq!(names(&first_table("Namn;Halt\nA;1,5\nB;2,25\n"), "Halt=1.500"), "A");
 }

@@ -3,7 +3,7 @@
 use dela_tables::schema::{Status, TableSchema};
 use dela_tables::{CellRange, Hint, Table, read_with};
 
-use super::{shown, tables};
+use super::{shown, tables, warning_codes};
 
 const BESIDE: &str =
     "Skola;Elever;;Förskola;Barn\nNorr;320;;Ekorren;45\nSöder;410;;Myran;38\n;;;Räven;27\n";
@@ -19,10 +19,6 @@ fn within(text: &str, range: &str) -> Table {
     let mut schema = TableSchema::default();
     schema.dialect.range = Some(range.to_owned());
     confirmed(text, schema)
-}
-
-fn codes(table: &Table) -> Vec<&str> {
-    table.warnings().iter().map(|warning| &*warning.code).collect()
 }
 
 #[test]
@@ -41,7 +37,7 @@ fn another_shape_has_a_lasting_warning_and_no_chart() {
         "Mått;Vår;Höst\nKultur;;\nAntagna;45;49\nElever;68;99\nTeknik;;\nAntagna;15;23\nElever;41;51\n",
     ] {
         let table = confirmed(text, tables(text.as_bytes())[0].schema());
-        assert!(codes(&table).contains(&"not-one-table"), "{text}");
+        assert!(warning_codes(&table).contains(&"not-one-table"), "{text}");
         assert_eq!(table.default_chart(), None, "{text}");
     }
 }
@@ -55,7 +51,7 @@ fn spacing_and_missing_values_leave_a_table_plain() {
         "Ort;Vår;Höst\nOrt;Vår;Höst\nAby;31;33\nBeby;12;15\nCeby;70;64\n",
         "Kod;Namn;Konto\nA;Skola;3001\n;;3002\nB;Omsorg;4001\n;;3002\nC;Kultur;5001\nD;Fritid;6001\n",
     ] {
-        assert!(!codes(&tables(text.as_bytes())[0]).contains(&"not-one-table"), "{text}");
+        assert!(!warning_codes(&tables(text.as_bytes())[0]).contains(&"not-one-table"), "{text}");
     }
 }
 
@@ -69,7 +65,7 @@ fn a_range_gives_one_of_several_tables() {
     ] {
         let table = within(text, range);
         assert_eq!(shown(&table)[1..].join(" "), rows);
-        assert_eq!(codes(&table), [""; 0], "{range}");
+        assert_eq!(warning_codes(&table), [""; 0], "{range}");
         assert_eq!(confirmed(text, table.schema()), table, "{range}");
     }
     assert_eq!(within(STACKED, "A7:B").default_chart().unwrap().file_lines, ["Investering"]);
@@ -86,16 +82,19 @@ fn a_table_that_outgrows_its_range_is_followed_or_has_a_warning() {
     let schema = within(STACKED, "A2:B4").schema();
     for (last_rows, count) in [("", 1), ("Kultur;38\nFritid;\nTeknik;12\n", 4)] {
         let next = confirmed(&STACKED.replace("Kultur;38\n", last_rows), schema.clone());
-        assert_eq!((next.rows(), codes(&next)), (count, vec![]));
+        assert_eq!((next.rows(), warning_codes(&next)), (count, vec![]));
     }
     for text in
         [STACKED.replace("Investering", "Löner"), STACKED.replace("38\n", "38\n\nLön;410\n")]
     {
-        assert_eq!(codes(&confirmed(&text, schema.clone())), ["schema-misfit"]);
+        assert_eq!(warning_codes(&confirmed(&text, schema.clone())), ["schema-misfit"]);
     }
-    assert_eq!(codes(&within(STACKED, "A2:B3")), ["rows-skipped"]);
-    assert_eq!(codes(&within("Ort;Vår;Höst\nAby;31;33\nBeby;12;15\n", "A:B")), ["rows-skipped"]);
-    assert!(codes(&within(BESIDE, "K1:M9")).contains(&"schema-misfit"));
+    assert_eq!(warning_codes(&within(STACKED, "A2:B3")), ["rows-skipped"]);
+    assert_eq!(
+        warning_codes(&within("Ort;Vår;Höst\nAby;31;33\nBeby;12;15\n", "A:B")),
+        ["rows-skipped"]
+    );
+    assert!(warning_codes(&within(BESIDE, "K1:M9")).contains(&"schema-misfit"));
 }
 
 #[test]

@@ -5,10 +5,7 @@ use dela_tables::schema::Status;
 use serde_json::json;
 
 use super::charts::{default, inferred, read_by};
-
-fn codes(table: &Table) -> Vec<&str> {
-    table.warnings().iter().map(|it| &*it.code).collect()
-}
+use crate::warning_codes;
 
 /// Returns the names and the last row of a file, which its own schema must reproduce.
 fn ends(text: &str) -> String {
@@ -83,7 +80,7 @@ fn the_next_period_column_fits_and_a_lost_one_does_not() {
         ("Ort;2023;2024\nAby;7;9\n", false),
         ("Ort;2022;2023;2024;Prognos 2025\nAby;5;7;9;4\n", false),
     ] {
-        assert_eq!(codes(&next(&earlier, text)).is_empty(), fits, "{text}");
+        assert_eq!(warning_codes(&next(&earlier, text)).is_empty(), fits, "{text}");
     }
 }
 
@@ -92,18 +89,18 @@ const PIVOT: &str = "Kommun;Kön;Antal\nAby;män;520\n;kvinnor;505\nBeby;män;32
 #[test]
 fn labels_are_filled_down_only_where_that_is_clear() {
     assert_eq!(ends(PIVOT), "Kommun;Kön;Antal | Beby;kvinnor;305*");
-    assert_eq!(codes(&inferred(PIVOT)), ["footnote-marks", "labels-filled"]);
+    assert_eq!(warning_codes(&inferred(PIVOT)), ["footnote-marks", "labels-filled"]);
     assert!(ends(&format!("{PIVOT};Totalt;1650\n")).ends_with("| ;Totalt;1650"));
     let unclear = "Anmärkning;Skola;Antal\nny;Ek;5\n;Al;7\nstängd;Bok;9\n;Lind;4\n";
     assert!(ends(unclear).ends_with("| ;Lind;4"));
-    assert_eq!(codes(&inferred(unclear)), ["labels-missing"]);
+    assert_eq!(warning_codes(&inferred(unclear)), ["labels-missing"]);
 }
 
 #[test]
 fn one_missing_label_is_not_filled_from_above() {
     let text = "Leverantör;Kommun;Belopp\nMat AB;Aby;520\nÖl AB;Beby;505\n;Aby;320\n";
     assert!(ends(text).ends_with("| ;Aby;320"), "{}", ends(text));
-    assert_eq!(codes(&inferred(text)), ["labels-missing"]);
+    assert_eq!(warning_codes(&inferred(text)), ["labels-missing"]);
 }
 
 #[test]
@@ -112,7 +109,7 @@ fn a_schema_without_conventions_keeps_its_cells_and_names() {
         json!([{"name": "ï»¿Kommun"}, {"name": "Kön"}, {"name": "Antal", "kind": "number"}]);
     let table = read_by(&format!("ï»¿{PIVOT}"), json!({"status": "confirmed", "columns": columns}));
     assert_eq!(
-        (table.columns()[0].key(), table.columns()[0].value(3), codes(&table)),
+        (table.columns()[0].key(), table.columns()[0].value(3), warning_codes(&table)),
         ("ï»¿Kommun", "", vec!["odd-cells"])
     );
 }
@@ -152,7 +149,9 @@ fn a_second_table_below_the_first_gives_a_warning_and_no_chart() {
     let stacked = inferred(
         "Gröda;A;B;C\nVete;1;2;3\nRåg;4;5;6\nKorn;7;8;9\nDjur;Gårdar;Antal;Vikt\nKor;1;2;3\n",
     );
-    assert!(codes(&stacked).contains(&"another-table") && stacked.default_chart().is_none());
+    assert!(
+        warning_codes(&stacked).contains(&"another-table") && stacked.default_chart().is_none()
+    );
 }
 
 #[test]
@@ -169,9 +168,9 @@ fn a_removed_total_is_found_by_its_label_in_the_next_file() {
     let earlier =
         read_by(&format!("{rows}Provby 2024;85\n"), json!({"dialect": {"footer_rows": 1}}));
     let moved = next(&earlier, &format!("{rows}Provby 2025;85\nKälla: ekonomisystemet;\n"));
-    assert!(moved.rows() == 2 && !codes(&moved).contains(&"schema-misfit"));
+    assert!(moved.rows() == 2 && !warning_codes(&moved).contains(&"schema-misfit"));
     let gone = next(&earlier, &format!("{rows}Teknik;3\n"));
-    assert!(gone.rows() == 3 && codes(&gone).contains(&"schema-misfit"));
+    assert!(gone.rows() == 3 && warning_codes(&gone).contains(&"schema-misfit"));
 }
 
 #[test]

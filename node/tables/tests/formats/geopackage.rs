@@ -3,8 +3,9 @@
 use dela_tables::{Column, Hint, Kind, PrivacyReport, Table, check_privacy, read};
 use rusqlite::{Connection, MAIN_DB};
 
-use super::{assert_refused, codes, lines, remarks, tables, warnings};
+use super::{assert_refused, lines, remarks, tables, warnings};
 use crate::privacy::{gzip, messages, report};
+use crate::warning_codes;
 use crate::workbooks::packed;
 
 const POINT: &str = r#"{"type":"Point","coordinates":[17.5,59.25]}"#;
@@ -72,7 +73,10 @@ fn names_descriptions_and_odd_values_are_kept() {
     );
     assert_ne!(kinds(&table)[3], Kind::Number);
     assert_eq!(table.columns()[2].description(), Some("Kommunkod"));
-    assert_eq!((remarks(&table), codes(&table)), (vec!["Kommunens bad"], vec!["encoding-mixed"]));
+    assert_eq!(
+        (remarks(&table), warning_codes(&table)),
+        (vec!["Kommunens bad"], vec!["encoding-mixed"])
+    );
     assert_eq!(lines(&first("DELETE FROM bad")), ["fid|namn|kod|geometry"]);
 }
 
@@ -103,7 +107,7 @@ fn geometries_become_geojson_or_a_warning() {
     ] {
         let table = first(&format!("UPDATE bad SET geom = X'475000{flags:02X}000010E6{body}'"));
         assert_eq!(table.columns()[3].value(0), expected.unwrap_or_default(), "{body}");
-        assert_eq!(codes(&table) == ["values-left-out"], expected.is_none(), "{body}");
+        assert_eq!(warning_codes(&table) == ["values-left-out"], expected.is_none(), "{body}");
     }
 }
 
@@ -133,7 +137,7 @@ fn packed_files_and_files_in_wal_mode_are_read() {
     let mut open = file("");
     open[18..20].fill(2);
     let table = &tables(open)[0];
-    assert_eq!((lines(table), codes(table)), (expected, vec!["file-left-open"]));
+    assert_eq!((lines(table), warning_codes(table)), (expected, vec!["file-left-open"]));
 }
 
 #[test]

@@ -3,7 +3,8 @@
 use dela_tables::limits::TABLES_MAX;
 use dela_tables::{Hint, read_with};
 
-use super::{assert_refused, codes, lines, remarks, table, tables, warnings};
+use super::{assert_refused, lines, remarks, table, tables, warnings};
+use crate::warning_codes;
 
 #[test]
 fn every_list_is_a_table_and_the_longest_is_first() {
@@ -103,11 +104,11 @@ fn a_complete_response_is_not_partial() {
 
 #[test]
 fn omitted_content_gives_a_warning() {
-    assert_eq!(codes(&table(r#"[{"a":1},7,null]"#)), ["items-left-out"]);
+    assert_eq!(warning_codes(&table(r#"[{"a":1},7,null]"#)), ["items-left-out"]);
     let lists: Vec<String> =
         (0..3 * TABLES_MAX).map(|n| format!(r#""l{n}":[{{"a":1}}]"#)).collect();
     let all = crate::tables(format!("{{{}}}", lists.join(",")).as_bytes());
-    assert_eq!((all.len(), codes(&all[0])), (TABLES_MAX, vec!["tables-left-out"]));
+    assert_eq!((all.len(), warning_codes(&all[0])), (TABLES_MAX, vec!["tables-left-out"]));
 }
 
 #[test]
@@ -175,8 +176,8 @@ fn a_schema_chooses_the_encoding_of_a_named_list() {
 
 #[test]
 fn numbers_in_strings_have_no_known_decimal_mark() {
-    assert_eq!(codes(&table(r#"[{"a":1.250},{"a":2.500}]"#)), [""; 0]);
-    assert_eq!(codes(&table(r#"[{"a":"1,250"},{"a":"2,500"}]"#)), ["ambiguous-number"]);
+    assert_eq!(warning_codes(&table(r#"[{"a":1.250},{"a":2.500}]"#)), [""; 0]);
+    assert_eq!(warning_codes(&table(r#"[{"a":"1,250"},{"a":"2,500"}]"#)), ["ambiguous-number"]);
 }
 
 fn geojson(crs: &str, position: &str) -> dela_tables::Table {
@@ -201,6 +202,6 @@ fn the_coordinate_system_is_named_by_its_code() {
     assert_eq!(geojson(&named("urn:ogc:def:crs:OGC:1.3:CRS84"), "18,59").notes(), []);
     let other = geojson(&named("urn:ogc:def:crs:EPSG::27700"), "597000,6643000");
     assert!(warnings(&other)[0].contains("EPSG 27700"));
-    assert_eq!(codes(&geojson("null", "674032,6580822")), ["coordinate-system"]);
-    assert_eq!(codes(&geojson("null", "59,18")), ["coordinate-order"]);
+    assert_eq!(warning_codes(&geojson("null", "674032,6580822")), ["coordinate-system"]);
+    assert_eq!(warning_codes(&geojson("null", "59,18")), ["coordinate-order"]);
 }

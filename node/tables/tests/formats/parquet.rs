@@ -14,7 +14,8 @@ use parquet::file::properties::{
 use parquet::file::writer::SerializedFileWriter;
 use parquet::schema::parser::parse_message_type;
 
-use super::{assert_refused, codes, count_refusals, lines, remarks, table};
+use super::{assert_refused, count_refusals, lines, remarks, table};
+use crate::warning_codes;
 
 /// The values of a column with their definition and repetition levels.
 #[derive(Clone, Default)]
@@ -153,7 +154,7 @@ fn values_are_exact_and_have_their_declared_kind() {
     for (field, leaf, expected, kind) in cases {
         let table = table(write(&format!("required {field};"), &[leaf]));
         assert_eq!(lines(&table)[1..], expected, "{field}");
-        assert_eq!((table.columns()[0].kind(), codes(&table)), (kind, vec![]), "{field}");
+        assert_eq!((table.columns()[0].kind(), warning_codes(&table)), (kind, vec![]), "{field}");
         assert_eq!(table.status(), Status::Declared);
     }
 }

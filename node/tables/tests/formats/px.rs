@@ -6,7 +6,8 @@ use dela_tables::Table;
 use dela_tables::limits::{MANDATORY_NOTE_BYTES_MAX, NOTES_MAX};
 use dela_tables::schema::{ColumnRole, Status, Summing};
 
-use super::{codes, count_refusals, lines, remarks, table, warnings};
+use super::{count_refusals, lines, remarks, table, warnings};
+use crate::warning_codes;
 
 const ROWS: [&str; 5] =
     ["region|år|Antal", "Länet|2023|1", "Länet|2024|2", "Provby|2023|3", "Provby|2024|4"];
@@ -37,7 +38,7 @@ fn irregular_statements_lose_no_keyword() {
     ] {
         let table = with(keywords);
         assert_eq!(
-            (lines(&table), codes(&table)),
+            (lines(&table), warning_codes(&table)),
             (ROWS.map(String::from).into(), vec![]),
             "{keywords}"
         );
@@ -52,13 +53,13 @@ fn numbers_may_be_separated_in_several_ways() {
     for data in ["1;2;\n3;4;", "1,2,3,4", "1\t2\r\n3\t4 ;\nSlut"] {
         let table = table(file("", data));
         assert_eq!(
-            (lines(&table), codes(&table)),
+            (lines(&table), warning_codes(&table)),
             (ROWS.map(String::from).into(), vec![]),
             "{data}"
         );
     }
     for data in ["1 2 3;", "1;2;3;4;5;"] {
-        assert_eq!(codes(&table(file("", data))), ["cell-count"], "{data}");
+        assert_eq!(warning_codes(&table(file("", data))), ["cell-count"], "{data}");
     }
 }
 
@@ -66,7 +67,7 @@ fn numbers_may_be_separated_in_several_ways() {
 fn numbers_after_an_unknown_key_are_not_given_to_another_value() {
     let table = table(file("KEYS(\"region\")=CODES;", "\"77\",1 2\n\"01\",3 4;"));
     assert_eq!(
-        (&lines(&table)[1..], codes(&table)),
+        (&lines(&table)[1..], warning_codes(&table)),
         (&ROWS.map(String::from)[3..], vec!["cell-count"])
     );
 }
@@ -85,14 +86,17 @@ fn an_open_ended_class_is_a_label_like_the_others() {
     let table = table(format!(
         "CONTENTS=\"Antal\";STUB=\"ålder\";VALUES(\"ålder\")={ages},\"100+\";DATA={data};"
     ));
-    assert_eq!((table.columns()[0].kind(), codes(&table)), (dela_tables::Kind::Text, vec![]));
+    assert_eq!(
+        (table.columns()[0].kind(), warning_codes(&table)),
+        (dela_tables::Kind::Text, vec![])
+    );
 }
 
 #[test]
 fn the_stated_code_page_is_used() {
     let text = file("CODEPAGE=\"windows-1257\";", "1 2 3 4;").replace("Provby", "Rīga");
     let table = table(encoding_rs::WINDOWS_1257.encode(&text).0);
-    assert_eq!((table.columns()[0].value(2), codes(&table)), ("Rīga", vec![]));
+    assert_eq!((table.columns()[0].value(2), warning_codes(&table)), ("Rīga", vec![]));
 }
 
 #[test]
@@ -154,7 +158,10 @@ fn mandatory_notes_are_whole_warnings_that_name_their_subject() {
         "Note on region = Länet; region = Provby: Summera inte.",
         "Note on år = 2024: Preliminärt.",
     ];
-    assert_eq!((warnings(&table), codes(&table)), (expected.into(), vec!["mandatory-note"; 4]));
+    assert_eq!(
+        (warnings(&table), warning_codes(&table)),
+        (expected.into(), vec!["mandatory-note"; 4])
+    );
     assert_eq!(
         remarks(&table),
         ["Note: Frivillig.", "Note on region = Provby, år = 2023: Rättat."]
@@ -178,7 +185,7 @@ fn many_mandatory_notes_are_merged_and_too_many_are_counted() {
 
 #[test]
 fn the_selection_from_a_pxweb_table_is_not_a_warning() {
-    assert_eq!(codes(&with("NOTEX(\"region\")=\"Region: alla 2\";")), [""; 0]);
+    assert_eq!(warning_codes(&with("NOTEX(\"region\")=\"Region: alla 2\";")), [""; 0]);
     let table = with("NOTEX(\"region\")=\"Region: alla 2#Ny indelning.\";");
     assert_eq!(warnings(&table), ["Note on region: Ny indelning."]);
 }

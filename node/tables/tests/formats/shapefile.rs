@@ -9,7 +9,8 @@ use shapefile::{Point, PointZ, Polygon, PolygonRing, Polyline, ShapeWriter};
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, ZipWriter};
 
-use super::{assert_refused, codes, count_refusals, lines, remarks, table};
+use super::{assert_refused, count_refusals, lines, remarks, table};
+use crate::warning_codes;
 
 fn shp(shapes: &[impl EsriShape]) -> Vec<u8> {
     let mut bytes = Cursor::new(Vec::new());
@@ -70,7 +71,7 @@ fn attributes_and_shapes_become_rows() {
         r#"Åviken|1.25|2024-06-21|true|{"type":"Point","coordinates":[18.5,59.25]}"#,
         r#"Alsjön||||{"type":"Point","coordinates":[17,60]}"#,
     ];
-    assert_eq!((lines(&table), codes(&table)), (expected.map(String::from).into(), vec![]));
+    assert_eq!((lines(&table), warning_codes(&table)), (expected.map(String::from).into(), vec![]));
     let kinds: Vec<Kind> = table.columns().iter().map(Column::kind).collect();
     assert_eq!(kinds, [Kind::Text, Kind::Number, Kind::Date, Kind::Boolean, Kind::Geometry]);
     assert_eq!(table.places(&[0, 1]).unwrap().rows, 2);
@@ -109,7 +110,11 @@ fn the_encoding_comes_from_the_cpg_file_or_the_language_driver() {
         dbf[at + 1] = byte;
         dbf[29] = driver;
         let table = table(zipped(&[("shp", &points()), ("dbf", &dbf), ("cpg", cpg.as_bytes())]));
-        assert_eq!((table.columns()[0].value(0), codes(&table)), (name, vec![]), "{cpg} {driver}");
+        assert_eq!(
+            (table.columns()[0].value(0), warning_codes(&table)),
+            (name, vec![]),
+            "{cpg} {driver}"
+        );
     }
 }
 
@@ -134,15 +139,18 @@ fn the_projection_is_a_remark_if_the_map_supports_it() {
     assert!((longitude - 18.06).abs() < 0.01 && (latitude - 59.33).abs() < 0.01);
     let local = projected(r#"PROJCS["SWEREF99_18_00",GEOGCS["GCS_SWEREF99"]]"#);
     assert!(remarks(&local)[0].contains("SWEREF99 18 00"));
-    assert_eq!(codes(&projected(r#"PROJCS["British_National_Grid"]"#)), ["coordinate-system"]);
-    assert_eq!(codes(&projected("")), ["coordinate-system"]);
+    assert_eq!(
+        warning_codes(&projected(r#"PROJCS["British_National_Grid"]"#)),
+        ["coordinate-system"]
+    );
+    assert_eq!(warning_codes(&projected("")), ["coordinate-system"]);
 }
 
 #[test]
 fn missing_and_damaged_parts_are_reported() {
     let shp = points();
     let dbf = dbf(&["a", "b"]);
-    assert_eq!(codes(&table(zipped(&[("shp", &shp)]))), ["values-left-out"]);
+    assert_eq!(warning_codes(&table(zipped(&[("shp", &shp)]))), ["values-left-out"]);
     assert!(assert_refused(&shp, "one part").hint.unwrap().english.contains("zip"));
     assert_refused(zipped(&[("shp", &shp[..shp.len() - 1]), ("dbf", &dbf)]), ".shp file");
     assert_refused(zipped(&[("shp", &shp), ("dbf", &dbf[..dbf.len() - 5])]), ".dbf file");

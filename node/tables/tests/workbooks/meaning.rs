@@ -4,7 +4,7 @@ use dela_tables::{Hint, Kind, Table, read_with};
 
 use super::writer::{Cell, Sheet, Style, text, workbooks, xlsx};
 use super::{packed, workbook};
-use crate::{shown, tables};
+use crate::{shown, tables, warning_codes};
 
 /// Returns a sheet with names of places in its first column, and `values` in its second.
 fn sheet(values: impl IntoIterator<Item = Cell>) -> Sheet<'static> {
@@ -19,10 +19,6 @@ fn numbers(values: [f64; 3], style: Style) -> Sheet<'static> {
 
 fn values(table: &Table) -> Vec<&str> {
     (0..table.rows()).map(|row| table.columns()[1].value(row)).collect()
-}
-
-fn codes(table: &Table) -> Vec<&str> {
-    table.warnings().iter().map(|warning| &*warning.code).collect()
 }
 
 fn sources(bytes: &[u8]) -> Vec<String> {
@@ -61,7 +57,7 @@ fn scaled_numbers_have_the_magnitude_of_the_sheet_or_a_warning() {
         for (format, bytes) in workbooks(&[numbers([1_234_567.0, -2_000.0, 500.0], style)]) {
             let table = &tables(&bytes)[0];
             assert_eq!(values(table), expected, "{format}, {style:?}");
-            assert_eq!(codes(table), warnings, "{format}, {style:?}");
+            assert_eq!(warning_codes(table), warnings, "{format}, {style:?}");
             assert!(table.notes()[0].english.contains("cells: 3, starting at B2"), "{format}");
         }
     }
@@ -95,7 +91,7 @@ fn text_with_an_ambiguous_mark_is_not_taken_for_a_number() {
     let files = workbooks(&[sheet(["1,250", "2,375", "3"].map(text))]);
     for (format, bytes) in files.into_iter().chain([("html", page.as_bytes().to_vec())]) {
         let table = &tables(&bytes)[0];
-        let found = (table.columns()[1].kind(), codes(table));
+        let found = (table.columns()[1].kind(), warning_codes(table));
         assert_eq!(found, (Kind::Text, vec!["ambiguous-number"]), "{format}");
     }
 }
@@ -106,7 +102,11 @@ fn a_year_as_a_text_heading_casts_no_doubt_on_numeric_cells() {
     rows[0][1] = text("2024 års kvot");
     for (format, bytes) in workbooks(&[(name, rows)]) {
         let table = &tables(&bytes)[0];
-        assert_eq!((table.columns()[1].kind(), codes(table)), (Kind::Number, vec![]), "{format}");
+        assert_eq!(
+            (table.columns()[1].kind(), warning_codes(table)),
+            (Kind::Number, vec![]),
+            "{format}"
+        );
     }
 }
 
@@ -165,7 +165,7 @@ fn a_sheet_that_ends_early_gives_its_rows_and_a_warning() {
     for bytes in [xlsx, ods] {
         let table = &tables(&bytes)[0];
         assert_eq!(table.rows(), 1);
-        assert!(codes(table).contains(&"sheet-cut-off"), "{:?}", table.warnings());
+        assert!(warning_codes(table).contains(&"sheet-cut-off"), "{:?}", table.warnings());
     }
 }
 
