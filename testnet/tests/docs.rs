@@ -12,12 +12,14 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::io::{BufRead as _, BufReader, Read as _};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use dela_testnet::cluster::free_ports;
+
+use crate::tidy::root;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
 
@@ -26,10 +28,6 @@ const POLL_TIMEOUT: Duration = Duration::from_secs(60);
 
 fn page(path: &str) -> String {
     fs::read_to_string(root().join(path)).unwrap()
-}
-
-fn root() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap().to_owned()
 }
 
 /// Returns the blocks of a page that are marked with `language`.

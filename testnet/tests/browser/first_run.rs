@@ -112,13 +112,13 @@ pub(super) fn agency_details() -> String {
 }
 
 /// A user whose clicks are counted, and whose pages are checked.
-struct Clerk {
+struct CountingClerk {
     browser: Browser,
     axe: String,
     clicks: Cell<u32>,
 }
 
-impl Clerk {
+impl CountingClerk {
     fn count(&self, clicks: u32) {
         self.clicks.set(self.clicks.get() + clicks);
     }
@@ -183,7 +183,7 @@ impl Clerk {
 }
 
 /// Names the agency and publishes the workbook. Returns the dataset's title.
-fn publish(clerk: &Clerk, link: &str) -> String {
+fn publish(clerk: &CountingClerk, link: &str) -> String {
     clerk.browser.go(link);
     clerk.check_page();
     clerk.follow("main form button");
@@ -216,7 +216,7 @@ fn publish(clerk: &Clerk, link: &str) -> String {
 
 /// Applies to the colleague's federation, with the invitation as the colleague's page shows it.
 /// `guide` selects an element that the node's own overview must have first.
-fn apply(clerk: &Clerk, node: &NewNode, colleague: &Member, guide: &str) {
+fn apply(clerk: &CountingClerk, node: &NewNode, colleague: &Member, guide: &str) {
     sign_in_at(&clerk.browser, colleague);
     clerk.follow("#go-invite");
     let page = clerk.browser.text("main");
@@ -236,7 +236,7 @@ fn apply(clerk: &Clerk, node: &NewNode, colleague: &Member, guide: &str) {
 }
 
 /// Finds the application on the colleague's overview, and admits the agency.
-fn admit(clerk: &Clerk, colleague: &Member) {
+fn admit(clerk: &CountingClerk, colleague: &Member) {
     clerk.wait_for(&format!("{}/share?lang=sv", colleague.http), "#applications-waiting");
     clerk.follow("#applications-waiting a");
     clerk.expect("#applications", AGENCY);
@@ -251,7 +251,7 @@ fn first_day(reader: Reader) {
     let mut cluster = Cluster::prepare_alone(Path::new(PROGRAM), colleague).unwrap();
     cluster.launch(0).unwrap();
     let node = NewNode::start();
-    let clerk = Clerk { browser: Browser::of(reader), axe: axe(), clicks: Cell::new(0) };
+    let clerk = CountingClerk { browser: Browser::of(reader), axe: axe(), clicks: Cell::new(0) };
     cluster.wait_for(0, "the node to respond", |_| true).unwrap();
     let colleague = &cluster.members[0];
 
@@ -289,7 +289,7 @@ fn a_name_that_is_entered_while_applying_reaches_the_council() {
     let mut cluster = Cluster::prepare_alone(Path::new(PROGRAM), colleague).unwrap();
     cluster.launch(0).unwrap();
     let node = NewNode::start();
-    let clerk = Clerk { browser: Browser::of(DESK), axe: axe(), clicks: Cell::new(0) };
+    let clerk = CountingClerk { browser: Browser::of(DESK), axe: axe(), clicks: Cell::new(0) };
     cluster.wait_for(0, "the node to respond", |_| true).unwrap();
     let client = cluster.members[0].client.clone();
     let has_applicant = |name: &str| {
@@ -313,7 +313,7 @@ fn a_clerk_schedules_a_dataset_from_a_configured_source() {
     let folder = workbook().with_file_name("");
     let settings = format!("[jobs]\nsettle_seconds = 0\nfolders.ut = '{}'", folder.display());
     let node = NewNode::with_settings(&settings);
-    let clerk = Clerk { browser: Browser::of(PHONE), axe: axe(), clicks: Cell::new(0) };
+    let clerk = CountingClerk { browser: Browser::of(PHONE), axe: axe(), clicks: Cell::new(0) };
     clerk.browser.go(&node.sign_in_link());
     clerk.follow("main form button");
     clerk.fill_in("#agency-name", &agency_details());
@@ -344,7 +344,7 @@ fn a_clerk_schedules_a_dataset_from_a_configured_source() {
 #[test]
 fn next_months_file_is_published_with_two_clicks_after_it_is_dropped() {
     let node = NewNode::start();
-    let clerk = Clerk { browser: Browser::of(PHONE), axe: axe(), clicks: Cell::new(0) };
+    let clerk = CountingClerk { browser: Browser::of(PHONE), axe: axe(), clicks: Cell::new(0) };
     publish(&clerk, &node.sign_in_link());
     let drop_file = |name: &str, months: u32| {
         let rows = (1..=months).map(|month| format!("2025-{month:02}-01;{}\n", 300 + month));
@@ -366,7 +366,7 @@ fn next_months_file_is_published_with_two_clicks_after_it_is_dropped() {
 #[test]
 fn a_clerk_adds_a_month_to_a_table_and_can_undo_that() {
     let node = NewNode::start();
-    let clerk = Clerk { browser: Browser::of(PHONE), axe: axe(), clicks: Cell::new(0) };
+    let clerk = CountingClerk { browser: Browser::of(PHONE), axe: axe(), clicks: Cell::new(0) };
     publish(&clerk, &node.sign_in_link());
     let drop_month = |month: u32| {
         let path = node.folder.path().join(format!("bad-2025-{month}.csv"));

@@ -42,13 +42,14 @@ const MISSING: &str = "
 const DISCARDING: &str = "#cancel, .danger, [value^=remove], [value=start-over], \
                           [value=suggest-chart], [formaction*=discard]";
 
-struct Clerk {
+/// A user who changes a form's fields before pressing each of its buttons.
+struct FormFiller {
     browser: Browser,
     /// Counts the presses, so that no value is entered twice.
     round: Cell<u32>,
 }
 
-impl Clerk {
+impl FormFiller {
     /// Changes the `fields` of a page before each of its `buttons`, and returns the number of
     /// presses. A value must be in a field of the next page or of the same page, unless the action
     /// was carried out and its result shows the text.
@@ -102,7 +103,7 @@ impl Clerk {
 #[test]
 fn every_form_for_staff_keeps_its_values() {
     let site = Site::start();
-    let clerk = Clerk { browser: Browser::of(DESK), round: Cell::new(0) };
+    let clerk = FormFiller { browser: Browser::of(DESK), round: Cell::new(0) };
     let mut paths = closed_pages(&clerk.browser, &site);
     paths.retain(|path| !path.contains("/review") && !path.contains("/withdraw"));
     paths.extend(["/share/jobs/new".to_owned(), format!("/share/dataset?id={}", site.id_of(""))]);
@@ -116,7 +117,7 @@ fn every_form_for_staff_keeps_its_values() {
 #[test]
 fn the_review_shows_ten_rows_and_keeps_its_values_at_every_button() {
     let site = Site::start();
-    let clerk = Clerk { browser: Browser::of(DESK), round: Cell::new(0) };
+    let clerk = FormFiller { browser: Browser::of(DESK), round: Cell::new(0) };
     let browser = &clerk.browser;
     let file = site.cluster.folder().join("bad.csv");
     let rows = (1..=30).map(|day| format!("2025-01-{day:02};Vik {};{};Eva\n", day % 4, day * 7));
