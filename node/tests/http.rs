@@ -704,6 +704,7 @@ async fn wrong_input_gives_a_problem_with_a_hint() {
     let long_reason = format!("/api/v1/datasets/{own}?reason={}", "x".repeat(1_001));
     let of_this_node =
         [("DELETE", foreign.as_str(), NO_TYPE, ""), ("DELETE", long_reason.as_str(), NO_TYPE, "")];
+
     let mut responses: Vec<String> = Vec::new();
     for (method, path, media_type, body) in REFUSED.iter().chain(&of_this_node) {
         let path = path.replace('å', "%C3%A5").replace('ä', "%C3%A4");
@@ -711,11 +712,13 @@ async fn wrong_input_gives_a_problem_with_a_hint() {
         let what = format!("{method} {path}");
         assert!(answer.status.is_client_error(), "{what}: {}", answer.status);
         assert_eq!(answer.header("content-type"), "application/problem+json", "{what}");
+
         let problem: Problem = answer.json();
         assert_eq!(problem.status, answer.status.as_u16());
         if answer.status == StatusCode::METHOD_NOT_ALLOWED {
             assert!(!answer.header("allow").is_empty(), "{what}");
         }
+
         let line = problem.line.map_or(String::new(), |line| format!(" (line {line})"));
         let hint = problem.hint.unwrap_or_else(|| panic!("{what}: no hint"));
         let shown: String = what.chars().take(70).collect();
@@ -724,6 +727,7 @@ async fn wrong_input_gives_a_problem_with_a_hint() {
             "{shown}\n  {status} {problem_type}{line}\n  {detail}\n  hint: {hint}\n"
         ));
     }
+
     insta::with_settings!({ omit_expression => true }, {
         insta::assert_snapshot!("wrong_input", responses.concat());
     });
@@ -752,12 +756,15 @@ async fn wrong_headers_give_a_problem_with_a_hint() {
             "{method} {path} {name}: {value}\n  {status} {problem_type}\n  {detail}\n  hint: {hint}\n"
         ));
     }
+
     insta::with_settings!({ omit_expression => true }, {
         insta::assert_snapshot!("wrong_headers", responses.concat());
     });
+
     let named = Request::get("/api/v1/status").header("host", "data.example.org:80");
     let answer = send(&node.router, named.body(Body::empty()).unwrap()).await;
     assert_eq!(answer.status, StatusCode::OK);
+
     let long = Request::post("/api/v1/imports")
         .header(header::AUTHORIZATION, format!("Bearer {TOKEN}"))
         .header(header::CONTENT_LENGTH, "99999999999");

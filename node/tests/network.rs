@@ -90,6 +90,7 @@ async fn round_trip(
 ) {
     let from_a = a.node_id();
     let to_b = b.node_id();
+
     a.request(to_b, id, request.clone());
     let token = run(&mut [a, b], |index, event| match event {
         NetworkEvent::Requested { from, token, request: came } => {
@@ -99,6 +100,7 @@ async fn round_trip(
         _ => None,
     })
     .await;
+
     b.respond(token, response.clone());
     let answer = run(&mut [a, b], |_, event| match event {
         NetworkEvent::Answered { id: answered, response } => {
@@ -352,6 +354,7 @@ async fn a_request_to_a_node_that_disconnects_fails() {
     let (mut a, _) = start(config(1)).await;
     let (mut b, address) = start(config(2)).await;
     connect(&mut a, &mut b, &address).await;
+
     a.request(b.node_id(), 7, status());
     b.request(a.node_id(), 8, status());
     let mut tokens = [None, None];
@@ -362,6 +365,7 @@ async fn a_request_to_a_node_that_disconnects_fails() {
         tokens.iter().all(Option::is_some).then_some(())
     })
     .await;
+
     let gone = b.node_id();
     drop(b);
     let mut failed = false;
@@ -381,6 +385,7 @@ async fn a_request_to_a_node_that_disconnects_fails() {
         (failed && disconnected).then_some(())
     })
     .await;
+
     // The requester has gone, so this response is dropped.
     a.respond(tokens[0].unwrap(), Response::Same);
     a.request(gone, 9, status());
@@ -455,6 +460,7 @@ async fn nodes_that_only_know_the_first_become_a_mesh_that_outlives_it() {
         let peers = vec![address.clone()];
         nodes.push(start(NetworkConfig { peers, ..config(number) }).await.0);
     }
+
     let mut links = [0_usize; 5];
     {
         let mut all: Vec<&mut Network> = nodes.iter_mut().collect();
@@ -468,6 +474,7 @@ async fn nodes_that_only_know_the_first_become_a_mesh_that_outlives_it() {
         })
         .await;
     }
+
     drop(nodes.remove(0));
     let mut missing = 4;
     {
@@ -480,6 +487,7 @@ async fn nodes_that_only_know_the_first_become_a_mesh_that_outlives_it() {
         })
         .await;
     }
+
     for node in &nodes {
         assert_eq!(node.connections().len(), 3);
     }
@@ -601,6 +609,7 @@ async fn a_peer_that_reads_no_responses_gets_two_pages_and_others_still_get_thei
     let (mut c, _) = start(config(3)).await;
     connect(&mut a, &mut b, &address).await;
     connect(&mut c, &mut b, &address).await;
+
     let since = Request::Since { agency: AgencyId::from_bytes([5; 32]), after: Position::START };
     for id in 0..6 {
         a.request(b.node_id(), id, since.clone());
@@ -614,6 +623,7 @@ async fn a_peer_that_reads_no_responses_gets_two_pages_and_others_still_get_thei
         (tokens.len() == 2).then_some(())
     })
     .await;
+
     // Other kinds of request are not held back, and neither are other peers' page requests.
     a.request(b.node_id(), 9, status());
     c.request(b.node_id(), 1, since.clone());
@@ -627,6 +637,7 @@ async fn a_peer_that_reads_no_responses_gets_two_pages_and_others_still_get_thei
         (others == 2).then_some(())
     })
     .await;
+
     let mut answered = 0;
     while answered < 6 {
         for token in tokens.drain(..) {
@@ -646,6 +657,7 @@ async fn a_peer_that_reads_no_responses_gets_two_pages_and_others_still_get_thei
         })
         .await;
     }
+
     assert_eq!(b.dropped(), Dropped::default());
 }
 

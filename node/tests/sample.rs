@@ -308,18 +308,21 @@ impl DatasetDraft {
     fn describe(&mut self) {
         let DatasetDraft { subject, place, .. } = *self;
         self.is(RDF_TYPE, Object::Iri(format!("{DCAT}Dataset")));
+
         let of = self.year;
         let title = format!("{} i {}", subject.0, place.0);
         let title = if self.dice.chance(40) { format!("{title} {of}") } else { title };
         self.is(term::DCTERMS_TITLE, Object::in_language(title, "sv"));
         let prose = self.prose(SENTENCES, false);
         self.is(term::DCTERMS_DESCRIPTION, Object::in_language(prose, "sv"));
+
         if self.dice.chance(45) {
             let title = format!("{} in {} {of}", subject.1, place.0);
             self.is(term::DCTERMS_TITLE, Object::in_language(title, "en"));
             let prose = self.prose(ENGLISH, true);
             self.is(term::DCTERMS_DESCRIPTION, Object::in_language(prose, "en"));
         }
+
         for _ in 0..self.dice.below(5) {
             let keyword = self.dice.of(KEYWORDS);
             self.is(term::DCAT_KEYWORD, Object::in_language(keyword.0, "sv"));
@@ -327,6 +330,7 @@ impl DatasetDraft {
                 self.is(term::DCAT_KEYWORD, Object::in_language(keyword.1, "en"));
             }
         }
+
         self.is(term::DCAT_THEME, Object::Iri(format!("{NAL}/data-theme/{}", subject.2)));
         self.is(term::DCTERMS_SPATIAL, Object::Iri(place.1.to_owned()));
         let frequency = format!("{NAL}/frequency/{}", self.period.0);
@@ -341,6 +345,7 @@ impl DatasetDraft {
         let issued =
             format!("{}-{:02}-{:02}", of, 1 + self.dice.below(12), 1 + self.dice.below(28));
         self.is(term::DCTERMS_ISSUED, Object::typed(issued, format!("{}date", term::XSD)));
+
         let modified = format!(
             "20{:02}-{:02}-{:02}T{:02}:{:02}:{:02}Z",
             15 + self.dice.below(12),
@@ -351,10 +356,12 @@ impl DatasetDraft {
             self.dice.below(60)
         );
         self.is(term::DCTERMS_MODIFIED, Object::typed(modified, format!("{}dateTime", term::XSD)));
+
         if self.dice.chance(30) {
             let page = format!("https://www.{}/oppna-data/{}", self.agency.1, self.dice.below(900));
             self.is(term::DCAT_LANDING_PAGE, Object::Iri(page));
         }
+
         if self.dice.chance(40) {
             let [a, b] = [self.dice.roll(), self.dice.roll()];
             let id = format!(
@@ -367,6 +374,7 @@ impl DatasetDraft {
             );
             self.is(term::DCTERMS_IDENTIFIER, Object::plain(id));
         }
+
         if self.dice.chance(35) {
             self.is(term::DCTERMS_TEMPORAL, Object::Blank(0));
             let start = Object::typed(format!("{of}-01-01"), format!("{}date", term::XSD));
@@ -425,6 +433,7 @@ impl DatasetDraft {
         let iri = format!("{}/distribution/{index}", self.iri);
         self.is(term::DCAT_DISTRIBUTION, Object::Iri(iri.clone()));
         self.add_triple(&iri, RDF_TYPE, Object::Iri(format!("{DCAT}Distribution")));
+
         let address = match self.dice.below(4) {
             0 => format!("https://api.{host}/v1/{}?format=csv", self.dice.below(9_999)),
             1 => {
@@ -437,6 +446,7 @@ impl DatasetDraft {
         if self.dice.chance(25) {
             self.add_triple(&iri, term::DCAT_DOWNLOAD_URL, Object::Iri(address));
         }
+
         let format = self.dice.of(FORMATS);
         let format = if format.starts_with("http") {
             Object::Iri(format.to_owned())
@@ -446,6 +456,7 @@ impl DatasetDraft {
         self.add_triple(&iri, term::DCTERMS_FORMAT, format);
         let licence = self.dice.of(LICENCES);
         self.add_triple(&iri, term::DCTERMS_LICENSE, Object::Iri(licence.to_owned()));
+
         if self.dice.chance(60) {
             let title =
                 format!("{} som {}", self.subject.0, self.dice.of(&["fil", "API", "karta"]));
@@ -455,6 +466,7 @@ impl DatasetDraft {
             let text = "Filen är teckenkodad i UTF-8 med semikolon som avgränsare.";
             self.add_triple(&iri, term::DCTERMS_DESCRIPTION, Object::in_language(text, "sv"));
         }
+
         if self.dice.chance(25) {
             let media = "https://www.iana.org/assignments/media-types/text/csv".to_owned();
             self.add_triple(&iri, term::DCAT_MEDIA_TYPE, Object::Iri(media));
@@ -468,6 +480,7 @@ impl DatasetDraft {
             );
             self.add_triple(&iri, term::DCAT_BYTE_SIZE, size);
         }
+
         if self.dice.chance(60) {
             let availability =
                 "http://publications.europa.eu/resource/authority/planned-availability/STABLE";

@@ -188,15 +188,18 @@ fn no_query_text_causes_an_error() {
     for text in texts {
         library.search.query(&words_query(text)).unwrap();
     }
+
     assert_eq!(library.find("luft: (halter)").len(), 1);
     assert_eq!(library.find("").len(), 1, "no words: everything");
     assert_eq!(library.find(" ?! ").len(), 1);
+
     let long = "a".repeat(9_000);
     assert!(matches!(library.search.query(&words_query(&long)), Err(SearchError::TooLong { .. })));
     let many = "ord ".repeat(40);
     assert!(matches!(library.search.query(&words_query(&many)), Err(SearchError::TooManyWords)));
     let many = "a-b-".repeat(40);
     assert!(matches!(library.search.query(&words_query(&many)), Err(SearchError::TooManyWords)));
+
     let filter = Query {
         filters: Filters::default().with(Term::Theme, vec![String::new(); 500]),
         ..words_query("luft")
@@ -223,6 +226,7 @@ fn pages_join_without_gap_or_repetition() {
     let dir = tempfile::tempdir().unwrap();
     let search = Search::open(dir.path()).unwrap();
     let mut writer = search.writer().unwrap();
+
     // Many equal keys, over several segments.
     for batch in 0..5 {
         for number in 0..20 {
@@ -234,6 +238,7 @@ fn pages_join_without_gap_or_repetition() {
         }
         writer.commit(u64::from(batch)).unwrap();
     }
+
     for (sort, words) in [
         (Sort::Relevance, "prov"),
         (Sort::Relevance, ""),
@@ -244,6 +249,7 @@ fn pages_join_without_gap_or_repetition() {
         let whole = search.query(&Query { limit: 1_000, ..query.clone() }).unwrap();
         assert_eq!((whole.ids.len(), whole.total), (100, 100));
         assert_eq!(whole.next, None);
+
         let mut paged = Vec::new();
         loop {
             let hits = search.query(&query).unwrap();
@@ -256,6 +262,7 @@ fn pages_join_without_gap_or_repetition() {
         }
         assert_eq!(paged, whole.ids, "{sort:?} {words:?}");
     }
+
     let first = search.query(&Query { limit: 7, ..words_query("prov") }).unwrap();
     let elsewhere = Query { after: first.next, ..words_query("vatten") };
     let error = search.query(&elsewhere).unwrap_err();
@@ -282,12 +289,14 @@ fn a_misspelt_word_is_corrected_to_the_nearest_indexed_one() {
         document(0, "Luftkvalitet", "Halter av partiklar"),
         document(1, "Vattenkvalitet", "Halter av kväve"),
     ]);
+
     for typed in ["luftkvaltiet", "luftkvlitet", "Lufftkvalitet", "luftkvaltiet partiklar"] {
         let hits = library.hits(&words_query(typed));
         assert_eq!(hits.total, 1, "{typed}");
         let meant = hits.corrected.unwrap();
         assert!(meant.starts_with("luftkvalitet"), "{typed}: {meant}");
     }
+
     for typed in [
         "luftkvalitet",
         "lufftkvalitett",
@@ -299,11 +308,13 @@ fn a_misspelt_word_is_corrected_to_the_nearest_indexed_one() {
     ] {
         assert_eq!(library.hits(&words_query(typed)).corrected, None, "{typed}");
     }
+
     // Only a limited number of words is corrected, and only words of a plausible length.
     let many = "qqqqqq wwwwww zzzzzz xxxxxx luftkvaltiet";
     assert_eq!(library.hits(&words_query(many)).corrected, None);
     let long = format!("{}luftkvaltiet", "q".repeat(60));
     assert_eq!(library.hits(&words_query(&long)).corrected, None);
+
     // Later pages keep the correction of the first.
     let first = library.hits(&Query { limit: 1, ..words_query("hatler") });
     assert_eq!((first.total, first.corrected.as_deref()), (2, Some("halter")));
@@ -686,6 +697,7 @@ fn thousands_of_datasets_are_searched_in_milliseconds() {
     let dir = tempfile::tempdir().unwrap();
     let search = Search::open(dir.path()).unwrap();
     let mut writer = search.writer().unwrap();
+
     let agency = AgencyId::from_bytes([9; 32]);
     let documents: Vec<Document> = (0..count)
         .map(|number| {
@@ -704,6 +716,7 @@ fn thousands_of_datasets_are_searched_in_milliseconds() {
             }
         })
         .collect();
+
     let begin = Instant::now();
     for document in &documents {
         writer.put(document).unwrap();
@@ -711,10 +724,12 @@ fn thousands_of_datasets_are_searched_in_milliseconds() {
     writer.commit(count).unwrap();
     let built = begin.elapsed();
     assert_eq!(search.len(), count);
+
     let begin = Instant::now();
     writer.put(&documents[0]).unwrap();
     writer.commit(count + 1).unwrap();
     let one = begin.elapsed();
+
     if measure.is_some() {
         let bytes: u64 = fs::read_dir(dir.path())
             .unwrap()
@@ -722,6 +737,7 @@ fn thousands_of_datasets_are_searched_in_milliseconds() {
             .sum();
         println!("{count} in {built:?}, {bytes} bytes; one more in {one:?}");
     }
+
     for words in ["", "väg", "luftkvalitet norrvik", "statistik kommun energi", "sk"] {
         for facets in [false, true] {
             let query = Query { facets, ..words_query(words) };

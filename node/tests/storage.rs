@@ -95,6 +95,7 @@ fn records_come_and_go_anywhere_as_in_memory() {
         let all = |model: &MemoryStore| model.records_after(&agency, Position::START, usize::MAX);
         let Ok(before) = all(&model);
         let reader = store.reader();
+
         let mut remove = Vec::new();
         let mut put = Vec::new();
         let first = 1 + dice.below(200);
@@ -107,9 +108,11 @@ fn records_come_and_go_anywhere_as_in_memory() {
                 put.extend((dice.below(3) > 0).then(|| publisher.dataset(at(seq), &iri, &title)));
             }
         }
+
         let catalogue = reader.catalogue(&agency);
         let catalogue = catalogue.unwrap_or(Catalogue::new(publisher.agency.clone()).into());
         let batch = publisher.batch(&catalogue, &remove, &put);
+
         let mut reading = reader.records(&agency).map(Result::unwrap);
         let mut read: Vec<Record> = reading.by_ref().take(before.len() / 2).collect();
         model.commit(batch.clone()).unwrap();
@@ -118,12 +121,14 @@ fn records_come_and_go_anywhere_as_in_memory() {
         assert!(read.is_sorted_by(|one, next| one.position() < next.position()));
         assert!(before.iter().all(|record| remove.contains(record) || read.contains(record)));
         drop(reader);
+
         if round % 15 == 14 {
             store.flush().unwrap();
             drop(store);
             storage::compact(&dir.path().join("store")).unwrap();
             store = open(dir.path());
         }
+
         assert_eq!(Ok(held(&store, &publisher)), all(&model));
         for record in before.iter().chain(&put) {
             let entity = record.entity();
@@ -138,6 +143,7 @@ fn records_come_and_go_anywhere_as_in_memory() {
             );
         }
     }
+
     store.reader().verify().unwrap();
 }
 
@@ -147,6 +153,7 @@ fn a_compacted_store_is_smaller_and_has_the_same_content() {
     let publisher = Publisher::numbered(1);
     let path = dir.path().join("store");
     let mut store = open(dir.path());
+
     // Rewrite the catalogue many times, as happens over the years.
     for _ in 0..20 {
         fill(&mut store, &publisher, 60);
@@ -155,13 +162,16 @@ fn a_compacted_store_is_smaller_and_has_the_same_content() {
     let records = held(&store, &publisher);
     let origin = store.reader().origin();
     let changes = store.reader().last_change().unwrap();
+
     assert!(matches!(storage::compact(&path), Err(StoreError::InUse { .. })));
     drop(store);
+
     // The leftovers of an interrupted compaction.
     fs::create_dir(dir.path().join("store.new")).unwrap();
     fs::write(path.join("opening"), "1\n").unwrap();
     let compacted = storage::compact(&path).unwrap();
     assert!(compacted.now < compacted.before, "{compacted:?}");
+
     // Compact in a subprocess, as a node does when it finds at startup that its store has grown.
     // The subprocess runs only while its stdin is open.
     let mut again = Command::new(env!("CARGO_BIN_EXE_delad"));
@@ -169,6 +179,7 @@ fn a_compacted_store_is_smaller_and_has_the_same_content() {
     let _held = again.stdin.take();
     assert!(again.wait().unwrap().success());
     assert!(!dir.path().join("store.new").exists());
+
     fs::create_dir(dir.path().join("store.new")).unwrap();
     let store = open(dir.path());
     assert!(!dir.path().join("store.new").exists(), "what was broken off is gone at a start");
@@ -486,6 +497,7 @@ fn survive(dir: &Path, whole: &Catalogue) -> Option<PathBuf> {
             store.commit(publisher.batch(&empty, &[], &[record]))?;
             store.flush()
         });
+
         match used {
             Ok(()) => {
                 let held = store.catalogues().unwrap();
@@ -685,6 +697,7 @@ fn every_incoming_record_becomes_searchable() {
         &search,
     )
     .unwrap();
+
     let mut catalogue = Catalogue::new(publisher.agency.clone());
     let mut waiting: Vec<Record> = Vec::new();
     for page in 0..PAGES {
@@ -692,6 +705,7 @@ fn every_incoming_record_becomes_searchable() {
             .map(|n| page * PAGE + n)
             .map(|seq| publisher.dataset(at(seq), &format!("urn:x:{seq}"), "Luft"))
             .collect();
+
         let mut batch = publisher.batch(&catalogue, &[], &records);
         for (_, standing) in &mut batch.put {
             *standing = Standing::Unverified;
@@ -700,6 +714,7 @@ fn every_incoming_record_becomes_searchable() {
         catalogue = batch.catalogue.clone();
         store.commit(batch).unwrap();
         indexer.notifier().notify();
+
         waiting.extend(records);
         let judged = waiting.len() * 2 / 3;
         if page % 3 == 2 || page + 1 == PAGES {
@@ -712,6 +727,7 @@ fn every_incoming_record_becomes_searchable() {
             indexer.notifier().notify();
         }
     }
+
     let last = store.reader().last_change().unwrap();
     assert!(indexer.notifier().wait_for(last, std::time::Duration::from_secs(60)));
     assert_eq!(search.len(), PAGES * PAGE);

@@ -72,6 +72,7 @@ async fn queries_and_filters_select_the_matching_packages() {
         all.into_iter().find(|name| name.starts_with(title)).unwrap().to_owned()
     };
     let own = organization("sjoviks-kommun");
+
     let all = [BATHS, JOINED, AIR, FLOWS];
     let cases: Vec<(&str, String, &[&str])> = vec![
         ("", String::new(), &all),
@@ -110,9 +111,11 @@ async fn queries_and_filters_select_the_matching_packages() {
         ("", "metadata_modified:[* TO *]".to_owned(), &all),
         ("", "metadata_modified:[2025-12-31T00:00:00Z TO NOW]".to_owned(), &all),
     ];
+
     for (q, fq, expected) in cases {
         assert_eq!(titles(&node, q, &fq).await, expected, "q={q} fq={fq}");
     }
+
     let name = result(&node, "package_list?limit=1").await[0].as_str().unwrap().to_owned();
     assert_eq!(titles(&node, "", &format!("name:{name}")).await, [BATHS]);
     let id = result(&node, &format!("package_show?id={name}")).await["id"].clone();
@@ -139,6 +142,7 @@ async fn pages_by_offset_neither_repeat_nor_miss_and_end_empty() {
             let Some(package) = results.first() else { break };
             seen.push((package["id"].to_string(), package["name"].to_string()));
         }
+
         let mut sorted = seen.clone();
         sorted.sort();
         sorted.dedup();
@@ -150,6 +154,7 @@ async fn pages_by_offset_neither_repeat_nor_miss_and_end_empty() {
             _ => {}
         }
     }
+
     let far = result(&node, "package_search?start=99999999999&rows=1000").await;
     assert_eq!((&far["count"], &far["results"]), (&json!(4), &json!([])));
     assert_eq!(result(&node, "package_search?rows=0").await["results"], json!([]));
@@ -182,6 +187,7 @@ async fn the_other_lists_are_there() {
     assert_eq!(result(&node, "package_list?limit=2&offset=3").await.as_array().unwrap().len(), 1);
     let current = result(&node, "current_package_list_with_resources?limit=3&page=2").await;
     assert_eq!(current.as_array().unwrap().len(), 1);
+
     let organizations = result(&node, "organization_list?all_fields=true").await;
     assert_eq!(organizations[1]["title"], "Sjöviks kommun");
     assert_eq!(organizations[1]["package_count"], 2);
@@ -191,6 +197,7 @@ async fn the_other_lists_are_there() {
     assert_eq!(shown["name"], organizations[1]["name"]);
     let by_name = format!("organization_show?id={}", shown["name"].as_str().unwrap());
     assert_eq!(result(&node, &by_name).await["id"], id);
+
     let groups = result(&node, "group_list?all_fields=true").await;
     let envi = groups.as_array().unwrap().iter().find(|group| group["name"] == "envi").unwrap();
     assert_eq!((&envi["display_name"], &envi["package_count"]), (&json!("Miljö"), &json!(3)));
@@ -199,14 +206,17 @@ async fn the_other_lists_are_there() {
     for id in ["envi", envi["id"].as_str().unwrap()] {
         assert_eq!(result(&node, &format!("group_show?id={id}")).await["title"], "Miljö");
     }
+
     assert_eq!(result(&node, "tag_list").await, json!(["air", "luft", "miljö"]));
     assert_eq!(result(&node, "tag_list?query=LU").await, json!(["luft"]));
     assert_eq!(result(&node, "tag_show?id=luft").await["name"], "luft");
+
     let licences = result(&node, "license_list").await;
     assert!(licences.as_array().unwrap().iter().any(|licence| licence["id"] == "cc-zero"));
     let found = result(&node, "package_autocomplete?q=luft").await;
     assert_eq!(found.as_array().unwrap().len(), 2);
     assert_eq!(result(&node, "format_autocomplete?q=cs").await, json!(["csv"]));
+
     assert_eq!(result(&node, "site_read").await, true);
     assert_eq!(result(&node, "status_show").await["ckan_version"], "2.11.5");
     assert!(result(&node, "help_show?name=package_search").await.is_string());
@@ -221,6 +231,7 @@ async fn errors_are_those_of_ckan() {
     let unknown = get(&node, "/api/3/action/frobnicate").await;
     assert_eq!(unknown.status, StatusCode::BAD_REQUEST);
     assert_eq!(unknown.json::<Value>(), json!("Bad request: Action name not known: frobnicate"));
+
     for (path, status, kind) in [
         ("package_create", 403, "Authorization Error"),
         ("package_show?id=nobody", 404, "Not Found Error"),
@@ -246,10 +257,15 @@ async fn errors_are_those_of_ckan() {
         assert_eq!(body["success"], false, "{path}");
         assert_eq!(body["error"]["__type"], kind, "{path}: {body}");
     }
+
     for q in ["luft OR ".repeat(80) + "luft", "title:a* ".repeat(80), "tags:a* ".repeat(80)] {
         let answer = post(&node, "/api/action/package_search", &json!({ "q": q })).await;
         assert_eq!(answer.status, StatusCode::BAD_REQUEST, "each costs more than it seems");
     }
+}
+
+#[tokio::test]
+async fn a_search_fails_as_in_ckan_while_the_index_is_behind() {
     let stalled = node_without_search(2_000);
     let answer = get(&stalled, "/api/3/action/package_search").await;
     assert_eq!(answer.status, StatusCode::SERVICE_UNAVAILABLE, "never an emptied index");

@@ -149,6 +149,7 @@ async fn a_parameter_is_honoured_or_rejected() {
         assert_eq!(answer.status, status, "{path}: {}", answer.text());
         assert_eq!(answer.json::<Value>()["success"], false, "{path}");
     }
+
     // As ckanapi and jQuery send them.
     let usual = "include_private=True&include_drafts=False&include_datasets=False&\
                  include_password_hash=True&include_users=False&_=17&unset=";
@@ -156,6 +157,7 @@ async fn a_parameter_is_honoured_or_rejected() {
         let plain = result(&node, action).await;
         assert_eq!(result(&node, &format!("{action}{usual}")).await, plain, "{action}");
     }
+
     let path = "/api/action/package_search?rows=1";
     let both: Value = post(&node, path, &json!({ "q": "luft" })).await.json();
     assert_eq!(

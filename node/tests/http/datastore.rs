@@ -164,8 +164,10 @@ async fn unsupported_and_excessive_queries_are_rejected() {
         let filters = (0..depth).fold(json!({ "Temp": 9 }), |inner, _| json!({ "$or": [inner] }));
         json!({ "filters": filters })
     };
+
     assert_eq!(store.ids(many(100)).await, [4]);
     assert_eq!(store.ids(nested(10)).await, [4]);
+
     for (arguments, named) in [
         (many(101), "filters"),
         (nested(11), "filters"),

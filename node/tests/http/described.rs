@@ -22,6 +22,7 @@ async fn a_search_exported_as_a_table_has_its_hits_and_links_to_the_next_page() 
     let all = get(&node, "/api/v1/datasets.csv").await;
     assert_eq!(all.header("content-type"), "text/csv; charset=utf-8; header=present");
     assert_eq!((ids(&all.text()).len(), all.header("link")), (6, ""));
+
     let found = get(&node, "/api/v1/datasets.csv?q=realtid&format=CSV").await.text();
     assert_eq!(ids(&found).len(), 1);
     for cell in [
@@ -33,6 +34,7 @@ async fn a_search_exported_as_a_table_has_its_hits_and_links_to_the_next_page() 
     ] {
         assert!(found.contains(cell), "{cell}: {found}");
     }
+
     let mut walked = Vec::new();
     let mut next = Some("/api/v1/datasets.csv?limit=4&kind=dataset&kind=data_service".to_owned());
     while let Some(path) = next {
@@ -43,6 +45,7 @@ async fn a_search_exported_as_a_table_has_its_hits_and_links_to_the_next_page() 
     }
     assert_eq!(walked.len(), 5);
     assert!(walked.is_sorted());
+
     let evil = dataset(1).replace("Mätning", "=cmd");
     node.world.lock().unwrap().other_publishes(&evil);
     assert!(!get(&node, "/api/v1/datasets.csv").await.text().contains(",=cmd"));
@@ -65,17 +68,20 @@ fn words(description: &Value, schema: &Value) -> Vec<String> {
 async fn every_parameter_value_in_the_openapi_description_is_accepted() {
     let (node, _confirms) = super::replicas::start();
     let description: Value = get(&node, "/api/v1/openapi.json").await.json();
+
     let id = super::id_of(&node, "realtid").await;
     let file = format!("/api/v1/datasets/{id}/files?name=prover.csv");
     for edition in ["Plats;Halt\nNorr;1\n", "Plats;Halt\nNorr;1\nSöder;2\n"] {
         let shared = super::write(&node, "POST", &file, "text/csv", edition).await;
         assert_eq!(shared.status, StatusCode::OK, "{}", shared.text());
     }
+
     super::write(&node, "POST", &format!("{file}&guard=true"), "text/csv", "Plats;Halt\n").await;
     let (held, _) = super::held::only_waiting(&node).await;
     let specification = super::specifications::add(&node).await;
     let campaign: Value = super::network::announce(&node, "All", "2099-03").await.json();
     let campaign = format!("campaigns/{}", campaign["id"].as_str().unwrap());
+
     let mut tried = 0;
     for (path, item) in description["paths"].as_object().unwrap() {
         // The event stream never ends. SQL needs a worker process, so test_sql.py tries it.
@@ -85,11 +91,13 @@ async fn every_parameter_value_in_the_openapi_description_is_accepted() {
         if item.get("get").is_none() || is_left_out || path.contains("/sources") {
             continue;
         }
+
         let is_of_agency = path.contains("/agencies/");
         let path = path.replace("specifications/{id}", &format!("specifications/{specification}"));
         let path = path.replace("/api/v1/held/{id}", &held).replace("campaigns/{id}", &campaign);
         let path = path.replace("{id}", &if is_of_agency { node.own.short() } else { id.clone() });
         let path = path.replace("{name}", "prover.csv").replace("{form}", "json");
+
         let parameters = item["get"]["parameters"].as_array().cloned().unwrap_or_default();
         for parameter in parameters.iter().filter(|parameter| parameter["in"] == "query") {
             let name = parameter["name"].as_str().unwrap();
@@ -107,5 +115,6 @@ async fn every_parameter_value_in_the_openapi_description_is_accepted() {
             }
         }
     }
+
     assert!(tried > 100, "{tried}");
 }

@@ -174,12 +174,14 @@ async fn every_page_has_one_search_field_and_leads_to_the_accessibility_statemen
         "/accessibility",
         "/privacy",
     ];
+
     for path in paths {
         let page = get(&node, path).await.text();
         assert!(page.contains("href=\"/accessibility?lang=sv\""), "{path}");
         assert!(page.len() < 100_000, "{path}: {}", page.len());
         assert_eq!(page.matches("type=\"search\"").count(), 1, "{path}");
     }
+
     let statement = get(&node, "/accessibility?lang=sv").await.text();
     for snippet in [
         "2018:1937",

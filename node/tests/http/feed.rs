@@ -30,11 +30,13 @@ async fn copy(node: &Node) -> Copied {
         if seen.contains(&path) {
             continue;
         }
+
         let page = request_with(node, "GET", &path, &[("accept", "application/n-quads")]).await;
         assert_eq!(page.status, 200, "{path}: {}", page.text());
         let page = page.text();
         let links = page.split(NODE).skip(1).filter_map(|rest| rest.split('>').next());
         to_do.extend(links.map(|link| path_of(link).to_owned()));
+
         let published: BTreeMap<_, _> =
             values(&page, &format!("{AS}published")).into_iter().collect();
         let types: BTreeMap<_, _> =
@@ -53,8 +55,10 @@ async fn copy(node: &Node) -> Copied {
                 *newest = entry;
             }
         }
+
         seen.push(path);
     }
+
     copied.into_iter().map(|(iri, (_, done, said))| (iri, (done, said))).collect()
 }
 

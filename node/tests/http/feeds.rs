@@ -50,8 +50,10 @@ async fn feeds_are_where_ckan_has_them_and_for_every_search() {
     assert_eq!(entries(&node, "/feeds/search.atom").await, 6, "all kinds");
     let own = format!("/feeds/search.atom?agency={}&kind=dataset&lang=sv", node.own);
     assert_eq!(entries(&node, &own).await, 2);
+
     let hostile = get(&node, "/feeds/search.atom?q=badplatser").await.text();
     assert!(hostile.contains("Badplatser &lt;/script&gt;"), "{hostile}");
+
     for (path, status) in [
         ("/feeds/tag/luft", 404),
         ("/feeds/group/nobody.atom", 404),
@@ -64,6 +66,10 @@ async fn feeds_are_where_ckan_has_them_and_for_every_search() {
         assert_eq!(answer.status.as_u16(), status, "{path}");
         assert_eq!(answer.header("content-type"), "application/problem+json", "{path}");
     }
+}
+
+#[tokio::test]
+async fn a_feed_is_unavailable_while_the_index_is_behind() {
     let stalled = node_without_search(2_000);
     let answer = get(&stalled, "/feeds/dataset.atom").await;
     assert_eq!(answer.status, StatusCode::SERVICE_UNAVAILABLE, "never an emptied feed");

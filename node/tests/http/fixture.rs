@@ -218,6 +218,7 @@ impl World {
         let now = self.now;
         let agency = if of_own { &mut self.own } else { &mut self.other };
         let id = agency.id();
+
         let mut batch = Batch::of(agency.catalogue.clone(), now);
         for statement in statements {
             let position = batch.catalogue.cursor.next();
@@ -230,6 +231,7 @@ impl World {
             batch.catalogue.cursor = position;
             batch.put.push((record, Standing::Verified));
         }
+
         let catalogue = &mut batch.catalogue;
         let position = catalogue.cursor.next();
         let commitment = Commitment {
@@ -246,6 +248,7 @@ impl World {
         catalogue.head = Some(Head::sign(&agency.signer, &federation(), &commitment));
         catalogue.cursor = position;
         catalogue.checked = position;
+
         agency.catalogue = batch.catalogue.clone();
         self.store.commit(batch).unwrap();
         self.notify_indexer();
@@ -386,6 +389,7 @@ fn live() -> Live {
         strikes: 0,
         last_strikes: Vec::new(),
     };
+
     Live {
         root: Digest::from_bytes([5; 32]),
         node: NodeId::from_bytes([7; 32]),
@@ -740,6 +744,7 @@ async fn drive(world: Arc<Mutex<World>>, mut commands: mpsc::Receiver<Command>) 
                 continue;
             }
         };
+
         world.commands += 1;
         let answer = if statements.iter().any(|said| said.iri.contains("too-many")) {
             Err(PublishRefused::TooMany { records: 1_000_001, records_max: 1_000_000 })

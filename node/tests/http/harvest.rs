@@ -72,6 +72,7 @@ async fn a_page_states_its_position_in_both_vocabularies() {
     let path = "/catalog.nt?limit=1&page=2";
     let page = get(&node, path).await.text();
     let here = format!("<http://localhost{path}>");
+
     for class in ["PagedCollection", "PartialCollectionView"] {
         let line = format!(
             "{here} <http://www.w3.org/1999/02/22-rdf-syntax-ns#type> \
@@ -79,6 +80,7 @@ async fn a_page_states_its_position_in_both_vocabularies() {
         );
         assert!(page.contains(&line), "{page}");
     }
+
     for (name, before) in [
         ("first", "firstPage"),
         ("previous", "previousPage"),
@@ -89,9 +91,11 @@ async fn a_page_states_its_position_in_both_vocabularies() {
         assert_eq!(link(&page, name), link(&page, before), "{name}");
     }
     assert_eq!(link(&page, "first").unwrap(), "http://localhost/catalog.nt?limit=1");
+
     let all = get(&node, "/catalog.nt").await.text();
     assert_eq!(link(&all, "next"), None);
     assert!(all.contains("totalItems> \"6\""), "{all}");
+
     // With numbered pages, each starts where the previous one ended.
     let mut by_number = Vec::new();
     for number in 1..=6 {
@@ -152,16 +156,19 @@ async fn a_page_is_not_sent_again_until_something_changes() {
             assert!(!whole.header(name).is_empty(), "{path}: {name}");
             assert_eq!(head.header(name), whole.header(name), "{path}: {name}");
         }
+
         let tag = whole.header("etag").to_owned();
         let again = request_with(&node, "GET", &path, &[("if-none-match", &tag)]).await;
         assert_eq!((again.status.as_u16(), again.body.len()), (304, 0), "{path}");
         assert_eq!(again.header("etag"), tag);
         let since = [("if-modified-since", whole.header("last-modified"))];
         assert_eq!(request_with(&node, "GET", &path, &since).await.status, 304, "{path}");
+
         let path = format!("{path}?profile=dcat-ap");
         let other = request_with(&node, "GET", &path, &[("if-none-match", &tag)]).await;
         assert_eq!(other.status, 200, "{path}");
     }
+
     let tag = get(&node, "/catalog.rdf").await.header("etag").to_owned();
     node.world.lock().unwrap().other_publishes(&dataset(1));
     let changed = request_with(&node, "GET", "/catalog.rdf", &[("if-none-match", &tag)]).await;

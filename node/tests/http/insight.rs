@@ -42,9 +42,11 @@ async fn datasets_are_counted_for_one_agency_and_for_all() {
     let ask = async |query: String| -> InsightReport {
         get(&node, &format!("/api/v1/insight{query}")).await.json()
     };
+
     let all = ask(String::new()).await;
     let own = ask(format!("?agency={}&language=sv", node.own)).await;
     let other = ask(format!("?agency={}", node.other.short())).await;
+
     assert_eq!((all.agencies, own.agencies), (2, 1));
     for count in [
         (|report| report.datasets) as fn(&InsightReport) -> u64,
@@ -60,10 +62,12 @@ async fn datasets_are_counted_for_one_agency_and_for_all() {
     ] {
         assert_eq!(count(&own) + count(&other), count(&all));
     }
+
     assert!(own.datasets >= 2 && own.without_licence >= 1, "{own:?}");
     assert!(own.licences.values.iter().any(|one| one.label == "CC0 1.0"), "{:?}", own.licences);
     assert!(own.formats.values.iter().any(|one| one.value == "CSV"), "{:?}", own.formats);
     assert!(own.themes.values.iter().any(|one| one.label == "Miljö"), "{:?}", own.themes);
+
     // The counts come from the search index, so a new dataset counts at once.
     node.world.lock().unwrap().other_publishes(FORMULAS);
     let after = ask(String::new()).await;

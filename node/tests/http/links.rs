@@ -248,13 +248,16 @@ async fn a_link_is_gone_after_days_and_counts_in_the_quality_of_its_agency() {
     site.serve("/prover.csv", CSV, PROVER);
     let addresses = ["/prover.csv", "/borta.csv"].map(|path| site.address(path));
     publish(&node, &[&addresses[..], &["ftp://a.example/x.csv".to_owned()]].concat()).await;
+
     let status = async || -> IndicatorShare {
         let path = format!("/api/v1/quality?agency={}", node.own);
         let report: QualityReport = get(&node, &path).await.json();
         report.indicators.into_iter().find(|one| one.name == "access_url_status").unwrap()
     };
+
     let untested = status().await;
     assert_eq!((untested.checked, untested.met, untested.total), (false, 3, 3));
+
     turn(&node, true).await;
     for day in 0..4 {
         read(&node.link_reader, begin().after(DAY * day)).await;
@@ -266,8 +269,10 @@ async fn a_link_is_gone_after_days_and_counts_in_the_quality_of_its_agency() {
         assert_eq!(listed.links.len(), usize::from(day >= 2), "{day}");
         assert!(listed.links.iter().all(|link| link.failing_since == Some(begin())));
     }
+
     let everybody: QualityReport = get(&node, "/api/v1/quality").await.json();
     assert!(!everybody.indicators.iter().any(|one| one.name.ends_with("_status") && one.checked));
+
     // The link works again.
     site.serve("/borta.csv", CSV, PROVER);
     read(&node.link_reader, begin().after(DAY * 6)).await;

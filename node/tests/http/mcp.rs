@@ -359,6 +359,7 @@ async fn every_filter_selects_its_rows() {
         let result = call(&node, "query_rows", json!({ "dataset": id, "filters": [filter] })).await;
         assert_eq!(result["total"], total, "{filter}");
     }
+
     let by_month = json!({
         "dataset": format!("https://nod.example/dataset/{id}?lang=sv"),
         "search": "ab",
@@ -533,6 +534,7 @@ fn tools_run_within_the_limits_of_their_client() {
         let (release, released) = std::sync::mpsc::channel::<()>();
         let occupied = tokio::task::spawn_blocking(move || released.recv());
         tokio::time::pause();
+
         let mut share = Vec::new();
         for _ in 0..16 {
             let request = from_address(Request::get("/api/v1/datasets"), 1);
@@ -542,6 +544,7 @@ fn tools_run_within_the_limits_of_their_client() {
             share.push(pending);
             tokio::task::yield_now().await;
         }
+
         let [greedy, other] = [1, 2].map(|visitor| {
             let request =
                 from_address(post(), visitor).header("authorization", format!("Bearer {TOKEN}"));
@@ -549,6 +552,7 @@ fn tools_run_within_the_limits_of_their_client() {
             let request = tool_call(request, "get_overview", &json!({}));
             tokio::spawn(async move { send(&router, request).await })
         });
+
         // A request waits 20 seconds for its turn, and a tool may take 50.
         for _ in 0..400 {
             tokio::time::advance(Duration::from_millis(100)).await;
@@ -556,6 +560,7 @@ fn tools_run_within_the_limits_of_their_client() {
         assert!(greedy.is_finished() && !other.is_finished());
         let (failed, error) = outcome(&greedy.await.unwrap());
         assert!(failed && error["type"] == "/problems/unavailable", "{error}");
+
         tokio::time::resume();
         release.send(()).unwrap();
         occupied.await.unwrap().unwrap();

@@ -174,6 +174,7 @@ async fn months_without_a_valid_summary_are_local_or_unknown() {
         ],
     );
     node.history.record(node.index.today("2026-05-31", None, &[].into()).unwrap()).unwrap();
+
     let months = report(&node, "2026").await.months;
     let found: Vec<_> = months.iter().map(|it| (&*it.basis, it.datasets)).collect();
     assert_eq!(found[..4], [("unknown", None); 4]);
@@ -181,11 +182,13 @@ async fn months_without_a_valid_summary_are_local_or_unknown() {
         found[4..6],
         [("local", Some(node.index.status().unwrap().datasets)), ("signed", Some(7))]
     );
+
     assert_eq!(figure(&report(&node, "2026-05").await, "fresh").value, None);
     assert_has(
         &get(&node, "/report?period=2026-05&lang=en").await.text(),
         &["local history", "unknown"],
     );
+
     for period in ["2099", "2026-13", "may", "0"] {
         assert_eq!(
             get(&node, &format!("/api/v1/report?period={period}")).await.status,
@@ -324,18 +327,22 @@ async fn one_member_cannot_flood_the_suggestions_with_campaigns() {
         statements.extend([specification, campaign.statement()]);
     }
     other_signs(&node, &statements);
+
     sign(
         &node,
         false,
         &[Note { about: vec![profile_iri(&node.own)], ..note("a", NoteKind::Request, "A") }],
     );
+
     let browser = Browser::sign_in(&node).await;
     let overview = browser.get("/share?lang=en").await.text();
     assert_eq!(between(&overview, "id=\"suggestions\"", "</ul>").matches("Spam kommun").count(), 1);
+
     let id = node.index.campaigns().unwrap().remove(0).id;
     let withdrawn =
         write(&node, "DELETE", &format!("{CAMPAIGNS}/{id}"), "application/json", "").await;
     assert_eq!(withdrawn.status, StatusCode::UNPROCESSABLE_ENTITY);
+
     ok(&write(
         &node,
         "PUT",

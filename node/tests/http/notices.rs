@@ -211,12 +211,14 @@ fn a_problem_is_announced_at_its_start_when_it_worsens_and_at_its_end_but_not_wh
         let disk =
             state.map(|it| Notice { kind: "health", data: data(it), ..notice("health-disk") });
         let before = program.ids().len();
+
         // A new dispatcher each time, as after a restart.
         program.teller(folder.path()).tell(disk.as_slice(), at(minute)).unwrap();
         let kinds: Vec<_> =
             program.bodies()[before..].iter().map(|it| it["type"].clone()).collect();
         assert_eq!(kinds, sent.as_slice(), "minute {minute}");
     }
+
     let mut ids = program.ids();
     assert_eq!(ids.remove(2), ids[2], "a retry has the same id");
     assert_eq!(std::collections::BTreeSet::from_iter(&ids).len(), ids.len(), "{ids:?}");

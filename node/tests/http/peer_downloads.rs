@@ -244,12 +244,14 @@ async fn head_ranges_and_conditions_are_answered_during_the_download() {
     let bytes = setup.content.len();
     let with = |name: &str, value: &str| Request::builder().header(name, value);
     let body = setup.read_start().await;
+
     let check = async || {
         let head = setup.send(Request::builder().method("HEAD")).await;
         assert_eq!((head.status, head.body.len()), (StatusCode::OK, 0));
         assert_eq!(head.header("content-length"), bytes.to_string());
         assert_eq!((head.header("etag"), head.header("content-type")), (&*tag, "text/csv"));
         assert!(head.header("content-disposition").starts_with("attachment"));
+
         for condition in ["if-range", "if-match"] {
             let part = setup.send(with("range", "bytes=1048570-1048580").header(condition, &tag));
             let part = part.await;
@@ -257,6 +259,7 @@ async fn head_ranges_and_conditions_are_answered_during_the_download() {
             assert_eq!(part.header("content-range"), format!("bytes 1048570-1048580/{bytes}"));
             assert_eq!(part.body, setup.content[1_048_570..=1_048_580]);
         }
+
         let stale = with("range", "bytes=0-1").header("if-range", "\"old\"").method("HEAD");
         assert_eq!(setup.send(stale).await.status, StatusCode::OK);
         for (name, value, status) in [
@@ -267,11 +270,13 @@ async fn head_ranges_and_conditions_are_answered_during_the_download() {
             assert_eq!(setup.send(with(name, &value)).await.status, status, "{name}");
         }
     };
+
     check().await;
     let release = async { setup.script.send_modify(|script| script.held_from = None) };
     let (end, ()) = tokio::join!(setup.send(with("range", "bytes=-5")), release);
     assert_eq!(end.body, setup.content[bytes - 5..]);
     rest_of(body).await.unwrap();
+
     check().await;
 }
 

@@ -21,10 +21,12 @@ async fn the_pages_of_the_five_and_the_four_places_use_a_clerks_words() {
     let node = node();
     let clerk = Browser::sign_in(&node).await;
     let first = clerk.get("/share?lang=en").await.text();
+
     let mut paths = menu(&get(&node, "/?lang=en").await.text(), "Main menu");
     // The network is in the footer, and there is nothing to compare.
     assert_eq!(paths, ["/search", "/notes"]);
     paths.extend(["/specifications", "/report"].map(str::to_owned));
+
     let places = menu(&first, between(&first, "class=\"tools\"><nav aria-label=\"", "\""));
     assert_eq!(places.len(), 5);
     // This node runs no jobs, and holds no replicas.
@@ -34,8 +36,10 @@ async fn the_pages_of_the_five_and_the_four_places_use_a_clerks_words() {
             "Pages in this section",
         ));
     }
+
     paths.extend(menu(&get(&node, "/report?lang=en").await.text(), "Network"));
     paths.push("/guide".to_owned());
+
     for path in
         paths.iter().filter(|path| !["/share/jobs", "/share/replicas"].contains(&path.as_str()))
     {

@@ -133,6 +133,7 @@ impl State {
             let refusal = reply(403, &json!({ "error": "Too many values selected" }));
             return self.numbers(body).unwrap_or(refusal);
         }
+
         let variables = self.variables().map(|(code, names, values)| {
             let mut variable =
                 json!({ "code": code, "text": names[usize::from(path.contains("/en/"))] });
@@ -218,6 +219,7 @@ impl State {
             format!("CREATION-DATE=\"20260103 08:{:02}\";", self.questions.len()),
         ];
         lines.extend(self.has_table_id.then(|| "TABLEID=\"TAB1\";".to_owned()));
+
         for (at, tag, title, unit) in
             [(0, "", self.contents, "antal"), (1, "[en]", "Population", "number")]
         {
@@ -233,6 +235,7 @@ impl State {
             }
             lines.push(format!("UNITS{tag}=\"{unit}\";"));
         }
+
         // A number consists of the digits of its codes, so it is the same in every selection.
         let numbers = chosen.iter().fold(vec!["1".to_owned()], |starts, (_, _, values)| {
             let join = |start: &String, code: &String| start.clone() + code.trim_start_matches('R');

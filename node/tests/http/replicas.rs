@@ -53,6 +53,7 @@ pub(super) fn start() -> (Node, watch::Sender<bool>) {
     let confirms = watch::Sender::new(false);
     let (commands, mut sent) = mpsc::channel(8);
     let (requests, mut asked) = mpsc::channel(8);
+
     let data = node.dir.path();
     let index = node.index.clone();
     let copies = Files::copies(data).unwrap();
@@ -64,6 +65,7 @@ pub(super) fn start() -> (Node, watch::Sender<bool>) {
     let parts = ReplicasParts { settings, files, index, publisher, cache, commands, requests };
     let replicas = Replicas::start(data, parts, node.stop.clone()).unwrap();
     node.router = router(node.app.clone().with_replicas(replicas));
+
     tokio::spawn(async move {
         while let Some(command) = sent.recv().await {
             if let Command::Piece { question, reply, .. } = command {
@@ -72,6 +74,7 @@ pub(super) fn start() -> (Node, watch::Sender<bool>) {
             }
         }
     });
+
     let agency = node.other;
     let confirming = confirms.subscribe();
     tokio::spawn(async move {
@@ -88,6 +91,7 @@ pub(super) fn start() -> (Node, watch::Sender<bool>) {
             answer.send(wire::Answer { agency, replies }).ok();
         }
     });
+
     (node, confirms)
 }
 
@@ -280,6 +284,7 @@ async fn invalid_requests_and_missing_roles_are_rejected() {
     let other = format!("replicas/rules/agencies/{}", node.other);
     let pin = r#"{"rule": "pin"}"#;
     let own_dataset = format!("replicas/rules/datasets/{}", EntityId::of(&node.own, BATHS));
+
     for (method, path, body, status) in [
         ("GET", "replicas?limit=1", "", 400),
         ("GET", "replicas/copies?limit=101", "", 400),
@@ -297,14 +302,17 @@ async fn invalid_requests_and_missing_roles_are_rejected() {
         let answer = call(&node, method, path, body).await;
         assert_eq!(answer.status, status, "{method} {path}: {}", answer.text());
     }
+
     for path in ["", "/copies", "/shortfalls", "/removals"] {
         assert_eq!(get(&node, &format!("/api/v1/replicas{path}")).await.status, 401);
     }
+
     let clerk = call(&node, "POST", "tokens", r#"{"name": "asa", "role": "publish"}"#).await;
     let token = clerk.json::<MadeToken>().token;
     let request = Request::put(format!("/api/v1/{other}"))
         .header(header::AUTHORIZATION, format!("Bearer {token}"));
     assert_eq!(send(&node.router, request.body(Body::from(pin)).unwrap()).await.status, 403);
+
     let browser = Browser::sign_in_with(&node, &token).await;
     let page = browser.get("/share/replicas").await;
     assert!(page.status == 200 && !page.text().contains("/share/replicas/rule"));

@@ -241,10 +241,12 @@ async fn every_route_that_changes_something_has_a_sentence() {
     let for_api = create_token(&node, "api", "read").await;
     let for_page = create_token(&node, "page", "read").await;
     let browser = Browser::sign_in_with(&node, &for_page).await;
+
     // The router lists its paths only in its debug output.
     let router = format!("{:?}", node.router);
     let is_route = |text: &&str| text.starts_with("/api/v1/") || text.starts_with("/share/");
     let routes: BTreeSet<&str> = router.split('"').filter(is_route).collect();
+
     let mut recorded = trace(&node).await.deeds[0].number;
     let mut checked = 0;
     for route in routes {
@@ -258,12 +260,14 @@ async fn every_route_that_changes_something_has_a_sentence() {
             } else {
                 with(&node, &for_api, method, &path, "").await
             };
+
             let log = write(&node, "GET", "/api/v1/trace?limit=1", "text/plain", "").await;
             let entry = &log.json::<serde_json::Value>()["deeds"][0];
             let previous = core::mem::replace(&mut recorded, entry["number"].as_u64().unwrap());
             if recorded == previous || answer.status == StatusCode::METHOD_NOT_ALLOWED {
                 continue;
             }
+
             let sentence = entry["sentence"].as_str().unwrap();
             let is_plain =
                 !sentence.contains("unknown kind") && !sentence.contains(['/', '{', '|']);
@@ -272,6 +276,7 @@ async fn every_route_that_changes_something_has_a_sentence() {
         }
     }
     assert!(checked > 60, "only {checked} routes were found");
+
     // Refusals beyond 100 an hour for one token are not recorded, and would hide routes.
     let log = std::fs::read_to_string(node.dir.path().join("trace")).unwrap();
     assert!(

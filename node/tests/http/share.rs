@@ -308,6 +308,7 @@ async fn forms_of_other_pages_change_nothing() {
     let fields = [("id", id.as_str())];
     let with_secret = [("secret", secret.as_str()), ("id", id.as_str())];
     let wrong_secret = [("secret", "0"), ("id", id.as_str())];
+
     let refused = [
         browser.post_bare("/share/withdraw", &fields, &[]).await,
         browser.post_bare("/share/withdraw", &wrong_secret, &[]).await,
@@ -326,15 +327,18 @@ async fn forms_of_other_pages_change_nothing() {
             .await,
         browser.upload("0", "x.ttl", OWN).await,
     ];
+
     for answer in refused {
         assert_eq!(answer.status, StatusCode::FORBIDDEN, "{}", answer.text());
     }
     let status = async || get(&node, &format!("/api/v1/datasets/{id}")).await.status;
     assert_eq!(status().await, StatusCode::OK);
+
     let own = [("origin", "http://localhost:4800"), ("sec-fetch-site", "same-origin")];
     let answer = browser.post_bare("/share/withdraw", &with_secret, &own).await;
     assert_eq!(answer.status, StatusCode::SEE_OTHER);
     assert_eq!(status().await, StatusCode::GONE);
+
     // The sign-in form must also be submitted from the same origin.
     let pairs = [("token", TOKEN)];
     let request = post("/share/sign-in").header("origin", "https://evil.example");
@@ -346,30 +350,37 @@ async fn forms_of_other_pages_change_nothing() {
 async fn a_dataset_is_filled_in_previewed_published_and_found() {
     let node = node();
     let browser = Browser::sign_in(&node).await;
+
     let blank = browser.get("/share/dataset?lang=sv").await.text();
     assert!(blank.contains("data-live=\"/share/dataset/check?lang=sv\""), "{blank}");
     assert!(blank.len() < 100_000, "the page has {} bytes", blank.len());
+
     let sent = browser.post("/share/dataset?lang=sv", &cycles()).await;
     let preview = browser.follow(&sent).await.text();
     assert!(preview.contains("Så här blir det"), "{preview}");
     assert!(preview.contains("&lt;b&gt;&quot;nära&quot;&lt;/b&gt;"), "{preview}");
     assert!(preview.contains("av 405 poäng"), "{preview}");
     assert!(!preview.contains("Måste rättas"), "{preview}");
+
     let (_, rest) = preview.split_once("name=\"draft\" value=\"").unwrap();
     let draft = rest.split('"').next().unwrap().to_owned();
     let found: SearchPage = get(&node, "/api/v1/datasets?q=cyklar").await.json();
     assert_eq!(found.total, 0, "a preview publishes nothing");
+
     let done = browser.post("/share/dataset/publish?lang=sv", &[("draft", &draft)]).await;
     assert!(browser.follow(&done).await.text().contains("Publicerad."));
     let id = id_of(&node, "cyklar").await;
     let turtle = get(&node, &format!("/dataset/{id}.ttl")).await.text();
     assert!(turtle.contains("publishertype/LocalAuthority"), "{turtle}");
+
     // A second dataset with the same title is refused.
     let again = browser.post("/share/dataset?lang=sv", &cycles()).await;
     assert!(browser.follow(&again).await.text().contains("har redan den titeln"));
+
     // The publisher's details are prefilled from now on.
     let next = browser.get("/share/dataset?lang=sv").await.text();
     assert!(next.contains("value=\"LocalAuthority\" selected"), "{next}");
+
     // A second click on the same preview leads to the same confirmation.
     let twice = browser.post("/share/dataset/publish", &[("draft", &draft)]).await;
     assert!(twice.header("location").contains(&format!("done=published&id={id}")));
@@ -383,9 +394,11 @@ async fn typed_values_are_kept_beside_their_errors() {
     fields.retain(|(name, _)| *name != "title_sv");
     fields.push(("d0.access_url", "javascript:alert(1)"));
     fields.retain(|field| *field != ("d0.access_url", "https://sjovik.example/cyklar.csv"));
+
     let sent = browser.post("/share/dataset?lang=en", &fields).await;
     assert!(sent.header("location").ends_with("#errors"), "{}", sent.header("location"));
     let page = browser.follow(&sent).await.text();
+
     assert!(page.contains("<title>Error: Describe data"), "{page}");
     assert!(page.contains("href=\"#title_en\">Enter a title</a>"), "{page}");
     assert!(page.contains("aria-describedby=\"title_en-hint title_en-error\""), "{page}");
@@ -393,6 +406,7 @@ async fn typed_values_are_kept_beside_their_errors() {
     assert!(page.contains("value=\"javascript:alert(1)\""), "{page}");
     assert!(page.contains("Antal cyklar per dygn &lt;b&gt;"), "{page}");
     assert!(page.contains("value=\"gata@sjovik.example\""), "{page}");
+
     // Distributions can be added and removed without JavaScript.
     fields.retain(|(name, _)| *name != "do");
     fields.push(("do", "add"));
@@ -401,6 +415,7 @@ async fn typed_values_are_kept_beside_their_errors() {
     let page = browser.follow(&added).await.text();
     assert!(page.contains("name=\"d1.access_url\""), "{page}");
     assert!(!page.contains("id=\"errors\""), "{page}");
+
     // The fragment that the page's script shows while the user types.
     let part = browser.post("/share/dataset/check?lang=en", &fields).await;
     assert_eq!(part.status, StatusCode::OK);
@@ -416,6 +431,7 @@ async fn a_dataset_from_elsewhere_is_changed_without_losing_anything() {
     let id = id_of(&node, "badplatser").await;
     let page = browser.get(&format!("/share/dataset?of={id}&lang=sv")).await.text();
     assert!(page.contains("value=\"Badplatser &lt;/script&gt;"), "{page}");
+
     let value = |name: &str| {
         let (_, rest) = page.split_once(&format!("name=\"{name}\" value=\"")).unwrap();
         rest.split('"').next().unwrap().to_owned()
@@ -430,12 +446,14 @@ async fn a_dataset_from_elsewhere_is_changed_without_losing_anything() {
         ("themes", "ENVI"),
         ("do", "preview"),
     ];
+
     let sent = browser.post("/share/dataset?lang=sv", &fields).await;
     let preview = browser.follow(&sent).await.text();
     let (_, rest) = preview.split_once("name=\"draft\" value=\"").unwrap();
     let draft = rest.split('"').next().unwrap().to_owned();
     let done = browser.post("/share/dataset/publish", &[("draft", &draft)]).await;
     assert_eq!(done.status, StatusCode::SEE_OTHER, "{}", done.text());
+
     assert_eq!(id_of(&node, "badplatser").await, id);
     let turtle = get(&node, &format!("/dataset/{id}.ttl")).await.text();
     assert!(
@@ -443,9 +461,11 @@ async fn a_dataset_from_elsewhere_is_changed_without_losing_anything() {
         "{turtle}"
     );
     assert!(turtle.contains("Sjöviks kommun"), "{turtle}");
+
     // A form that was opened before the dataset changed is refused.
     let stale = browser.post("/share/dataset?lang=sv", &fields).await;
     assert_eq!(stale.status, StatusCode::CONFLICT);
+
     // Another agency's dataset cannot be edited.
     let other: SearchPage =
         get(&node, &format!("/api/v1/datasets?agency={}&kind=dataset", node.other)).await.json();
@@ -461,6 +481,7 @@ pub(super) fn untouched(page: &str) -> Vec<(String, String)> {
     };
     let (_, form) = page.split_once("dataset-form\"").expect("the page has the form");
     let form = form.split("</form>").next().unwrap();
+
     let mut fields = Vec::new();
     let mut listed = String::new();
     for part in form.split('<').skip(1) {
@@ -469,6 +490,7 @@ pub(super) fn untouched(page: &str) -> Vec<(String, String)> {
             let (_, rest) = tag.split_once(&format!(" {name}=\""))?;
             Some(plain(rest.split('"').next()?))
         };
+
         let value = attribute("value").unwrap_or_default();
         let is_a_choice = tag.contains("type=\"radio\"") || tag.contains("type=\"checkbox\"");
         match (tag.split(' ').next().unwrap(), attribute("name")) {
@@ -491,6 +513,7 @@ pub(super) fn untouched(page: &str) -> Vec<(String, String)> {
             _ => {}
         }
     }
+
     fields.push(("do".to_owned(), "preview".to_owned()));
     fields
 }
@@ -544,11 +567,13 @@ async fn the_form_writes_the_language_of_its_page_and_proposes_the_licence_used_
         let fields = untouched(page).into_iter();
         fields.filter(|(name, _)| name == "licence").map(|(_, key)| key).collect::<Vec<_>>()
     };
+
     let blank = browser.get("/share/dataset?lang=en").await.text();
     assert_eq!(chosen(&blank), ["CC0-1.0"]);
     let title = blank.find("name=\"title_en\"");
     let other = blank.find("name=\"title_sv\"");
     assert!(title < other && blank.contains("Title in English"), "{blank}");
+
     let fields = [
         ("title_en", "Counted bicycles"),
         ("description_en", "Bicycles per day."),
@@ -562,17 +587,20 @@ async fn the_form_writes_the_language_of_its_page_and_proposes_the_licence_used_
     let sent = browser.post("/share/dataset?lang=en", &fields).await;
     let preview = browser.follow(&sent).await.text();
     assert!(preview.contains("https://sjovik.example/cykel.csv"), "{preview}");
+
     // Problems that block reuse come first and the specification last. Nothing links to a field
     // that the form lacks.
     let format = preview.find("#where\">Format");
     let standard = preview.find("#conforms_to");
     assert!(format.is_some() && format < standard, "{preview}");
+
     let (_, rest) = preview.split_once("name=\"draft\" value=\"").unwrap();
     let draft = rest.split('"').next().unwrap().to_owned();
     browser.post("/share/dataset/publish", &[("draft", &draft)]).await;
     let id = id_of(&node, "bicycles").await;
     let turtle = get(&node, &format!("/dataset/{id}.ttl")).await.text();
     assert!(turtle.contains("\"Counted bicycles\"@en"), "{turtle}");
+
     assert_eq!(chosen(&browser.get("/share/dataset?lang=en").await.text()), ["CC-BY-4.0"]);
     let again = browser
         .post(
@@ -640,6 +668,7 @@ async fn a_due_withdrawal_is_signed_without_another_request() {
     let id = id_of(&node, "badplatser").await;
     let other = id_of(&node, "realtid").await;
     assert_ne!(id, other);
+
     let asked = Timestamp::from_millis(1_000);
     let due = asked.after(UNDO_WITHIN);
     let almost = asked.after(UNDO_WITHIN.saturating_sub(Duration::from_millis(1)));
@@ -647,6 +676,7 @@ async fn a_due_withdrawal_is_signed_without_another_request() {
         node.withdrawals.postpone(id.parse().unwrap(), "Titel", "Ersatt", asked).unwrap();
     }
     assert!(node.withdrawals.undo(&other.parse().unwrap()).unwrap());
+
     // The task reads the clock to check for due withdrawals and again to compute its sleep. The
     // recent change wakes it for the same two reads. At the fifth read the withdrawal is due.
     let shows = vec![asked, almost, almost, almost, due];
@@ -656,14 +686,17 @@ async fn a_due_withdrawal_is_signed_without_another_request() {
     let withdrawals = node.withdrawals.clone();
     let task = tokio::spawn(withdrawals.follow(stop.clone(), move || read.now()));
     clock.wait_for_reads(5).await;
+
     // Any change makes the task read the clock again, which it does only after it has signed.
     node.withdrawals.undo(&other.parse().unwrap()).unwrap();
     clock.wait_for_reads(6).await;
+
     assert_eq!(node.withdrawals.list(), []);
     let gone = get(&node, &format!("/api/v1/datasets/{id}")).await;
     assert_eq!(gone.status, StatusCode::GONE);
     let left = get(&node, &format!("/api/v1/datasets/{other}")).await;
     assert_eq!(left.status, StatusCode::OK, "what was undone stays");
+
     stop.cancel();
     task.await.unwrap();
 }

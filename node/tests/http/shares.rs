@@ -52,6 +52,7 @@ async fn a_half_sent_request_blocks_no_other_response() {
         "POST /api/3/action/package_search HTTP/1.1\nHost: localhost\n\
          Content-Type: application/json\nContent-Length: 1000\n\n{",
     ];
+
     let asked = tokio::task::spawn_blocking(move || {
         let held: Vec<_> = (0..200).map(|n| begin(address, halves[n % halves.len()])).collect();
         let turtle = "<urn:a> a <http://www.w3.org/ns/dcat#Dataset> .";
@@ -71,6 +72,7 @@ async fn a_half_sent_request_blocks_no_other_response() {
         drop(held);
         answers
     });
+
     for answer in asked.await.unwrap() {
         assert_eq!(answer, "HTTP/1.1 200 OK");
     }
@@ -155,11 +157,13 @@ async fn preflight_requests_allow_only_reading_public_data() {
             }
         }
     }
+
     for path in ["/share", "/api/v1/token-file", "/metrics"] {
         let answer = preflight(&node, path, "GET").await;
         assert_eq!(answer.header("access-control-allow-origin"), "", "{path}");
         assert_eq!(get(&node, path).await.header("access-control-allow-origin"), "", "{path}");
     }
+
     let held = [("if-none-match", "*"), ("sec-fetch-site", "cross-site")];
     let answer = super::requests::get_with(&node, "/catalog.ttl", &held).await;
     assert_eq!(answer.status, StatusCode::NOT_MODIFIED);

@@ -93,12 +93,14 @@ fn answer(mut stream: TcpStream, state: &Mutex<State>) {
         let (name, value) = line.split_once(':')?;
         name.eq_ignore_ascii_case("if-none-match").then(|| value.trim().to_owned())
     });
+
     let found = {
         let mut state = state.lock().unwrap();
         state.asked.push(path.clone());
         let any_query = path.split_once('?').map(|(base, _)| format!("{base}?*"));
         state.answers.get(&path).or_else(|| state.answers.get(&any_query?)).cloned()
     };
+
     let same = |found: &Answer| found.etag.is_some() && found.etag == known;
     let bytes = match &found {
         Some(found) if same(found) => {
@@ -109,6 +111,7 @@ fn answer(mut stream: TcpStream, state: &Mutex<State>) {
             b"HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\nConnection: close\r\n\r\n".to_vec()
         }
     };
+
     // The client may have disconnected.
     drop(stream.write_all(&bytes));
     if found.is_some_and(|found| found.stalls) {

@@ -229,6 +229,7 @@ async fn a_failure_changes_nothing_and_is_cleared_by_a_successful_run() {
     let id = add(&node, &site.address("/dcat")).await;
     run(&node, &id).await;
     let commands = node.world.lock().unwrap().commands;
+
     let half = catalogue(0..20).into_bytes();
     let head = |status: &str, length: usize| {
         format!("HTTP/1.1 {status}\r\nContent-Length: {length}\r\n").into_bytes()
@@ -268,6 +269,7 @@ async fn a_failure_changes_nothing_and_is_cleared_by_a_successful_run() {
             false,
         ),
     ];
+
     for (count, (what, bytes, stalls)) in (1..).zip(faults) {
         site.raw("/dcat", bytes, stalls);
         let report = run(&node, &id).await;
@@ -280,6 +282,7 @@ async fn a_failure_changes_nothing_and_is_cleared_by_a_successful_run() {
         assert_eq!(source.running_since, None, "{what}");
     }
     assert_eq!(node.world.lock().unwrap().commands, commands, "nothing was signed");
+
     site.serve("/dcat", TURTLE, catalogue(0..20));
     let source = run(&node, &id).await.source;
     assert_eq!((source.state, source.failures, source.error), (SourceState::InStep, 0, None));

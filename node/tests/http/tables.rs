@@ -51,6 +51,7 @@ async fn a_rowstore_is_queried_by_the_id_in_a_distributions_url() {
     let node = node();
     let id = shared(&node, &["prover.csv"]).await;
     let path = format!("/rowstore/dataset/{ROWSTORE}");
+
     let all = results(&node, &path).await;
     assert_eq!(
         all["results"][0],
@@ -63,6 +64,7 @@ async fn a_rowstore_is_queried_by_the_id_in_a_distributions_url() {
         (&json!(3), &json!(100), &json!(0))
     );
     assert!(all["queryTime"].is_u64() && all.get("next").is_none(), "{all}");
+
     for (query, expected) in [
         ("%C3%85r=2026", 2),
         ("badplats=%5E%C3%85&%C3%A5r=2025", 1),
@@ -75,6 +77,7 @@ async fn a_rowstore_is_queried_by_the_id_in_a_distributions_url() {
             assert_eq!(results(&node, &path).await["resultCount"], expected, "{path}");
         }
     }
+
     let mut next = Some(format!("{path}/json?_limit=2&badplats=~."));
     let mut seen = 0;
     while let Some(path) = next {
@@ -84,6 +87,7 @@ async fn a_rowstore_is_queried_by_the_id_in_a_distributions_url() {
         next = address.map(|address| address[address.find("/rowstore").unwrap()..].to_owned());
     }
     assert_eq!(seen, 3);
+
     let called = get(&node, &format!("{path}?_callback=cb")).await;
     assert!(called.text().starts_with("/**/cb({"), "{}", called.text());
 }
@@ -185,12 +189,14 @@ async fn ckans_datastore_has_the_rows_of_a_shared_file() {
     let node = node();
     let id = resource(&node).await;
     let path = format!("/api/3/action/datastore_search?resource_id={id}");
+
     let all = results(&node, &path).await["result"].take();
     assert_eq!(all["fields"][0], json!({ "id": "_id", "type": "int" }));
     assert_eq!(all["fields"][3], json!({ "id": "E. coli", "type": "numeric" }));
     let first = json!({ "_id": 1, "Badplats": "Åviken", "År": 2025, "E. coli": 1200 });
     assert_eq!((&all["records"][0], &all["total"]), (&first, &json!(3)));
     assert_eq!(all["records"][2]["E. coli"], Value::Null);
+
     for (asked, expected) in [
         (json!({ "filters": { "Badplats": ["Åviken", "Åsjön"] } }), json!([1, 3])),
         (json!({ "filters": { "År": 2026, "E. coli": null } }), json!([3])),
@@ -205,6 +211,7 @@ async fn ckans_datastore_has_the_rows_of_a_shared_file() {
         body["resource_id"] = json!(id);
         body["fields"] = json!(["_id", "Badplats"]);
         body["records_format"] = json!("lists");
+
         let answer = search(&node, &body).await;
         assert_eq!(answer.status, StatusCode::OK, "{asked}: {}", answer.text());
         let answer: Value = answer.json();
@@ -212,11 +219,13 @@ async fn ckans_datastore_has_the_rows_of_a_shared_file() {
         let ids: Vec<_> = records.iter().map(|record| record[0].clone()).collect();
         assert_eq!(json!(ids), expected, "{asked}");
     }
+
     let csv = results(&node, &format!("{path}&records_format=csv&limit=1")).await;
     assert_eq!(csv["result"]["records"], "1,Åviken,2025,1200\r\n");
     assert_eq!(csv["result"]["fields"][1]["id"], "Badplats");
     let next = csv["result"]["_links"]["next"].as_str().unwrap();
     assert_eq!(results(&node, next).await["result"]["records"], "2,Alsjön,2026,15\r\n");
+
     let info = results(&node, &format!("/api/3/action/datastore_info?id={id}")).await;
     assert_eq!(info["result"]["meta"]["count"], 3);
 }

@@ -109,6 +109,7 @@ async fn false_claims_about_an_upload_change_nothing() {
     let begun = begin(&node, 5, "").await;
     let place = begun.header("location").to_owned();
     assert_eq!(append(&node, &place, 0, Body::from("abc")).await.status, StatusCode::NO_CONTENT);
+
     for (at, body, status) in [
         (0, Body::from("x"), StatusCode::CONFLICT),
         (4, Body::from("x"), StatusCode::CONFLICT),
@@ -121,9 +122,11 @@ async fn false_claims_about_an_upload_change_nothing() {
         assert!(refused.json::<Problem>().hint.is_some());
         assert_eq!(offset(&node, &place).await, "3");
     }
+
     let too_long = begin(&node, usize::MAX, "").await;
     assert_eq!(too_long.status, StatusCode::PAYLOAD_TOO_LARGE);
     assert_eq!(begin(&node, 1, "?blake3=0").await.status, StatusCode::BAD_REQUEST);
+
     let elsewhere = append(&node, "/api/v1/uploads/..%2Ftoken-5", 0, Body::from("x")).await;
     assert_eq!(elsewhere.status, StatusCode::NOT_FOUND);
     let anonymous = Request::post("/api/v1/uploads").header("upload-length", "1");
@@ -131,6 +134,7 @@ async fn false_claims_about_an_upload_change_nothing() {
     assert_eq!(anonymous.status, StatusCode::UNAUTHORIZED);
     let version = tus(&node, "POST", "/api/v1/uploads", &[], Body::empty()).await;
     assert_eq!(version.status, StatusCode::BAD_REQUEST, "it has no length");
+
     assert_eq!(
         tus(&node, "DELETE", &place, &[], Body::empty()).await.status,
         StatusCode::NO_CONTENT

@@ -31,6 +31,7 @@ pub(super) async fn hostile_in(network: &mut Network, address: &str, protocol: &
         .authenticate(noise::Config::new(&key).unwrap())
         .multiplex(yamux::Config::default())
         .boxed();
+
     let name = format!("{protocol}/{}", FederationId::open("test"));
     let behaviour = request_response::Behaviour::new(
         [(StreamProtocol::try_from_owned(name).unwrap(), ProtocolSupport::Full)],
@@ -38,6 +39,7 @@ pub(super) async fn hostile_in(network: &mut Network, address: &str, protocol: &
     );
     let config = swarm::Config::with_tokio_executor().with_idle_connection_timeout(PATIENCE);
     let mut hostile = Swarm::new(transport, behaviour, key.public().to_peer_id(), config);
+
     hostile.dial(address.parse::<Multiaddr>().unwrap()).unwrap();
     let connected = async {
         loop {
@@ -111,6 +113,7 @@ async fn malformed_responses_are_blamed_on_their_sender() {
     let (mut network, address) = start(config(1)).await;
     let mut hostile = hostile(&mut network, &address).await;
     let node = network.connections()[0].node;
+
     for (id, (bad, blame)) in (0..).zip(bad_frames()) {
         network.request(node, id, status());
         let (failed, malformed, reason) =
@@ -123,6 +126,7 @@ async fn malformed_responses_are_blamed_on_their_sender() {
         assert_eq!((failed, malformed), (id, true), "{reason}");
         assert!(reason.contains(blame), "{reason}");
     }
+
     // A truncated response is not blamed, because that also happens to honest nodes.
     network.request(node, 99, status());
     let cut = frame(0, &Response::Same.encode(), 2);
@@ -133,6 +137,7 @@ async fn malformed_responses_are_blamed_on_their_sender() {
     })
     .await;
     assert!(!malformed);
+
     // The connection still works.
     network.request(node, 100, status());
     let response = Response::Same.encode();

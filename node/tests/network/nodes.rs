@@ -115,12 +115,14 @@ async fn nodes_that_know_one_seed_all_learn_of_each_other_and_mix_slowly() {
     let pace =
         Pace { tick: Duration::from_millis(500), exchange: Duration::from_secs(5), ..fast() };
     let quick = |number| NetworkConfig { pace, ..quick(number) };
+
     let (first, address) = start(quick(1)).await;
     let mut nodes = vec![first];
     for number in 2..=NODES {
         let peers = vec![address.clone()];
         nodes.push(start(NetworkConfig { peers, ..quick(number) }).await.0);
     }
+
     run_until(&mut nodes, |nodes| {
         let all = usize::from(NODES) - 1;
         nodes.iter().all(|node| known(node).len() == all)
@@ -132,6 +134,7 @@ async fn nodes_that_know_one_seed_all_learn_of_each_other_and_mix_slowly() {
         assert!(other.agency.is_some() && other.expires_at > other.issued_at);
         assert_eq!(other.configured, other.node == nodes[0].node_id());
     }
+
     run_until(&mut nodes, |nodes| {
         nodes.iter().all(|node| {
             let links = node.connections();
@@ -141,11 +144,13 @@ async fn nodes_that_know_one_seed_all_learn_of_each_other_and_mix_slowly() {
         })
     })
     .await;
+
     // A newcomer periodically replaces a connection, but never the one to its seed. It does not
     // listen: if all the others dialled it first, it would have no outbound connection to replace.
     let pace = Pace { rotate: Duration::from_millis(500), ..fast() };
     let config = NetworkConfig { listen: Vec::new(), peers: vec![address], ..quick(NODES + 1) };
     nodes.push(Network::start(NetworkConfig { pace, ..config }).unwrap());
+
     let seed = nodes[0].node_id();
     let newcomer = usize::from(NODES);
     let mut given_up = 0;
@@ -366,9 +371,11 @@ async fn forged_and_oversized_node_records_are_refused_and_blamed() {
         (frame(0, &[], 1024 * 1024), "exceeds the limit"),
         (framed(&NodesResponse::Same), "does not match the request"),
     ];
+
     let (mut network, address) = start(quick(1)).await;
     let mut hostile = hostile_in(&mut network, &address, PROTOCOL).await;
     let sender = node_of(hostile.local_peer_id());
+
     for (page, blame) in bad {
         let answer = || page.clone();
         let reason = run_against(&mut network, &mut hostile, answer, |_, event| match event {
@@ -381,6 +388,7 @@ async fn forged_and_oversized_node_records_are_refused_and_blamed() {
         .await;
         assert!(reason.contains(blame), "{reason}");
     }
+
     assert!(known(&network).is_empty(), "nothing of it was taken in");
 }
 

@@ -145,6 +145,7 @@ impl Member {
         let data = self.data();
         let peers = peers.iter().map(|peer| peer.address()).collect();
         let entered = runtime.enter();
+
         let mut replica = self.open_replica();
         let config = NetworkConfig {
             agency: Some(self.id()),
@@ -158,6 +159,7 @@ impl Member {
             network.decline_hub_role();
         }
         replica.introduce_as(network.node_id());
+
         let reader = replica.store().reader();
         let (live, watched) = watch::channel(status(&replica, &network));
         let search = Search::open(&data.join(data_folder::SEARCH)).unwrap();
@@ -175,6 +177,7 @@ impl Member {
             links: Links::open(&data.join(data_folder::LINKS), 0).unwrap(),
             started_at: now(),
         });
+
         let (commands, inbox) = mpsc::channel(16);
         let stop = CancellationToken::new();
         let (publisher, replicas) = self.start_services(&index, &network, &commands, &stop);
@@ -190,6 +193,7 @@ impl Member {
             disk: Disk::of(data),
             stop: stop.clone(),
         });
+
         drop(entered);
         let handle = runtime.handle().clone();
         let driver = thread::spawn(move || assert!(handle.block_on(driver.run()).is_ok()));

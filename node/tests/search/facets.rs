@@ -74,6 +74,7 @@ fn facets_count_the_hits_that_another_value_would_give() {
 fn counts_hold_where_no_two_datasets_have_the_same_formats() {
     let codes = "http://publications.europa.eu/resource/authority/file-type";
     let formats: Vec<String> = (0..40).map(|number| format!("{codes}/QQ{number}")).collect();
+
     // Each bit is a format. The sets include none, all forty, a duplicate, and more combinations
     // than can be numbered.
     let sets = [0, u64::MAX, 1].into_iter().chain(1..2_200);
@@ -85,6 +86,7 @@ fn counts_hold_where_no_two_datasets_have_the_same_formats() {
         Document { id, ..with_facets(0, theme, "cc0", &its) }
     });
     let library = Library::of(&documents.collect::<Vec<_>>());
+
     let facets =
         |filters| library.hits(&Query { facets: true, filters, ..words_query("mätdata") }).facets;
     let all = facets(Filters::default());

@@ -44,6 +44,7 @@ fn a_value_is_found_alone_in_a_question_and_in_other_forms() {
         "Lillåns utlopp",
         "2584 Kiruna",
     ]);
+
     for (words, value, rows) in [
         ("Skolmat Nord AB", "Skolmat Nord AB", 1),
         ("vad betalar vi till skolmat nord?", "Skolmat Nord AB", 1),
@@ -62,6 +63,7 @@ fn a_value_is_found_alone_in_a_question_and_in_other_forms() {
         let found: Vec<_> = values.iter().map(|it| (&*it.column, &*it.value, it.rows)).collect();
         assert_eq!(found, [("Namn", value, rows)], "{words}");
     }
+
     assert_eq!(library.find("Sandudden utbetalningar"), ["Utbetalningar"], "with match=all");
     assert!(library.find("Sandudden biblioteken").is_empty());
 }

@@ -77,6 +77,7 @@ async fn split(
     let [from, to, some] = [41..90, 140..200, 1..20].map(|it| random.rand_range(it) as usize);
     let part = &all[from..to];
     let put = async |file, text: String| ledgers.put(name, file, text).await;
+
     let link = "; <http://www.w3.org/ns/dcat#distribution> [ <http://www.w3.org/ns/dcat#downloadURL> <https://data.example/b.csv> ]";
     let more = match fault {
         0 | 1 => link,
@@ -86,6 +87,7 @@ async fn split(
     ledgers.join(name, more).await;
     put("a.csv", csv(HEADER, &all[..from], 1)).await;
     put("c.csv", csv(HEADER, &all[to..], 1)).await;
+
     let (file, text, warning) = match fault {
         1 => return Some("linked-only"),
         2 => ("b.csv", csv(HEADER, part, 1_000), Some("unit-doubtful")),
@@ -100,6 +102,7 @@ async fn split(
         _ => ("b.csv", csv(HEADER, part, 1), None),
     };
     put(file, text).await;
+
     let copy = match fault {
         11 => csv(HEADER, &part[..some], 1),
         12 => csv(HEADER, part, 1).replace("Firma", "AB"),
@@ -113,6 +116,7 @@ async fn split(
         }
         _ => return warning,
     };
+
     ledgers.join("Region", "").await;
     ledgers.put("Region", &format!("{name}.csv"), copy).await;
     Some("shared-rows")
@@ -124,6 +128,7 @@ async fn a_ledger_that_is_split_at_random_has_the_right_sum_or_a_warning_with_th
         let ledgers = Ledgers::in_kronor().await;
         let mut random = Rand32::new(seed);
         let second = if seed < FAULTS { 0 } else { u64::from(random.rand_u32()) % FAULTS };
+
         let mut right = 0;
         let mut causes = Vec::new();
         for (name, fault) in [("Aby", seed % FAULTS), ("Beby", second)] {
@@ -131,6 +136,7 @@ async fn a_ledger_that_is_split_at_random_has_the_right_sum_or_a_warning_with_th
             right += total(&all);
             causes.extend(split(&ledgers, name, &all, fault, &mut random).await);
         }
+
         let codes = ledgers.codes("").await;
         let strict = ledgers.get("rows?belopp__sum&_strict=true").await;
         // A few rows that are repeated within their own file are stated in the basis.
@@ -142,6 +148,7 @@ async fn a_ledger_that_is_split_at_random_has_the_right_sum_or_a_warning_with_th
             warning => codes.iter().any(|code| code == warning),
         };
         assert!(causes.iter().all(is_stated), "seed {seed}: {causes:?} {codes:?}");
+
         if causes.is_empty() {
             assert_eq!(codes, [""; 0], "seed {seed}");
             assert_eq!(ok(&strict)["rows"][0]["belopp__sum"], right, "seed {seed}");
@@ -149,9 +156,11 @@ async fn a_ledger_that_is_split_at_random_has_the_right_sum_or_a_warning_with_th
             assert_eq!(strict.status, 409, "seed {seed}");
             assert_eq!(ledgers.get("rows.parquet?_strict=true").await.status, 409, "seed {seed}");
         }
+
         let complete = ledgers.get("rows?_complete=true").await;
         assert_eq!(complete.status == 409, causes.contains(&"partial"), "seed {seed}");
     };
+
     // Each node mostly waits for its search index.
     futures::stream::iter(0..2 * FAULTS).for_each_concurrent(6, check).await;
 }

@@ -152,6 +152,7 @@ fn a_dataset_is_overdue_only_by_its_stated_frequency_and_dates() {
         modified: Some(modified.to_owned()),
         ..Resource::default()
     };
+
     for (frequencies, modified, expected) in [
         (&["DAILY"][..], "2026-06-17", Some(false)),
         (&["DAILY"], "2026-06-16", Some(true)),
@@ -171,6 +172,7 @@ fn a_dataset_is_overdue_only_by_its_stated_frequency_and_dates() {
             "{frequencies:?} {modified}"
         );
     }
+
     let mut old = resource(&["DAILY"], "2020-01-01");
     let modified = Some("2026-06-19".to_owned());
     old.distribution.push(Distribution { modified, ..Distribution::default() });

@@ -86,10 +86,12 @@ async fn each_part_of_a_query_is_applied_refused_or_named_in_a_warning() {
             (&json!(total), &warnings),
             "{query}"
         );
+
         let strict = get(&node, &format!("{path}&_strict")).await;
         let is_accepted = warnings.iter().all(|code| *code == "parameter-ignored");
         assert_eq!(strict.status, if is_accepted { 200 } else { 409 }, "{query}");
     }
+
     for query in ["rows?_file=f.csv&_file=g.csv", "rows.csv?_format=xlsx", "rows?_strict=maybe"] {
         assert_eq!(get(&node, &format!("{dataset}/{query}")).await.status, 400, "{query}");
     }

@@ -151,6 +151,7 @@ fn random_query(random: &mut Rand32) -> String {
         "Datum__max",
         "Datum__distinct",
     ];
+
     let shape = if random.rand_range(0..4) == 0 {
         let order = pick(random, &["", "_sort=Datum", "_sort_desc=Belopp", "_sort=Leverantör"]);
         format!("{order}&_columns={}", COLUMNS.join(",").replace(' ', "+"))

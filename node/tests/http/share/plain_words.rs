@@ -93,15 +93,18 @@ async fn forms(node: &Node, browser: &Browser<'_>, language: &str) {
         browser.post(&format!("{path}?lang={language}"), fields).await
     };
     check(language, browser.follow(&post("/share/dataset", &[]).await).await, &[]);
+
     let sent = browser.begin_with_file("", "bad.csv", "Bad;Besök\nÅviken;120\n").await;
     let draft = hidden_field(&browser.follow(&sent).await.text(), "draft");
     let mut fields = cycles();
     fields.retain(|(name, _)| !name.starts_with("publisher_"));
     fields.extend([("draft", draft.as_str()), ("high_value", "c_ac64a52d")]);
     check(language, browser.follow(&post("/share/dataset", &fields).await).await, &[]);
+
     fields.retain(|(name, _)| *name != "draft");
     let preview = browser.follow(&post("/share/dataset", &fields).await).await;
     check(language, preview, &[["saknar organisationsnummer", "has no organisation number"]]);
+
     let id = id_of(node, "realtid").await;
     let edited = format!("/share/dataset?draft={draft}");
     for path in [
@@ -114,6 +117,7 @@ async fn forms(node: &Node, browser: &Browser<'_>, language: &str) {
     ] {
         check(language, browser.get(&format!("{path}&lang={language}")).await, &[]);
     }
+
     for (fields, expected) in [
         ([("title", ""), ("text", "Hej")], ["Skriv en rubrik", "Enter a title"]),
         ([("title", "Isar"), ("page", "ingen")], ["Skriv en webbadress", "Enter a web address"]),
@@ -128,15 +132,18 @@ async fn technical_text_is_folded_on_every_page_in_both_languages() {
     let (node, _confirms) = crate::http::replicas::start();
     let site = Site::start();
     let browser = Browser::sign_in(&node).await;
+
     let missing = site.address("/missing");
     let source = [("address", missing.as_str()), ("every", "360"), ("grace", "72")];
     browser.post("/share/sources", &source).await;
     let id = node.keeper.sources().list()[0].id.clone();
     node.keeper.run(&id, false).await.unwrap();
+
     let dataset = id_of(&node, "badplatser").await;
     browser.send_file(&dataset, "djup.csv", "Namn;Djup\nAlsjön;12\n").await;
     browser.post("/share/files/share", &[("dataset", &dataset)]).await;
     browser.post("/share/links", &[("is_on", "yes")]).await;
+
     for language in ["sv", "en"] {
         let ask_it = ["IT-avdelningen", "IT department"];
         for (path, expected) in [
@@ -161,6 +168,7 @@ async fn technical_text_is_folded_on_every_page_in_both_languages() {
         forms(&node, &browser, language).await;
         failing_imports(&browser, language, &missing).await;
     }
+
     for language in ["sv", "en"] {
         let catalogue = OTHER.replace(".example", &format!(".{language}.example"));
         let difference = browser.follow(&browser.import(language, "a.ttl", &catalogue).await).await;

@@ -136,12 +136,14 @@ async fn respond(
     let mut script = script.lock().unwrap();
     let key = Keypair::from(SecretKey::try_from_bytes([7; 32]).unwrap());
     let encode = |part: Value| BASE64URL_NOPAD.encode(part.to_string().as_bytes());
+
     let query = uri.query().unwrap_or_default();
     let is_post =
         body.contains("client_secret=fictional") && !headers.contains_key(header::AUTHORIZATION);
     if uri.path() == "/token" {
         script.sent_in_body.push(is_post);
     }
+
     let response = match uri.path() {
         "/.well-known/openid-configuration" => json!({
             "issuer": url,

@@ -194,10 +194,12 @@ async fn a_random_selection_is_right_or_warned_and_sound_rows_have_no_warning() 
         (Fault::OppositeSigns, Some("opposite-signs")),
         (Fault::LateJoiner, None),
     ];
+
     let check = async |(seed, (fault, cause)): (u64, (Fault, Option<&str>))| {
         let ledgers = Ledgers::in_kronor().await;
         let mut random = Rand32::new(seed);
         let books = share(&ledgers, fault, &mut random).await;
+
         let mut wrong = 0;
         let mut failures = Vec::new();
         for round in 0..80 {
@@ -221,6 +223,7 @@ async fn a_random_selection_is_right_or_warned_and_sound_rows_have_no_warning() 
             }));
             wrong += usize::from(!is_right);
         }
+
         failures.extend(
             ((wrong > 0) != cause.is_some()).then(|| format!("{fault:?}: {wrong} wrong figures")),
         );
@@ -229,6 +232,7 @@ async fn a_random_selection_is_right_or_warned_and_sound_rows_have_no_warning() 
         }
         failures
     };
+
     let failures = futures::stream::iter((0..).zip(faults)).map(check).buffered(7).concat().await;
     assert!(failures.is_empty(), "{failures:#?}");
 }
