@@ -81,11 +81,16 @@ fn an_invalid_command_line_is_reported_for_every_subcommand() {
         (&["status", "--node", "http://bad host"], "is not a host name"),
         (&["status", "--color", "red"], "invalid value 'red'"),
     ];
+
     for (arguments, message) in wrong {
         let ended = dela(arguments, &[]);
         expect(&ended, 2, message);
         assert!(ended.stdout.is_empty(), "{arguments:?}: {}", ended.stdout);
     }
+}
+
+#[test]
+fn a_node_url_without_a_host_in_the_environment_is_reported() {
     let ended = dela(&["status"], &[("DELA_NODE", Path::new("http://:1"))]);
     expect(&ended, 2, "has no host");
 }
@@ -129,11 +134,13 @@ fn unusable_files_are_reported() {
         fs::write(&path, text).unwrap();
         path.to_str().unwrap().to_owned()
     };
+
     let empty = file("empty.ttl", " \n");
     let broken = file("broken.ttl", "broken");
     let half = file("half.ttl", "half");
     let json = file("dataset.json", r#"{"titel":[]}"#);
     let absent = folder.path().join("absent.ttl").to_str().unwrap().to_owned();
+
     for verb in ["check", "import", "publish"] {
         let with = |file: &str| {
             let token: &[&str] = if verb == "check" { &[] } else { &["--token", TOKEN] };
@@ -144,13 +151,16 @@ fn unusable_files_are_reported() {
         expect(&with(&empty), 1, "is empty");
         expect(&with("-"), 1, "stdin is empty");
     }
+
     let ended = node.dela(&["import", &broken, "--token", TOKEN]);
     expect(&ended, 1, &format!("  at {broken}:12\n"));
     expect(&ended, 1, "hint: end the statement with a dot");
     expect(&node.dela(&["import", &half, "--token", TOKEN]), 1, "with `--allow-shrink`");
     node.dela(&["import", &half, "--token", TOKEN, "--allow-shrink"]).done();
+
     expect(&node.dela(&["publish", &json, "--token", TOKEN]), 1, "does not describe a dataset");
     expect(&node.dela(&["check", &broken]), 1, "look for a missing full stop");
+
     let nowhere = folder.path().join("no/such/folder.ttl").to_str().unwrap().to_owned();
     expect(&node.dela(&["export", "-o", &nowhere]), 1, "cannot be written");
     expect(&dela(&["man", "-o", &nowhere], &[]), 1, "cannot be written to");
@@ -165,8 +175,10 @@ fn unusable_urls_are_reported() {
         }
         _ => node::answer(request),
     });
+
     let token = ["--token", TOKEN];
     let page = "https://data.example.org/page";
+
     for verb in ["check", "import"] {
         let of = |rest: &[&str]| node.dela(&[&[verb], rest, &token].concat());
         expect(&of(&[page]), 1, "is a web page, not RDF");
@@ -179,6 +191,7 @@ fn unusable_urls_are_reported() {
         expect(&of(&["ftp://data.example.org/a"]), 2, "the ftp scheme is not supported");
     }
     expect(&node.dela(&[&["publish", page], &token[..]].concat()), 2, "this command needs a file");
+
     let sent = |line: &str| {
         let received = node.received();
         let sent = received.iter().find(|sent| sent.line.starts_with(line)).unwrap();

@@ -82,6 +82,7 @@ fn a_doubt_about_a_column_is_shown_and_not_counted_as_a_gap() {
     let message = "1,250 can mean 1.25 or 1250".to_owned();
     let path = Some("Halt: mg".to_owned());
     all.push(Finding { subject: "a.csv".to_owned(), path, message, ..all[0].clone() });
+
     let node = FakeNode::answering(move |request| {
         if request.line.starts_with("POST /api/v1/uploads") {
             let begun =
@@ -92,6 +93,7 @@ fn a_doubt_about_a_column_is_shown_and_not_counted_as_a_gap() {
             "id": ID, "iri": "", "title": "Prover", "warnings": all, "position": {"epoch": 0, "seq": 1},
         }))
     });
+
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("a.csv");
     std::fs::write(&file, "a\n1\n").unwrap();
@@ -105,6 +107,7 @@ fn a_doubt_about_a_column_is_shown_and_not_counted_as_a_gap() {
         "--token",
         TOKEN,
     ];
+
     let messages = dela(&flags, &[]).stderr;
     assert!(messages.contains("warning: 1,250 can mean"), "{messages}");
     assert!(messages.contains(&format!("has {gaps} gaps")), "{messages}");

@@ -21,6 +21,7 @@ pub(crate) fn member(request: &ReceivedRequest) -> CannedResponse {
             "generation": 0, "records_max": 9}}"#
         )
     };
+
     let report = || {
         format!(
             r#"{{"federation": {{"id": "{}", "name": "Provet"}}, "is_open": false,
@@ -31,6 +32,7 @@ pub(crate) fn member(request: &ReceivedRequest) -> CannedResponse {
             member(&other)
         )
     };
+
     let json = |text: String| CannedResponse::new(200, "application/json", text);
     match request.line.split('?').next().unwrap_or_default() {
         "GET /api/v1/federation/council" => json(report()),

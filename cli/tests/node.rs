@@ -154,6 +154,7 @@ fn serve(
 ) {
     let mut lines = BufReader::new(stream);
     let mut writer = stream;
+
     let mut request = ReceivedRequest::default();
     loop {
         let mut line = String::new();
@@ -171,11 +172,13 @@ fn serve(
             None => line.trim_end_matches(" HTTP/1.1").clone_into(&mut request.line),
         }
     }
+
     if request.headers.contains_key("expect") {
         drop(writer.write_all(b"HTTP/1.1 100 Continue\r\n\r\n"));
     }
     let length = request.headers.get("content-length").map_or(0, |length| length.parse().unwrap());
     drop(lines.take(length).read_to_end(&mut request.body));
+
     let CannedResponse { status, media_type, body, missing, headers } = answer(&request);
     log.lock().unwrap().push(request);
     let head = format!(
@@ -332,6 +335,7 @@ fn source(number: u8) -> Source {
         left: 0,
         error: None,
     };
+
     let waiting = Waiting {
         records: 412,
         datasets: 412,
@@ -340,6 +344,7 @@ fn source(number: u8) -> Source {
         suspicion: Some(Suspicion::Shrunk),
         held_back: 0,
     };
+
     Source {
         id: if is_in_sync { "5ac2f1d0" } else { "77b3e09a" }.to_owned(),
         address: format!("https://data.example.org/{number}/dcat.rdf"),
@@ -374,6 +379,7 @@ fn sources(path: &str, query: &str) -> CannedResponse {
         report: None,
         source: source(1),
     };
+
     match (method, path.trim_start_matches("/api/v1/sources")) {
         ("GET", "") => CannedResponse::json(&SourceList { sources: vec![source(1), source(2)] }),
         ("POST", "") => {
@@ -544,6 +550,7 @@ fn page(query: &str) -> SearchPage {
         (false, true) => (vec![summary()], Some("c2".to_owned())),
         (false, false) => (vec![summary(), second()], None),
     };
+
     if query.contains("q=evil") {
         let title = vec![text("Evil \u{1b}[31m\u{202e}title", "en")];
         let datasets = vec![DatasetSummary { title, ..summary() }];
@@ -556,6 +563,7 @@ fn page(query: &str) -> SearchPage {
             corrected: None,
         };
     }
+
     if query.contains("iri=") {
         let mut datasets = vec![summary()];
         if query.contains("twice") {
@@ -571,6 +579,7 @@ fn page(query: &str) -> SearchPage {
             corrected: None,
         };
     }
+
     let value = |value: &str, label: &str, count| FacetValue {
         value: value.to_owned(),
         label: label.to_owned(),

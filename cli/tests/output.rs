@@ -107,6 +107,7 @@ fn reading_and_writing_subcommands_print_json() {
     let file = folder.path().join("a.ttl");
     fs::write(&file, "<#d> a <#x> .").unwrap();
     let file = file.to_str().unwrap();
+
     let verbs: &[&[&str]] = &[
         &["status"],
         &["search"],
@@ -123,11 +124,13 @@ fn reading_and_writing_subcommands_print_json() {
         &["peers"],
         &["peers", "--all"],
     ];
+
     for verb in verbs {
         let written = node.dela(&[*verb, &["--json"]].concat()).done();
         let value: serde_json::Value = serde_json::from_str(&written).expect(&written);
         assert!(value.is_object(), "{verb:?}");
     }
+
     let lines = node.dela(&["watch", "--since", "40", "--limit", "2", "--json"]).done();
     assert_eq!(lines.lines().count(), 2);
     for line in lines.lines() {

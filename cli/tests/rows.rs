@@ -123,6 +123,7 @@ fn combining_node() -> FakeNode {
             let page = serde_json::json!({ "total": 0, "datasets": [], "facets": [] });
             return CannedResponse::json(&page);
         }
+
         if request.line.contains("/specifications?") {
             let ledger = serde_json::json!({
                 "id": ID, "iri": "urn:x:1", "iris": [], "title": "Ledger", "agency": agency,
@@ -131,14 +132,17 @@ fn combining_node() -> FakeNode {
             let page = serde_json::json!({ "total": 1, "specifications": [ledger] });
             return CannedResponse::json(&page);
         }
+
         if request.line.contains("/datasets/") {
             return CannedResponse::problem(404, "not-found", "there is no dataset", "");
         }
+
         if request.line.contains("format=csv") {
             let rows =
                 CannedResponse::new(200, "text/csv", "a\r\n1\r\n").with("x-total-count", "1");
             return rows.with("x-table-version", "v1").with("x-table-partial", "true");
         }
+
         // One body serves as the specification and as its rows.
         let body = serde_json::json!({
             "id": ID, "iri": "urn:x:1", "iris": [], "title": "Ledger", "agency": agency,

@@ -226,10 +226,12 @@ fn the_council_is_shown_with_unknown_standings_and_motions() {
             "applications": [],
         }))
     });
+
     let overview = run(&node, "federation");
     assert!(!overview.stderr.contains("for votes"), "{overview:?}");
     let shown = overview.done();
     assert!(shown.matches(SHOWN).count() == 2 && !shown.contains("suspended"), "{shown}");
+
     let shown = run(&node, "federation audit").done();
     assert!(shown.contains(&format!("{SHOWN} Sjövik: passed")), "{shown}");
     assert!(shown.contains(&format!("admit Fjällboda: {SHOWN}")), "{shown}");
