@@ -162,6 +162,7 @@ fn a_lone_node_comes_back_byte_for_byte_whether_it_ran_or_not() {
     )
     .unwrap();
     let note = scene.client.write_note(&note, false).unwrap().value.id.to_string();
+
     let state = |client: &Client| {
         let status = client.status().unwrap().value;
         let records = [&dataset, &note].map(|id| client.record(id).unwrap());
@@ -170,6 +171,7 @@ fn a_lone_node_comes_back_byte_for_byte_whether_it_ran_or_not() {
         (head, status.records, status.agency_name, records)
     };
     let before = state(&scene.client);
+
     for is_running in [true, false] {
         if !is_running {
             scene.stop(0);
@@ -177,12 +179,14 @@ fn a_lone_node_comes_back_byte_for_byte_whether_it_ran_or_not() {
         assert_eq!(scene.back_up(), "");
         scene.restore();
         scene.start_ready();
+
         assert_eq!(state(&scene.client), before);
         assert_eq!(scene.file(&dataset, "prover.csv").unwrap(), SECOND);
         assert!(scene.client.status().unwrap().value.backed_up_at.is_some());
         let checks = scene.client.health("en").unwrap().extension::<HealthChecks>().checks;
         assert_eq!(checks.iter().map(|it| it.state).collect::<Vec<_>>(), [HealthState::Good; 6]);
     }
+
     scene.publish("Skolor");
     let epoch = scene.client.status().unwrap().value.position.unwrap().epoch;
     assert!(epoch > 0, "positions after the backup may have been used");
@@ -391,24 +395,29 @@ fn a_specification_that_peers_never_saw_is_restored_with_its_datasets() {
         fs::write(folder.join(name), bytes).unwrap();
         folder.join(name).to_str().unwrap().to_owned()
     };
+
     let fields = r#"{"fields": [{"name": "place"}, {"name": "level", "type": "number"}]}"#;
     let schema = file("schema.json", fields.as_bytes());
     // As Excel saves it: Windows-1252, with semicolons.
     let aliases = file("aliases.csv", b"alias;column\r\nPlats;place\r\nM\xe4tv\xe4rde;level\r\n");
     let data = file("prover.csv", "Plats;Mätvärde\nÅviken;1,5\nAlsjön;hög\n".as_bytes());
+
     let add = ["spec", "add", &schema, "--title", "Prover", "--aliases", &aliases];
     let added: serde_json::Value = crate::governing::read(&scene.cluster, 0, &add);
     let id = added["id"].as_str().unwrap();
     let iri = added["iri"].as_str().unwrap();
+
     let put = ["put", &data, "--new", "--description", "Prov", "--conforms-to", iri];
     let put = [&put[..], &["--publisher", "Ekby kommun"]].concat();
     let printed = crate::governing::dela(&scene.cluster, 0, &put);
     assert!(printed.contains("2, of which 1 deviate") && printed.contains(id), "{printed}");
+
     scene.back_up();
     scene.restore();
     scene.cluster.launch(1).unwrap();
     scene.start_ready();
     scene.cluster.wait_for_agreement(1).unwrap();
+
     for node in [0, 1] {
         let shown = crate::governing::dela(&scene.cluster, node, &["spec", "show", iri]);
         assert!(shown.contains(id) && shown.contains("Ekby kommun"), "{shown}");

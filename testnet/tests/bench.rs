@@ -28,6 +28,7 @@ fn a_quick_bench_prints_a_row_for_every_target() {
         .unwrap();
     let talk = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{talk}");
+
     let table: Value = serde_json::from_slice(&output.stdout).unwrap();
     let rows = table["rows"].as_array().unwrap();
     for row in rows {
@@ -36,6 +37,7 @@ fn a_quick_bench_prints_a_row_for_every_target() {
         }
         assert_eq!(row["met"].is_boolean(), row["target"].is_object(), "{row}");
     }
+
     let targets = |name: &str| {
         let of_it = rows.iter().filter(|row| row["measurement"] == name);
         of_it.filter(|row| row["target"].is_object()).count()
@@ -60,6 +62,7 @@ fn a_quick_bench_prints_a_row_for_every_target() {
     for (name, count) in found {
         assert_eq!(targets(name), count, "{name}: {talk}");
     }
+
     if cfg!(target_os = "linux") {
         assert_eq!(targets("memory"), 4, "{talk}");
         assert_eq!(targets("wide-tables"), 4, "{talk}");

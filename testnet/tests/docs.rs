@@ -306,6 +306,7 @@ fn three_colleagues_found_a_federation_word_for_word() {
     for (shown, port) in shown.into_iter().zip(free_ports(6).unwrap()) {
         reader.words.insert(shown, format!("{}{port}", &shown[..1]));
     }
+
     let mut typed = 0;
     for command in commands(&page("docs/tutorial/with-two-colleagues.md")) {
         // The programs are on the `PATH`.
@@ -334,6 +335,7 @@ fn three_colleagues_found_a_federation_word_for_word() {
             }
         }
     }
+
     assert_eq!(typed, 17, "say in `decided` what each command does");
 }
 
@@ -439,12 +441,14 @@ fn the_guide_has_the_packaged_proxy_configurations() {
 fn the_page_about_settings_has_every_key_with_its_default() {
     let page = page("docs/reference/configuration.md");
     let config = serde_json::to_value(dela_node::FullConfig::default()).unwrap();
+
     let mut described: BTreeMap<&str, &str> = BTreeMap::new();
     let table = page.split("## ").next().unwrap();
     for row in table.lines().filter(|line| line.starts_with("| `")) {
         let cells: Vec<&str> = row.split('|').map(str::trim).collect();
         described.insert(cells[1].trim_matches('`'), cells[3]);
     }
+
     let mut settings = config.as_object().unwrap().clone();
     // The settings of a table are named with it.
     let tables = "site webhook mail jobs outbound hub replicas search combined sql population map \
@@ -454,6 +458,7 @@ fn the_page_about_settings_has_every_key_with_its_default() {
             settings.extend(table.into_iter().map(|(key, value)| (format!("{name}.{key}"), value)));
         }
     }
+
     for (key, value) in &settings {
         let default = match value {
             serde_json::Value::Null => "none".to_owned(),

@@ -411,10 +411,12 @@ fn backdated(cluster: &Cluster) {
         let bytes = data_encoding::HEXLOWER.decode(text.trim().as_bytes()).unwrap();
         SecretKey::from_bytes(&bytes.try_into().unwrap())
     };
+
     let report: CouncilReport = read(cluster, 0, &["federation"]);
     let federation = report.federation.id;
     let agency = Agency::open(vec![fs::read(folder.join("inception.cose")).unwrap()]).unwrap();
     let signer = Signer::new(&agency, secret("agency.key")).unwrap();
+
     let before = Timestamp::from_millis(1_700_000_000_000);
     let later = |seq| Position { epoch: 0, seq };
     let iri = "https://prov.example/stulet";
@@ -428,6 +430,7 @@ fn backdated(cluster: &Cluster) {
     let description = Description::new(iri, triples).unwrap();
     let statement = Statement::describe(RecordKind::Dataset, &description);
     let record = Record::sign(&signer, &federation, later(1_000), &statement, before);
+
     let mut set = SetDigest::empty();
     set.add(&record.id());
     let commitment = Commitment {
@@ -442,11 +445,13 @@ fn backdated(cluster: &Cluster) {
         heartbeat_by: before,
     };
     let head = Head::sign(&signer, &federation, &commitment);
+
     let announcement = Announcement {
         statements: agency.statements().to_vec(),
         head: head.bytes().to_vec(),
         records: vec![record.bytes().to_vec()],
     };
+
     let runtime = tokio::runtime::Runtime::new().unwrap();
     runtime.block_on(async {
         let peers = cluster.members[..FOUNDERS].iter().map(|member| member.p2p.clone()).collect();
@@ -458,6 +463,7 @@ fn backdated(cluster: &Cluster) {
                 connected += 1;
             }
         }
+
         // Gossip can be sent only once the peers' subscriptions have arrived.
         while !thief.announce(announcement.encode()) {
             let turn = tokio::time::timeout(Duration::from_millis(50), thief.next());

@@ -70,17 +70,20 @@ impl Leak {
             fs::write(&path, content).unwrap();
             path.to_str().unwrap().to_owned()
         };
+
         let fields = json!({"fields": [
             {"name": "recipient", "type": "string"}, {"name": "amount", "type": "number"},
         ]});
         let schema = save("schema.json", fields.to_string());
         let add = ["spec", "add", &schema, "--title", "Grants", "--iri", IRI];
         let specification = read::<Value>(&scene.cluster, 1, &add)["id"].take();
+
         // Repeated text makes the store compress the record.
         let rows = (1..9).map(|row| format!("Berit {MARKER} i Provby {row},{row}\n"));
         let path = save(FILE, ["recipient,amount\n".to_owned()].into_iter().chain(rows).collect());
         let put = ["put", &path, "--new", "--description", "Grants", "--conforms-to", IRI];
         let dataset = read::<Value>(&scene.cluster, 1, &put)["id"].as_str().unwrap().to_owned();
+
         let agency = scene.cluster.members[1].client.status().unwrap().value.agency;
         let editions = EntityId::of(&agency, &Editions::iri(&dataset.parse().unwrap()));
         let routes = vec![
@@ -93,6 +96,7 @@ impl Leak {
             format!("/api/v1/specifications/{}/rows", specification.as_str().unwrap()),
             "/api/v1/datasets?q=Berit".to_owned(),
         ];
+
         let specification = specification.as_str().unwrap().to_owned();
         let mut leak = Self { scene, dataset, specification, routes };
         for index in 0..2 {
@@ -136,6 +140,7 @@ impl Leak {
         // The event stream never ends.
         let described =
             described.filter(|(path, item)| item["get"].is_object() && *path != "/api/v1/events");
+
         let others = [
             "/",
             "/search?q=Berit",
@@ -155,6 +160,7 @@ impl Leak {
             "/api/v1/sql?sql=SELECT+*+FROM+t&t.dataset={id}",
             "/sql?sql=SELECT+*+FROM+t&t.specification={id}",
         ];
+
         let mut found: Vec<String> = described
             .map(|(path, _)| path.as_str())
             .chain(others)
@@ -164,6 +170,7 @@ impl Leak {
             })
             .collect();
         found.retain(|route| shows_marker(&format!("{http}{route}")));
+
         for (tool, arguments) in [
             ("search_datasets", json!({"query": "Berit"})),
             ("get_dataset", json!({"dataset": id})),

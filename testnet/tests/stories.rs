@@ -76,8 +76,10 @@ impl Terminal {
             let number = (0..self.ids.len()).find(|number| alias(*number, length) == found[0]);
             number.map_or(found[0].to_owned(), |number| format!("{:.length$}", self.ids[number]))
         });
+
         // Reports count what the search index has.
         self.cluster.wait_for(0, "the search index", |status| status.search_behind == 0).unwrap();
+
         let member = &self.cluster.members[0];
         // Without a controlling terminal, `dela` asks no questions.
         let detach = if cfg!(target_os = "linux") { "setsid -w" } else { "" };
@@ -93,6 +95,7 @@ impl Terminal {
             .env("PORTAL", self.portal.url("/all.ttl"))
             .output()
             .unwrap();
+
         let text = String::from_utf8(output.stdout).unwrap().replace(&member.http, "[NODE]");
         let mut text = self.mask(&text.replace(&self.portal.url("/all.ttl"), "[PORTAL]"));
         if !output.status.success() {

@@ -577,6 +577,7 @@ fn no_test_file_is_forgotten() {
         if inner.contains("/fixtures/") {
             continue;
         }
+
         let parent = match inner.rsplit_once('/') {
             Some((folder, _)) => format!("{package}/tests/{folder}.rs"),
             None => format!("{package}/tests/main.rs"),
@@ -623,6 +624,7 @@ fn check_fuzz_package(package: &str, runner: &str, crates: &[(&str, &str)]) {
     let files = files();
     let manifest = read(&format!("{package}/Cargo.toml"));
     let targets = fuzz_targets(crates);
+
     let mut findings = Findings::default();
     for (krate, name) in &targets {
         let fuzzer = format!("{package}/fuzz_targets/{name}.rs");
@@ -639,6 +641,7 @@ fn check_fuzz_package(package: &str, runner: &str, crates: &[(&str, &str)]) {
             findings.add(&corpus, 1, "give it a corpus: files that begin where decoding does");
         }
     }
+
     for file in &files {
         let Some(inner) = file.path.strip_prefix(package) else { continue };
         let rest = ["/fuzz_targets/", "/corpus/"].iter().find_map(|at| inner.strip_prefix(at));

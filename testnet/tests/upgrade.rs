@@ -262,16 +262,19 @@ fn the_data_folder_and_the_backup_of_0_4_0_open_whole() {
         let mut cluster = start_from(&fixture, is_backup).unwrap();
         let is_ready = |status: &Status| status.datasets == 5 && status.search_behind == 0;
         cluster.wait_for(0, "the datasets", is_ready).unwrap();
+
         let member = &cluster.members[0];
         let get = |path: &str| {
             let mut response = ureq::get(format!("{}{path}", member.http)).call().expect(path);
             response.body_mut().read_to_string().unwrap()
         };
+
         for (dataset, rows) in
             [("1b830de7", 2), ("e8b6c342", 2), ("26e8ae48", 2), ("658729c8", 3_001)]
         {
             assert_eq!(member.client.rows(dataset, &[]).unwrap().value.total, rows, "{dataset}");
         }
+
         let earlier = get(&format!("/dataset/658729c8/file/logg.csv?edition={COMPRESSED}"));
         assert_eq!(blake3::hash(earlier.as_bytes()).to_string(), COMPRESSED);
         assert!(get("/ask/e857a2e51d3ddb4d2d37dc3fd766cf14").contains("I juni."));
@@ -282,12 +285,14 @@ fn the_data_folder_and_the_backup_of_0_4_0_open_whole() {
                     .contains("Norra;4")
             );
         }
+
         for (command, expected) in
             [("redact", "Leave out the column Anteckning"), ("contract", "(Vara, Belopp)")]
         {
             let output = crate::governing::dela(&cluster, 0, &[command, "e8b6c342", "inkop.csv"]);
             assert!(output.contains(expected), "{output}");
         }
+
         for (name, expected) in [
             ("unpublished-files", "utkast.csv"),
             ("datasets/48dd489b8622a43b0af44ed1fd11da90", "okt.csv"),

@@ -251,6 +251,7 @@ fn show(
 ) -> anyhow::Result<()> {
     let records: u64 = statuses.first().map_or(0, |status| status.records);
     let datasets: u64 = statuses.first().map_or(0, |status| status.datasets);
+
     let mut text = String::new();
     for (member, status) in cluster.members.iter().zip(statuses) {
         let process = member.process_id().map_or(String::new(), |id| format!("process {id}"));
@@ -265,6 +266,7 @@ fn show(
         );
         text.push_str(&line);
     }
+
     let program = this_program();
     let one = cluster.members.first().context("the federation has no nodes")?;
     let last = cluster.members.last().context("the federation has no nodes")?;
@@ -274,6 +276,7 @@ fn show(
     if !combined.is_empty() {
         combined = format!("The same data from several municipalities:\n{combined}\n");
     }
+
     let summary = format!(
         "\n{} nodes have converged on {records} records ({datasets} datasets), root {}\n\
          published in {:.2} s; searchable on all nodes {:.2} s after publishing started\n\
@@ -292,6 +295,7 @@ fn show(
         one.http,
         last.http,
     );
+
     text.push_str(&summary);
     crate::print(&text);
     Ok(())

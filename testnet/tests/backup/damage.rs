@@ -72,6 +72,7 @@ fn damage(data: &Path, entry: &Declaration, harm: Harm) -> Vec<PathBuf> {
     let is_its =
         |name: &PathBuf| declaration_of(name).is_some_and(|found| found.pattern == entry.pattern);
     let mut names: Vec<_> = files(data).into_iter().filter(is_its).collect();
+
     if names.is_empty() {
         let example =
             if entry.pattern.starts_with("rotation") { "1".to_owned() } else { "ab".repeat(32) };
@@ -86,6 +87,7 @@ fn damage(data: &Path, entry: &Declaration, harm: Harm) -> Vec<PathBuf> {
         atomic_file::replace_private(&data.join(&name), &content).unwrap();
         names.push(name);
     }
+
     for name in &names {
         let mut bytes = fs::read(data.join(name)).unwrap();
         match harm {
@@ -151,6 +153,7 @@ fn damage_that_cannot_be_rebuilt_is_a_problem_that_names_the_file() {
     let is_reported = |entry: &Declaration| {
         matches!(entry.on_damage, OnDamage::Report { .. }) && entry.pattern != "council-acts"
     };
+
     for harm in [Harm::Truncation, Harm::OtherBytes] {
         for group in groups(is_reported) {
             let mut scene = released();
@@ -159,6 +162,7 @@ fn damage_that_cannot_be_rebuilt_is_a_problem_that_names_the_file() {
             let is_sidecar =
                 |name: &PathBuf| name.starts_with("held") && name.extension().is_some();
             let names: Vec<_> = damaged.filter(|name| !is_sidecar(name)).collect();
+
             // The second start shows that no write has replaced the evidence.
             for _ in 0..2 {
                 scene.cluster.launch(0).unwrap();

@@ -106,6 +106,7 @@ fn the_pages_of_specifications_are_accessible_and_fit_the_window() {
         format!("{}&", sql_path(&ledger)),
         format!("/dataset/{dataset}?"),
     ];
+
     for (reader, language) in [(PHONE, "sv"), (Reader { dark: true, ..DESK }, "en")] {
         let browser = Browser::of(reader);
         for path in &paths {

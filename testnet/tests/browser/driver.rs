@@ -66,6 +66,7 @@ impl Browser {
                     "chromedriver: {error}\nhint: scripts/test --prepare installs it and chromium"
                 )
             });
+
         let lines = BufReader::new(driver.stdout.take().unwrap()).lines();
         let port = lines
             .map_while(Result::ok)
@@ -74,6 +75,7 @@ impl Browser {
                 Some(port.trim_end_matches('.').to_owned())
             })
             .expect("chromedriver prints its port");
+
         let config = ureq::Agent::config_builder().http_status_as_error(false);
         let agent = config.timeout_global(Some(2 * TIMEOUT)).build().new_agent();
         let session = format!("http://127.0.0.1:{port}/session");
@@ -81,6 +83,7 @@ impl Browser {
         let started = browser.post("", &capabilities(reader));
         let id = started["sessionId"].as_str().expect("a session").to_owned();
         browser.session = format!("{}/{id}", browser.session);
+
         let patience = u64::try_from(TIMEOUT.as_millis()).unwrap();
         browser.post("/timeouts", &json!({ "script": patience, "pageLoad": patience }));
         browser.resize(reader.window);
@@ -324,6 +327,7 @@ fn capabilities(reader: Reader) -> Value {
         "--js-flags=--no-maglev --no-turbofan".to_owned(),
     ];
     arguments.push(format!("--blink-settings=preferredColorScheme={}", u8::from(!reader.dark)));
+
     let script_setting = if reader.scripts { 1 } else { 2 };
     json!({ "capabilities": { "alwaysMatch": {
         "browserName": "chrome",

@@ -62,12 +62,14 @@ impl FormFiller {
             browser.run(&script, std::slice::from_ref(&buttons)).as_u64().unwrap()
         };
         let count = usize::try_from(count_buttons()).unwrap();
+
         for place in 0..count {
             browser.go(url);
             // An earlier button may have completed the task of the page.
             if place >= usize::try_from(count_buttons()).unwrap() {
                 return place;
             }
+
             self.round.set(self.round.get() + 1);
             let arguments = [buttons.clone(), json!(place), json!(fields), json!(self.round.get())];
             let with_buttons =
@@ -80,12 +82,14 @@ impl FormFiller {
                      button.form.noValidate = true; button.form.requestSubmit(button)",
                 );
             });
+
             let missing = browser.run(MISSING, &[entered]);
             let is_refused = browser.has("main :is(.errors, .error, .failure)");
             let result = browser.run("return document.querySelector('main').textContent", &[]);
             if missing == json!([]) {
                 continue;
             }
+
             browser.go(url);
             let mut lost = browser.run(MISSING, &[missing]).as_array().unwrap().clone();
             let is_used = |field: &Value| {

@@ -48,6 +48,7 @@ fn agencies_text_is_escaped_and_never_runs() {
     let browser = Browser::of(DESK);
     let id = site.id_of("omvänt");
     let agency = site.agency();
+
     for path in [
         "/".to_owned(),
         "/search?q=script".to_owned(),
@@ -64,11 +65,13 @@ fn agencies_text_is_escaped_and_never_runs() {
         browser.go(&format!("{}{path}", site.first()));
         let hit = browser.run("return window.hit === undefined", &[]);
         assert_eq!(hit, true, "{path}: something ran");
+
         let foreign = "return [...document.querySelectorAll('script, iframe, img, style, [onerror], \
                        [onload], [style], a[href^=\"javascript:\" i]')].map(e => e.outerHTML)
                        .filter(h => !/^<script (src=\"\\/script.js\\?|type=\"application\\/ld\\+json\")/.test(h))";
         let foreign = browser.run(foreign, &[]);
         assert_eq!(foreign.as_array().map(Vec::len), Some(0), "{path}: {foreign}");
+
         let messages: Vec<String> = browser
             .console()
             .into_iter()
@@ -77,6 +80,7 @@ fn agencies_text_is_escaped_and_never_runs() {
             .collect();
         assert!(messages.is_empty(), "{path}: {messages:?}");
     }
+
     browser.go(&format!("{}/dataset/{id}", site.first()));
     let seen = browser.text("main");
     for text in

@@ -9,6 +9,7 @@ use super::site::{Site, sign_in};
 fn find(reader: Reader) {
     let site = Site::with_catalogue(CATALOGUE);
     let browser = Browser::of(reader);
+
     // Use the second node, which has replicated the first one's catalogue.
     browser.go(&format!("{}/search?lang=sv", site.second()));
     browser.type_into("#q", "badplats");
@@ -20,20 +21,24 @@ fn find(reader: Reader) {
     }
     assert!(browser.text("#found").contains("2 träffar"), "{}", browser.text("#found"));
     assert_eq!(browser.text(".hit mark"), "Badplatser");
+
     browser.follow_text("GeoJSON");
     assert!(browser.text(".chosen").contains("GeoJSON"));
     assert!(browser.text("#found").contains("1 träff "), "{}", browser.text("#found"));
+
     browser.follow(".hit h3 a");
     assert_eq!(browser.text("h1"), "Badplatser i Vikby");
     assert!(!browser.text("main").contains("erifierad"));
     // The structured data for search engines has the same title.
     let read = "return JSON.parse(document.querySelector('script[type=\"application/ld+json\"]').text).name";
     assert_eq!(browser.run(read, &[]), "Badplatser i Vikby");
+
     browser.follow_text("In English");
     assert_eq!(browser.attribute("html", "lang"), "en");
     assert!(browser.text("main").contains("Technical details"));
     assert_eq!(browser.attribute(".distribution a.button", "rel"), "external noopener");
     assert_eq!(browser.console(), [] as [&str; 0]);
+
     browser.follow(".distribution a.button");
     assert_eq!(browser.address(), format!("{}/healthz", site.first()));
     assert_eq!(browser.text("body"), "ok");

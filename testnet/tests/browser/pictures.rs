@@ -49,6 +49,7 @@ fn the_main_pages_show_their_content() {
     let second = sample::agencies(2)[1].catalogue.unwrap();
     up::import(&site.cluster.members[1].client, second).unwrap();
     site.cluster.wait_for_agreement(64).unwrap();
+
     let dataset = site.bathing_samples();
     let agency = site.agency();
     let query = dela_cli::SearchQuery::default();
@@ -66,6 +67,7 @@ fn the_main_pages_show_their_content() {
         ("notes", "/notes".to_owned(), ["Frågor och önskemål", "Väntar på svar"]),
         ("report", "/report".to_owned(), ["Nätverkets rapport", "Uppdaterade i tid"]),
     ];
+
     let dark = Reader { dark: true, ..DESK };
     // Dark mode and phones cover only the pages that differ most.
     for (kind, reader, only) in [

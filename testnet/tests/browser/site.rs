@@ -114,6 +114,7 @@ impl Site {
                 format!("/dataset/{id}/changes"),
             ]
         });
+
         let pages = vec![
             "/".to_owned(),
             "/about".to_owned(),
@@ -145,6 +146,7 @@ impl Site {
             "/finns-inte".to_owned(),
             "/search?sort=best".to_owned(),
         ];
+
         let notes = self.cluster.members[0].client.notes(&[("limit", "1")]).unwrap().value.notes;
         let notes = notes.into_iter().map(|one| format!("/note/{}", one.id));
         pages.into_iter().chain(shared).chain(notes).collect()
@@ -186,15 +188,18 @@ pub(crate) fn closed_pages(browser: &Browser, site: &Site) -> Vec<String> {
     sign_in(browser, site);
     let mut paths: Vec<String> = TASKS.map(str::to_owned).into();
     paths.push(format!("/share/withdraw?id={}", site.id_of("")));
+
     // Only the agency's own notes can be edited.
     let notes =
         site.cluster.members[0].client.notes(&[("agency", &site.agency())]).unwrap().value.notes;
     paths.push(format!("/share/note/edit?id={}", notes[0].id));
     paths.push(format!("/share/files?dataset={}", site.id_of("")));
+
     browser.go(&format!("{}/share/dataset?lang=sv", site.first()));
     super::journey::fill_in(browser, site);
     browser.follow(".dataset-form .buttons button");
     paths.push(path_of(browser, site, "/share/dataset/preview"));
+
     let file = site.cluster.folder().join("badplatser.xlsx");
     fs::write(&file, include_bytes!("../../../node/tables/tests/fixtures/badplatser.xlsx"))
         .unwrap();
@@ -204,9 +209,11 @@ pub(crate) fn closed_pages(browser: &Browser, site: &Site) -> Vec<String> {
     paths.extend(
         ["layout", "redaction", "column-0", "chart"].map(|it| format!("{review}&view={it}")),
     );
+
     browser.go(&format!("{}/share/files?lang=sv&dataset={}", site.first(), site.id_of("")));
     browser.choose_file(&file);
     paths.push(format!("/share/files/review?dataset={}", site.id_of("")));
+
     let file = site.cluster.folder().join("katalog.ttl");
     fs::write(&file, sample::agencies(2)[1].catalogue.unwrap()).unwrap();
     browser.go(&format!("{}/share/import?lang=sv", site.first()));

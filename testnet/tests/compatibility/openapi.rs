@@ -94,6 +94,7 @@ fn breaking_changes(released: &Value, current: &Value) -> Vec<String> {
     let requests = reachable(&old, " requestBody ");
     let in_response = |path: &str| is_within(path, " responses ", &responses);
     let existed = |path: &str| old.contains(&(path.to_owned(), String::new()));
+
     let mut changes = Vec::new();
     for (path, value) in old.difference(&new) {
         if NEVER_EMPTY.iter().any(|parameter| *path == format!("paths {parameter} allowEmptyValue"))
@@ -108,12 +109,14 @@ fn breaking_changes(released: &Value, current: &Value) -> Vec<String> {
             changes.push(format!("removed: {path} {value}"));
         }
     }
+
     for (path, value) in new.difference(&old) {
         let (parent, key) = path.rsplit_once(' ').unwrap_or_default();
         let owner = parent.strip_suffix(" properties").unwrap_or_default();
         let is_closed =
             old.contains(&(format!("{owner} additionalProperties"), "false".to_owned()));
         let operation = path.split_once(" parameters ").map(|(operation, _)| operation);
+
         if key == "enum" && existed(path) && in_response(path) {
             changes.push(format!("new value in a response enum: {path} {value}"));
         } else if is_closed && in_response(path) {
@@ -213,6 +216,7 @@ fn breaking_changes_are_noticed_and_additions_are_not() {
         edit(current.pointer_mut(pointer).unwrap());
         breaking_changes(&released, &current).into_iter().next().unwrap_or_default()
     };
+
     let search = "/paths/~1api~1v1~1datasets/get/parameters";
     for pointer in [
         "/paths/~1api~1v1~1status",
@@ -225,6 +229,7 @@ fn breaking_changes_are_noticed_and_additions_are_not() {
         let change = first_change(pointer, &|value| *value = json!({}));
         assert!(change.starts_with("removed"), "{pointer}: {change}");
     }
+
     for (schema, expected) in
         [("NodePolicy", "new field"), ("HiddenList", "new field"), ("Status", "")]
     {
@@ -232,6 +237,7 @@ fn breaking_changes_are_noticed_and_additions_are_not() {
         let change = first_change(&pointer, &|fields| fields["later"] = json!({"type": "string"}));
         assert_eq!(change.split(" in ").next(), Some(expected), "{schema}: {change}");
     }
+
     for (pointer, added, expected) in [
         ("/components/schemas/NodeState/enum", json!("later"), "new value"),
         ("/components/schemas/HealthPart/enum", json!("later"), "new value"),

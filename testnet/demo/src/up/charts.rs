@@ -23,6 +23,7 @@ pub fn confirm_schemas(cluster: &Cluster, indices: &[usize]) -> anyhow::Result<(
             );
             let mut schema: Value =
                 serde_json::from_str(&agent().get(&url).call()?.body_mut().read_to_string()?)?;
+
             let stated = &statements[file.name];
             schema["dela:chart"] = stated["chart"].clone();
             if let Some(title) = stated.get("title") {
@@ -36,6 +37,7 @@ pub fn confirm_schemas(cluster: &Cluster, indices: &[usize]) -> anyhow::Result<(
                     field["dela:summing"] = summing.clone();
                 }
             }
+
             let request =
                 agent().put(&url).header("authorization", format!("Bearer {}", token.trim()));
             let mut response = request.content_type("application/json").send(schema.to_string())?;

@@ -30,11 +30,13 @@ pub fn publish_specifications(cluster: &Cluster, indices: &[usize]) -> anyhow::R
     let member =
         |index: usize| if indices.contains(&index) { cluster.members.get(index) } else { None };
     let Some(author) = indices.first().and_then(|index| member(*index)) else { return Ok(0) };
+
     for specification in [BATHING_PLACES, LEDGER] {
         if find(author, &specification)?.is_none() {
             add_specification(author, &specification)?;
         }
     }
+
     if author.client.campaigns()?.value.campaigns.is_empty() {
         let mut new = NewCampaign::default();
         new.specification = LEDGER.iri.to_owned();
@@ -45,10 +47,12 @@ pub fn publish_specifications(cluster: &Cluster, indices: &[usize]) -> anyhow::R
         new.municipalities = true;
         author.client.announce_campaign(&new)?;
     }
+
     if let Some(havsvik) = member(0) {
         share(&havsvik.client, &HAVSVIK_BATHING_PLACES)?;
         share(&havsvik.client, &POPULATION)?;
     }
+
     let mut count = 0;
     for dataset in neighbour_datasets() {
         let last = cluster.members.len().saturating_sub(1);
@@ -57,6 +61,7 @@ pub fn publish_specifications(cluster: &Cluster, indices: &[usize]) -> anyhow::R
         if host.client.datasets_with_iri(dataset.iri)?.value.total > 0 {
             continue;
         }
+
         let mut body = dataset.turtle.as_bytes();
         let upload = Upload {
             bytes: u64::try_from(body.len())?,
@@ -66,6 +71,7 @@ pub fn publish_specifications(cluster: &Cluster, indices: &[usize]) -> anyhow::R
             base: None,
         };
         host.client.publish_rdf(upload, PublishOptions::default())?;
+
         for file in &dataset.files {
             if dataset.iri == MASKED_LEDGER {
                 share_redacted(host, file, MASKING_RULES)?;
@@ -73,6 +79,7 @@ pub fn publish_specifications(cluster: &Cluster, indices: &[usize]) -> anyhow::R
                 share(&host.client, file)?;
             }
         }
+
         if dataset.files.len() > 1 {
             let mut change = TableChange::default();
             change.table = Some("fakturor-2025".to_owned());
