@@ -6,8 +6,8 @@
 //!
 //! | value              | bytes                                                             |
 //! | ------------------ | ----------------------------------------------------------------- |
-//! | a bundle           | count, 1; codec with [`BUNDLE`], 1; the labels; the records, packed |
-//! | a label            | epoch, 4; seq, 8; length, 4; kind, 1; standing, 1                 |
+//! | a bundle           | count, 1; codec with [`BUNDLE`], 1; the headers; the packed records |
+//! | a header           | epoch, 4; seq, 8; length, 4; kind, 1; standing, 1                 |
 //! | format 1, one each | kind, 1; codec with its standing, 1; the record, packed           |
 //!
 //! Invariant: a bundle's key is the position of its last record, and all its records come after
@@ -37,7 +37,7 @@ const PACKED_BYTES_MAX: usize = 8 * 1024;
 /// The maximum number of records in a bundle, whose count is stored in one byte.
 const RECORDS_MAX: usize = u8::MAX as usize;
 
-const LABEL_BYTES: usize = 18;
+const HEADER_BYTES: usize = 18;
 
 /// Flags in the codec byte: the record's own signature is not yet verified; the signature is
 /// invalid; the value is a bundle.
@@ -65,7 +65,7 @@ impl RecordHeader {
 pub(crate) struct Bundle {
     /// The position of its last record.
     pub(crate) last: Position,
-    labels: Vec<(RecordHeader, RecordRange)>,
+    headers: Vec<(RecordHeader, RecordRange)>,
     codec: u8,
     packed: sled::IVec,
     unpacked: OnceCell<UnpackedBytes>,
@@ -79,7 +79,7 @@ type UnpackedBytes = Arc<Vec<u8>>;
 /// One record in a bundle.
 #[derive(Debug)]
 pub(crate) struct PackedRecord<'a> {
-    pub(crate) label: RecordHeader,
+    pub(crate) header: RecordHeader,
     place: RecordRange,
     bundle: &'a Bundle,
 }
@@ -88,45 +88,43 @@ impl Bundle {
     /// Parses an entry of the `records` table.
     pub(crate) fn read(key: &[u8], value: &sled::IVec) -> Result<Self, TableError> {
         let last = tables::key_position(key)?;
+        // The first byte is the number of records in a bundle, or the record's kind in format 1.
         let [first, codec, rest @ ..] = &**value else { return Err(damaged()) };
 
-        let (labels, begin) = if codec & BUNDLE == 0 {
-            (
-                vec![(
-                    RecordHeader { position: last, kind: *first, standing: standing(*codec) },
-                    None,
-                )],
-                2,
-            )
+        let is_single_record = codec & BUNDLE == 0;
+        let (headers, packed_start) = if is_single_record {
+            let header = RecordHeader { position: last, kind: *first, standing: standing(*codec) };
+            (vec![(header, None)], 2)
         } else {
-            let bytes = rest.get(..usize::from(*first) * LABEL_BYTES).ok_or_else(damaged)?;
-            (labels(bytes)?, 2 + bytes.len())
+            let bytes = rest.get(..usize::from(*first) * HEADER_BYTES).ok_or_else(damaged)?;
+            (decode_headers(bytes)?, 2 + bytes.len())
         };
 
-        if !labels.is_sorted_by(|(one, _), (next, _)| one.position < next.position)
-            || labels.last().is_none_or(|(label, _)| label.position != last)
-        {
+        let is_ordered =
+            headers.is_sorted_by(|(previous, _), (next, _)| previous.position < next.position);
+        let ends_at_key = headers.last().is_some_and(|(header, _)| header.position == last);
+        if !is_ordered || !ends_at_key {
             return Err(damaged());
         }
 
         Ok(Self {
             last,
-            labels,
+            headers,
             codec: codec & !(UNVERIFIED | QUARANTINED | BUNDLE),
-            packed: value.subslice(begin, value.len() - begin),
+            packed: value.subslice(packed_start, value.len() - packed_start),
             unpacked: OnceCell::new(),
         })
     }
 
     /// Returns its records in order of position.
     pub(crate) fn records(&self) -> impl Iterator<Item = PackedRecord<'_>> {
-        let labels = self.labels.iter().cloned();
-        labels.map(|(label, place)| PackedRecord { label, place, bundle: self })
+        let headers = self.headers.iter().cloned();
+        headers.map(|(header, place)| PackedRecord { header, place, bundle: self })
     }
 
     /// Drops the records up to and including `position`.
     pub(crate) fn after(mut self, position: Position) -> Self {
-        self.labels.retain(|(label, _)| label.position > position);
+        self.headers.retain(|(header, _)| header.position > position);
         self
     }
 
@@ -141,10 +139,10 @@ impl Bundle {
             return Ok(bytes);
         }
 
-        let known = LAST.with_borrow(|(codec, packed, bytes)| {
+        let cached = LAST.with_borrow(|(codec, packed, bytes)| {
             (*codec == self.codec && *packed == self.packed).then(|| Arc::clone(bytes))
         });
-        let bytes = known
+        let bytes = cached
             .map_or_else(|| compression::unpack(self.codec, &self.packed).map(Arc::new), Ok)
             .map_err(|error| {
                 TableError::Damaged(format!("a record cannot be decompressed: {error}"))
@@ -171,23 +169,21 @@ impl<'a> PackedRecord<'a> {
     }
 }
 
-fn labels(bytes: &[u8]) -> Result<Vec<(RecordHeader, RecordRange)>, TableError> {
-    let (all, _) = bytes.as_chunks::<LABEL_BYTES>();
-    let mut labels = Vec::with_capacity(all.len());
+fn decode_headers(bytes: &[u8]) -> Result<Vec<(RecordHeader, RecordRange)>, TableError> {
+    let (encoded, _) = bytes.as_chunks::<HEADER_BYTES>();
+    let mut headers = Vec::with_capacity(encoded.len());
     let mut begin = 0_usize;
 
-    for [position @ .., a, b, c, d, kind, bits] in all {
+    for [position @ .., a, b, c, d, kind, bits] in encoded {
         let position = tables::read_position(position)?;
         let length = usize::try_from(u32::from_be_bytes([*a, *b, *c, *d]));
         let end = begin.saturating_add(length.unwrap_or(usize::MAX));
-        labels.push((
-            RecordHeader { position, kind: *kind, standing: standing(*bits) },
-            Some(begin..end),
-        ));
+        let header = RecordHeader { position, kind: *kind, standing: standing(*bits) };
+        headers.push((header, Some(begin..end)));
         begin = end;
     }
 
-    Ok(labels)
+    Ok(headers)
 }
 
 const fn standing(bits: u8) -> Standing {
@@ -206,7 +202,7 @@ fn damaged() -> TableError {
 pub(crate) struct Bundler<'a> {
     packer: &'a mut Packer,
     /// The header and length of each record in the open bundle.
-    labels: Vec<(RecordHeader, usize)>,
+    headers: Vec<(RecordHeader, usize)>,
     records: Vec<u8>,
 }
 
@@ -215,59 +211,64 @@ type FinishedBundles = std::vec::IntoIter<(Position, Vec<u8>)>;
 
 impl<'a> Bundler<'a> {
     pub(crate) const fn new(packer: &'a mut Packer) -> Self {
-        Self { packer, labels: Vec::new(), records: Vec::new() }
+        Self { packer, headers: Vec::new(), records: Vec::new() }
     }
 
     /// Adds a record. If it cannot join the open bundle, that bundle is closed and returned.
-    pub(crate) fn add(&mut self, label: RecordHeader, record: &[u8]) -> FinishedBundles {
+    pub(crate) fn add(&mut self, header: RecordHeader, record: &[u8]) -> FinishedBundles {
         // Profiles get bundles of their own, because one page of search results reads the profiles
         // of fifty agencies. So do withdrawals, because one head can prune any number of them, and
         // that must not rewrite all other records.
-        let apart = [RecordKind::Profile, RecordKind::Withdrawal].map(RecordKind::number);
-        let group = |label: &RecordHeader| Some(label.kind).filter(|kind| apart.contains(kind));
-        let is_full = self.labels.last().is_some_and(|(last, _)| group(last) != group(&label))
-            || self.records.len() + record.len() > BYTES_MAX
-            || self.labels.len() == RECORDS_MAX;
-        let made = if is_full { self.close() } else { FinishedBundles::default() };
-        self.labels.push((label, record.len()));
+        let separate_kinds = [RecordKind::Profile, RecordKind::Withdrawal].map(RecordKind::number);
+        let group =
+            |header: &RecordHeader| Some(header.kind).filter(|kind| separate_kinds.contains(kind));
+        let starts_group =
+            self.headers.last().is_some_and(|(last, _)| group(last) != group(&header));
+        let is_full =
+            self.records.len() + record.len() > BYTES_MAX || self.headers.len() == RECORDS_MAX;
+
+        let finished =
+            if starts_group || is_full { self.close() } else { FinishedBundles::default() };
+        self.headers.push((header, record.len()));
         self.records.extend_from_slice(record);
-        made
+        finished
     }
 
     /// Closes and returns the open bundle.
     pub(crate) fn close(&mut self) -> FinishedBundles {
-        let made = pack(self.packer, &self.labels, &self.records);
-        self.labels.clear();
+        let finished = pack(self.packer, &self.headers, &self.records);
+        self.headers.clear();
         self.records.clear();
-        made.into_iter()
+        finished.into_iter()
     }
 }
 
 /// Encodes records as one bundle, or as several if they compress poorly.
 fn pack(
     packer: &mut Packer,
-    labels: &[(RecordHeader, usize)],
+    headers: &[(RecordHeader, usize)],
     records: &[u8],
 ) -> Vec<(Position, Vec<u8>)> {
-    let Some((last, _)) = labels.last() else { return Vec::new() };
+    let Some((last, _)) = headers.last() else { return Vec::new() };
     let (codec, packed) = packer.pack(records);
 
-    if packed.len() > PACKED_BYTES_MAX && labels.len() > 1 {
-        let (first, second) = labels.split_at(labels.len() / 2);
-        let (of_first, of_second) = records.split_at(first.iter().map(|(_, length)| length).sum());
-        return [pack(packer, first, of_first), pack(packer, second, of_second)].concat();
+    if packed.len() > PACKED_BYTES_MAX && headers.len() > 1 {
+        let (first, second) = headers.split_at(headers.len() / 2);
+        let (first_records, second_records) =
+            records.split_at(first.iter().map(|(_, length)| length).sum());
+        return [pack(packer, first, first_records), pack(packer, second, second_records)].concat();
     }
 
-    let mut value = vec![u8::try_from(labels.len()).unwrap_or(u8::MAX), codec | BUNDLE];
-    for (label, length) in labels {
-        let bits = match label.standing {
+    let mut value = vec![u8::try_from(headers.len()).unwrap_or(u8::MAX), codec | BUNDLE];
+    for (header, length) in headers {
+        let bits = match header.standing {
             Standing::Verified => 0,
             Standing::Unverified => UNVERIFIED,
             Standing::Quarantined => QUARANTINED,
         };
-        value.extend(tables::position_value(label.position));
+        value.extend(tables::position_value(header.position));
         value.extend(u32::try_from(*length).unwrap_or(u32::MAX).to_be_bytes());
-        value.extend([label.kind, bits]);
+        value.extend([header.kind, bits]);
     }
     value.extend(packed);
     vec![(last.position, value)]
@@ -282,7 +283,7 @@ mod tests {
 
     fn read(last: Position, value: &[u8]) -> Result<Vec<(RecordHeader, Vec<u8>)>, TableError> {
         let bundle = Bundle::read(&tables::record_key(0, last), &value.into())?;
-        bundle.records().map(|one| Ok((one.label, one.bytes()?.to_vec()))).collect()
+        bundle.records().map(|one| Ok((one.header, one.bytes()?.to_vec()))).collect()
     }
 
     #[test]

@@ -32,11 +32,11 @@ pub(crate) fn run_in_subprocess(
     federation: &FederationId,
     deep: bool,
 ) -> Result<(), StoreError> {
-    let started = program.command(Role::Examiner).and_then(|mut command| {
+    let spawned = program.command(Role::Examiner).and_then(|mut command| {
         command.arg(dir).arg(federation.to_string()).args(deep.then_some(DEEP));
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped()).spawn()
     });
-    let mut examiner = started.map_err(|error| StoreError::io(dir, error))?;
+    let mut examiner = spawned.map_err(|error| StoreError::io(dir, error))?;
 
     let mut output = String::new();
     if let Some(mut stderr) = examiner.stderr.take() {
@@ -64,7 +64,10 @@ pub fn examine(mut arguments: impl Iterator<Item = OsString>) -> ExitCode {
     // Errors are ignored here. The node runs into the same error and reports it.
     drop(Folder::locked_by_parent(dir.into()).and_then(|folder| {
         let (tables, ..) = attempt(&folder, &federation, Options::default(), deep)?;
-        tables.trees().and_then(|it| Ok(it.db.flush()?)).map_err(|error| error.of(folder.dir()))
+        tables
+            .trees()
+            .and_then(|trees| Ok(trees.db.flush()?))
+            .map_err(|error| error.of(folder.dir()))
     }));
     ExitCode::SUCCESS
 }

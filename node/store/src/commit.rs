@@ -60,8 +60,8 @@ impl CommitPlan {
         changes_max: u64,
     ) -> Result<Self, TableError> {
         let agency = batch.catalogue.id();
-        let known = directory.number(&agency);
-        let number = known.unwrap_or_else(|| directory.next());
+        let known_number = directory.number(&agency);
+        let number = known_number.unwrap_or_else(|| directory.next());
 
         let mut records = BTreeMap::new();
         let mut removed = Vec::new();
@@ -71,8 +71,8 @@ impl CommitPlan {
         let mut replaced: BTreeMap<EntityId, Vec<Version>> = BTreeMap::new();
 
         for position in &batch.remove {
-            let held = tables.record(number, *position)?;
-            let Some((record, standing)) = held else { continue };
+            let stored = tables.record(number, *position)?;
+            let Some((record, standing)) = stored else { continue };
             if standing != Standing::Quarantined {
                 replaced.entry(record.entity()).or_default().push(Version::of(&record));
             }
@@ -99,21 +99,21 @@ impl CommitPlan {
             if *standing == Standing::Quarantined
                 && tables
                     .record(number, record.position())?
-                    .is_some_and(|(held, _)| held == *record)
+                    .is_some_and(|(stored, _)| stored == *record)
             {
                 records.insert(record.position(), Some((record.clone(), *standing)));
             }
         }
 
         let newest = tables.last_commit()?;
-        let last = newest.as_ref().map_or(0, Commit::last);
+        let previous_change = newest.as_ref().map_or(0, Commit::last);
         let log = (!changed.is_empty()).then(|| {
             next_log_entry(newest.as_ref(), number, changed.into_iter().collect(), batch.at)
         });
-        let end = log.as_ref().map_or(last, Commit::last);
+        let last_change = log.as_ref().map_or(previous_change, Commit::last);
 
         Ok(Self {
-            new_agency: known.is_none().then_some(agency),
+            new_agency: known_number.is_none().then_some(agency),
             number,
             catalogue: batch.catalogue.encode(),
             versions: versions(tables, number, replaced, &entities)?,
@@ -122,9 +122,9 @@ impl CommitPlan {
             records,
             entities,
             log,
-            last_change: end,
+            last_change,
             removed,
-            drop_log: expired_log_keys(tables, end.saturating_sub(changes_max))?,
+            drop_log: expired_log_keys(tables, last_change.saturating_sub(changes_max))?,
         })
     }
 
@@ -201,33 +201,31 @@ fn bundles(
 ) -> Result<Writes, TableError> {
     let mut writes = Writes::new();
     let mut bundler = Bundler::new(packer);
-    let written = |(last, value)| (tables::record_key(number, last), Some(value));
+    let to_write = |(last, value)| (tables::record_key(number, last), Some(value));
 
     let mut changes = records.iter().peekable();
     while let Some((first, _)) = changes.peek() {
-        let held = tables.bundle(number, Bound::Included(**first))?;
-        let end = held.as_ref().map(|bundle| bundle.last);
+        let stored = tables.bundle(number, Bound::Included(**first))?;
+        let end = stored.as_ref().map(|bundle| bundle.last);
 
-        let mut all = Vec::new();
-        for packed in held.iter().flat_map(Bundle::records) {
-            if !records.contains_key(&packed.label.position) {
-                all.push((packed.label, packed.bytes()?));
+        let mut contents = Vec::new();
+        for packed in stored.iter().flat_map(Bundle::records) {
+            if !records.contains_key(&packed.header.position) {
+                contents.push((packed.header, packed.bytes()?));
             }
         }
         while let Some((_, put)) = changes.next_if(|(at, _)| end.is_none_or(|end| **at <= end)) {
-            all.extend(
-                put.iter().map(|(record, standing)| {
-                    (RecordHeader::of(record, *standing), record.bytes())
-                }),
-            );
+            if let Some((record, standing)) = put {
+                contents.push((RecordHeader::of(record, *standing), record.bytes()));
+            }
         }
 
-        all.sort_unstable_by_key(|(label, _)| label.position);
+        contents.sort_unstable_by_key(|(header, _)| header.position);
         writes.extend(end.map(|end| (tables::record_key(number, end), None)));
-        for (label, bytes) in all {
-            writes.extend(bundler.add(label, bytes).map(written));
+        for (header, bytes) in contents {
+            writes.extend(bundler.add(header, bytes).map(to_write));
         }
-        writes.extend(bundler.close().map(written));
+        writes.extend(bundler.close().map(to_write));
     }
     Ok(writes)
 }
@@ -269,21 +267,21 @@ fn versions(
     replaced: BTreeMap<EntityId, Vec<Version>>,
     entities: &PositionUpdates,
 ) -> Result<BTreeMap<EntityId, Option<Vec<u8>>>, TableError> {
-    let mut kept = BTreeMap::new();
-    for (entity, mut now) in replaced {
+    let mut histories = BTreeMap::new();
+    for (entity, mut history) in replaced {
         let is_gone = entities.get(&entity).is_some_and(Option::is_none);
         let value = if is_gone {
             None
         } else {
-            let before = tables.trees()?.versions.get(tables::entity_key(&entity, number))?;
-            now.extend(
-                before.map(|value| versions::decode(&value)).transpose()?.unwrap_or_default(),
-            );
-            Some(versions::encode(now))
+            let key = tables::entity_key(&entity, number);
+            if let Some(stored) = tables.trees()?.versions.get(key)? {
+                history.extend(versions::decode(&stored)?);
+            }
+            Some(versions::encode(history))
         };
-        kept.insert(entity, value);
+        histories.insert(entity, value);
     }
-    Ok(kept)
+    Ok(histories)
 }
 
 /// Returns the keys of the oldest log entries, whose changes are all numbered `through` or lower.

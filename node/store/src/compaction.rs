@@ -78,7 +78,8 @@ pub fn compact(dir: &Path) -> Result<Compacted, StoreError> {
     folder.end()?;
 
     let now = copied?.min(before);
-    if now < before { swap::commit(dir) } else { swap::abandon(dir) }.map_err(at(dir))?;
+    let swapped = if now < before { swap::commit(dir) } else { swap::abandon(dir) };
+    swapped.map_err(at(dir))?;
     note_compacted(dir, now).map_err(at(dir))?;
     Ok(Compacted { before, now })
 }
@@ -208,17 +209,17 @@ pub fn compact_grown(program: Program, dir: &Path) {
     }
 
     tracing::info!(bytes = before, "the store has grown; compacting it before the node starts");
-    let begun = Instant::now();
+    let started_at = Instant::now();
     let written = program.command(Role::Compactor).and_then(|mut command| {
         let mut child = command.arg(dir).stdin(Stdio::piped()).stdout(Stdio::null()).spawn()?;
         // The child exits when its stdin closes, which also happens if this process dies.
-        let _held = child.stdin.take();
+        let _stdin = child.stdin.take();
         child.wait()
     });
 
     match (written, folder_bytes(dir)) {
         (Ok(status), Ok(bytes)) if status.success() => {
-            tracing::info!(bytes, before, took = ?begun.elapsed(), "compacted the store");
+            tracing::info!(bytes, before, took = ?started_at.elapsed(), "compacted the store");
         }
         (written, _) => {
             tracing::warn!(?written, "cannot compact the store; it is unchanged");
@@ -259,19 +260,19 @@ fn copy(from: &Path, to: &Path) -> Result<(), TableError> {
 fn copy_trees(old: &sled::Db, to: &Path) -> Result<(), TableError> {
     let new = open_engine(to, CACHE_BYTES)?;
     for name in old.tree_names() {
-        let read = old.open_tree(&name)?;
-        let written = new.open_tree(&name)?;
-        let is_whole = if name == tables::RECORDS.as_bytes() {
-            rebundle(&read, &written)?;
-            count_records(&written)? == count_records(&read)?
+        let source = old.open_tree(&name)?;
+        let target = new.open_tree(&name)?;
+        let is_complete = if name == tables::RECORDS.as_bytes() {
+            rebundle(&source, &target)?;
+            count_records(&target)? == count_records(&source)?
         } else {
-            for entry in &read {
+            for entry in &source {
                 let (key, value) = entry?;
-                written.insert(key, value)?;
+                target.insert(key, value)?;
             }
-            written.len() == read.len()
+            target.len() == source.len()
         };
-        if !is_whole {
+        if !is_complete {
             return Err(tables::damaged("a table was not copied completely"));
         }
     }
@@ -296,29 +297,29 @@ fn wait_until_closed(dir: &Path) -> Result<(), TableError> {
 }
 
 /// Copies all records, regrouping them into full bundles.
-fn rebundle(read: &sled::Tree, written: &sled::Tree) -> Result<(), TableError> {
+fn rebundle(source: &sled::Tree, target: &sled::Tree) -> Result<(), TableError> {
     let mut packer = Packer::for_compaction().map_err(sled::Error::Io)?;
     let mut bundler = Bundler::new(&mut packer);
-    let mut made = Vec::new();
+    let mut pending = Vec::new();
     let mut agency = 0;
     let keyed = |number| move |(last, value)| (tables::record_key(number, last), value);
 
-    for entry in read {
+    for entry in source {
         let (key, value) = entry?;
-        let before = core::mem::replace(&mut agency, tables::key_number(&key)?);
-        if agency != before {
-            made.extend(bundler.close().map(keyed(before)));
+        let previous_agency = core::mem::replace(&mut agency, tables::key_number(&key)?);
+        if agency != previous_agency {
+            pending.extend(bundler.close().map(keyed(previous_agency)));
         }
         for record in Bundle::read(&key, &value)?.records() {
-            made.extend(bundler.add(record.label, record.bytes()?).map(keyed(agency)));
+            pending.extend(bundler.add(record.header, record.bytes()?).map(keyed(agency)));
         }
-        if made.len() >= BUNDLES_AT_ONCE {
-            write_once(written, core::mem::take(&mut made))?;
+        if pending.len() >= BUNDLES_AT_ONCE {
+            write_once(target, core::mem::take(&mut pending))?;
         }
     }
 
-    made.extend(bundler.close().map(keyed(agency)));
-    write_once(written, made)
+    pending.extend(bundler.close().map(keyed(agency)));
+    write_once(target, pending)
 }
 
 /// Inserts all keys with empty values first, then the real values. The engine rewrites a page with

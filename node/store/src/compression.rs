@@ -88,9 +88,9 @@ pub(crate) fn unpack(codec: u8, bytes: &[u8]) -> io::Result<Vec<u8>> {
                 Some(unpacker) => unpacker,
                 None => slot.insert(Decompressor::with_prepared_dictionary(&DECODER_1)?),
             };
-            let claimed = zstd::zstd_safe::get_frame_content_size(bytes).ok().flatten();
-            let claimed = claimed.and_then(|length| usize::try_from(length).ok());
-            unpacker.decompress(bytes, claimed.unwrap_or(usize::MAX).min(RECORD_BYTES_MAX))
+            let declared_size = zstd::zstd_safe::get_frame_content_size(bytes).ok().flatten();
+            let declared_size = declared_size.and_then(|length| usize::try_from(length).ok());
+            unpacker.decompress(bytes, declared_size.unwrap_or(usize::MAX).min(RECORD_BYTES_MAX))
         }),
         _ => Err(io::Error::other(format!("a record uses the unknown codec {codec}"))),
     }

@@ -214,11 +214,11 @@ impl Folder {
             // program, unless they include the engine's log, in which case the version file was
             // lost.
             let names = self.names()?;
-            let foreign = !names.is_empty() && !names.iter().any(|name| name == "db");
-            if !foreign {
+            let is_foreign = !names.is_empty() && !names.iter().any(|name| name == "db");
+            if !is_foreign {
                 self.write(VERSION, &format!("{FORMAT}\n"))?;
             }
-            return Ok(!foreign);
+            return Ok(!is_foreign);
         };
 
         match text.trim().parse::<u32>() {

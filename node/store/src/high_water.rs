@@ -60,9 +60,9 @@ fn decode(bytes: &[u8]) -> Result<HighWater, String> {
         return Err(format!("{} bytes instead of {FILE_BYTES}", bytes.len()));
     };
 
-    let [known @ .., version] = MAGIC;
+    let [expected_name @ .., version] = MAGIC;
     let [name @ .., found] = magic;
-    if name != known {
+    if name != expected_name {
         return Err("it is not a high-water mark file".to_owned());
     }
     if found > version {

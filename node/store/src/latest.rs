@@ -39,22 +39,20 @@ pub(crate) type PositionUpdates = BTreeMap<EntityId, Option<Position>>;
 impl LatestPositions {
     /// Builds the index from the stored rows.
     pub(crate) fn read(rows: &sled::Tree) -> Result<Self, TableError> {
-        let mut all = Vec::new();
+        let mut entries = Vec::new();
         for entry in rows {
             let (key, value) = entry?;
             let number = tables::key_number(&key)?;
             let first = tables::key_position(&key)?;
-            for [place, entity @ ..] in cells(&value)? {
-                let seq = first.seq.saturating_add(u64::from(*place));
-                all.push((
-                    key_of(&EntityId::from_bytes(*entity), number),
-                    Position { seq, ..first },
-                ));
+            for [offset, entity @ ..] in cells(&value)? {
+                let seq = first.seq.saturating_add(u64::from(*offset));
+                let entity_key = key_of(&EntityId::from_bytes(*entity), number);
+                entries.push((entity_key, Position { seq, ..first }));
             }
         }
 
-        all.sort_unstable();
-        Ok(Self(all.into_iter().collect()))
+        entries.sort_unstable();
+        Ok(Self(entries.into_iter().collect()))
     }
 
     /// Returns the position of an agency's newest record about an entity.
@@ -81,18 +79,19 @@ impl LatestPositions {
         rows: &sled::Tree,
     ) -> Result<Writes, TableError> {
         let mut changed: BTreeMap<[u8; 16], BTreeSet<Cell>> = BTreeMap::new();
-        for (entity, to) in moves {
-            for (position, is_there) in [(self.position(number, entity), false), (*to, true)] {
+        for (entity, new_position) in moves {
+            let old_position = self.position(number, entity);
+            for (position, is_insertion) in [(old_position, false), (*new_position, true)] {
                 let Some(position) = position else { continue };
                 let (key, cell) = cell(number, position, entity);
                 let row = match changed.entry(key) {
                     Entry::Occupied(row) => row.into_mut(),
                     Entry::Vacant(row) => {
-                        let held = rows.get(key)?.unwrap_or_default();
-                        row.insert(cells(&held)?.iter().copied().collect())
+                        let stored = rows.get(key)?.unwrap_or_default();
+                        row.insert(cells(&stored)?.iter().copied().collect())
                     }
                 };
-                if is_there {
+                if is_insertion {
                     row.insert(cell);
                 } else {
                     row.remove(&cell);
@@ -123,15 +122,15 @@ pub(crate) fn migrate_format_1(db: &sled::Db, rows: &sled::Tree) -> Result<(), T
         return Ok(());
     }
 
-    let mut made: BTreeMap<[u8; 16], Vec<u8>> = BTreeMap::new();
+    let mut migrated_rows: BTreeMap<[u8; 16], Vec<u8>> = BTreeMap::new();
     for entry in &db.open_tree(FORMAT_1_TABLE)? {
         let (key, value) = entry?;
         let (entity, number) = tables::key_entity(&key)?;
         let (key, cell) = cell(number, tables::read_position(&value)?, &entity);
-        made.entry(key).or_default().extend(cell);
+        migrated_rows.entry(key).or_default().extend(cell);
     }
 
-    for (key, row) in made {
+    for (key, row) in migrated_rows {
         rows.insert(key, row)?;
     }
     db.flush()?;

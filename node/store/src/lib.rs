@@ -155,9 +155,9 @@ impl SledStore {
             );
         }
 
-        let (found, set_aside) = open_or_set_aside(&folder, &federation, options)?;
+        let (loaded, set_aside) = open_or_set_aside(&folder, &federation, options)?;
         folder.end()?;
-        let (tables, directory, origin) = found;
+        let (tables, directory, origin) = loaded;
 
         let event_numbers =
             EventNumbers::open(&tables, directory.last_change).map_err(|error| error.of(dir))?;
@@ -180,14 +180,13 @@ impl SledStore {
         let acts = Acts::beside(high_water);
         let files = EngineFiles::open(dir).map_err(|error| StoreError::io(dir, error))?;
         let files = Mutex::new(files);
-        let high_water = mark;
 
         let store = Self {
             shared,
             packer,
             changes_max,
             high_water_path,
-            high_water,
+            high_water: mark,
             acts,
             files,
             has_unflushed_commits: AtomicBool::new(false),
@@ -308,7 +307,7 @@ fn open_or_set_aside(
             Err(StoreError::Damaged { what, .. }) => {
                 tracing::warn!(what, "the store is damaged; trying to repair it");
             }
-            other => return other.map(|found| (found, None)),
+            other => return other.map(|loaded| (loaded, None)),
         }
     }
 
@@ -323,14 +322,14 @@ fn open_or_set_aside(
             Err(StoreError::Damaged { what, .. }) => {
                 tracing::warn!(what, "the store cannot be repaired");
             }
-            other => return other.map(|found| (found, None)),
+            other => return other.map(|loaded| (loaded, None)),
         }
     }
 
     let aside = folder.set_aside()?;
     folder.begin()?;
-    let found = attempt(folder, federation, options, false)?;
-    Ok((found, Some(aside)))
+    let loaded = attempt(folder, federation, options, false)?;
+    Ok((loaded, Some(aside)))
 }
 
 /// Makes one attempt to open the tables. Some corruption makes the engine panic, even on its
@@ -400,11 +399,11 @@ fn origin(tables: &Tables, folder: &Folder) -> Result<u64, TableError> {
         return Err(tables::damaged("the store's id is missing"));
     }
 
-    let number = getrandom::u64()
+    let new_origin = getrandom::u64()
         .map_err(|error| TableError::Engine(sled::Error::Io(std::io::Error::other(error))))?;
-    trees.meta.insert(ORIGIN, &number.to_be_bytes())?;
+    trees.meta.insert(ORIGIN, &new_origin.to_be_bytes())?;
     trees.db.flush()?;
-    Ok(number)
+    Ok(new_origin)
 }
 
 impl TableError {
@@ -477,7 +476,7 @@ impl Shared {
         let mut bytes: usize = 0;
         let mut records = Vec::new();
         self.visit(agency, after, |packed| {
-            if !is_wanted(packed.label) {
+            if !is_wanted(packed.header) {
                 return Ok(true);
             }
             let record = packed.unpack()?;
@@ -532,7 +531,7 @@ impl Store for SledStore {
     ) -> Result<Vec<Record>, StoreError> {
         let checked = self.shared.directory.read().of(agency).map(|catalogue| catalogue.checked);
         let after = after.max(checked.unwrap_or(Position::START));
-        let is_wanted = |label: RecordHeader| label.standing == Standing::Unverified;
+        let is_wanted = |header: RecordHeader| header.standing == Standing::Unverified;
         let records = self.shared.records_after(agency, after, bytes_max, is_wanted)?;
 
         // Cache the records, because the search indexer reads them once they are verified.
@@ -553,7 +552,7 @@ impl Store for SledStore {
     ) -> Result<Vec<Position>, StoreError> {
         let mut positions = Vec::new();
         self.shared.visit(agency, after, |packed| {
-            positions.push(packed.label.position);
+            positions.push(packed.header.position);
             Ok(positions.len() < count_max)
         })?;
         Ok(positions)
@@ -567,7 +566,7 @@ impl Store for SledStore {
         let withdrawal = RecordKind::Withdrawal.number();
         let mut positions = Vec::new();
         self.shared.visit(agency, Position::START, |packed| {
-            let RecordHeader { position, kind, .. } = packed.label;
+            let RecordHeader { position, kind, .. } = packed.header;
             if position.seq <= seq && kind == withdrawal {
                 positions.push(position);
             }

@@ -89,7 +89,7 @@ impl Reader {
         entity: &EntityId,
         is_wanted: impl Fn(u32) -> bool,
     ) -> Result<Option<Record>, TableError> {
-        let mut later = None;
+        let mut fallback = None;
         for found in self.shared.tables.records_about(entity, is_wanted) {
             let (number, record, standing) = found?;
             if !self.shared.is_shown(number, record.position(), standing) {
@@ -98,11 +98,11 @@ impl Reader {
             // Verification has proved that a visible record is about the entity that it names. A
             // record of an unknown, newer kind has no IRI to prove that, so it is only a fallback.
             match record.kind() {
-                RecordKind::Later(_) => later = later.or(Some(record)),
+                RecordKind::Later(_) => fallback = fallback.or(Some(record)),
                 _ => return Ok(Some(record)),
             }
         }
-        Ok(later)
+        Ok(fallback)
     }
 
     /// Returns an agency's newest record about one of its entities.
@@ -168,13 +168,13 @@ impl Reader {
         let shared = &*self.shared;
         let mut all = shared.number(agency).into_iter().flat_map(move |number| {
             shared.tables.bundles_after(number, Position::START).flat_map(move |bundle| {
-                let is_shown = |one: &PackedRecord| {
-                    kind.is_none_or(|kind| kind.number() == one.label.kind)
-                        && shared.is_shown(number, one.label.position, one.label.standing)
+                let is_shown = |packed: &PackedRecord| {
+                    kind.is_none_or(|kind| kind.number() == packed.header.kind)
+                        && shared.is_shown(number, packed.header.position, packed.header.standing)
                 };
                 match bundle {
                     Ok(bundle) => {
-                        bundle.records().filter(is_shown).map(|one| one.unpack()).collect()
+                        bundle.records().filter(is_shown).map(|packed| packed.unpack()).collect()
                     }
                     Err(error) => vec![Err(error)],
                 }
@@ -182,8 +182,10 @@ impl Reader {
         });
 
         let all = core::iter::from_fn(move || OnPanic::Abort.run(|| all.next()));
+        // The iterator ends after its first error.
         all.scan(false, |has_failed, record| {
-            (!core::mem::replace(has_failed, record.is_err())).then(|| shared.check_damage(record))
+            let follows_error = core::mem::replace(has_failed, record.is_err());
+            (!follows_error).then(|| shared.check_damage(record))
         })
     }
 
@@ -244,12 +246,12 @@ impl Reader {
             let agency =
                 agency.ok_or_else(|| tables::damaged("a change refers to an unknown agency"))?;
 
-            for (number_of, entity) in (commit.first..).zip(commit.entities) {
-                if changes.len() >= limit || number_of > last {
+            for (change_number, entity) in (commit.first..).zip(commit.entities) {
+                if changes.len() >= limit || change_number > last {
                     return Ok(changes);
                 }
-                if number_of > number {
-                    changes.push(Change { number: number_of, at: commit.at, agency, entity });
+                if change_number > number {
+                    changes.push(Change { number: change_number, at: commit.at, agency, entity });
                 }
             }
         }

@@ -166,26 +166,28 @@ impl Removals {
         loop {
             let before = self.of(&id);
             let empty = RemovalSet::new(agency.clone());
-            let held = before.as_deref().unwrap_or(&empty);
-            let mut set = held.clone();
+            let current = before.as_deref().unwrap_or(&empty);
+            let mut set = current.clone();
             let result = change(&mut set);
-            if set == *held {
+            if set == *current {
                 return result;
             }
 
-            let is_new =
-                !set.removals().eq(held.removals()) || !set.retractions().eq(held.retractions());
-            let narrowed = set.narrowed_since(held);
-            let added = set.added_since(held);
+            let has_new_entries = !set.removals().eq(current.removals())
+                || !set.retractions().eq(current.retractions());
+            let narrowed = set.narrowed_since(current);
+            let added = set.added_since(current);
             let digests = digests_of(&set);
 
             let mut state = self.state.lock();
-            if state.sets.get(&id).map(|(set, _)| set) == before.as_ref() {
+            // `change` ran without the lock, so it is retried if the set has changed meanwhile.
+            let is_unchanged = state.sets.get(&id).map(|(set, _)| set) == before.as_ref();
+            if is_unchanged {
                 state.sets.insert(id, (Arc::new(set), digests));
                 state.narrowed.extend(narrowed.into_iter().map(|dataset| (id, dataset)));
                 state.unsaved.insert(id);
                 state.revision += 1;
-                if is_new {
+                if has_new_entries {
                     state.note_change(id);
                 }
                 state.mark(id, added);
@@ -220,7 +222,7 @@ impl Removals {
 
         let shared_again = &mut self.state.lock().shared_again;
         // The limits on removals then apply here too.
-        shared_again.retain(|(of, file), _| *of != agency || removed.contains(file));
+        shared_again.retain(|(owner, file), _| *owner != agency || removed.contains(file));
 
         let editions = list.files.iter().flat_map(|file| &file.editions);
         for edition in editions.filter(|edition| removed.contains(&edition.file)) {
@@ -340,7 +342,9 @@ impl Removals {
     /// Takes a snapshot of the agencies and positions that an erasure starting now will cover.
     pub fn begin_erasure(&self, reader: &Reader) -> Erasure {
         let catalogues = reader.catalogues();
-        let heads = catalogues.iter().map(|it| (it.id(), it.head.as_ref().map(Head::position)));
+        let heads = catalogues
+            .iter()
+            .map(|catalogue| (catalogue.id(), catalogue.head.as_ref().map(Head::position)));
         let positions = heads.map(|(id, head)| (id, head.unwrap_or(Position::START))).collect();
         let state = &mut *self.state.lock();
         state.erasing.take_from(&mut state.marked);

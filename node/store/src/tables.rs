@@ -183,17 +183,18 @@ impl Tables {
 
     /// Reads the agency numbers. [`Self::check`] fills in the catalogues.
     pub(crate) fn directory(&self) -> Result<Directory, TableError> {
-        let mut pairs = Vec::new();
+        let mut numbered_ids = Vec::new();
         for entry in &self.trees()?.agencies {
             let (key, value) = entry?;
             let id = array(&key).map(AgencyId::from_bytes);
             let number = array(&value).map(u32::from_be_bytes);
-            pairs.push((number.zip(id)).ok_or_else(|| damaged("an agency's number is invalid"))?);
+            let pair = number.zip(id).ok_or_else(|| damaged("an agency's number is invalid"))?;
+            numbered_ids.push(pair);
         }
-        pairs.sort_unstable();
+        numbered_ids.sort_unstable();
 
         let mut directory = Directory::default();
-        for (number, id) in pairs {
+        for (number, id) in numbered_ids {
             if number != directory.next() {
                 return Err(damaged("the agency numbers have gaps"));
             }
@@ -260,7 +261,8 @@ impl Tables {
         places.sort_unstable();
         for (number, position) in places {
             let bundle = self.bundle(number, Bound::Included(position))?;
-            if !bundle.iter().flat_map(Bundle::records).any(|one| one.label.position == position) {
+            let mut records = bundle.iter().flat_map(Bundle::records);
+            if !records.any(|packed| packed.header.position == position) {
                 return Err(missing());
             }
         }
@@ -277,9 +279,10 @@ impl Tables {
         loop {
             let checked = self.check_records(number, &catalogue);
             let Err(TableError::Damaged(_)) = &checked else { return checked };
-            let now = self.catalogue(number, federation)?;
-            match now {
-                Some(now) if now != catalogue => catalogue = now,
+
+            let current = self.catalogue(number, federation)?;
+            match current {
+                Some(current) if current != catalogue => catalogue = current,
                 Some(_) | None => return checked,
             }
         }
@@ -291,7 +294,8 @@ impl Tables {
         for bundle in self.bundles_after(number, Position::START) {
             for packed in bundle?.records() {
                 let record = packed.unpack()?;
-                if record.position() != packed.label.position || record.agency() != catalogue.id() {
+                if record.position() != packed.header.position || record.agency() != catalogue.id()
+                {
                     return Err(damaged("a record is stored at the wrong position"));
                 }
                 set.add(&record.id());
@@ -350,8 +354,8 @@ impl Tables {
             return Ok(Some(found));
         }
         let Some(bundle) = self.bundle(number, Bound::Included(position))? else { return Ok(None) };
-        let packed = bundle.records().find(|one| one.label.position == position);
-        packed.map(|packed| Ok((packed.unpack()?, packed.label.standing))).transpose()
+        let packed = bundle.records().find(|packed| packed.header.position == position);
+        packed.map(|packed| Ok((packed.unpack()?, packed.header.standing))).transpose()
     }
 
     /// Reads each agency's newest record about an entity, for the agency numbers that pass
@@ -361,13 +365,13 @@ impl Tables {
         entity: &EntityId,
         is_wanted: impl Fn(u32) -> bool,
     ) -> impl Iterator<Item = Result<(u32, Record, Standing), TableError>> {
-        let mut before = None;
+        let mut previous_number = None;
         core::iter::from_fn(move || {
             let newest = self.newest.read();
-            let mut places = newest.onwards(*entity).take_while(|(found, ..)| found == entity);
-            let (_, number, position) =
-                places.find(|(_, number, _)| Some(*number) > before && is_wanted(*number))?;
-            before = Some(number);
+            let mut candidates = newest.onwards(*entity).take_while(|(found, ..)| found == entity);
+            let (_, number, position) = candidates
+                .find(|(_, number, _)| Some(*number) > previous_number && is_wanted(*number))?;
+            previous_number = Some(number);
             let found = self.record(number, position).and_then(|found| found.ok_or_else(missing));
             Some(found.map(|(record, standing)| (number, record, standing)))
         })

@@ -103,7 +103,7 @@ impl Reader {
     pub fn outdated_remainders(&self) -> Result<Vec<(AgencyId, EntityId)>, StoreError> {
         let mut outdated = Vec::new();
         for (agency, dataset) in self.remainders()? {
-            let is_whole = self.catalogue(&agency).is_some_and(|catalogue| {
+            let is_complete = self.catalogue(&agency).is_some_and(|catalogue| {
                 let head = catalogue.head.as_ref();
                 catalogue.is_checked() && head.is_some_and(|head| catalogue.fulfils(head))
             });
@@ -111,7 +111,7 @@ impl Reader {
                 || self
                     .newest_of(&agency, &dataset)?
                     .is_some_and(|record| record.kind() != RecordKind::Dataset);
-            if is_whole || is_gone || self.list_record(&agency, &dataset)?.is_some() {
+            if is_complete || is_gone || self.list_record(&agency, &dataset)?.is_some() {
                 outdated.push((agency, dataset));
             }
         }
