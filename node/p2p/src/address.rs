@@ -46,27 +46,27 @@ pub(crate) fn parse(
     purpose: Purpose,
     kind: TransportKind,
 ) -> Result<Multiaddr, NetworkError> {
-    let wrong = |reason: String| NetworkError::Address {
+    let invalid = |reason: String| NetworkError::Address {
         address: text.chars().take(200).collect(),
         purpose: purpose.text(),
         reason,
         example: suggestion(text, kind).unwrap_or_else(|| purpose.example(kind).to_owned()),
     };
 
-    let address: Multiaddr = text.parse().map_err(|error| wrong(format!("{error}")))?;
+    let address: Multiaddr = text.parse().map_err(|error| invalid(format!("{error}")))?;
     if !has_form(&address, kind) {
-        return Err(wrong("its transport is not supported".to_owned()));
+        return Err(invalid("its transport is not supported".to_owned()));
     }
     if purpose == Purpose::Listen && is_web(&address) {
-        return Err(wrong("WebSocket peers connect to the `http` address".to_owned()));
+        return Err(invalid("WebSocket peers connect to the `http` address".to_owned()));
     }
     if purpose != Purpose::Listen && !is_specific(&address) {
-        return Err(wrong("it is not a specific host and port".to_owned()));
+        return Err(invalid("it is not a specific host and port".to_owned()));
     }
     if let Some(Protocol::P2p(peer)) = address.iter().last()
         && node_of(&peer).is_none()
     {
-        return Err(wrong("its peer id is not an Ed25519 key".to_owned()));
+        return Err(invalid("its peer id is not an Ed25519 key".to_owned()));
     }
     Ok(address)
 }
@@ -103,7 +103,7 @@ fn suggestion(text: &str, kind: TransportKind) -> Option<String> {
 /// Returns whether the transport supports an address of this form.
 pub(crate) fn has_form(address: &Multiaddr, kind: TransportKind) -> bool {
     let mut parts = address.iter();
-    let fits = match (kind, parts.next()) {
+    let has_transport = match (kind, parts.next()) {
         (TransportKind::Memory, Some(Protocol::Memory(_))) => true,
         (
             TransportKind::Tcp,
@@ -130,7 +130,7 @@ pub(crate) fn has_form(address: &Multiaddr, kind: TransportKind) -> bool {
         }
         _ => false,
     };
-    fits && (rest.is_empty() || is_web)
+    has_transport && (rest.is_empty() || is_web)
 }
 
 /// Returns whether this is a WebSocket address.
@@ -234,7 +234,7 @@ pub(crate) enum Group {
 /// Returns the network group of a public address. Loopback and private addresses have none, because
 /// many nodes there are no sign of an attack.
 pub(crate) fn group(address: &Multiaddr) -> Option<Group> {
-    let of_ip = |ip: IpAddr| match ip.to_canonical() {
+    let ip_group = |ip: IpAddr| match ip.to_canonical() {
         IpAddr::V4(ip) => {
             let [first, second, ..] = ip.octets();
             Group::V4([first, second])
@@ -249,8 +249,8 @@ pub(crate) fn group(address: &Multiaddr) -> Option<Group> {
         return None;
     }
     match address.iter().next()? {
-        Protocol::Ip4(ip) => Some(of_ip(ip.into())),
-        Protocol::Ip6(ip) => Some(of_ip(ip.into())),
+        Protocol::Ip4(ip) => Some(ip_group(ip.into())),
+        Protocol::Ip6(ip) => Some(ip_group(ip.into())),
         Protocol::Dns(name) | Protocol::Dns4(name) | Protocol::Dns6(name) => {
             let name = name.trim_end_matches('.').to_ascii_lowercase();
             let start = name.rmatch_indices('.').nth(1).map_or(0, |(dot, _)| dot + 1);

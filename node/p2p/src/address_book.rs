@@ -237,14 +237,14 @@ impl AddressBook {
     ) -> LearnOutcome {
         let Some(peer) = address::peer_of(&record.node()) else { return LearnOutcome::Nothing };
         let addresses = address::read(record.addresses());
-        let reaches = address::reach(place) <= address::reach_of_all(&addresses);
-        if record.check_time(now.wall).is_err() || !reaches {
+        let is_in_reach = address::reach(place) <= address::reach_of_all(&addresses);
+        if record.check_time(now.wall).is_err() || !is_in_reach {
             return LearnOutcome::Nothing;
         }
 
         if peer == self.own {
-            let newer = self.own_record().is_none_or(|own| own.rank() < record.rank());
-            return if newer {
+            let is_newer = self.own_record().is_none_or(|own| own.rank() < record.rank());
+            return if is_newer {
                 LearnOutcome::Ours(record.issued_at())
             } else {
                 LearnOutcome::Nothing
@@ -264,23 +264,24 @@ impl AddressBook {
             return LearnOutcome::Nothing;
         }
 
-        let is_back = self.entries.get(&peer).is_some_and(|it| it.is_down);
-        let same = !is_back && held.is_some_and(|held| held.addresses() == record.addresses());
+        let is_back = self.entries.get(&peer).is_some_and(|entry| entry.is_down);
+        let is_renewal =
+            !is_back && held.is_some_and(|held| held.addresses() == record.addresses());
         self.revision += 1;
         self.set_record(peer, record, &addresses);
-        if same { LearnOutcome::Renewed } else { LearnOutcome::News }
+        if is_renewal { LearnOutcome::Renewed } else { LearnOutcome::News }
     }
 
     fn set_record(&mut self, peer: PeerId, record: NodeRecord, addresses: &[Multiaddr]) {
         let kind = self.kind;
         let Some(entry) = self.entries.get_mut(&peer) else { return };
 
-        let usable =
+        let is_usable =
             |place: &Multiaddr| address::has_form(place, kind) && address::is_specific(place);
         let claimed: Vec<_> = addresses
             .iter()
             .map(|learnt| address::split(learnt.clone()).0)
-            .filter(usable)
+            .filter(is_usable)
             .collect();
 
         entry.is_down = false;
@@ -295,7 +296,7 @@ impl AddressBook {
                 entry.places.clear();
             }
             // The node has given up these addresses.
-            entry.places.retain(|it| claimed.contains(it) || !entry.claimed.contains(it));
+            entry.places.retain(|place| claimed.contains(place) || !entry.claimed.contains(place));
             // Earlier failures were at the old addresses, so end the backoff.
             entry.not_before = None;
             entry.claimed = claimed;
@@ -339,9 +340,9 @@ impl AddressBook {
             return true;
         }
 
-        let unreached = |entry: &BookEntry| entry.reached_at.is_none();
+        let is_unreached = |entry: &BookEntry| entry.reached_at.is_none();
         let learnt =
-            self.entries.values().filter(|entry| unreached(entry) && entry.source == *source);
+            self.entries.values().filter(|entry| is_unreached(entry) && entry.source == *source);
         let by_source = learnt.count();
         if *source != Source::Ours && by_source >= NODES_PER_SOURCE_MAX {
             return false;
@@ -364,37 +365,42 @@ impl AddressBook {
         keep: impl Fn(&PeerId) -> bool,
         now: Timestamp,
     ) -> Option<PeerId> {
-        let unreached = |entry: &BookEntry| entry.reached_at.is_none();
-        let long_gone = |entry: &BookEntry| {
+        let is_unreached = |entry: &BookEntry| entry.reached_at.is_none();
+        let is_long_gone = |entry: &BookEntry| {
             let seen = entry.record().map(NodeRecord::issued_at).max(entry.reached_at);
             !entry.is_current(now)
-                && (unreached(entry) || seen.is_none_or(|seen| now.since(seen) >= KEPT_FOR))
+                && (is_unreached(entry) || seen.is_none_or(|seen| now.since(seen) >= KEPT_FOR))
         };
-        let spare = |(peer, _): &(&PeerId, &BookEntry)| !keep(peer);
+        let is_evictable = |(peer, _): &(&PeerId, &BookEntry)| !keep(peer);
 
-        let gone = self.entries.iter().filter(spare).filter(|(_, entry)| long_gone(entry));
+        let gone =
+            self.entries.iter().filter(is_evictable).filter(|(_, entry)| is_long_gone(entry));
         if let Some((peer, _)) = gone.max_by_key(|(_, entry)| entry.failures) {
             return Some(*peer);
         }
 
-        let failing = |entry: &BookEntry| unreached(entry) && entry.failures >= FAILURES_MAX / 2;
-        let failing = self.entries.iter().filter(spare).filter(|(_, entry)| failing(entry));
+        let is_failing =
+            |entry: &BookEntry| is_unreached(entry) && entry.failures >= FAILURES_MAX / 2;
+        let failing =
+            self.entries.iter().filter(is_evictable).filter(|(_, entry)| is_failing(entry));
         if let Some((peer, _)) = failing.max_by_key(|(_, entry)| entry.failures) {
             return Some(*peer);
         }
 
-        let mut learnt: BTreeMap<&Source, usize> = BTreeMap::new();
-        for entry in self.entries.values().filter(|entry| unreached(entry)) {
-            *learnt.entry(&entry.source).or_default() += 1;
+        let mut unreached_counts: BTreeMap<&Source, usize> = BTreeMap::new();
+        for entry in self.entries.values().filter(|entry| is_unreached(entry)) {
+            *unreached_counts.entry(&entry.source).or_default() += 1;
         }
-        let (most, count) = learnt.into_iter().max_by_key(|(_, count)| *count)?;
-        if *source != Source::Ours && (most == source || count <= by_source + 1) {
+        let (largest_source, count) =
+            unreached_counts.into_iter().max_by_key(|(_, count)| *count)?;
+        if *source != Source::Ours && (largest_source == source || count <= by_source + 1) {
             return None;
         }
 
-        let theirs = self.entries.iter().filter(spare);
-        let mut theirs = theirs.filter(|(_, entry)| unreached(entry) && entry.source == *most);
-        theirs.next_back().map(|(peer, _)| *peer)
+        let candidates = self.entries.iter().filter(is_evictable);
+        let mut candidates =
+            candidates.filter(|(_, entry)| is_unreached(entry) && entry.source == *largest_source);
+        candidates.next_back().map(|(peer, _)| *peer)
     }
 
     /// Records a successful dial. Failures are reset only once a connection lasts, because nodes
@@ -451,7 +457,7 @@ impl AddressBook {
     pub(crate) fn note_role(&mut self, peer: &PeerId, report: Option<&RoleMessage>) {
         let Some(entry) = self.entries.get_mut(peer) else { return };
         entry.is_old = report.is_none();
-        entry.machine = report.and_then(|it| it.machine);
+        entry.machine = report.and_then(|report| report.machine);
         if report.is_some_and(|report| report.is_hub == Some(false)) {
             entry.places.clear();
         }
@@ -496,10 +502,8 @@ impl AddressBook {
         let best = due.iter().map(|(_, entry)| rank(entry)).min()?;
         due.retain(|(_, entry)| rank(entry) == best);
         let (peer, entry) = due.get(rng.below(due.len()))?;
-        Some((
-            **peer,
-            entry.addresses().into_iter().take(PLACES_MAX + NODE_ADDRESSES_MAX).collect(),
-        ))
+        let addresses = entry.addresses().into_iter().take(PLACES_MAX + NODE_ADDRESSES_MAX);
+        Some((**peer, addresses.collect()))
     }
 
     /// Returns the addresses at which a node can be dialled, regardless of its backoff.

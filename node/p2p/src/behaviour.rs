@@ -173,7 +173,7 @@ fn message_id(message: &gossipsub::Message) -> MessageId {
 }
 
 fn gossip(federation: &FederationId) -> Result<Gossip, NetworkError> {
-    let refused = |error: String| NetworkError::Setup(format!("gossip settings: {error}"));
+    let setup_error = |error: String| NetworkError::Setup(format!("gossip settings: {error}"));
     let topic = topic(federation);
     let config = gossipsub::ConfigBuilder::default()
         // Messages are anonymous, because agencies sign the records and the replica verifies them.
@@ -195,23 +195,23 @@ fn gossip(federation: &FederationId) -> Result<Gossip, NetworkError> {
         .max_publish_messages(MESSAGES_PER_RPC_MAX)
         .idontwant_message_size_threshold(16_000)
         .build()
-        .map_err(|error| refused(error.to_string()))?;
+        .map_err(|error| setup_error(error.to_string()))?;
 
     let mut gossip = gossipsub::Behaviour::new_with_subscription_filter(
         gossipsub::MessageAuthenticity::Anonymous,
         config,
         WhitelistSubscriptionFilter(HashSet::from([topic.hash()])),
     )
-    .map_err(|error| refused(error.to_owned()))?;
-    gossip.with_peer_score(scores(topic.hash()), thresholds()).map_err(refused)?;
-    gossip.subscribe(&topic).map_err(|error| refused(error.to_string()))?;
+    .map_err(|error| setup_error(error.to_owned()))?;
+    gossip.with_peer_score(scores(topic.hash()), thresholds()).map_err(setup_error)?;
+    gossip.subscribe(&topic).map_err(|error| setup_error(error.to_string()))?;
     Ok(gossip)
 }
 
 /// Returns peer scoring that penalises only provable misbehaviour. The default delivery weights
 /// assume a busy topic, and would exclude honest peers in a quiet federation.
 fn scores(topic: TopicHash) -> gossipsub::PeerScoreParams {
-    let of_topic = gossipsub::TopicScoreParams {
+    let topic_scores = gossipsub::TopicScoreParams {
         topic_weight: 1.0,
         // Age and deliveries earn at most 6 and 5 points, too few to offset an invalid message.
         time_in_mesh_weight: 0.01,
@@ -230,7 +230,7 @@ fn scores(topic: TopicHash) -> gossipsub::PeerScoreParams {
     };
 
     gossipsub::PeerScoreParams {
-        topics: [(topic, of_topic)].into(),
+        topics: [(topic, topic_scores)].into(),
         // Agencies share hosts and gateways, and a test cluster runs on one machine.
         ip_colocation_factor_threshold: 64.0,
         ip_colocation_factor_whitelist: HashSet::from([

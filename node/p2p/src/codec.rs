@@ -96,7 +96,7 @@ impl Header {
         let [kind, lengths @ ..] = header;
         let lengths = u64::from_be_bytes(lengths);
 
-        let within = |length: u64| {
+        let checked_length = |length: u64| {
             let bytes = usize::try_from(length).unwrap_or(usize::MAX);
             if bytes > bytes_max {
                 Err(Malformed::TooLarge { bytes, bytes_max })
@@ -105,8 +105,8 @@ impl Header {
             }
         };
 
-        let body_bytes = within(lengths >> 32)?;
-        let payload_bytes = within(lengths & u64::from(u32::MAX))?;
+        let body_bytes = checked_length(lengths >> 32)?;
+        let payload_bytes = checked_length(lengths & u64::from(u32::MAX))?;
         if kind > ZSTD {
             return Err(Malformed::Kind(kind).into());
         }

@@ -247,14 +247,14 @@ impl Network {
         let now = self.now();
         let dialled: Vec<PeerId> = self.book_dials.values().map(|dial| dial.peer).collect();
         let chosen = self.links.iter().filter(|(_, link)| link.is_chosen()).map(|(peer, _)| peer);
-        let near = self.book.groups(chosen.chain(&dialled));
+        let used_groups = self.book.groups(chosen.chain(&dialled));
         // Peers that were dialled on demand stay candidates, or they would bias the choice.
-        let taken = |peer: &PeerId| match self.links.get(peer) {
+        let is_taken = |peer: &PeerId| match self.links.get(peer) {
             Some(link) => link.on_demand.is_none(),
             None => dialled.contains(peer) || self.on_demand.has(peer),
         };
 
-        let choice = self.book.choose(taken, &near, &mut self.rng, now.instant);
+        let choice = self.book.choose(is_taken, &used_groups, &mut self.rng, now.instant);
         let Some((peer, places)) = choice else { return false };
         if self.adopt_on_demand(peer) {
             if let Some(replaced) = replaces {
@@ -287,30 +287,32 @@ impl Network {
 
     /// Periodically replaces one chosen peer with another node.
     fn rotate(&mut self, now: Instant) {
-        let every = self.pace.rotate;
-        let at = *self.rotate_at.get_or_insert_with(|| now + self.rng.jittered(every));
+        let interval = self.pace.rotate;
+        let at = *self.rotate_at.get_or_insert_with(|| now + self.rng.jittered(interval));
         if now < at || !self.discover || !self.has_enough_peers() {
             return;
         }
         self.rotate_at = None;
 
-        let old: Vec<PeerId> = self
+        let candidates: Vec<PeerId> = self
             .links
             .iter()
             .filter(|(peer, link)| {
                 link.is_chosen()
                     && !self.dialler.wants(peer)
-                    && now.duration_since(link.since) >= every / 2
+                    && now.duration_since(link.since) >= interval / 2
             })
             .map(|(peer, _)| *peer)
             .collect();
-        let Some(old) = old.get(self.rng.below(old.len())).copied() else { return };
+        let Some(replaced) = candidates.get(self.rng.below(candidates.len())).copied() else {
+            return;
+        };
 
         if self.ordinary() > CONNECTIONS_ENOUGH && self.chosen() > OUTBOUND_WANTED {
             // There is a surplus of connections, so no replacement is needed.
-            self.swarm.disconnect_peer_id(old).ok();
+            self.swarm.disconnect_peer_id(replaced).ok();
         } else {
-            self.dial_known(Some(old));
+            self.dial_known(Some(replaced));
         }
     }
 

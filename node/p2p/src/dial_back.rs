@@ -80,13 +80,18 @@ impl DialBacks {
 
     fn start(&mut self, peer: PeerId, places: Vec<Multiaddr>) {
         let options = DialOpts { role: Endpoint::Dialer, port_use: PortUse::New };
-        let dials = places.iter().filter_map(|it| self.transport.dial(it.clone(), options).ok());
+        let dials =
+            places.iter().filter_map(|place| self.transport.dial(place.clone(), options).ok());
         let dials: FuturesUnordered<_> = dials.collect();
-        let reached = dials.any(move |dial| core::future::ready(dial.is_ok_and(|it| it.0 == peer)));
+        let reached = dials
+            .any(move |dial| core::future::ready(dial.is_ok_and(|(remote, _)| remote == peer)));
         self.running.push(reached.map(move |has_reached| (peer, has_reached)).boxed());
         let has_reached = self.has_reached(&peer);
-        let failures =
-            self.tests.get(&peer).filter(|it| it.places == places).map_or(0, |it| it.failures);
+        let failures = self
+            .tests
+            .get(&peer)
+            .filter(|test| test.places == places)
+            .map_or(0, |test| test.failures);
         self.tests.insert(peer, Test { at: Instant::now(), places, has_reached, failures });
     }
 }
@@ -124,7 +129,8 @@ impl Network {
             let DialBacks { tests, running, .. } = &self.dial_backs;
             let is_due = tests.get(peer).map_or(tests.len() < NODES_MAX, |test| {
                 let has_changed = test.at < link.since || test.places != places;
-                test.at.elapsed() >= if has_changed { REPEAT_AFTER } else { test.valid_for() }
+                let interval = if has_changed { REPEAT_AFTER } else { test.valid_for() };
+                test.at.elapsed() >= interval
             });
             if is_due && running.len() < RUNNING_MAX {
                 self.dial_backs.start(*peer, places);

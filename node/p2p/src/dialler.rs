@@ -84,9 +84,9 @@ impl Dialler {
         now: Instant,
     ) -> Option<(DialOpts, Multiaddr)> {
         for target in &mut self.targets {
-            if !matches!(target.state, State::Waiting(at) if at <= now)
-                || (target.is_bootstrap && self.is_bootstrapped)
-            {
+            let is_due = matches!(target.state, State::Waiting(at) if at <= now);
+            let is_needless = target.is_bootstrap && self.is_bootstrapped;
+            if !is_due || is_needless {
                 continue;
             }
             if let Some(peer) = target.known.filter(&connected) {
@@ -137,8 +137,8 @@ impl Dialler {
         now: Instant,
     ) {
         for target in &mut self.targets {
-            if let State::Connected(is, since) = target.state
-                && is == *peer
+            if let State::Connected(connected_peer, since) = target.state
+                && connected_peer == *peer
             {
                 if now.duration_since(since) >= LASTING {
                     target.failures = 0;
@@ -198,7 +198,7 @@ impl Dialler {
     /// Returns whether this peer is configured.
     pub(crate) fn wants(&self, peer: &PeerId) -> bool {
         let mut needed =
-            self.targets.iter().filter(|it| !(it.is_bootstrap && self.is_bootstrapped));
+            self.targets.iter().filter(|target| !(target.is_bootstrap && self.is_bootstrapped));
         needed.any(|target| target.known.as_ref() == Some(peer))
     }
 }

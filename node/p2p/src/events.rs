@@ -182,10 +182,10 @@ impl Network {
 
     fn on_disconnected(&mut self, peer: PeerId) {
         let Some(link) = self.links.remove(&peer) else { return };
-        let content = self.has_enough_peers();
+        let has_enough_peers = self.has_enough_peers();
         let now = self.now();
 
-        self.dialler.disconnected(&peer, content, &mut self.rng, now.instant);
+        self.dialler.disconnected(&peer, has_enough_peers, &mut self.rng, now.instant);
         if link.on_demand.is_none() {
             let lasted = now.instant.duration_since(link.since);
             self.book.ended(&peer, lasted, &mut self.rng, now);
@@ -220,8 +220,8 @@ impl Network {
             return;
         }
 
-        let content = self.has_enough_peers();
-        let failed = self.dialler.failed(connection, content, &mut self.rng, now.instant);
+        let has_enough_peers = self.has_enough_peers();
+        let failed = self.dialler.failed(connection, has_enough_peers, &mut self.rng, now.instant);
         let Some(place) = failed else { return };
 
         let reason = match error {

@@ -123,10 +123,10 @@ impl Body for PieceAnswer {
 
         let (frame, is_timed) = encoded;
         let frame = frame?;
-        let begun = Instant::now();
+        let started_at = Instant::now();
         frame.write(io).await?;
         if is_timed {
-            slots.compression().observe(begun.elapsed());
+            slots.compression().observe(started_at.elapsed());
         }
         Ok(())
     }

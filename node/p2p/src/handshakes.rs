@@ -50,7 +50,7 @@ impl PendingHandshakes {
         network: Option<u64>,
         handshake: F,
     ) -> Abortable<impl Future<Output = F::Output> + use<F>> {
-        self.all.retain(|one| one.alive.strong_count() > 0);
+        self.all.retain(|pending| pending.alive.strong_count() > 0);
         if self.all.len() >= self.count_max {
             self.abort_oldest();
         }
@@ -72,7 +72,7 @@ impl PendingHandshakes {
             *counts.entry(one.network).or_default() += 1;
         }
         let most = counts.into_iter().max_by_key(|(_, count)| *count).map(|(network, _)| network);
-        let oldest = self.all.iter().position(|one| Some(one.network) == most);
+        let oldest = self.all.iter().position(|pending| Some(pending.network) == most);
         if let Some(oldest) = oldest.and_then(|oldest| self.all.remove(oldest)) {
             oldest.abort.abort();
         }
@@ -116,7 +116,7 @@ impl<T: Send + 'static> Transport for Handshakes<T> {
                 _ => None,
             };
             event.map_upgrade(|upgrade| {
-                pending.begin(network, upgrade).map(|made| made.unwrap_or_else(aborted)).boxed()
+                pending.begin(network, upgrade).map(|result| result.unwrap_or_else(aborted)).boxed()
             })
         })
     }

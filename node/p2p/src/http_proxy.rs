@@ -95,19 +95,19 @@ async fn connect(proxy: Proxy, place: String) -> io::Result<Compat<TcpStream>> {
     stream.write_all(proxy.connect_request(&place).as_bytes()).await?;
 
     // Read one byte at a time, because the bytes after the header belong to the peer.
-    let mut answer = Vec::new();
-    while !answer.ends_with(b"\r\n\r\n") {
-        if answer.len() >= ANSWER_BYTES_MAX {
+    let mut response = Vec::new();
+    while !response.ends_with(b"\r\n\r\n") {
+        if response.len() >= ANSWER_BYTES_MAX {
             return Err(failed(&"its response header is too long"));
         }
-        answer.push(stream.read_u8().await.map_err(|error| failed(&error))?);
+        response.push(stream.read_u8().await.map_err(|error| failed(&error))?);
     }
 
-    let answer = String::from_utf8_lossy(&answer);
-    match answer.split(' ').nth(1).unwrap_or_default() {
+    let response = String::from_utf8_lossy(&response);
+    match response.split(' ').nth(1).unwrap_or_default() {
         status if status.len() == 3 && status.starts_with('2') => Ok(stream.compat()),
         "407" => Err(failed(&"HTTP 407; check `outbound.proxy_credentials_file`")),
-        _ => Err(failed(&answer.lines().next().unwrap_or_default().escape_debug())),
+        _ => Err(failed(&response.lines().next().unwrap_or_default().escape_debug())),
     }
 }
 

@@ -59,7 +59,10 @@ impl Network {
     /// Returns the members' nodes that may be hubs, and are neither failing nor unproven.
     fn hub_candidates(&self, now: Instant) -> Vec<NodeId> {
         let is_member = |agency: AgencyId| {
-            self.role.council.as_ref().is_some_and(|it| it.admittance(&agency) == Admittance::Full)
+            self.role
+                .council
+                .as_ref()
+                .is_some_and(|council| council.admittance(&agency) == Admittance::Full)
         };
         let is_untried = |peer: &PeerId| {
             self.links.get(peer).is_none_or(|link| {
@@ -79,22 +82,23 @@ impl Network {
         let available = [self.hub_candidates(now), connected.clone()].concat();
 
         self.dialler.is_bootstrapped =
-            connected.iter().any(|hub| available.iter().any(|it| it != hub));
-        if let Some((_, link)) =
-            hubs().find(|(peer, _)| self.dialler.is_bootstrapped && self.dialler.wants(peer))
+            connected.iter().any(|hub| available.iter().any(|other| other != hub));
+        if self.dialler.is_bootstrapped
+            && let Some((_, link)) = hubs().find(|(peer, _)| self.dialler.wants(peer))
         {
             self.leaf.choice.prefer(link.node);
         }
 
-        if *self.leaf.rotate_at.get_or_insert_with(|| now + self.rng.jittered(HUB_ROTATION)) <= now
-        {
+        let rotate_at =
+            *self.leaf.rotate_at.get_or_insert_with(|| now + self.rng.jittered(HUB_ROTATION));
+        if rotate_at <= now {
             self.leaf.rotate_at = None;
             self.leaf.choice.rotate(&connected);
         }
 
         // A hub that is not chosen would otherwise be shown as down long after a brief outage.
         let is_available =
-            |peer: &PeerId| address::node_of(peer).is_some_and(|it| available.contains(&it));
+            |peer: &PeerId| address::node_of(peer).is_some_and(|node| available.contains(&node));
         let down = self.book.nodes().find(|(peer, entry)| entry.is_down && is_available(peer));
         let down = down.map(|(peer, _)| *peer);
 
@@ -105,7 +109,12 @@ impl Network {
             }
         }
 
-        let kept = self.leaf.choice.choose(&connected);
+        self.release_other_connections(&connected);
+    }
+
+    /// Keeps the chosen hubs among the connected ones, and makes other connections on-demand ones.
+    fn release_other_connections(&mut self, connected_hubs: &[NodeId]) {
+        let kept = self.leaf.choice.choose(connected_hubs);
         for peer in self.links.keys().copied().collect::<Vec<_>>() {
             let Some(link) = self.links.get(&peer) else { continue };
             let is_known = link.role.is_member || link.since.elapsed() >= PROOF_WITHIN;

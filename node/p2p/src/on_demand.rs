@@ -153,8 +153,8 @@ impl Network {
         if dials.len() < share(self.limits.outbound / 5 * 3) {
             return true;
         }
-        let Some((unused, peer)) = self.unused_on_demand(now).max() else { return false };
-        let may_evict = unused.max(waited) >= EVICT_AFTER;
+        let Some((idle_for, peer)) = self.unused_on_demand(now).max() else { return false };
+        let may_evict = idle_for.max(waited) >= EVICT_AFTER;
         if may_evict {
             self.close_on_demand(&peer);
         }

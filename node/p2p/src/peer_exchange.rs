@@ -49,15 +49,15 @@ struct PendingExchange {
 #[derive(Debug, Default)]
 pub(crate) struct Exchange {
     pending: HashMap<OutboundRequestId, PendingExchange>,
-    begun: BTreeMap<PeerId, Instant>,
+    round_started_at: BTreeMap<PeerId, Instant>,
     served: RequestCounts,
     /// When a round with any peer last started.
     last: Option<Instant>,
     /// Whether there are new records that should spread quickly.
     has_news: bool,
-    /// The addresses of the hubs that this hub has told its leaves about, and when it last did so.
-    told_hubs: BTreeSet<String>,
-    told_at: Option<Instant>,
+    /// The hub addresses that this hub has announced to its leaves, and when it last did so.
+    announced_hubs: BTreeSet<String>,
+    announced_at: Option<Instant>,
     /// Whether a node has given up its addresses since this hub last prompted its leaves.
     has_new_leaf: bool,
     /// The root in each peer's last request.
@@ -78,7 +78,7 @@ impl Exchange {
     /// Forgets a disconnected peer. Its request count is kept, so that reconnecting does not reset
     /// the rate limit.
     fn forget(&mut self, peer: &PeerId, now: Instant) {
-        self.begun.remove(peer);
+        self.round_started_at.remove(peer);
         self.roots.remove(peer);
         self.served.expire(now);
     }
@@ -93,12 +93,12 @@ impl Network {
         let Some(link) = self.links.get(&peer) else { return };
 
         let now = self.now();
-        let begun = self.exchange.begun.get(&peer);
-        if begun.is_some_and(|at| now.instant.duration_since(*at) < ROUND_INTERVAL_MIN) {
+        let started_at = self.exchange.round_started_at.get(&peer);
+        if started_at.is_some_and(|at| now.instant.duration_since(*at) < ROUND_INTERVAL_MIN) {
             self.exchange.postponed.insert(peer);
             return;
         }
-        self.exchange.begun.insert(peer, now.instant);
+        self.exchange.round_started_at.insert(peer, now.instant);
         self.exchange.last = Some(now.instant);
         let request = self.book.compare(&link.place, now.wall);
         self.request_nodes(peer, request, PendingExchange { buckets: Vec::new(), pages: 0 });
@@ -109,20 +109,20 @@ impl Network {
         for peer in core::mem::take(&mut self.exchange.postponed) {
             self.compare_nodes(peer);
         }
-        self.tell_leaves_of_changed_hubs();
+        self.announce_hubs_to_leaves();
 
         let now = self.now().instant;
         let pace = &self.pace;
         // A leaf that has its hubs needs other addresses only for files, and can wait for them.
         let is_settled = self.role.is_leaf() && self.links.len() >= HUBS_PER_LEAF;
         let usual = pace.exchange * if is_settled { 2 } else { 1 };
-        let every = if self.exchange.has_news { pace.exchange_news } else { usual };
-        let due = self.exchange.last.is_none_or(|at| now.duration_since(at) >= every);
+        let interval = if self.exchange.has_news { pace.exchange_news } else { usual };
+        let is_due = self.exchange.last.is_none_or(|at| now.duration_since(at) >= interval);
 
         let choice = self.rng.below(self.links.len());
-        if due && let Some(peer) = self.links.keys().nth(choice).copied() {
+        if is_due && let Some(peer) = self.links.keys().nth(choice).copied() {
             self.exchange.has_news = false;
-            self.exchange.begun.remove(&peer);
+            self.exchange.round_started_at.remove(&peer);
             self.compare_nodes(peer);
         }
     }
@@ -130,26 +130,26 @@ impl Network {
     /// Prompts the leaves to fetch the address of a hub that is new or has moved. This hub may be
     /// the next to go, and they would then know none. Also prompts them when a node has become a
     /// leaf, which they would otherwise count as a hub that is down.
-    fn tell_leaves_of_changed_hubs(&mut self) {
-        if self.role.is_leaf()
-            || self.exchange.told_at.is_some_and(|at| at.elapsed() < ROUND_INTERVAL_MIN)
-        {
+    fn announce_hubs_to_leaves(&mut self) {
+        let is_too_soon =
+            self.exchange.announced_at.is_some_and(|at| at.elapsed() < ROUND_INTERVAL_MIN);
+        if self.role.is_leaf() || is_too_soon {
             return;
         }
 
         let topology = std::sync::Arc::clone(&self.topology.borrow());
-        let hubs = topology.nodes.values().filter(|it| it.is_proven && it.agency.is_some());
-        let hubs: BTreeSet<String> = hubs.filter_map(|it| it.address.clone()).collect();
-        if hubs.is_subset(&self.exchange.told_hubs) && !self.exchange.has_new_leaf {
+        let hubs = topology.nodes.values().filter(|view| view.is_proven && view.agency.is_some());
+        let hubs: BTreeSet<String> = hubs.filter_map(|view| view.address.clone()).collect();
+        if hubs.is_subset(&self.exchange.announced_hubs) && !self.exchange.has_new_leaf {
             return;
         }
 
         self.exchange.has_new_leaf = false;
-        self.exchange.told_hubs = hubs;
-        self.exchange.told_at = Some(Instant::now());
+        self.exchange.announced_hubs = hubs;
+        self.exchange.announced_at = Some(Instant::now());
         let leaves = self.links.iter().filter(|(_, link)| link.role.is_leaf());
         for peer in leaves.map(|(peer, _)| *peer).collect::<Vec<_>>() {
-            self.exchange.begun.remove(&peer);
+            self.exchange.round_started_at.remove(&peer);
             self.compare_nodes(peer);
         }
     }
@@ -158,7 +158,7 @@ impl Network {
     pub(crate) fn compare_nodes_with_all(&mut self) {
         let peers: Vec<PeerId> = self.links.keys().copied().collect();
         for peer in peers {
-            self.exchange.begun.remove(&peer);
+            self.exchange.round_started_at.remove(&peer);
             self.compare_nodes(peer);
         }
     }
@@ -223,8 +223,9 @@ impl Network {
         let NodesRequest::Compare { root } = request else { return };
         let is_new_root = self.exchange.roots.insert(peer, *root) != Some(*root);
         // A request with a known root may only be the peer's reaction to our own round.
-        let begun = self.exchange.begun.get(&peer);
-        let is_echo = !is_new_root && begun.is_some_and(|at| at.elapsed() < ROUND_INTERVAL_MIN);
+        let started_at = self.exchange.round_started_at.get(&peer);
+        let is_echo =
+            !is_new_root && started_at.is_some_and(|at| at.elapsed() < ROUND_INTERVAL_MIN);
         if differs && !is_echo {
             self.compare_nodes(peer);
         }
@@ -251,11 +252,8 @@ impl Network {
                 let learnt = self.learn_nodes(peer, records);
                 if learnt && more && pending.pages < PAGES_MAX {
                     let request = self.book.request_newer(pending.buckets.clone());
-                    self.request_nodes(
-                        peer,
-                        request,
-                        PendingExchange { pages: pending.pages + 1, ..pending },
-                    );
+                    let next = PendingExchange { pages: pending.pages + 1, ..pending };
+                    self.request_nodes(peer, request, next);
                 }
             }
             (
@@ -273,7 +271,7 @@ impl Network {
         let now = self.now();
         let Some(link) = self.links.get(&sender) else { return false };
 
-        let mut new = false;
+        let mut has_learnt = false;
         for bytes in records {
             let Ok(record) = NodeRecord::decode(bytes) else { continue };
             let has_become_leaf = record.addresses().is_empty()
@@ -284,9 +282,9 @@ impl Network {
                 LearnOutcome::News => {
                     self.exchange.has_news = true;
                     self.exchange.has_new_leaf |= has_become_leaf;
-                    new = true;
+                    has_learnt = true;
                 }
-                LearnOutcome::Renewed => new = true,
+                LearnOutcome::Renewed => has_learnt = true,
                 LearnOutcome::Ours(at) => {
                     self.exchange.newer_than = self.exchange.newer_than.max(at);
                 }
@@ -294,14 +292,14 @@ impl Network {
             }
         }
 
-        for (peer, link) in
-            self.links.iter().filter(|(_, link)| link.role.is_old || link.role.report.is_some())
-        {
+        let with_known_role =
+            self.links.iter().filter(|(_, link)| link.role.is_old || link.role.report.is_some());
+        for (peer, link) in with_known_role {
             // A report can arrive before the record that creates its entry.
             self.book.note_role(peer, link.role.report.as_ref());
         }
         self.dial_from_book();
-        new
+        has_learnt
     }
 
     /// Signs a new record for this node if a renewal is due or its addresses have changed. Returns
@@ -311,17 +309,17 @@ impl Network {
         let addresses =
             if self.role.is_leaf() { Vec::new() } else { address::widest(self.own_addresses()) };
 
-        let held = self.book.own_record();
-        let moved = held.is_none_or(|held| held.addresses() != addresses);
-        let late = held.is_none_or(|held| {
-            now.since(held.issued_at()) >= NODE_RECORD_RENEWED
-                || held.issued_at() <= self.exchange.newer_than
+        let current = self.book.own_record();
+        let has_moved = current.is_none_or(|current| current.addresses() != addresses);
+        let is_renewal_due = current.is_none_or(|current| {
+            now.since(current.issued_at()) >= NODE_RECORD_RENEWED
+                || current.issued_at() <= self.exchange.newer_than
         });
-        if !moved && !late {
+        if !has_moved && !is_renewal_due {
             return false;
         }
 
-        let latest = held.map(NodeRecord::issued_at).max(Some(self.exchange.newer_than));
+        let latest = current.map(NodeRecord::issued_at).max(Some(self.exchange.newer_than));
         let after = latest.unwrap_or_default().after(Duration::from_millis(1));
         let issued_at = now.max(after);
         let statement = NodeStatement {
@@ -335,7 +333,7 @@ impl Network {
             Ok(record) => self.book.set_own_record(record),
             Err(error) => tracing::error!(%error, "cannot sign this node's node record"),
         }
-        moved
+        has_moved
     }
 }
 

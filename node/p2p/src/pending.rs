@@ -139,10 +139,10 @@ impl<I: Copy + Eq + Hash, C> PendingRequests<I, C> {
         channel: C,
     ) -> PushOutcome {
         let waiting = self.waiting.values();
-        let of_peer = waiting.filter(|question| question.peer == peer).count()
+        let from_peer = waiting.filter(|question| question.peer == peer).count()
             + self.held.iter().filter(|(question, _)| question.peer == peer).count();
         let all = self.waiting.len() + self.held.len();
-        if of_peer >= QUESTIONS_PER_PEER_MAX || all >= QUESTIONS_MAX {
+        if from_peer >= QUESTIONS_PER_PEER_MAX || all >= QUESTIONS_MAX {
             return PushOutcome::Dropped;
         }
 

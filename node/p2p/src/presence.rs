@@ -167,16 +167,16 @@ impl Network {
     /// Sends presence requests to the peers for which one is due.
     pub(crate) fn send_due_presences(&mut self) {
         let now = Instant::now();
-        let every = self.pace.presence;
+        let interval = self.pace.presence;
         let is_due = |peer: &&PeerId| {
             let last = self.presences.last.get(peer);
             let has_leaf =
-                self.role.is_leaf() || self.links.get(peer).is_some_and(|it| it.role.is_leaf());
+                self.role.is_leaf() || self.links.get(peer).is_some_and(|link| link.role.is_leaf());
             last.is_none_or(|LastPresence { sent_at, reflection, .. }| {
-                let is_well =
-                    !reflection.is_double && reflection.clock.is_some_and(|it| it.off() < every);
-                let factor = if has_leaf && is_well { LEAF_INTERVAL_FACTOR } else { 1 };
-                now.duration_since(*sent_at) >= every * factor
+                let is_healthy = !reflection.is_double
+                    && reflection.clock.is_some_and(|clock| clock.off() < interval);
+                let factor = if has_leaf && is_healthy { LEAF_INTERVAL_FACTOR } else { 1 };
+                now.duration_since(*sent_at) >= interval * factor
             })
         };
 

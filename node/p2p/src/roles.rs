@@ -211,7 +211,8 @@ impl Network {
         tracing::info!(role = if is_hub { "hub" } else { "leaf" }, "this node's role has changed");
         if let Some(file) = &self.role.file {
             // Without the file, the next start observes the role again.
-            if is_hub { std::fs::remove_file(file) } else { std::fs::write(file, "") }.ok();
+            let saved = if is_hub { std::fs::remove_file(file) } else { std::fs::write(file, "") };
+            saved.ok();
         }
 
         self.dialler.is_bootstrapped = false;

@@ -206,8 +206,8 @@ impl Serving {
             }
             Incoming::Removals(kind, message, _) => {
                 let cost = MESSAGE_COST + message.signatures();
-                self.signatures.entry(*kind).or_default().charge(peer, cost, now)
-                    <= SIGNATURES_PER_WINDOW_MAX
+                let total = self.signatures.entry(*kind).or_default().charge(peer, cost, now);
+                total <= SIGNATURES_PER_WINDOW_MAX
             }
         };
 

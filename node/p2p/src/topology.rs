@@ -46,7 +46,7 @@ pub struct NodeView {
 impl Topology {
     /// Returns whether an address ends with the id of a node that has signed its current addresses.
     pub fn knows(&self, address: &str) -> bool {
-        let peer = address.parse().ok().and_then(|it| address::split(it).1);
+        let peer = address.parse().ok().and_then(|place| address::split(place).1);
         let view = peer.and_then(|peer| self.nodes.get(&address::node_of(&peer)?));
         view.is_some_and(|view| view.agency.is_some())
     }
@@ -62,8 +62,8 @@ impl Topology {
 /// or if they have host names and report the same machine.
 fn located(peer: PeerId, places: &[Multiaddr], machine: Option<u64>) -> NodeView {
     // A WebSocket address passes more proxies.
-    let best = places.iter().max_by_key(|it| {
-        (address::reach(it), address::is_web(it), core::cmp::Reverse(it.to_vec()))
+    let best = places.iter().max_by_key(|place| {
+        (address::reach(place), address::is_web(place), core::cmp::Reverse(place.to_vec()))
     });
     let host = best.and_then(|place| place.iter().next()).map(|host| match (host, machine) {
         (Protocol::Dns(_) | Protocol::Dns4(_) | Protocol::Dns6(_), Some(id)) => format!("{id:x}"),
@@ -81,7 +81,7 @@ pub fn web_origin(address: &str) -> Option<String> {
         return None;
     };
     let Protocol::Tcp(port) = parts.next()? else { return None };
-    let is_name = host.chars().all(|it| it.is_ascii_alphanumeric() || "-.".contains(it));
+    let is_name = host.chars().all(|c| c.is_ascii_alphanumeric() || "-.".contains(c));
     let port = if port == 443 { String::new() } else { format!(":{port}") };
     (is_name && matches!(parts.next()?, Protocol::Wss(_) | Protocol::Tls))
         .then(|| format!("https://{host}{port}"))
@@ -104,8 +104,9 @@ impl Network {
             let mut places = entry.current_addresses();
             let report = link.and_then(|link| link.role.report.as_ref());
             places.extend(report.iter().flat_map(|report| address::read(&report.addresses)));
-            places.retain(|it| {
-                address::has_form(it, self.transport) && address::split(it.clone()).1.is_none()
+            places.retain(|place| {
+                address::has_form(place, self.transport)
+                    && address::split(place.clone()).1.is_none()
             });
             view = located(*peer, &places, entry.machine);
             if view.host.is_none() && link.is_some() && !self.discover {
@@ -136,10 +137,12 @@ impl Network {
         nodes.insert(self.own, NodeView { agency: self.agency, ..own });
 
         // A federation on one loopback address is a trial, whose nodes stand for separate hosts.
-        let hubs = || nodes.values().filter_map(|it| it.address.as_deref().zip(it.host.as_ref()));
+        let hubs =
+            || nodes.values().filter_map(|view| view.address.as_deref().zip(view.host.as_ref()));
         let first = hubs().next().map(|(_, host)| host);
-        if hubs().all(|(place, host)| address::stays_on_this_machine(place) && Some(host) == first)
-        {
+        let is_trial = hubs()
+            .all(|(place, host)| address::stays_on_this_machine(place) && Some(host) == first);
+        if is_trial {
             for (node, view) in &mut nodes {
                 view.host = view.host.as_ref().map(|_| node.to_string());
             }

@@ -67,7 +67,7 @@ impl Traffic {
     /// Returns the traffic with a peer since it connected.
     pub(crate) fn of(&self, peer: &PeerId) -> Bytes {
         let peers = self.peers.lock();
-        peers.get(peer).and_then(Weak::upgrade).map_or_default(|it| it.read())
+        peers.get(peer).and_then(Weak::upgrade).map_or_default(|counter| counter.read())
     }
 
     /// Returns the traffic with all peers, including disconnected ones.

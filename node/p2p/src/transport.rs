@@ -73,7 +73,7 @@ pub(crate) fn dialling(
 
 /// Combines two transports, of which `one` is tried first.
 fn either(one: Connections, other: Connections) -> Connections {
-    one.or_transport(other).map(|made, _| made.into_inner()).boxed()
+    one.or_transport(other).map(|output, _| output.into_inner()).boxed()
 }
 
 /// Builds the transport for dialling a node behind a web server. Noise authenticates the node
@@ -91,7 +91,7 @@ fn over_websocket(
 }
 
 fn in_websocket<T>(
-    way: T,
+    transport: T,
     policy: &Policy,
     key: &identity::Keypair,
     traffic: &Traffic,
@@ -103,7 +103,7 @@ where
     T::Dial: Send + 'static,
     T::ListenerUpgrade: Send + 'static,
 {
-    let mut websocket = websocket::Config::new(way);
+    let mut websocket = websocket::Config::new(transport);
     websocket.set_max_data_size(MESSAGE_BYTES_MAX).set_tls_config(tls::config(&policy.roots));
     secured(websocket, key, traffic)
 }

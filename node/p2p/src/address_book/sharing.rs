@@ -61,7 +61,7 @@ impl AddressBook {
                 let known: BTreeMap<&[u8], &Known> =
                     known.iter().map(|known| (known.0.as_slice(), known)).collect();
                 let buckets: BTreeSet<u8> = buckets.iter().copied().collect();
-                let lacks = |record: &&NodeRecord| {
+                let is_missing = |record: &&NodeRecord| {
                     let name = node_wire::name(&record.node());
                     buckets.contains(&node_wire::bucket(&record.node()))
                         && known
@@ -69,13 +69,13 @@ impl AddressBook {
                             .is_none_or(|known| known.is_older_than(record))
                 };
 
-                let mut lacked = self.shareable(listener, now).into_iter().filter(lacks);
-                let records: Vec<_> = lacked
+                let mut missing = self.shareable(listener, now).into_iter().filter(is_missing);
+                let records: Vec<_> = missing
                     .by_ref()
                     .take(NODE_RECORDS_PER_MESSAGE_MAX)
                     .map(|record| record.bytes().to_vec())
                     .collect();
-                NodesResponse::Records { records, more: lacked.next().is_some() }
+                NodesResponse::Records { records, more: missing.next().is_some() }
             }
         }
     }
