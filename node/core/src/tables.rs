@@ -194,6 +194,7 @@ impl Tables {
                 hasher.update(merged.fingerprint().as_bytes());
             }
         }
+
         for entity in records.iter().map(|iri| EntityId::of(&agency, iri)).chain([dataset]) {
             let record =
                 self.index.reader().newest_of(&agency, &entity).map_err(IndexError::from)?;
@@ -221,6 +222,7 @@ impl Tables {
         if !files.is_empty() {
             self.ensure_served(view)?;
         }
+
         let name = match name {
             Some(name) if files.iter().all(|file| file.name != name) => {
                 let addressed = self.index.file_groups(view)?.find_file(name);
@@ -231,20 +233,24 @@ impl Tables {
 
         let is_wanted = |file: &&DataFile| match (name, hash) {
             (Some(name), _) => file.name == name,
-            (None, Some(hash)) => file.editions.iter().any(|one| one.file == *hash),
+            (None, Some(hash)) => file.editions.iter().any(|edition| edition.file == *hash),
             (None, None) => file.has_table(),
         };
-        let any = || if name.is_none() { files.first() } else { None };
+        let first_file = || if name.is_none() { files.first() } else { None };
         // Links and citations keep working when a file is replaced by one with another name.
         let had_the_name = |file: &&DataFile| {
             let schemas = file_schemas(&self.index, named, &file.name).ok().flatten();
-            schemas.is_some_and(|it| it.former_names.iter().any(|former| Some(&**former) == name))
+            schemas.is_some_and(|schemas| {
+                schemas.former_names.iter().any(|former| Some(&**former) == name)
+            })
         };
         let renamed = || files.iter().find(had_the_name);
-        let Some(file) = files.iter().find(is_wanted).or_else(any).or_else(renamed) else {
+        let Some(file) = files.iter().find(is_wanted).or_else(first_file).or_else(renamed) else {
             return Err(TableError::NoFile(files.iter().map(|file| file.name.clone()).collect()));
         };
-        let edition = file.editions.iter().find(|one| hash.is_none_or(|hash| one.file == *hash));
+
+        let edition =
+            file.editions.iter().find(|edition| hash.is_none_or(|hash| edition.file == *hash));
         let edition = edition.ok_or(TableError::NoEdition)?.clone();
         Ok(SharedEdition { named, name: file.name.clone(), edition })
     }
@@ -283,7 +289,9 @@ impl Tables {
             Origin::Edition(shared, 0) => {
                 let signed = self.schema(shared)?.map(|schema| schema.chart);
                 // Only the newest edition has a signed chart.
-                signed.filter(|chart| chart.as_ref().map_or(is_newest, |it| !it.may_lack_marks()))
+                signed.filter(|chart| {
+                    chart.as_ref().map_or(is_newest, |chart| !chart.may_lack_marks())
+                })
             }
             Origin::MultiFile(merged) => Some(merged.default_chart()?.cloned()),
             Origin::Edition(..) | Origin::Combined(_) | Origin::Sql(_) => None,

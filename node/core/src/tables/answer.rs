@@ -181,9 +181,10 @@ fn selects_rows(request: &Request) -> bool {
 
 /// Drops the warnings of a table or its files whose cause a warning about this result states better.
 fn drop_repeated_causes(cursor: &mut Cursor, basis: &mut Basis) {
-    let has = |code| cursor.result_warnings().iter().find(|warning| warning.is(code)).cloned();
-    let adds_totals = has(WarningCode::IncludesTotals).is_some();
-    let partial = has(WarningCode::PartialTable);
+    let find_warning =
+        |code| cursor.result_warnings().iter().find(|warning| warning.is(code)).cloned();
+    let adds_totals = find_warning(WarningCode::IncludesTotals).is_some();
+    let partial = find_warning(WarningCode::PartialTable);
 
     let is_kept = |warning: &Warning| {
         let is_same_total = adds_totals && warning.is(WarningCode::TotalRow);

@@ -94,11 +94,11 @@ impl Tables {
         groups: &FileGroups<'_>,
         SharedEdition { named, name, edition }: &SharedEdition,
     ) -> Result<CitedTable, IndexError> {
-        let how = instructions(&self.index, *named, name, edition)?;
+        let reading = instructions(&self.index, *named, name, edition)?;
         let is_whole = groups.table_of(name).is_none_or(|table| table.lone_file().is_some());
         Ok(CitedTable {
             address: if is_whole { groups.address_of(name) } else { name.clone() },
-            citation: StateHash::of_file(edition.file, &how).cite(edition.issued_at, false),
+            citation: StateHash::of_file(edition.file, &reading).cite(edition.issued_at, false),
         })
     }
 
@@ -124,8 +124,8 @@ impl Tables {
         };
 
         if let Some(shared) = find_edition(named, &groups, &own_files, &citation) {
-            let how = instructions(&self.index, named, &shared.name, &shared.edition)?;
-            require_state(StateHash::of_file(shared.edition.file, &how), &citation)?;
+            let reading = instructions(&self.index, named, &shared.name, &shared.edition)?;
+            require_state(StateHash::of_file(shared.edition.file, &reading), &citation)?;
 
             let cited = self.cite_file(&groups, &shared)?;
             let notices = Notices::of_file(&groups, &shared, wanted);
@@ -135,7 +135,7 @@ impl Tables {
         }
 
         let Some(state) = groups.cited_state(&table_name, &citation) else {
-            let end = self.end_of(named, &groups, (&table_name, &own_files), &citation)?;
+            let end = self.diagnose_end(named, &groups, (&table_name, &own_files), &citation)?;
             return Err(TableError::CitationEnded(end));
         };
         let hash = self.combiner.state_hash(&state.table)?;
@@ -174,7 +174,8 @@ impl Tables {
         if let Some(file) = groups.file(name) {
             return Ok(of_files(vec![file]));
         }
-        match groups.table(name).map(|it| Addressed::Table(it.into())).or(groups.addressed(name)) {
+        let named_table = groups.table(name).map(|table| Addressed::Table(table.into()));
+        match named_table.or(groups.addressed(name)) {
             Some(Addressed::Table(table)) => return Ok(of_table(*table)),
             Some(Addressed::File(file)) => return Ok(of_files(vec![file])),
             None => {}
@@ -183,7 +184,9 @@ impl Tables {
         let mut renamed = Vec::new();
         for file in groups.files() {
             let schemas = file_schemas(&self.index, named, &file.name)?;
-            if schemas.is_some_and(|it| it.former_names.iter().any(|former| former == name)) {
+            if schemas
+                .is_some_and(|schemas| schemas.former_names.iter().any(|former| former == name))
+            {
                 renamed.push(file);
             }
         }
@@ -191,7 +194,7 @@ impl Tables {
     }
 
     /// Finds out why the editions of a citation are gone.
-    fn end_of(
+    fn diagnose_end(
         &self,
         named: DatasetRef,
         groups: &FileGroups<'_>,
@@ -200,7 +203,8 @@ impl Tables {
     ) -> Result<CitationEnd, IndexError> {
         let signed = self.index.reader().removals().of(&named.agency);
         let removals = signed.iter().flat_map(|set| set.removals());
-        let removals: Vec<_> = removals.filter(|it| it.dataset == named.dataset).collect();
+        let removals: Vec<_> =
+            removals.filter(|removal| removal.dataset == named.dataset).collect();
         if groups.is_cited_state_removed(table, citation, &removals) {
             return Ok(CitationEnd::Removed);
         }
@@ -208,7 +212,8 @@ impl Tables {
         for file in files {
             let Some(newest) = file.newest() else { continue };
             let schema = edition_schema(&self.index, named, &file.name, &newest.file)?;
-            if schema.and_then(|it| it.rules_changed_at).is_some_and(|at| at >= citation.at) {
+            let rules_changed_at = schema.and_then(|schema| schema.rules_changed_at);
+            if rules_changed_at.is_some_and(|changed_at| changed_at >= citation.at) {
                 return Ok(CitationEnd::Masked);
             }
         }
@@ -225,9 +230,13 @@ fn find_edition(
     citation: &Citation,
 ) -> Option<SharedEdition> {
     let own = own_files.iter().map(|file| (*file, true));
-    own.chain(groups.files().iter().map(|file| (file, false))).find_map(|(file, is_own)| {
-        let editions = file.editions.iter().filter(|it| is_own || it.issued_at == citation.at);
-        let cited = editions.filter(|it| EditionSum::of_file(it.file) == citation.editions);
+    let all = groups.files().iter().map(|file| (file, false));
+    own.chain(all).find_map(|(file, is_own)| {
+        let editions =
+            file.editions.iter().filter(|edition| is_own || edition.issued_at == citation.at);
+        let cited =
+            editions.filter(|edition| EditionSum::of_file(edition.file) == citation.editions);
+        // The same bytes may have been published twice, so the cited time is preferred.
         let edition = cited.min_by_key(|edition| edition.issued_at != citation.at)?.clone();
         Some(SharedEdition { named, name: file.name.clone(), edition })
     })

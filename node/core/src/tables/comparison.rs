@@ -133,6 +133,7 @@ impl Figures {
                 "This measure cannot be shown that way. Choose a sum or a count.",
             ));
         }
+
         let mut request = request.clone();
         request.groups = vec![GroupBy::new(PUBLISHER, None)];
         request.aggregates = vec![measure.clone(), Aggregate::new("", Function::Count)];
@@ -140,6 +141,7 @@ impl Figures {
         request.query.limit = usize::MAX;
         request.query.sort = None;
         request.query.columns.clear();
+
         let mut figures = Self::totals(source, &request)?;
         match method.compared_as {
             ComparedAs::Change => figures = figures.into_change(source, &request)?,
@@ -149,6 +151,7 @@ impl Figures {
         if method.needs_population() {
             figures = figures.with_population(source, request, method)?;
         }
+
         if let Some(name) = &method.similar_to {
             let similar = figures.population.similar_to(name);
             let is_kept = |publisher: &str| publisher == name || similar.contains(publisher);
@@ -184,6 +187,7 @@ impl Figures {
                 }
             }));
         }
+
         let mut basis = source.basis(tally);
         basis.warnings.splice(..0, cursor.warnings().iter().cloned());
         basis.notes.extend_from_slice(cursor.notes());
@@ -216,12 +220,13 @@ impl Figures {
                 "The sum for {} has the opposite sign, so there are no shares.",
             ),
         );
+
+        let has_shares = warning.is_none();
         for figure in &mut self.all {
-            figure.value = figure
-                .total
-                .map(|total| 100.0 * total / sum)
-                .filter(|share| share.is_finite() && warning.is_none());
+            let share = figure.total.map(|total| 100.0 * total / sum);
+            figure.value = if has_shares { share.filter(|share| share.is_finite()) } else { None };
         }
+
         let absent = self.basis.absent.take();
         self.warn(warning.into_iter().chain(absent));
     }

@@ -38,10 +38,10 @@ impl Conditions {
 
     /// Fails unless a combined table meets the conditions. A version that is still being built may.
     pub fn check(&self, combined: &CombinedTable) -> Result<(), TableError> {
-        let other = self.other_version(&combined.version);
+        let version_error = self.other_version(&combined.version);
         let is_outdated = self.needs_all_rows() && combined.as_of.is_some();
         let lacks_rows = self.needs_all_rows() && combined.is_partial();
-        if other.is_none() && !is_outdated && !lacks_rows {
+        if version_error.is_none() && !is_outdated && !lacks_rows {
             return Ok(());
         }
 
@@ -49,7 +49,7 @@ impl Conditions {
         if is_catching_up || is_outdated || combined.lacks(Absence::Pending) {
             return Err(TableError::Pending);
         }
-        if let Some(error) = other {
+        if let Some(error) = version_error {
             return Err(error);
         }
 
@@ -71,7 +71,8 @@ impl Conditions {
     }
 
     fn other_version(&self, current: &str) -> Option<TableError> {
-        let requested = self.version.clone().filter(|it| !it.eq_ignore_ascii_case(current))?;
+        let requested =
+            self.version.clone().filter(|version| !version.eq_ignore_ascii_case(current))?;
         Some(TableError::OtherVersion { current: current.to_owned(), requested })
     }
 }
@@ -88,8 +89,10 @@ impl OpenTable {
             return Err(error);
         }
 
+        if !conditions.needs_all_rows() || !self.is_partial() {
+            return Ok(());
+        }
         match &self.origin {
-            _ if !conditions.needs_all_rows() || !self.is_partial() => Ok(()),
             Origin::MultiFile(merged) => Err(TableError::of_missing_files(merged)),
             _ => Err(TableError::PartialFile),
         }

@@ -31,6 +31,7 @@ impl OpenTable {
             Some((group, group.period.or(is_axis.then_some(Period::Month))?))
         });
         let Some((dates, period)) = dates else { return Ok(()) };
+
         let is_stated = basis.is_by_stated_date && self.snapshot_column().is_none();
         let are_events = match aggregate.function {
             Function::Count => true,

@@ -79,10 +79,8 @@ impl OpenTable {
 
     /// Loads a small table, for the preview on its dataset's page. Of snapshots, it loads the latest.
     pub fn preview(&self) -> Result<Table, QueryError> {
-        let Some((field, latest)) = self.snapshot_column().zip(self.snapshot_periods()?.pop())
-        else {
-            return self.file.load();
-        };
+        let Some(field) = self.snapshot_column() else { return self.file.load() };
+        let Some(latest) = self.snapshot_periods()?.pop() else { return self.file.load() };
         let column = field.key().to_owned();
         let filters = vec![Filter { column, comparison: Comparison::Exact, value: latest }];
         let request = Request::from(Query { filters, limit: usize::MAX, ..Query::default() });

@@ -247,6 +247,7 @@ impl OpenTable {
             Origin::Combined(combined) => json!(combined.fingerprint().to_string()),
             Origin::Sql(_) => return None,
         };
+
         // Another file changes the warnings, although the rows stay the same.
         let cited = self.citation_parameters(None);
         let inputs = json!([sources, self.notices.to_vec(), self.notices.part_of, cited]);
@@ -270,6 +271,7 @@ impl OpenTable {
             }
             _ => Vec::new(),
         };
+
         // A parameter with the name of a column is a filter.
         if self.file.field("_version").is_none() {
             pins.push(("_version".to_owned(), self.version()));
@@ -294,11 +296,14 @@ impl OpenTable {
             Origin::Edition(..) => {
                 let outline = self.file.outline();
                 !outline.is_whole()
-                    || outline.warnings().iter().any(|it| it.is(WarningCode::PartialTable))
+                    || outline
+                        .warnings()
+                        .iter()
+                        .any(|warning| warning.is(WarningCode::PartialTable))
             }
             Origin::MultiFile(merged) => merged.is_partial(),
             Origin::Combined(combined) => combined.is_partial(),
-            Origin::Sql(sql) => sql.sources.iter().any(|it| it.rows.partial),
+            Origin::Sql(sql) => sql.sources.iter().any(|source| source.rows.partial),
         }
     }
 

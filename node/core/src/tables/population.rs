@@ -70,6 +70,7 @@ impl Population {
         let areas = layout.read(table)?;
         let mut population =
             Self { year: layout.year, column: layout.count, areas, ..Self::default() };
+
         for (publisher, area) in publishers {
             let count = match population.count(area)? {
                 None if area.level == Level::County => {
@@ -79,6 +80,7 @@ impl Population {
             };
             population.inhabitants.extend(count.map(|count| ((*publisher).to_owned(), count)));
         }
+
         population.check()?;
         Ok(population)
     }
@@ -102,13 +104,15 @@ impl Population {
             .areas
             .iter()
             .filter(|(area, _)| area.level == Level::Municipality && area.code.is_some());
-        let odd = known.clone().filter(|(_, count)| !is_plausible(*count)).count();
-        if 10 * odd <= known.count()
+        let implausible = known.clone().filter(|(_, count)| !is_plausible(*count)).count();
+        let are_most_plausible = 10 * implausible <= known.count();
+        if are_most_plausible
             && self.inhabitants.values().copied().all(is_plausible)
             && self.sum_within("").is_none_or(|sum| PLAUSIBLE_IN_ALL.contains(&sum))
         {
             return Ok(());
         }
+
         let column = &self.column;
         Err(unclear(
             &format!(
@@ -123,11 +127,19 @@ impl Population {
     /// Returns a publisher and the ten closest in size, among those with half to twice its inhabitants.
     pub fn similar_to(&self, publisher: &str) -> BTreeSet<&str> {
         let Some(own) = self.inhabitants.get(publisher) else { return BTreeSet::new() };
-        let mut all: Vec<_> =
-            self.inhabitants.iter().map(|(name, it)| ((it / own).log2().abs(), &**name)).collect();
-        all.sort_by(|one, other| {
-            one.0.total_cmp(&other.0).then((other.1 == publisher).cmp(&(one.1 == publisher)))
+
+        // Half or twice the inhabitants is a distance of 1.
+        let mut by_distance: Vec<_> = self
+            .inhabitants
+            .iter()
+            .map(|(name, count)| ((count / own).log2().abs(), &**name))
+            .collect();
+        by_distance.sort_by(|(distance, name), (other_distance, other_name)| {
+            let itself_first = (*other_name == publisher).cmp(&(*name == publisher));
+            distance.total_cmp(other_distance).then(itself_first)
         });
-        all.into_iter().take(11).filter(|it| it.0 <= 1.0).map(|it| it.1).collect()
+
+        let closest = by_distance.into_iter().take(11);
+        closest.filter(|(distance, _)| *distance <= 1.0).map(|(_, name)| name).collect()
     }
 }

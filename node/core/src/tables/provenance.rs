@@ -51,25 +51,29 @@ impl Tables {
         basis: Basis,
         parameters: impl Iterator<Item = (&'a str, &'a str)>,
     ) -> Result<Provenance, IndexError> {
-        let mut source = Provenance { basis, ..Provenance::default() };
+        let mut provenance = Provenance { basis, ..Provenance::default() };
         match table.origin() {
-            Origin::Edition(shared, at) => source.facts = of_edition(&self.index, shared, *at)?,
-            Origin::MultiFile(merged) => {
-                source.facts = of_files(&self.index, merged)?;
-                source.add_sources(merged);
+            Origin::Edition(shared, table_index) => {
+                provenance.facts = edition_facts(&self.index, shared, *table_index)?;
             }
-            Origin::Combined(combined) => source.add_combined(combined),
-            Origin::Sql(sql) => source.add_sql(sql, table.is_partial()),
+            Origin::MultiFile(merged) => {
+                provenance.facts = multi_file_facts(&self.index, merged)?;
+                provenance.add_sources(merged);
+            }
+            Origin::Combined(combined) => provenance.add_combined(combined),
+            Origin::Sql(sql) => provenance.add_sql(sql, table.is_partial()),
         }
-        source.add_basis();
+        provenance.add_basis();
+
         let parameters = parameters.map(|(name, value)| match value {
             "" => name.to_owned(),
             _ => format!("{name}={value}"),
         });
         let query = parameters.collect::<Vec<_>>().join(" & ");
-        source.facts.push(("query", words("Urval", "Query"), query));
-        source.facts.retain(|(_, _, value)| !value.is_empty());
-        Ok(source)
+        provenance.facts.push(("query", words("Urval", "Query"), query));
+
+        provenance.facts.retain(|(_, _, value)| !value.is_empty());
+        Ok(provenance)
     }
 }
 
@@ -93,6 +97,7 @@ impl Provenance {
             ("editions", json!(view.editions).to_string()),
             ("missing", json!(view.missing).to_string()),
         ];
+
         for missing in &combined.missing {
             let participant = &missing.participant;
             let reason = missing.reason.message();
@@ -123,11 +128,13 @@ impl Provenance {
         if publishers.is_empty() && warnings.is_empty() && self.lists.is_empty() {
             return;
         }
+
         self.lists.push(("source_warnings", json!(warnings).to_string()));
         self.lists.push(("basis", json!(publishers).to_string()));
-        for own in publishers {
-            let PublisherBasis { used, unread, unjudged, repeated, .. } = own;
-            let names = own.table.iter().chain(&own.publisher).chain(&own.days);
+
+        for basis in publishers {
+            let PublisherBasis { used, unread, unjudged, repeated, .. } = basis;
+            let names = basis.table.iter().chain(&basis.publisher).chain(&basis.days);
             let line =
                 |counts| names.clone().cloned().chain([counts]).collect::<Vec<_>>().join("; ");
             let repeats = |word| repeated.map_or_default(|rows| format!(", {rows} {word}"));
@@ -143,11 +150,13 @@ impl Provenance {
     }
 
     fn add_editions(&mut self, editions: Vec<CombinedEdition>) {
-        for one in editions {
-            let issued = one.issued_at.to_string();
-            let edition = one.edition.to_string();
-            let facts = [one.origin.publisher, one.file, issued, one.licences.join(" "), edition];
-            let line = facts.into_iter().filter(|it| !it.is_empty()).collect::<Vec<_>>().join(", ");
+        for edition in editions {
+            let issued = edition.issued_at.to_string();
+            let hash = edition.edition.to_string();
+            let facts =
+                [edition.origin.publisher, edition.file, issued, edition.licences.join(" "), hash];
+            let line =
+                facts.into_iter().filter(|fact| !fact.is_empty()).collect::<Vec<_>>().join(", ");
             self.lines.push((EDITION_LABEL, Sentence { swedish: line.clone(), english: line }));
         }
     }
@@ -160,8 +169,9 @@ impl Provenance {
 
     /// Returns the facts by their labels, for people.
     pub fn labelled(&self, language: Language) -> Vec<(&str, &str)> {
-        let warnings = self.basis.warnings.iter().map(|it| (&WARNING, text(&it.message, language)));
-        let notes = self.basis.notes.iter().map(|it| (&NOTE, text(&it.message, language)));
+        let warnings =
+            self.basis.warnings.iter().map(|warning| (&WARNING, text(&warning.message, language)));
+        let notes = self.basis.notes.iter().map(|note| (&NOTE, text(&note.message, language)));
         let facts = self.facts.iter().map(|(_, label, value)| (label, value.as_str()));
         let lines = self.lines.iter().map(|(label, line)| (label, text(line, language)));
         let all = warnings.chain(facts).chain(notes).chain(lines);
@@ -173,7 +183,7 @@ fn text(sentence: &Sentence, language: Language) -> &str {
     if language == Language::Swedish { &sentence.swedish } else { &sentence.english }
 }
 
-fn of_dataset(index: &Index, dataset: EntityId) -> Result<Vec<Fact>, IndexError> {
+fn dataset_facts(index: &Index, dataset: EntityId) -> Result<Vec<Fact>, IndexError> {
     let summary = index.dataset(&DatasetName::Id(dataset))?.summary;
     let title = Text::in_languages(&summary.title, &["sv", "en"]).unwrap_or_default().to_owned();
     let lister = index.entry_listing(&summary.agency, dataset)?.listed_by;
@@ -192,14 +202,14 @@ fn of_dataset(index: &Index, dataset: EntityId) -> Result<Vec<Fact>, IndexError>
     Ok(facts)
 }
 
-fn of_edition(
+fn edition_facts(
     index: &Index,
     shared: &SharedEdition,
     table: usize,
 ) -> Result<Vec<Fact>, IndexError> {
     let edition = &shared.edition;
     let table = edition.tables.get(table).map(|table| table.title.clone());
-    let mut facts = of_dataset(index, shared.dataset())?;
+    let mut facts = dataset_facts(index, shared.dataset())?;
     facts.extend([
         ("file", words("Fil", "File"), shared.name.clone()),
         ("table", TABLE, table.unwrap_or_default()),
@@ -209,9 +219,9 @@ fn of_edition(
     Ok(facts)
 }
 
-fn of_files(index: &Index, merged: &MergedFiles) -> Result<Vec<Fact>, IndexError> {
+fn multi_file_facts(index: &Index, merged: &MergedFiles) -> Result<Vec<Fact>, IndexError> {
     let table = merged.description();
-    let mut facts = of_dataset(index, table.named.dataset)?;
+    let mut facts = dataset_facts(index, table.named.dataset)?;
     facts.extend([
         ("file", TABLE, table.name.clone()),
         ("edition", EDITION_LABEL, table.edition.to_string()),

@@ -97,6 +97,7 @@ impl Notices {
             let about = about_file(groups, &shared.name);
             notices.files = about.filter(|warning| warning.is(WarningCode::OneOfSeveral));
         }
+
         notices.part_of = groups.larger_table(&shared.name).map(|table| WholeTable {
             files: table.files.len(),
             name: table.name,
@@ -125,6 +126,7 @@ impl Tables {
         let Some(table) = multi_file_table(&groups, wanted) else {
             return self.select_among_files(view, &groups, wanted);
         };
+
         self.ensure_served(view)?;
         let notices = Notices { files: about_table(&groups, &table, wanted), ..Notices::default() };
         let name = table.address.clone();
@@ -133,10 +135,8 @@ impl Tables {
         let pinned = table.files.iter().find(|file| has_edition(&groups, file, wanted.edition));
         let index = wanted.index.unwrap_or_default();
         let target = if let Some(file) = pinned.map(String::as_str).or(table.lone_file()) {
-            Target::File(
-                Box::new(self.edition_in(view, Some(file), wanted.edition.as_ref())?),
-                index,
-            )
+            let shared = self.edition_in(view, Some(file), wanted.edition.as_ref())?;
+            Target::File(Box::new(shared), index)
         } else if index > 0 {
             return Err(TableError::NoSheets(table.name));
         } else if let Some(edition) = wanted.edition.filter(|edition| *edition != table.edition) {
@@ -145,6 +145,7 @@ impl Tables {
         } else {
             Target::MultiFile(Box::new(table))
         };
+
         let cited_file = match &target {
             Target::File(shared, _) => Some(self.cite_file(&groups, shared)?),
             Target::MultiFile(_) => None,
@@ -237,7 +238,7 @@ fn multi_file_table(groups: &FileGroups<'_>, wanted: &Wanted) -> Option<MultiFil
 }
 
 /// `_strict` refuses a choice that neither the request nor the publisher has made.
-const fn code(is_settled: bool) -> WarningCode {
+const fn warning_code(is_settled: bool) -> WarningCode {
     if is_settled { WarningCode::OtherTables } else { WarningCode::OneOfSeveral }
 }
 
@@ -255,7 +256,7 @@ fn about_file(groups: &FileGroups<'_>, name: &str) -> Option<Warning> {
             others.english
         ),
     );
-    Some(Warning::from_code(code(is_separate), message))
+    Some(Warning::from_code(warning_code(is_separate), message))
 }
 
 pub(super) fn about_table(
@@ -283,6 +284,7 @@ pub(super) fn about_table(
     let mut like = groups.like(&table.files);
     like.retain(|file| !(is_named && is_decided(file)));
     let others = listed(&like)?;
+
     let name = &table.name;
     let message = sentence(
         format!(
@@ -294,7 +296,8 @@ pub(super) fn about_table(
             others.english
         ),
     );
-    Some(Warning::from_code(code(is_named || like.iter().all(is_decided)), message))
+    let is_settled = is_named || like.iter().all(is_decided);
+    Some(Warning::from_code(warning_code(is_settled), message))
 }
 
 fn about_sheets(groups: &FileGroups<'_>, shared: &SharedEdition) -> Option<Warning> {
@@ -304,6 +307,7 @@ fn about_sheets(groups: &FileGroups<'_>, shared: &SharedEdition) -> Option<Warni
         title => title.to_owned(),
     };
     let others = listed(like_sheets(tables).into_iter().map(label))?;
+
     let name = &shared.name;
     let message = sentence(
         format!(
@@ -315,5 +319,5 @@ fn about_sheets(groups: &FileGroups<'_>, shared: &SharedEdition) -> Option<Warni
             others.english
         ),
     );
-    Some(Warning::from_code(code(groups.grouping().is_separate(name)), message))
+    Some(Warning::from_code(warning_code(groups.grouping().is_separate(name)), message))
 }

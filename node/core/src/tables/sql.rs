@@ -104,6 +104,7 @@ impl SqlSettings {
     pub fn admit(&self, query: &SqlQuery) -> Result<(), SqlFailure> {
         let refuse = |message: [&str; 2], hint| Err(SqlError::new(message, hint).into());
         self.check_available()?;
+
         if query.sql.len() > SQL_BYTES_MAX || query.tables.len() > TABLES_MAX {
             let size = SQL_BYTES_MAX >> 10;
             return refuse(
@@ -114,10 +115,11 @@ impl SqlSettings {
                 ["Dela upp den.", "split it into several"],
             );
         }
-        for (name, it) in &query.tables {
-            if !(1..=NAME_BYTES_MAX).contains(&name.len())
-                || !name.chars().all(|it| it.is_alphanumeric() || it == '_')
-            {
+
+        for (name, table) in &query.tables {
+            let is_valid_name = (1..=NAME_BYTES_MAX).contains(&name.len())
+                && name.chars().all(|letter| letter.is_alphanumeric() || letter == '_');
+            if !is_valid_name {
                 return refuse(
                     [
                         &format!("”{name:.64}” kan inte vara namn på en tabell."),
@@ -129,12 +131,15 @@ impl SqlSettings {
                     ],
                 );
             }
-            let is_sound = match (&it.dataset, &it.specification) {
-                (Some(_), None) => it.version.is_none(),
-                (None, Some(_)) => it.file.is_none() && it.table.is_none() && it.edition.is_none(),
+
+            let has_one_source = match (&table.dataset, &table.specification) {
+                (Some(_), None) => table.version.is_none(),
+                (None, Some(_)) => {
+                    table.file.is_none() && table.table.is_none() && table.edition.is_none()
+                }
                 _ => false,
             };
-            if !is_sound {
+            if !has_one_source {
                 return refuse(
                     [
                         &format!(
@@ -172,24 +177,24 @@ pub fn basis(tables: &[(String, OpenTable)], report: &Report) -> Result<Basis, Q
 
 /// Returns the worker's warnings about one of the tables, or else about the whole query.
 fn reported(report: &Report, table: Option<usize>) -> Vec<Warning> {
-    let own = report.warnings.iter().filter(|(own, _)| *own == table);
-    own.map(|(_, warning)| warning.clone()).collect()
+    let warnings = report.warnings.iter().filter(|(subject, _)| *subject == table);
+    warnings.map(|(_, warning)| warning.clone()).collect()
 }
 
 fn basis_of_table(table: &OpenTable, index: usize, report: &Report) -> Result<Basis, QueryError> {
-    let tallies = report.tallies.iter().filter(|(own, _)| *own == index);
+    let tallies = report.tallies.iter().filter(|(table_index, _)| *table_index == index);
     let tallies: Vec<&Tally> = tallies.map(|(_, tally)| tally).collect();
 
     let mut basis = Basis { warnings: reported(report, Some(index)), ..Basis::default() };
     for tally in &tallies {
-        let of_use = table.basis_of((*tally).clone())?;
-        basis.warnings.extend(of_use.warnings);
-        basis.notes.extend(of_use.notes);
-        keep_widest(&mut basis.publishers, of_use.publishers);
+        let tally_basis = table.basis_of((*tally).clone())?;
+        basis.warnings.extend(tally_basis.warnings);
+        basis.notes.extend(tally_basis.notes);
+        keep_widest(&mut basis.publishers, tally_basis.publishers);
     }
     basis.warnings.extend(table.notices().to_vec());
 
-    let used = report.columns.iter().filter(|(own, _)| *own == index);
+    let used = report.columns.iter().filter(|(table_index, _)| *table_index == index);
     let is_list = tallies.iter().all(|tally| !tally.has_totals && !tally.has_averages);
     let is_added = tallies.iter().any(|tally| tally.summed.is_some() || tally.has_averages);
     let mut about_table = table.file.warnings_about(used.map(|(_, key)| key.as_str()), is_list)?;
@@ -256,13 +261,14 @@ impl Tables {
 
         let mut pinned_query = query.clone();
         for (name, table) in tables {
-            if let Some((pinned, (file, edition))) =
-                pinned_query.tables.get_mut(name).zip(table.file_and_edition())
+            if let Some(pinned) = pinned_query.tables.get_mut(name)
+                && let Some((file, edition)) = table.file_and_edition()
             {
                 pinned.file = Some(file.to_owned());
                 pinned.edition = Some(edition.to_string());
             }
         }
+
         let cited_query = cite_tables(&query, tables);
         Ok(OpenTable::of_sql(
             SqlOrigin { query, sources, basis, table_versions, pinned_query, cited_query },
@@ -290,10 +296,15 @@ impl Tables {
                 source.rows = merged.sources_view();
             }
             Origin::Edition(shared, index) => {
-                let it = self.index.dataset(&DatasetName::Id(shared.dataset()))?.summary;
-                let mut origin =
-                    DataOrigin::new(it.publisher_name(), &it.agency_name, it.agency, it.id);
-                origin.listed = self.index.marks(&it.agency)?.is_listed(&it.id);
+                let summary = self.index.dataset(&DatasetName::Id(shared.dataset()))?.summary;
+                let mut origin = DataOrigin::new(
+                    summary.publisher_name(),
+                    &summary.agency_name,
+                    summary.agency,
+                    summary.id,
+                );
+                origin.listed = self.index.marks(&summary.agency)?.is_listed(&summary.id);
+
                 let mut edition = CombinedEdition::new(
                     origin,
                     &shared.name,
@@ -302,14 +313,15 @@ impl Tables {
                 );
                 edition.table = *index as u64;
                 edition.rows = table.rows() as u64;
-                edition.licences = it.licences.clone();
-                Text::in_languages(&it.title, &["sv", "en"])
-                    .unwrap_or(&it.iri)
+                edition.licences = summary.licences.clone();
+
+                Text::in_languages(&summary.title, &["sv", "en"])
+                    .unwrap_or(&summary.iri)
                     .clone_into(&mut source.title);
                 source.rows.partial = table.is_partial();
                 source.rows.version = shared.edition.file.to_string();
                 source.rows.editions = vec![edition];
-                source.rows.licences = it.licences;
+                source.rows.licences = summary.licences;
             }
             Origin::Sql(_) => {}
         }

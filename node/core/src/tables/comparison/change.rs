@@ -12,6 +12,31 @@ use crate::combined::CombinedTable;
 /// The warnings about the days of a query, which a change chooses by itself.
 const ABOUT_DAYS: [WarningCode; 2] = [WarningCode::UnequalPeriods, WarningCode::MissingMonths];
 
+/// The days of each publisher that a change compares.
+struct ComparedDays {
+    /// Lacks a publisher whose files do not cover the same months a year earlier.
+    earlier_days: BTreeMap<String, DaySet>,
+    later_days: BTreeMap<String, DaySet>,
+}
+
+impl ComparedDays {
+    fn new(source: &CombinedTable, window: &DaySet) -> Self {
+        let mut earlier_days = BTreeMap::new();
+        let mut later_days = BTreeMap::new();
+        for (publisher, coverage) in &source.coverage {
+            let days = coverage.days.intersection(window);
+            let in_both_years = days.intersection(&coverage.days.shifted(1));
+            if in_both_years.widened(1) == days.widened(1) {
+                earlier_days.insert(publisher.clone(), in_both_years.shifted(-1));
+                later_days.insert(publisher.clone(), in_both_years);
+            } else {
+                later_days.insert(publisher.clone(), days);
+            }
+        }
+        Self { earlier_days, later_days }
+    }
+}
+
 impl Figures {
     /// Turns totals into changes. Of more than a year, it takes the last calendar year.
     pub(super) fn into_change(
@@ -19,28 +44,20 @@ impl Figures {
         source: &CombinedTable,
         request: &Request,
     ) -> Result<Self, QueryError> {
+        let time = source.specification.definition.time_column();
         let extent = self.basis.periods.all().extent();
-        let Some((time, extent)) = source.specification.definition.time_column().zip(extent) else {
+        let (Some(time), Some(extent)) = (time, extent) else {
             self.all.iter_mut().for_each(|figure| figure.value = None);
             return Ok(self);
         };
+
         let last_year = DayRange::new(extent.last, extent.last).widened(12);
         let window = DaySet::from(if extent.length() <= 366 { extent } else { last_year });
         let window = window.intersection(&self.basis.periods.all());
-        let mut later_days = BTreeMap::new();
-        let mut earlier_days = BTreeMap::new();
-        for (publisher, own) in &source.coverage {
-            let days = own.days.intersection(&window);
-            let both = days.intersection(&own.days.shifted(1));
-            if both.widened(1) == days.widened(1) {
-                earlier_days.insert(publisher.clone(), both.shifted(-1));
-                later_days.insert(publisher.clone(), both);
-            } else {
-                later_days.insert(publisher.clone(), days);
-            }
-        }
-        let within = |days: &BTreeMap<String, DaySet>| {
-            let of_files: Vec<_> = source
+        let ComparedDays { earlier_days, mut later_days } = ComparedDays::new(source, &window);
+
+        let totals_within = |days: &BTreeMap<String, DaySet>| {
+            let days_by_file: Vec<_> = source
                 .filled()
                 .iter()
                 .map(|file| days.get(file.publisher()).cloned().unwrap_or_default())
@@ -51,11 +68,11 @@ impl Figures {
                 .filters
                 .retain(|filter| source.table.field(&filter.column).map(Field::key) != Some(time));
             request.within =
-                Some((vec![time.to_owned()], source.table.rows_in_days(time, &of_files)?));
+                Some((vec![time.to_owned()], source.table.rows_in_days(time, &days_by_file)?));
             Self::totals(source, &request)
         };
-        let earlier = within(&earlier_days)?;
-        let mut later = within(&later_days)?;
+        let earlier = totals_within(&earlier_days)?;
+        let mut later = totals_within(&later_days)?;
         later.add_zeros(&earlier, request);
         for figure in &mut later.all {
             let before = earlier.all.iter().find(|other| other.publisher == figure.publisher);
@@ -67,6 +84,7 @@ impl Figures {
             let days = own.publisher.as_ref().and_then(|name| later_days.get(name));
             own.days = days.map_or_default(intervals);
         }
+
         let selected = self.all.iter().map(|figure| &figure.publisher);
         let ended = other_periods(
             selected.filter(|name| later_days.get(*name).is_some_and(DaySet::is_empty)),
@@ -75,10 +93,12 @@ impl Figures {
             !days.is_empty() && later.all.iter().any(|figure| figure.publisher == *name)
         });
         later.basis.periods = Periods(later_days);
+
         later.warn(earlier.basis.warnings);
         later.basis.warnings.retain(|warning| !warning.is_any_of(&ABOUT_DAYS));
         later.warn(later.basis.periods.inequality());
         later.warn(self.basis.absent.into_iter().chain(ended));
+
         let days = later.basis.periods.all();
         later.compared = Some([days.shifted(-1), days]);
         Ok(later)

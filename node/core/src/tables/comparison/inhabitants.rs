@@ -31,9 +31,11 @@ fn row_codes(source: &CombinedTable) -> Result<RowCodes, QueryError> {
     let Some(column) = source.specification.definition.municipality_column() else {
         return Ok(codes);
     };
+
     let mut request = Request::from(Query { limit: usize::MAX, ..Query::default() });
     request.groups = [PUBLISHER, column].map(|name| GroupBy::new(name, None)).into();
     let mut cursor = source.table.run(&request)?;
+
     while let Some(batch) = cursor.next_batch()? {
         let [names, cells] = batch.table().columns() else { break };
         for row in 0..batch.table().rows() {
@@ -51,7 +53,8 @@ fn row_codes(source: &CombinedTable) -> Result<RowCodes, QueryError> {
 /// Returns the area of a publisher's rows, if all have the same code.
 fn only_area<'a>(codes: &'a RowCodes, publisher: &str) -> Option<&'a Area> {
     let mut areas = codes.get(publisher)?.values();
-    areas.next().filter(|first| areas.all(|other| other.is(first)))
+    let first = areas.next()?;
+    areas.all(|other| other.is(first)).then_some(first)
 }
 
 impl Figures {
@@ -70,9 +73,10 @@ impl Figures {
         })?;
         let year = self.basis.periods.all().extent().map(DayRange::last_year);
         let codes = row_codes(source)?;
-        let read = |areas: &BTreeMap<&str, Area>| {
+        let read_population = |areas: &BTreeMap<&str, Area>| {
             Population::read(&table.file, &method.chosen, areas, year.unwrap_or(i64::MAX))
         };
+
         let organisations = source.organisations();
         let public = organisations
             .iter()
@@ -84,7 +88,9 @@ impl Figures {
                 Some((name, publisher.area.clone().or_else(|| Area::of_label(name))?))
             })
             .collect();
-        let mut population = read(&areas)?;
+        let mut population = read_population(&areas)?;
+
+        // A municipality that was not found by its name is looked up by the code in its rows.
         let unknown = public.filter(|(name, publisher)| {
             publisher.is_municipality()
                 && publisher.municipal_code().is_none()
@@ -95,7 +101,7 @@ impl Figures {
             .collect();
         if !by_code.is_empty() {
             areas.extend(by_code);
-            population = read(&areas)?;
+            population = read_population(&areas)?;
         }
         if method.compared_as == ComparedAs::PerInhabitant {
             let foreign = foreign_cells(&codes, &areas, &population);
@@ -104,9 +110,9 @@ impl Figures {
                 let inhabitants = population.inhabitants.get(&figure.publisher);
                 figure.value = figure.value.zip(inhabitants).map(|(total, count)| total / count);
             }
-            self.warn(
-                year.zip(population.year).and_then(|(rows, people)| about_years(rows, people)),
-            );
+            if let (Some(rows_year), Some(population_year)) = (year, population.year) {
+                self.warn(about_years(rows_year, population_year));
+            }
         }
         Ok(Self { population, ..self })
     }
@@ -122,6 +128,7 @@ impl Figures {
         if foreign.is_empty() {
             return Ok(self);
         }
+
         let mut rows = source.table.matching_rows(&Query::default())?;
         for (index, (publisher, cells)) in foreign.iter().enumerate().take(SEPARATED_MAX + 1) {
             let one_of = |column: &str, values: &[&str]| Filter {
@@ -133,27 +140,31 @@ impl Figures {
             let filters = if index < SEPARATED_MAX {
                 vec![one_of(PUBLISHER, &[publisher]), one_of(column, cells)]
             } else {
-                vec![one_of(PUBLISHER, &foreign.keys().copied().skip(index).collect::<Vec<_>>())]
+                // The publishers beyond the limit lose all their rows, in one pass.
+                let remaining: Vec<_> = foreign.keys().copied().skip(index).collect();
+                vec![one_of(PUBLISHER, &remaining)]
             };
             rows.subtract(&source.table.matching_rows(&Query { filters, ..Query::default() })?);
         }
+
         request.within = Some((vec![PUBLISHER.to_owned()], rows));
         let mut own = Self::totals(source, &request)?;
         let mut affected = BTreeSet::new();
         for figure in &mut self.all {
-            let before = figure.rows;
-            if let Some(index) =
-                own.all.iter().position(|other| other.publisher == figure.publisher)
-            {
+            let rows_before = figure.rows;
+            let position = own.all.iter().position(|other| other.publisher == figure.publisher);
+            if let Some(index) = position {
                 *figure = own.all.swap_remove(index);
             } else {
                 figure.value = None;
                 figure.rows = 0;
             }
-            if figure.rows < before {
-                affected.insert(format!("{:.60} ({})", figure.publisher, before - figure.rows));
+            if figure.rows < rows_before {
+                let left_out = rows_before - figure.rows;
+                affected.insert(format!("{:.60} ({left_out})", figure.publisher));
             }
         }
+
         self.basis = own.basis;
         self.warn(naming(WarningCode::OtherMunicipalities, affected, (
             "Rader som kan gälla en annan kommun enligt sin kommunkod delas inte med utgivarens folkmängd. Utelämnade rader: {}.",

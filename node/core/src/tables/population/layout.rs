@@ -93,6 +93,7 @@ fn count_column<'t>(table: &'t TableFile, time: Option<&str>, year: i64) -> Opti
     if keys.iter().copied().any(names_inhabitants) {
         keys.retain(|key| names_inhabitants(key));
     }
+
     let best = closest(keys.iter().copied(), year).and_then(period_in);
     keys.retain(|key| period_in(key) == best);
     if keys.len() == 1 { keys.pop() } else { None }
@@ -100,22 +101,29 @@ fn count_column<'t>(table: &'t TableFile, time: Option<&str>, year: i64) -> Opti
 
 /// Returns whether ages such as `0-4 år` and `100+` include everybody exactly once.
 fn are_all_ages(labels: &[String]) -> bool {
-    let ages = labels.iter().map(|label| {
-        let mut numbers = label
-            .split(|letter: char| !letter.is_ascii_digit())
-            .filter_map(|digits| digits.parse::<u8>().ok());
-        let first = numbers.next()?;
-        let is_open =
-            label.contains('+') || label.trim_end_matches(" år").ends_with(['-', '–', 'w']);
-        let last = numbers.next().unwrap_or(if is_open { u8::MAX } else { first });
-        Some((if label.starts_with('-') { 0 } else { first }, last))
-    });
-    let mut ages = ages.collect::<Option<Vec<_>>>().unwrap_or_default();
-    ages.sort_unstable();
-    let end = ages.into_iter().try_fold(0, |next, (first, last)| {
-        (u16::from(first) == next).then_some(u16::from(last) + 1)
-    });
-    end > Some(100)
+    let ranges: Option<Vec<_>> = labels.iter().map(|label| age_range(label)).collect();
+    let mut ranges = ranges.unwrap_or_default();
+    ranges.sort_unstable();
+
+    let mut next_age = 0;
+    for (first, last) in ranges {
+        if u16::from(first) != next_age {
+            return false;
+        }
+        next_age = u16::from(last) + 1;
+    }
+    next_age > 100
+}
+
+/// Returns the first and the last age of a label such as `0-4 år` or `100+`.
+fn age_range(label: &str) -> Option<(u8, u8)> {
+    let mut numbers = label
+        .split(|letter: char| !letter.is_ascii_digit())
+        .filter_map(|digits| digits.parse::<u8>().ok());
+    let first = numbers.next()?;
+    let is_open = label.contains('+') || label.trim_end_matches(" år").ends_with(['-', '–', 'w']);
+    let last = numbers.next().unwrap_or(if is_open { u8::MAX } else { first });
+    Some((if label.starts_with('-') { 0 } else { first }, last))
 }
 
 /// For a column that divides a population, returns whether its values are all the parts.
@@ -150,19 +158,19 @@ impl Layout {
                 "it is unclear which column of the population table has the inhabitants",
             )
         })?;
+
         let periods =
             time.map(|key| table.values(key, VALUES_MAX)).transpose()?.unwrap_or_default();
         let stated = time.and_then(|key| chosen.filters.get(key)).map(String::as_str);
         let period = stated.or_else(|| closest(periods.iter().map(String::as_str), year));
+
+        let label_fields =
+            table.fields().iter().filter(|field| is_label(field) && Some(field.key()) != time);
         let mut labels = Vec::new();
-        for field in table
-            .fields()
-            .iter()
-            .filter(|field| is_label(field) && Some(field.key()) != time)
-            .take(LABELS_MAX)
-        {
+        for field in label_fields.take(LABELS_MAX) {
             labels.push((field.key(), table.values(field.key(), VALUES_MAX)?));
         }
+
         // A county and its seat may share a name, so the column with more values is the safer one.
         let places = labels.iter().filter(|(key, values)| are_all_parts(key, values).is_none());
         let place = places.max_by_key(|(_, values)| {
@@ -170,11 +178,9 @@ impl Layout {
                 values.iter().filter_map(|value| Area::of_label(value)).collect();
             let found =
                 publishers.values().filter(|wanted| areas.iter().any(|area| area.is(wanted)));
-            (
-                found.count(),
-                values.len(),
-                values.iter().any(|value| value.starts_with(|first: char| first.is_ascii_digit())),
-            )
+            let has_codes =
+                values.iter().any(|value| value.starts_with(|first: char| first.is_ascii_digit()));
+            (found.count(), values.len(), has_codes)
         });
         let (place, places) = place.ok_or_else(|| {
             unclear(
@@ -182,19 +188,21 @@ impl Layout {
                 "the population table has no column of municipalities",
             )
         })?;
-        let dated = time.zip(period).map(|(key, value)| (key.to_owned(), value.to_owned()));
+
+        let period_filter = time.zip(period).map(|(key, value)| (key.to_owned(), value.to_owned()));
         let mut layout = Self {
             count: count.to_owned(),
             year: period_in(period.unwrap_or(count)).map(DayRange::last_year),
             place: (*place).to_owned(),
-            filters: chosen.filters.clone().into_iter().chain(dated).collect(),
+            filters: chosen.filters.clone().into_iter().chain(period_filter).collect(),
             parts: 1,
         };
+
         let is_stated = |key: &str| {
             chosen.filters.keys().any(|name| name.to_lowercase().starts_with(&key.to_lowercase()))
         };
-        let is_divided =
-            table.matching_rows(&layout.request(table)?.query)?.count() >= 2 * places.len();
+        let selected_rows = table.matching_rows(&layout.request(table)?.query)?.count();
+        let is_divided = selected_rows >= 2 * places.len();
         for (key, values) in labels.iter().filter(|(key, _)| key != place && !is_stated(key)) {
             layout.settle(key, values, is_divided)?;
         }
@@ -215,6 +223,7 @@ impl Layout {
         };
         let named: Vec<_> =
             values.iter().filter(|value| names_inhabitants(value) || is_total(value)).collect();
+
         match (&named[..], is_complete) {
             ([whole], None) if is_divided => {
                 self.filters.push((column.to_owned(), (*whole).clone()));
@@ -249,11 +258,14 @@ impl Layout {
         request.aggregates = [Function::Sum, Function::Count]
             .map(|function| Aggregate::new(&*self.count, function))
             .into();
-        let cursor = Some(table.run(&request)?)
-            .filter(|cursor| cursor.total() <= VALUES_MAX)
-            .ok_or_else(several_rows)?;
+
+        let cursor = table.run(&request)?;
+        if cursor.total() > VALUES_MAX {
+            return Err(several_rows());
+        }
         let batch = cursor.into_batch(BYTES_MAX)?.ok_or_else(several_rows)?;
         let [places, sums, counts] = batch.table().columns() else { return Err(several_rows()) };
+
         let areas = (0..batch.table().rows()).filter_map(|row| {
             let parts =
                 counts.value(row).parse().ok().filter(|parts: &usize| *parts >= self.parts)?;
@@ -262,10 +274,9 @@ impl Layout {
                 .parse()
                 .ok()
                 .filter(|sum: &f64| sum.is_normal())?;
-            Some(vec![
-                (Area::of_label(places.value(row))?, sum);
-                1 + usize::from(parts > self.parts)
-            ])
+            let area = Area::of_label(places.value(row))?;
+            let copies = if parts > self.parts { 2 } else { 1 };
+            Some(vec![(area, sum); copies])
         });
         Ok(areas.flatten().collect())
     }
