@@ -230,12 +230,14 @@ impl<'a> MarkFinder<'a> {
 
     /// Reads a value by its own text or IRI, and by its labels.
     fn statement(&self, reading: ValueKind, value: &Object) -> Option<Hold> {
-        let properties = self.subject(value).into_iter().flat_map(|it| &it.properties);
-        let labels = properties.filter(|it| LABELS.contains(&&*local_name(&it.predicate)));
-        let labels = labels.flat_map(|it| &it.objects).filter_map(Object::text);
+        let properties = self.subject(value).into_iter().flat_map(|subject| &subject.properties);
+        let labels =
+            properties.filter(|property| LABELS.contains(&&*local_name(&property.predicate)));
+        let labels = labels.flat_map(|property| &property.objects).filter_map(Object::text);
         let labels: Vec<(Mark, &str)> = labels.map(|text| (reading.mark(text), text)).collect();
-        let of_labels = Mark::of_translations(labels.iter().map(|(mark, _)| *mark));
-        let label = labels.into_iter().find(|(mark, _)| Some(*mark) == of_labels);
+        let label_mark = Mark::of_translations(labels.iter().map(|(mark, _)| *mark));
+        let label = labels.into_iter().find(|(mark, _)| Some(*mark) == label_mark);
+
         let own = value.text().map(|text| (reading.mark(text), text));
         let (mark, text) = match (own, label) {
             (_, Some(label @ (Mark::Closed, _))) => label,

@@ -99,21 +99,22 @@ pub fn description(
     options: CheckOptions,
 ) -> Vec<Finding> {
     let nodes = Nodes::of(kind, description);
-    let judge = Validator { description, nodes: &nodes, language: options.language };
+    let validator = Validator { description, nodes: &nodes, language: options.language };
     let mut findings = BTreeSet::new();
     if options.profile == Profile::DcatApSe {
-        findings.extend(rules::all().flat_map(|rule| judge.rule(rule)));
-        findings.extend(judge.portal());
-        findings.extend(judge.high_value(kind));
+        findings.extend(rules::all().flat_map(|rule| validator.rule(rule)));
+        findings.extend(validator.portal());
+        findings.extend(validator.high_value(kind));
     }
-    let text: BTreeSet<_> = findings
+
+    let reported: BTreeSet<_> = findings
         .iter()
         .map(|found: &Finding| (found.subject.clone(), found.path.clone()))
         .collect();
     let european = shapes::violations(description)
         .filter(|violation| options.profile == Profile::DcatAp || !violation.is_swedish_usage())
-        .map(|violation| judge.shape(violation, options.profile));
-    let is_new = |found: &Finding| !text.contains(&(found.subject.clone(), found.path.clone()));
+        .map(|violation| validator.shape(violation, options.profile));
+    let is_new = |found: &Finding| !reported.contains(&(found.subject.clone(), found.path.clone()));
     findings.extend(european.filter(is_new));
     findings.into_iter().collect()
 }
@@ -187,6 +188,7 @@ impl Validator<'_> {
                 findings.push(self.finding(Severity::Warning, rule, node, None, text));
             }
         }
+
         let publishers = self.nodes.of_class(Class::Agent);
         for contact in self.nodes.of_class(Class::Contact) {
             if publishers.contains(contact) {
@@ -201,20 +203,23 @@ impl Validator<'_> {
     /// Checks the high-value dataset requirements that span several properties.
     fn high_value(&self, kind: RecordKind) -> Vec<Finding> {
         let entity = self.description.entity();
-        let applies = is_high_value(self.description, &entity);
+        let has_law = is_high_value(self.description, &entity);
         let has_category = !self.description.objects(&entity, term::DCATAP_HVD_CATEGORY).is_empty();
-        let forms = self.nodes.of_class(Class::Distribution);
+        let distributions = self.nodes.of_class(Class::Distribution);
         let none_covered = kind == RecordKind::Dataset
-            && !forms.is_empty()
-            && !forms.iter().any(|form| is_high_value(self.description, form));
+            && !distributions.is_empty()
+            && !distributions
+                .iter()
+                .any(|distribution| is_high_value(self.description, distribution));
         let law = Some(term::DCATAP_APPLICABLE_LEGISLATION);
+
         let mut findings = Vec::new();
-        if applies && none_covered {
+        if has_law && none_covered {
             let text = words::NO_HIGH_VALUE_DISTRIBUTION.sentences(self.language);
             let rule = "dataset-hvd-distribution".to_owned();
             findings.push(self.finding(Severity::Warning, rule, &entity, law, text));
         }
-        if has_category && !applies {
+        if has_category && !has_law {
             let text = words::CATEGORY_WITHOUT_LAW.sentences(self.language);
             let rule = "hvd-legislation".to_owned();
             findings.push(self.finding(Severity::Warning, rule, &entity, law, text));

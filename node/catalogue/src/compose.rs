@@ -217,10 +217,12 @@ impl Composer {
         let download_url = given(new.download_url.as_deref())
             .map(|url| web("distribution.download_url", url))
             .transpose()?;
+
         let offered = [Some(access_url.as_str()), download_url.as_deref(), new.format.as_deref()];
         let name = distribution_name(offered.map(Option::unwrap_or_default));
         let class = term::DCAT_CLASS_DISTRIBUTION;
         let node = self.part(dataset, term::DCAT_DISTRIBUTION, class, &name);
+
         self.iri(&node, term::DCAT_ACCESS_URL, &access_url);
         if let Some(url) = &download_url {
             self.iri(&node, term::DCAT_DOWNLOAD_URL, url);

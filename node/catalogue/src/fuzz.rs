@@ -118,6 +118,7 @@ fn rdf(data: &[u8], format: Format) {
     assert_eq!(triples.len(), graph.len());
     assert_eq!(triples.iter().collect::<BTreeSet<_>>().len(), triples.len(), "a triple twice");
     assert!(graph.warnings().len() <= FINDINGS_MAX);
+
     for triple in &triples {
         assert_valid(triple);
     }
@@ -126,12 +127,14 @@ fn rdf(data: &[u8], format: Format) {
             assert_same(&triples, &read, form);
         }
     }
+
     let Some(found) = imported(data, format.into()) else { return };
     entries(&found, data);
     // A feed depends on named graphs, which N-Triples cannot express.
     if found.format == Form::Feed {
         return;
     }
+
     let lines = written(&triples, Format::NTriples);
     let other = imported(&lines, Format::NTriples.into()).map(|other| other.entries);
     assert!(other.as_ref() == Some(&found.entries), "other records from another format");
@@ -311,6 +314,7 @@ pub fn patch(data: &[u8]) {
     let file = parts.next().unwrap_or_default();
     let Ok(patch) = serde_json::from_slice::<DatasetPatch>(json) else { return };
     let Some(found) = imported(file, Format::Turtle.into()) else { return };
+
     let apply = |before: &Description| {
         let mut editor = Editor::new(before);
         editor.apply(&patch).ok()?;

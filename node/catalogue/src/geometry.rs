@@ -112,6 +112,7 @@ fn wkt_points(text: &str, points: &mut Vec<(f64, f64)>) -> Option<()> {
     if upper.matches("COLLECTION").count() > COLLECTIONS_MAX {
         return None;
     }
+
     let before = points.len();
     add(&upper.trim().parse().ok()?, points);
     if system.ends_with(LATITUDE_FIRST) {

@@ -197,7 +197,9 @@ fn apply_within(
     let mut datasets = Vec::new();
     let identity::Assignment { targets, private } =
         identity::assign(rows, published, &mut problems);
-    let private = private.iter().map(|(_, it)| EntityId::of(&published.agency, &it.iri)).collect();
+    let private =
+        private.iter().map(|(_, target)| EntityId::of(&published.agency, &target.iri)).collect();
+
     for (row, target) in targets {
         if let Some(description) = Editor::apply(row, &target, &context, &mut problems) {
             context.budget.spend_growth(target.published, &description);
@@ -205,8 +207,9 @@ fn apply_within(
         }
         context.budget.refuse(row.number)?;
     }
+
     problems.refuse()?;
-    datasets.sort_by(|(_, one), (_, other)| one.description.iri().cmp(other.description.iri()));
+    datasets.sort_by(|(_, left), (_, right)| left.description.iri().cmp(right.description.iri()));
     Ok(Merged { datasets, private, problems })
 }
 
@@ -261,6 +264,7 @@ impl Merged {
         let mut seen = std::collections::BTreeSet::new();
         let mut errors = Vec::new();
         let mut warnings = account.report.warnings.clone();
+
         for (number, entry) in rows {
             for mut finding in check::description(entry.kind, &entry.description, options) {
                 let is_error = finding.severity == Severity::Error;
@@ -273,6 +277,7 @@ impl Merged {
                 }
             }
         }
+
         CheckReport {
             format: FORMAT.to_owned(),
             triples: account.report.triples,

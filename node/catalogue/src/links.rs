@@ -190,6 +190,7 @@ fn file_name(link: &Link<'_>, mark: &str) -> String {
     let (host, path) = place.split_once('/').unwrap_or((place, ""));
     let host = host.rsplit('@').next().unwrap_or_default().to_lowercase();
     let host = host.split(':').next().unwrap_or_default();
+
     let last = vocabulary::unescaped(path.rsplit('/').next().unwrap_or_default());
     let is_end =
         |end: &&str| (1..=8).contains(&end.len()) && end.chars().all(char::is_alphanumeric);
@@ -203,6 +204,7 @@ fn file_name(link: &Link<'_>, mark: &str) -> String {
         }
     };
     let end = end.map_or_default(|end| format!(".{end}"));
+
     let before = [plain(host).as_str(), &plain(stem)].join("_");
     let before = before.trim_matches(['.', '_', ' ']);
     let room = FILE_NAME_BYTES_MAX - mark.len() - end.len();

@@ -267,6 +267,7 @@ impl Reader {
         if self.parts.last() == Some(&Part::Break) {
             self.parts.pop();
         }
+
         let parts = core::mem::take(&mut self.parts);
         let is_item = core::mem::take(&mut self.kind) == Kind::Item;
         if parts.is_empty() {

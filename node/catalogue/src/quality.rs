@@ -74,6 +74,7 @@ impl Marks {
                 *met |= indicators::met_by_table();
             }
         }
+
         let best = distributions.iter().copied().max_by_key(|met| points_of(*met));
         let met = indicators::met_by_dataset(description, resource);
         let is_open_format = |met: &u64| {
@@ -106,6 +107,7 @@ fn extra_bits(description: &Description, resource: &Resource) -> u64 {
     let entity = description.entity();
     let mut extra = bit(open, Marks::OPEN_LICENCE);
     extra |= bit(distributions.iter().any(|form| !form.access_service.is_empty()), Marks::SERVICE);
+
     if !check::is_high_value(description, &entity) {
         return extra;
     }
@@ -113,6 +115,7 @@ fn extra_bits(description: &Description, resource: &Resource) -> u64 {
         .subjects()
         .iter()
         .any(|subject| subject.name != entity && check::is_high_value(description, &subject.name));
+
     let is_category = |iri: &String| vocabulary::published::high_value_category(iri).is_some();
     extra |= bit(true, Marks::HIGH_VALUE);
     extra |= bit(resource.hvd_category.iter().any(is_category), Marks::HIGH_VALUE_CATEGORY);

@@ -78,6 +78,7 @@ fn match_length(pattern: &[u8], path: &str) -> Option<usize> {
     if pattern.is_empty() {
         return None;
     }
+
     let anchored = pattern.strip_suffix(b"$");
     let mut parts = anchored.unwrap_or(pattern).split(|byte| *byte == b'*').map(normalise);
     let first = parts.next()?;
@@ -92,6 +93,7 @@ fn match_length(pattern: &[u8], path: &str) -> Option<usize> {
             return None;
         }
     }
+
     // The first occurrence of each part leaves the most room for those after it.
     for part in parts {
         rest = rest.split_once(part.as_str())?.1;

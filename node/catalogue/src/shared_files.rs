@@ -47,11 +47,13 @@ pub fn with_files_at<'a>(
     if files.is_empty() {
         return Cow::Borrowed(resource);
     }
+
     let licence = only_licence(resource);
     let added = uploaded(resource, files)
         .map(|(file, edition)| distribution(&file.name, edition, url_of(file), licence));
     let mut effective = resource.clone();
     effective.distribution.extend(added);
+
     if let Some(change) = last_change(resource, files) {
         let is_later = |stated: &&str| vocabulary::moment(stated) > Some(change.at);
         let stated = vocabulary::changed(resource).filter(is_later);

@@ -54,6 +54,7 @@ impl<'a> PlainFinding<'a> {
             !(text.is_empty() || has_rdf_term(text) || is_foreign || has_property && has_url)
         };
         let plain = |text: &'a str| Some(text).filter(is_plain);
+
         // Such a finding's message ends with the faulty value, and makes sense without it.
         let start = if has_property { finding.message.split_once(": ") } else { None };
         let message = plain(&finding.message).or_else(|| plain(start?.0));

@@ -34,6 +34,7 @@ pub(super) fn sentences(
     let name = known.map_or(&*curie, |known| known.name.text(language));
     let own_why = known.map_or(WHY_DCAT_AP, |known| known.why);
     let text = |words: Words| words.text(language).to_owned();
+
     let (why, remedy) = match test {
         Test::Present | Test::PresentForHighValue => {
             (own_why, remedy_for_missing(known, &curie, language))

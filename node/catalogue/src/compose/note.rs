@@ -115,6 +115,7 @@ fn derive_iri(note: &Note, agency: &AgencyId) -> String {
         hasher.update(&u64::try_from(text.len()).unwrap_or(u64::MAX).to_be_bytes());
         hasher.update(text.as_bytes());
     };
+
     part(note.kind.name());
     for Text { text, language } in note.title.iter().chain(&note.text) {
         part(text);
@@ -124,6 +125,7 @@ fn derive_iri(note: &Note, agency: &AgencyId) -> String {
         part(iri);
     }
     part(note.state.map_or("", RequestState::name));
+
     let hash = hasher.finalize().to_hex();
     format!("urn:dela:{agency}:note:{}", hash.get(..32).unwrap_or_default())
 }

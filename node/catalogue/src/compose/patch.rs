@@ -76,12 +76,14 @@ impl<'a> Editor<'a> {
         for property in [term::DCTERMS_TITLE, term::DCTERMS_DESCRIPTION, term::DCTERMS_LICENSE] {
             self.set(property, []);
         }
+
         let mut patch = stated_fields(dataset);
         patch.keyword.get_or_insert_default();
         patch.theme.get_or_insert_default();
         patch.distribution.get_or_insert_default();
         patch.licence.get_or_insert_default();
         patch.landing_page.get_or_insert_default();
+
         // Keep a contact point that has details which JSON cannot state, such as a phone number.
         let contacts = self.parts(term::DCAT_CONTACT_POINT);
         let with_field = [term::RDF_TYPE, term::VCARD_FN, term::VCARD_HAS_EMAIL];
@@ -101,6 +103,7 @@ impl<'a> Editor<'a> {
         if let Some(descriptions) = &patch.description {
             self.set_translations("description", term::DCTERMS_DESCRIPTION, descriptions)?;
         }
+
         self.change_keywords(patch)?;
         if let Some(themes) = &patch.theme {
             self.set_iris(term::DCAT_THEME, themes, theme_iri)?;
@@ -118,6 +121,7 @@ impl<'a> Editor<'a> {
             self.set_iris(term::DCTERMS_ACCESS_RIGHTS, [rights], access_rights_iri)?;
             self.set(&format!("{POD}accessLevel"), []);
         }
+
         self.change_contact(patch)?;
         self.change_distributions(patch)
     }
@@ -233,6 +237,7 @@ impl<'a> Editor<'a> {
             Some(keywords) => texts("keyword", keywords)?.iter().map(Text::to_object).collect(),
             None => self.values(&self.entry, term::DCAT_KEYWORD),
         };
+
         let is_same = |keyword: &Object, typed: &Text| {
             keyword.text().is_some_and(|text| text.to_lowercase() == typed.text.to_lowercase())
                 && (typed.language.is_none() || tag_of(keyword) == typed.language.as_deref())
@@ -245,6 +250,7 @@ impl<'a> Editor<'a> {
                 keywords.push(added.to_object());
             }
         }
+
         self.set(term::DCAT_KEYWORD, keywords);
         Ok(())
     }
@@ -370,6 +376,7 @@ impl<'a> Editor<'a> {
                 && (titles.is_empty() || before.objects(old, term::DCTERMS_TITLE) == titles)
         };
         let described: Vec<&Node> = earlier.iter().filter(is_described).collect();
+
         for old in &described {
             self.graph.add(&self.entry, term::DCAT_DISTRIBUTION, object_of(old));
         }

@@ -173,10 +173,12 @@ impl Entity<'_> {
         let mut fields = Fields::new("dcat:Distribution");
         fields.one("title", self.text(term::DCTERMS_TITLE));
         fields.one("description", self.text(term::DCTERMS_DESCRIPTION));
+
         let is_copy = is_imported && form.access_url == form.download_url;
         let access_url = if is_copy { None } else { form.access_url.first() };
         fields.one("accessURL", access_url.cloned());
         fields.one("downloadURL", form.download_url.get(download).cloned());
+
         let formats = || form.media_type.iter().chain(&form.format);
         let media_type = formats().find_map(|raw| vocabulary::media_type(raw));
         fields.one("mediaType", media_type.map(|iri| iri.replacen(MEDIA_TYPES, "", 1)));
@@ -186,6 +188,7 @@ impl Entity<'_> {
             if raw.contains('/') { vocabulary::format(raw).label } else { raw.clone() }
         };
         fields.one("format", format.map(named));
+
         fields.one("license", form.license.first().cloned());
         self.shared(&mut fields);
         Value::Object(fields.0)

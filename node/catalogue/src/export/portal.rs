@@ -278,6 +278,7 @@ impl Structure {
             !matches!(&**predicate, term::DCAT_DATASET | term::DCAT_SERVICE)
                 || !self.entries.contains_key(object)
         });
+
         for part in self.catalogues.keys().filter(|part| **part != main && is_shown(part)) {
             document.say(&main, term::DCTERMS_HAS_PART, Object::Iri(part.clone()));
         }
@@ -302,12 +303,14 @@ impl Structure {
             document.say(main, term::DCTERMS_TITLE, Object::in_language(text, language));
             document.say(main, term::DCTERMS_DESCRIPTION, Object::in_language(text, language));
         }
-        let most =
+
+        let commonest =
             self.publishers.iter().max_by_key(|(iri, count)| (**count, core::cmp::Reverse(*iri)));
-        if let Some((publisher, _)) = most {
+        if let Some((publisher, _)) = commonest {
             document.say(main, term::DCTERMS_PUBLISHER, iri(publisher));
             return;
         }
+
         document.say(main, term::DCTERMS_PUBLISHER, iri(&agency.iri));
         document.say(&agency.iri, term::RDF_TYPE, iri(term::FOAF_AGENT));
         for name in &agency.name {

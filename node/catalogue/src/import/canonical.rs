@@ -36,6 +36,7 @@ pub(super) fn number(
     if blanks.all(|term| term == first) {
         return Ok(HashMap::from([(first, 0)]));
     }
+
     if steps(graph, &touching) > STEPS_MAX {
         return Err(Entangled);
     }

@@ -218,12 +218,14 @@ fn is_feed(
     if !reader::mentions_feed(&document.body) {
         return Ok(false);
     }
+
     if !matches!(form(document), None | Some(Form::Rdf(Format::TriG | Format::NQuads)))
         || Format::sniff(&document.body) == Format::RdfXml
     {
         let address = document.address.clone();
         *document = session.document(&address, feed::ACCEPT)?;
     }
+
     let format = feed::format(document);
     let page = reader::named(&document.body, format, &document.address);
     Ok(page.is_ok_and(|page| reader::feed::is_feed(&page.graph)))
@@ -299,6 +301,7 @@ impl<'a> Session<'a> {
         if self.documents >= DOCUMENTS_MAX || self.bytes > BYTES_MAX {
             return Err(HarvestError::TooManyDocuments { address: address.to_owned() });
         }
+
         self.documents += 1;
         let request = Request { address, accept, bytes_max: DOCUMENT_BYTES_MAX, known };
         let (answer, links) = self.fetch.get_with_links(&request)?;

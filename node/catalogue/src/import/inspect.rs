@@ -98,6 +98,7 @@ pub(super) fn locate(annotations: &mut Annotations, file: &[u8]) {
     if notices.is_empty() {
         return;
     }
+
     let Ok(source) = decode::text(file, None) else { return };
     for notice in notices.iter_mut().filter(|notice| text::KINDS.contains(&notice.kind)) {
         let before = source.split_once(&notice.detail).map(|(before, _)| before);
@@ -167,6 +168,7 @@ fn shared(graph: &Graph, entities: &Entities) -> impl Iterator<Item = Notice> {
     let distributions = distributions.map(|triple| triple[2]).filter(|node| !graph.is_blank(*node));
     let nodes: BTreeSet<TermId> =
         entities.iter().map(|(node, _)| node).chain(distributions).collect();
+
     nodes.into_iter().filter_map(move |node| {
         let triples = graph.triples_of(node);
         let two = |property| two_in_one_language(graph, triples, property);

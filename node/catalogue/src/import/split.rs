@@ -66,6 +66,7 @@ impl Entities {
             .enumerate()
             .filter_map(|(rank, (class, _))| Some((*ids.get(class)?, rank)))
             .collect();
+
         let mut ranks: BTreeMap<TermId, usize> = BTreeMap::new();
         if let Some(rdf_type) = ids.get(term::RDF_TYPE) {
             for [subject, predicate, object] in graph.ids() {
@@ -77,6 +78,7 @@ impl Entities {
                 }
             }
         }
+
         let kind = |rank: usize| CLASSES.get(rank).map_or(RecordKind::Dataset, |(_, kind)| *kind);
         Self(ranks.into_iter().map(|(subject, rank)| (subject, kind(rank))).collect())
     }
@@ -124,6 +126,7 @@ pub(super) fn split(graph: &Graph, entities: &Entities) -> Result<SplitGraph, Im
     let mut too_large = Vec::new();
     let mut total = 0_usize;
     let total_max = graph.len().saturating_mul(SHARED_FACTOR_MAX).max(SHARED_TRIPLES_FREE);
+
     for (entity, kind) in entities.iter() {
         let part = walk.part(entity);
         total = total.saturating_add(part.as_ref().map_or(TRIPLES_MAX, Vec::len));
@@ -136,6 +139,7 @@ pub(super) fn split(graph: &Graph, entities: &Entities) -> Result<SplitGraph, Im
             Err(error) => too_large.push(error),
         }
     }
+
     let rest = walk.rest();
     Ok(SplitGraph { entries, rest, too_large })
 }
@@ -345,6 +349,7 @@ impl SplitGraph {
 pub(super) fn found_instead(graph: &Graph) -> String {
     /// Enough types to recognise the kind of file.
     const NAMED_MAX: usize = 5;
+
     let rdf_type = graph.id_of(term::RDF_TYPE);
     let mut classes: BTreeMap<&str, usize> = BTreeMap::new();
     for [_, predicate, object] in graph.ids() {
@@ -357,6 +362,7 @@ pub(super) fn found_instead(graph: &Graph) -> String {
     if classes.is_empty() {
         return format!("the file has {} triples, but no resource in it has a type", graph.len());
     }
+
     let mut classes: Vec<(&str, usize)> = classes.into_iter().collect();
     classes.sort_by_key(|(class, count)| (core::cmp::Reverse(*count), *class));
     let named: Vec<String> = classes

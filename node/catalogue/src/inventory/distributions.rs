@@ -65,12 +65,14 @@ pub(super) fn apply(editor: &mut Editor<'_>) {
     if FIELDS.iter().all(|field| editor.edited(*field).is_none()) {
         return;
     }
+
     let [access, download, formats, licences] = FIELDS.map(|field| {
         let text = editor.row.text(field).filter(|text| *text != TOO_LONG)?;
         let known = lines(editor.before, field);
         let known: Vec<&str> = known.iter().map(String::as_str).collect();
         Some(if is_none(text) { Vec::new() } else { editor.split(field, text, &known) })
     });
+
     let mut nodes = editor.graph.parts(term::DCAT_DISTRIBUTION);
     let has_new_addresses = ADDRESSES.iter().any(|field| editor.edited(*field).is_some());
     let is_one_address = [&access, &download].into_iter().flatten().map(Vec::len).max() == Some(1);
@@ -82,6 +84,7 @@ pub(super) fn apply(editor: &mut Editor<'_>) {
         };
         nodes = set_addresses(editor, &nodes, &wanted);
     }
+
     for (field, values) in [(Field::Format, formats), (Field::Licence, licences)] {
         if let Some(values) = values
             && (has_new_addresses || editor.edited(field).is_some())

@@ -193,15 +193,18 @@ impl<'a> Context<'a> {
     fn publisher(&self, name: Option<&str>) -> Option<(String, Vec<Triple>)> {
         let is_agency = name.is_none_or(|name| self.is_agency(name));
         let agency = if is_agency { self.published.publisher.as_ref() } else { None };
-        let own_names = agency.into_iter().flat_map(|it| &it.name).map(|it| it.text.as_str());
+        let own_names =
+            agency.into_iter().flat_map(|agency| &agency.name).map(|name| name.text.as_str());
         let mut names = name.into_iter().chain(own_names);
         if let Some(known) = names.find_map(|name| self.publishers.get(&name.to_lowercase())) {
             return Some(known.clone());
         }
+
         let mut properties = vec![(term::RDF_TYPE, Object::Iri(term::FOAF_AGENT.to_owned()))];
         let iri = if let Some(agency) = agency {
             properties.extend(agency.name.iter().map(|name| (term::FOAF_NAME, name.to_object())));
-            properties.extend(agency.kind.clone().map(|it| (term::DCTERMS_TYPE, Object::Iri(it))));
+            properties
+                .extend(agency.kind.clone().map(|kind| (term::DCTERMS_TYPE, Object::Iri(kind))));
             agency.iri.clone()
         } else {
             let name = name?;
@@ -212,6 +215,7 @@ impl<'a> Context<'a> {
             let hash = blake3::hash(name.as_bytes()).to_hex();
             format!("urn:dela:{}:publisher-{}", self.published.agency, hash.get(..16)?)
         };
+
         let triple = |(name, object): (&str, _)| (Node::Iri(iri.clone()), name.to_owned(), object);
         let triples = properties.into_iter().map(triple).collect();
         Some((iri, triples))
@@ -241,17 +245,22 @@ impl Editor<'_> {
         let language = main_language(&before);
         let mut editor = Editor { row, before: &before, graph, problems, context, language };
         editor.apply_cells(target.published.is_none());
+
         let Editor { mut graph, .. } = editor;
         if graph == before && target.published.is_some() {
             return target.published.cloned();
         }
+
         graph.prune(&before);
         let has_blanks = graph.triples().any(|(.., object)| matches!(object, Object::Blank(_)));
         let description = match Description::new(graph.iri(), graph.triples()) {
-            Ok(it) if has_blanks => import::renumbered(&it).map_err(|error| error.to_string()),
+            Ok(edited) if has_blanks => {
+                import::renumbered(&edited).map_err(|error| error.to_string())
+            }
             other => other.map_err(|error| error.to_string()),
         };
         let description = description.map_err(|why| problems.error(row.number, None, why)).ok()?;
+
         if vocabulary::is_restricted(&description)
             && !target.published.is_some_and(vocabulary::is_restricted)
         {
@@ -272,6 +281,7 @@ impl Editor<'_> {
                 self.set_list(field, text);
             }
         }
+
         self.set_part(&CONTACT);
         self.set_part(&PERIOD);
         self.set_publisher(is_new);
@@ -333,6 +343,7 @@ impl<'a> Editor<'a> {
         if self.has(node, field, text) {
             return;
         }
+
         let is_emptied = cells::is_none(text);
         let mut old = shown(&self.graph, node, field, Language::English);
         // A media type or a second licence would contradict the new value.
@@ -343,6 +354,7 @@ impl<'a> Editor<'a> {
             Some((Object::Literal(literal), _)) => literal.kind.clone(),
             _ => self.language.clone(),
         };
+
         for (value, _) in &old {
             self.remove(node, field, value);
         }
@@ -372,14 +384,16 @@ impl<'a> Editor<'a> {
         let language = self.language.clone();
         let old = LANGUAGES.map(|language| shown(self.before, &dataset, field, language)).concat();
         let known: Vec<&str> = old.iter().map(|(_, words)| words.as_str()).collect();
+
         let mut texts = self.split(field, text, &known);
-        let is_no = |it: &str| field == Field::HighValue && cells::yes_or_no(it) == Some(false);
+        let is_no = |text: &str| field == Field::HighValue && cells::yes_or_no(text) == Some(false);
         texts.retain(|text| !cells::is_none(text) && !is_no(text));
         let key = |text: &str| key(field, text);
-        let mut wanted: BTreeMap<_, &str> = texts.iter().map(|it| (key(it), *it)).collect();
+        let mut wanted: BTreeMap<_, &str> = texts.iter().map(|text| (key(text), *text)).collect();
         if field == Field::Access && wanted.len() > 1 {
             return self.problems.value(self.row, field, text, CellFault::SeveralValues);
         }
+
         let old: Vec<_> = old.iter().map(|(value, words)| (value, key(words))).collect();
         let kept = old.iter().filter(|(_, key)| wanted.contains_key(key));
         let kept: BTreeSet<&Object> = kept.map(|(value, _)| *value).collect();
@@ -457,6 +471,7 @@ impl<'a> Editor<'a> {
         if !is_new && self.edited(Field::Publisher).is_none() {
             return;
         }
+
         let dataset = self.graph.dataset();
         let name = self.row.value(Field::Publisher);
         let old = shown(&self.graph, &dataset, Field::Publisher, Language::English);
@@ -468,6 +483,7 @@ impl<'a> Editor<'a> {
             }
             self.remove(&dataset, Field::Publisher, value);
         }
+
         if let Some((iri, triples)) = self.context.publisher(name) {
             self.graph.add_iri(&dataset, term::DCTERMS_PUBLISHER, &iri);
             for (subject, predicate, object) in triples {
@@ -499,6 +515,7 @@ impl<'a> Editor<'a> {
         let has = |graph: &Graph, predicate| !graph.objects(&dataset, predicate).is_empty();
         let title = column(Field::Title, Field::TitleEn);
         let description = column(Field::Description, Field::DescriptionEn);
+
         // Otherwise the column would show another language next time, and remove that too.
         let is_replaced = self.edited(Field::Title).is_some_and(cells::is_none)
             && !first(&self.graph, &dataset, Field::Title, Language::English).is_empty();

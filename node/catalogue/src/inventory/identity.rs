@@ -101,6 +101,7 @@ impl<'a> Register<'a> {
             }
             _ => Draft { title_sv: title, ..Draft::default() },
         };
+
         let first = iri_for(&draft, &self.published.agency);
         let mut iri = first.clone();
         let mut number = 1_u64;
@@ -123,11 +124,13 @@ impl<'a> Register<'a> {
         if let Some(other) = self.seen.get(&key(field, text)) {
             return Err(CellFault::RepeatedValue.with(&[other]));
         }
+
         let mut found = self.matches(&(key(field, text), false));
         if field == Field::Identifier && found.is_none() {
             // The dataset may have been published before it was given an identifier.
             found = title(row).and_then(|(field, text)| self.matches(&(key(field, text), true)));
         }
+
         let is_url = field == Field::Identifier && text.contains("://");
         match (found.and_then(BTreeSet::first), found.map_or(0, BTreeSet::len)) {
             (None, _) if is_url && oxiri::Iri::parse(text).is_ok() && !is_row(text) => {
@@ -148,6 +151,7 @@ impl<'a> Register<'a> {
         if entry.is_some_and(|entry| entry.kind != RecordKind::Dataset) {
             return Err(CellFault::NotADataset.to_string());
         }
+
         self.claimed.insert(iri.clone(), row.number);
         for lookup in entry.into_iter().flat_map(lookups) {
             if let Some(all) = self.unclaimed.get_mut(&lookup) {

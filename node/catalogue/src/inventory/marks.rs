@@ -134,12 +134,15 @@ impl MarkColumn {
         if cell.contains("://") || (cell.len() > 3 && super::dates::parse(cell).is_ok()) {
             return Mark::Silent;
         }
+
         let answer = match &*cell.to_lowercase() {
             "ingen" | "inga" | "none" => Some(false),
             // A digit may be a grade, where 1 is not yes.
             "1" if self.holding_answer == Some(true) => return Mark::Unknown,
-            text => yes_or_no(text).or_else(|| yes_or_no(text.split_once(',')?.0).filter(|it| *it)),
+            text => yes_or_no(text)
+                .or_else(|| yes_or_no(text.split_once(',')?.0).filter(|is_yes| *is_yes)),
         };
+
         let mark = match answer.zip(self.holding_answer) {
             Some((answer, holding)) if answer == holding => Mark::Closed,
             Some(_) => Mark::Open.max(Mark::of_prose(cell)),

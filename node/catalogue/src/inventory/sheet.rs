@@ -92,24 +92,29 @@ struct Sheet<'a> {
 /// Returns whether these headers, together with `unknown` unrecognised ones, are those of an
 /// inventory.
 fn is_inventory(headings: &[(usize, Heading)], unknown: usize) -> bool {
-    let of = |fields: &'static [Field]| {
+    let headings_for = |fields: &'static [Field]| {
         headings
             .iter()
             .map(|(_, heading)| heading)
             .filter(move |heading| fields.contains(&heading.field))
     };
-    let has = |fields| of(fields).next().is_some();
+    let has = |fields| headings_for(fields).next().is_some();
+
     let titles = &[Field::Title, Field::TitleEn];
     let has_description = has(&[Field::Description, Field::DescriptionEn]);
     let has_address = has(&[Field::AccessUrl, Field::DownloadUrl]);
     let is_mostly_known = headings.len() > unknown.max(1);
-    match of(&DISTINCTIVE).filter(|heading| !heading.is_vague).count() {
+
+    match headings_for(&DISTINCTIVE).filter(|heading| !heading.is_vague).count() {
         _ if !has(titles) => has(&[Field::Iri]) && headings.len() > 1 && unknown == 0,
-        0 if of(titles).any(|heading| !heading.is_vague) => {
+        0 if headings_for(titles).any(|heading| !heading.is_vague) => {
             is_mostly_known && (has_description || has_address)
         }
         0 => is_mostly_known && has_address && has(&[Field::Format]),
-        1 => is_mostly_known || (has_description && of(titles).any(|heading| !heading.is_vague)),
+        1 => {
+            is_mostly_known
+                || (has_description && headings_for(titles).any(|heading| !heading.is_vague))
+        }
         _ => true,
     }
 }
@@ -339,6 +344,7 @@ impl<'a> Sheet<'a> {
                 |language| [INSTRUCTIONS_SHEET, LISTS_SHEET].map(|sheet| sheet.text(language));
             has(Language::Swedish).contains(&name) || has(Language::English).contains(&name)
         };
+
         let hidden = tables.iter().flat_map(Table::hidden).filter_map(|hidden| match hidden {
             Hidden::Sheet(name) => Some(name.as_str()),
             Hidden::Rows(_) | Hidden::Columns(_) | Hidden::Comments(_) => None,
@@ -348,12 +354,10 @@ impl<'a> Sheet<'a> {
                 annotations.notice(Notice::new(&problems::OTHER_SHEET, "").with(excerpt(name)));
             }
         }
-        if self
-            .table
-            .hidden()
-            .iter()
-            .any(|hidden| matches!(hidden, Hidden::Rows(_) | Hidden::Columns(_)))
-        {
+
+        let is_hidden_cells =
+            |hidden: &Hidden| matches!(hidden, Hidden::Rows(_) | Hidden::Columns(_));
+        if self.table.hidden().iter().any(is_hidden_cells) {
             annotations.notice(Notice::new(&problems::HIDDEN, ""));
         }
         if self.table.warnings().iter().any(|warning| warning.is(WarningCode::EncodingGuessed)) {
@@ -413,6 +417,7 @@ pub(crate) fn parse(bytes: &[u8]) -> Option<Result<Graph, ParseError>> {
     if !is_workbook && !may_be_delimited(bytes) {
         return None;
     }
+
     let tables = match read_cells(bytes) {
         Ok(tables) => tables,
         Err(error) => {
@@ -420,6 +425,7 @@ pub(crate) fn parse(bytes: &[u8]) -> Option<Result<Graph, ParseError>> {
             return is_workbook.then(|| Err(ParseError::new(None, error.0.message.english, hint)));
         }
     };
+
     let mut sheets: Vec<Sheet<'_>> = tables.iter().filter_map(Sheet::find).collect();
     sheets.sort_by_key(|sheet| sheet.rows().next().is_none());
     match sheets.as_slice() {

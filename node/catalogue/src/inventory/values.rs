@@ -113,10 +113,12 @@ pub(super) fn is_label(field: Field, text: &str) -> bool {
 pub(super) fn joined_formats(text: &str) -> Vec<&str> {
     /// The first parts of media types, and of `RDF/XML`.
     const QUALIFIERS: [&str; 6] = ["application", "text", "image", "audio", "video", "rdf"];
+
     let mut named = vec![text];
     for word in [" och ", " samt ", " and ", " & "] {
         named = named.into_iter().flat_map(|part| part.split(word)).collect();
     }
+
     let mut parts = Vec::new();
     for name in named {
         match name.split_once('/') {
@@ -126,6 +128,7 @@ pub(super) fn joined_formats(text: &str) -> Vec<&str> {
             _ => parts.extend(name.split('/').map(str::trim)),
         }
     }
+
     // `Excel/XLSX` names one format twice.
     let key =
         |part: &str| vocabulary::format_key(if fold(part) == "excel" { "xlsx" } else { part });
@@ -269,6 +272,7 @@ pub(super) fn show(
         Field::ContactPhone | Field::ContactEmail => number().or_else(|| value.text()),
         _ => value.text().or_else(name),
     }?;
+
     let words = match (field, Vocabulary::of(field)) {
         (Field::Licence, _) => {
             let iri = vocabulary::licence_iri(raw);

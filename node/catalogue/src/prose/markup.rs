@@ -126,6 +126,7 @@ fn tag(text: &str) -> Option<(Tag<'_>, &str)> {
         Some(inside) => (true, inside),
         None => (false, inside),
     };
+
     let is_name = |byte: u8| byte.is_ascii_alphanumeric() || byte == b':';
     let length = inside.bytes().position(|byte| !is_name(byte)).unwrap_or(inside.len());
     let (name, inside) = inside.split_at_checked(length)?;
@@ -135,6 +136,7 @@ fn tag(text: &str) -> Option<(Tag<'_>, &str)> {
     if !is_known || !inside.starts_with(|c: char| c.is_whitespace() || c == '/' || c == '>') {
         return None;
     }
+
     let reach = inside.find('<').unwrap_or(inside.len());
     let (reached, _) = inside.split_at_checked(reach)?;
     match end_of_tag(reached) {

@@ -93,6 +93,7 @@ fn address_in(word: &str) -> Option<(&str, &str, &str)> {
     if before.ends_with(char::is_alphanumeric) {
         return None;
     }
+
     let ends = |c: char| c.is_whitespace() || ".,;:!?>\"'*”’".contains(c);
     let mut address = rest.split(['<', '>', '"']).next()?.trim_end_matches(ends);
     // A closing bracket belongs to the URL if the URL also has the opening one.
@@ -101,6 +102,7 @@ fn address_in(word: &str) -> Option<(&str, &str, &str)> {
             address = address.strip_suffix(close)?.trim_end_matches(ends);
         }
     }
+
     let after = rest.get(address.len()..)?;
     // `<https://…>`, as in e-mails.
     let (before, after) = match (before.strip_suffix('<'), after.strip_prefix('>')) {

@@ -145,6 +145,7 @@ impl Builder {
                 id
             }
         };
+
         let predicate = self.iri(quad.predicate.into_string());
         let object = match quad.object {
             Term::NamedNode(node) => self.iri(node.into_string()),
@@ -152,6 +153,7 @@ impl Builder {
             Term::Literal(literal) => self.literal(literal),
         };
         let triple = [subject, predicate, object];
+
         let name = match quad.graph_name {
             GraphName::DefaultGraph => return self.add(triple),
             GraphName::NamedNode(node) => NamedOrBlankNode::NamedNode(node),
@@ -393,6 +395,7 @@ impl Builder {
             .filter(|[_, predicate, _]| used.contains(&Some(*predicate)))
             .map(|[_, _, object]| *object)
             .collect();
+
         let mut named = HashMap::new();
         for (id, reference) in core::mem::take(&mut self.media_types) {
             if formats.contains(&id) {
@@ -403,6 +406,7 @@ impl Builder {
                 self.report(Remark::new(Noticed::IriRelative, reference));
             }
         }
+
         if !named.is_empty() {
             let triples = self.triples.iter_mut().chain(self.named.values_mut().flatten());
             for term in triples.flatten() {

@@ -186,6 +186,7 @@ fn labelled(
     if matches!(labels, [Some(sent), _] if Encoding::for_label(sent) == Some(WINDOWS_1252)) {
         labels.reverse();
     }
+
     let mut known = labels.iter().flatten().filter_map(|label| Encoding::for_label(label));
     let legacy = known.find(|encoding| encoding.output_encoding() != UTF_8);
     match declared {

@@ -181,6 +181,7 @@ impl Graph {
                 ids.insert(iri, id);
             }
         }
+
         let mut renamed: HashMap<TermId, TermId> = HashMap::new();
         let mut next = u32::try_from(self.terms.len()).unwrap_or(u32::MAX);
         let mut added = Vec::new();
@@ -193,6 +194,7 @@ impl Graph {
             renamed.insert(*blank, id);
         }
         drop(ids);
+
         self.terms.extend(added);
         for triple in &mut self.triples {
             for term in triple {

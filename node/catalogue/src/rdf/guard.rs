@@ -198,26 +198,28 @@ pub(super) fn sniff(bytes: &[u8]) -> Format {
     if let Some(format) = looks_like(text) {
         return format;
     }
+
     // N-Triples and N-Quads begin each line with a term and have no prefixes.
     let mut statements = text.lines().map(str::trim).filter(|line| !line.is_empty());
     let Some(first) = statements.find(|line| !line.starts_with('#')) else {
         return Format::Turtle;
     };
     let terms = first.trim_end_matches(['.', ' ', '\t']);
-    let line_format = first.ends_with('.') && first.matches('<').count() >= 2;
+    let is_line_format = first.ends_with('.') && first.matches('<').count() >= 2;
     let predicate = first.split_whitespace().nth(1).unwrap_or_default();
-    if !line_format
+    if !is_line_format
         || !predicate.starts_with('<')
         || !(first.starts_with('<') || first.starts_with("_:"))
     {
         return if opens_graph(text) { Format::TriG } else { Format::Turtle };
     }
+
     // A graph name follows a literal, or is the fourth term in brackets.
     let after_literal = terms
         .rsplit_once('"')
         .is_some_and(|(_, rest)| rest.trim_start_matches("^^<").contains('<'));
-    let four = !terms.contains('"') && terms.split_whitespace().count() == 4;
-    if after_literal || four { Format::NQuads } else { Format::NTriples }
+    let has_four_terms = !terms.contains('"') && terms.split_whitespace().count() == 4;
+    if after_literal || has_four_terms { Format::NQuads } else { Format::NTriples }
 }
 
 /// Returns whether a line has a brace before any string, which only `TriG` allows.

@@ -276,6 +276,7 @@ fn quad((subject, predicate, object, graph): InGraph<'_>) -> Quad {
         NamedNode::new_unchecked(repair(iri, &FALLBACK).unwrap_or_else(|| iri.to_owned()))
     };
     let blank = |number: u32| BlankNode::new_unchecked(format!("b{number}"));
+
     let subject: NamedOrBlankNode = match subject {
         Node::Iri(iri) => named(iri).into(),
         Node::Blank(number) => blank(*number).into(),
@@ -293,6 +294,7 @@ fn quad((subject, predicate, object, graph): InGraph<'_>) -> Quad {
             .into()
         }
     };
+
     let graph_name = graph.map_or(GraphName::DefaultGraph, |name| named(name).into());
     Quad { subject, predicate: named(predicate), object, graph_name }
 }

@@ -162,6 +162,7 @@ pub fn licence_of(resource: &Resource) -> PackageLicence {
         let is_address = raw.starts_with("http://") || raw.starts_with("https://");
         if is_address { Some(raw.clone()) } else { super::licence_iri(raw) }
     });
+
     PackageLicence {
         title: match (known, listed) {
             (Some(known), _) if id != "notspecified" => known.label,

@@ -201,19 +201,21 @@ pub fn format_key(typed: &str) -> Option<&'static str> {
     let name = name.split(';').next().unwrap_or_default().trim();
     let term = FORMAT_VOCABULARIES.iter().find_map(|path| Some(name.split_once(path)?.1));
     let name = term.unwrap_or(name);
+
     let subtype = match name.split_once('/') {
         Some((_, subtype)) if is_media_type(name) => Some(subtype),
         _ => None,
     };
-    let unregistered =
-        subtype.and_then(|it| it.strip_prefix("x-").or_else(|| it.strip_prefix("x.")));
+    let unregistered = subtype
+        .and_then(|subtype| subtype.strip_prefix("x-").or_else(|| subtype.strip_prefix("x.")));
     let bare_name = ["-fil", " fil", "-filer", " file", " files", "-format", " format"]
         .iter()
         .find_map(|word| name.strip_suffix(word));
+
     [Some(name), subtype, unregistered, bare_name]
         .into_iter()
         .flatten()
-        .find_map(|way| known(&fold(way)))
+        .find_map(|spelling| known(&fold(spelling)))
 }
 
 /// Returns the display name of the format with this key.

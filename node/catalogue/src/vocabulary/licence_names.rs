@@ -96,8 +96,10 @@ pub fn licence_name(typed: &str) -> LicenceName {
     if address.contains('/') {
         return LicenceName::Unknown;
     }
+
     // "Attribution 4.0 (CC BY 4.0)" and "CC BY 4.0 (Attribution)" name one licence twice.
-    let Some((first, second)) = address.strip_suffix(')').and_then(|it| it.split_once('(')) else {
+    let Some((first, second)) = address.strip_suffix(')').and_then(|rest| rest.split_once('('))
+    else {
         return from_words(&address);
     };
     match (from_words(first), from_words(second)) {
@@ -128,14 +130,17 @@ fn from_words(text: &str) -> LicenceName {
     if name.starts_with("by") {
         name.insert_str(0, "cc");
     }
+
     let is_first = |short: &&str| {
         name.strip_prefix(*short).is_some_and(|version| ["1", "10"].contains(&version))
     };
     let name = FIRST_VERSIONS.into_iter().find(is_first).unwrap_or(&name);
+
     // Public domain may mean CC0 or the Public Domain Mark, and the IGO licences have no keys.
     // `licence` would also drop a condition after the version, taking it for a country.
     let has_late_condition = ["sa", "nc", "nd"].iter().any(|condition| {
-        name.strip_suffix(condition).is_some_and(|it| it.ends_with(|c: char| c.is_ascii_digit()))
+        name.strip_suffix(condition)
+            .is_some_and(|rest| rest.ends_with(|c: char| c.is_ascii_digit()))
     });
     if name == "publicdomain" || name.ends_with("igo") || has_late_condition {
         return LicenceName::Unknown;

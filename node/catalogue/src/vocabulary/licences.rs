@@ -275,6 +275,7 @@ fn short_name(squeezed_name: &str) -> Option<(String, String)> {
     let rest = name.strip_prefix(&squeezed(condition))?;
     let digits = rest.find(|c: char| !c.is_ascii_digit()).unwrap_or(rest.len());
     let (digits, country) = rest.split_at_checked(digits)?;
+
     let version = match digits {
         // Without a version the newest is meant, as in CKAN's list.
         "" | "40" | "4" => "4.0",
@@ -284,6 +285,7 @@ fn short_name(squeezed_name: &str) -> Option<(String, String)> {
         "10" | "1" => "1.0",
         _ => return None,
     };
+
     // The jurisdiction of a ported licence. There are none from 4.0.
     let country = match country.len() {
         0 => None,

@@ -54,6 +54,7 @@ fn difference(typed: &str, name: &str) -> Option<usize> {
     if shorter == 0 || longer > COMPARED_CHARS_MAX {
         return None;
     }
+
     let errors_max = match shorter {
         ..3 => 0,
         3..8 => 1,
@@ -73,6 +74,7 @@ fn edit_distance(one: &str, other: &str) -> usize {
     let mut before: Vec<usize> = Vec::new();
     let mut above: Vec<usize> = (0..=other.len()).collect();
     let mut previous = None;
+
     for (line, letter) in one.chars().enumerate() {
         let mut row = vec![line + 1];
         for (at, theirs) in other.iter().enumerate() {

@@ -231,7 +231,8 @@ impl Existing {
         let before = &self.read.draft;
         let pairs = self.read.parts.distributions.iter().zip(&before.distributions);
         for (node, before) in pairs {
-            let Some(now) = draft.distributions.iter().find(|one| one.node == before.node) else {
+            let Some(now) = draft.distributions.iter().find(|edited| edited.node == before.node)
+            else {
                 continue;
             };
             if now.format != before.format {
@@ -242,6 +243,7 @@ impl Existing {
                 stale_properties.insert((node.clone(), term::SPDX_CHECKSUM));
             }
         }
+
         if let Some(place) = &self.read.parts.place
             && draft.place_other != before.place_other
         {
@@ -320,12 +322,13 @@ pub(super) fn reachable<'a>(
     for (subject, object) in edges {
         next.entry(subject).or_default().extend(object.as_node());
     }
+
     let mut reachable = BTreeSet::from([from.clone()]);
-    let mut to_do = vec![from.clone()];
-    while let Some(node) = to_do.pop() {
+    let mut stack = vec![from.clone()];
+    while let Some(node) = stack.pop() {
         for other in next.get(&node).into_iter().flatten() {
             if reachable.insert(other.clone()) {
-                to_do.push(other.clone());
+                stack.push(other.clone());
             }
         }
     }

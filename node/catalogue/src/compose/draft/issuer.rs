@@ -35,10 +35,11 @@ impl Issuer {
         let node = Node::Iri(iri.clone());
         let types = description.objects(&node, term::DCTERMS_TYPE);
         let known = |code: &str| vocabulary::publisher_type_iri(code).map(Object::Iri);
-        let typed = vocabulary::PUBLISHER_TYPES
+        let has_known_type = vocabulary::PUBLISHER_TYPES
             .iter()
             .filter_map(|concept| known(concept.code))
             .any(|object| types.contains(&object));
+
         let triples: Vec<Triple> = description
             .triples()
             .filter(|(subject, _, object)| **subject == node && !matches!(object, Object::Blank(_)))
@@ -46,6 +47,6 @@ impl Issuer {
             .collect();
         let agent = Agent::of(&Description::new(iri, triples.iter().cloned()).ok()?);
         let name = Text::in_languages(&agent.name, &["sv", "en"])?.to_owned();
-        typed.then(|| Self::Known { name, iri: iri.clone(), triples })
+        has_known_type.then(|| Self::Known { name, iri: iri.clone(), triples })
     }
 }

@@ -88,6 +88,7 @@ impl PublisherFields {
         let name = trimmed(&draft.publisher_name);
         let kind = trimmed(&draft.publisher_type);
         let number = given(&draft.publisher_number).map(values::organisation_number).transpose();
+
         let mut faults = Vec::new();
         if name != self.name
             && let Err(fault) = values::name(&name)
@@ -101,6 +102,7 @@ impl PublisherFields {
             faults.push(FieldFault::new("publisher_number", fault));
             None
         });
+
         let typed = Self { name, number: number.unwrap_or_default(), kind, ..self.clone() };
         if typed.name.is_empty() && typed != *self {
             faults.insert(0, FieldFault::new("publisher_name", Fault::Missing));

@@ -168,6 +168,7 @@ impl<'a> Reader<'a> {
             let found = objects.iter().filter(|object| language_of(object) == wanted);
             found.map(|object| (place.1, object)).collect::<Vec<_>>()
         };
+
         let mut found = in_language(Some(language));
         if found.is_empty() && language == "sv" {
             found = in_language(None);
@@ -280,11 +281,13 @@ impl<'a> Reader<'a> {
         self.read.draft.issued = self.single(issued, typed, values::date);
         let modified = (&entity, term::DCTERMS_MODIFIED, "modified");
         self.read.draft.modified = self.single(modified, typed, values::date);
+
         let Some(period) = self.single_node(term::DCTERMS_TEMPORAL, "period_start") else { return };
         let description = self.description;
         let mut end = |predicate, other, field| {
-            let values_of =
-                |by| description.objects(&period, by).iter().map(move |date| (by, date));
+            let values_of = |property| {
+                description.objects(&period, property).iter().map(move |date| (property, date))
+            };
             let found: Vec<_> = values_of(predicate).chain(values_of(other)).collect();
             self.single_value((&period, predicate, field), &found, typed, values::date)
         };
@@ -316,6 +319,7 @@ impl<'a> Reader<'a> {
             |raw| vocabulary::place(raw).map(|place| place.code),
             vocabulary::place_iri,
         );
+
         let others = self.objects(&entity, term::DCTERMS_SPATIAL).iter();
         let is_offered = |raw: &str| vocabulary::place(raw).is_some();
         for object in others.filter(|object| !object.text().is_some_and(is_offered)) {

@@ -134,13 +134,16 @@ fn is_time(text: &str) -> bool {
                 && digits(minute, 2).is_some_and(|minute| minute < 60)
         })
     };
-    let zone = match zone.strip_prefix(['+', '-']) {
+
+    let is_valid_zone = match zone.strip_prefix(['+', '-']) {
         Some(offset) => hour_and_minute(offset, 14),
         None => zone.is_empty() || zone == "Z",
     };
+
     let Some((minutes, seconds)) = clock.rsplit_once(':') else { return false };
-    let (whole, parts) = seconds.split_once('.').unwrap_or((seconds, "0"));
-    zone && is_digits(parts)
+    let (whole, fraction) = seconds.split_once('.').unwrap_or((seconds, "0"));
+    is_valid_zone
+        && is_digits(fraction)
         && hour_and_minute(minutes, 23)
         && digits(whole, 2).is_some_and(|second| second < 60)
 }
@@ -158,6 +161,7 @@ pub(crate) fn telephone(text: &str) -> Result<Object, Fault> {
     } else if let Some(rest) = number.strip_prefix('0') {
         number = format!("+46{rest}");
     }
+
     let digits = number.strip_prefix('+').unwrap_or(&number);
     if DIGITS.contains(&digits.len()) && digits.bytes().all(|byte| byte.is_ascii_digit()) {
         return Ok(Object::Iri(format!("tel:{number}")));

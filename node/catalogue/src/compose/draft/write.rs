@@ -111,6 +111,7 @@ impl Writer<'_> {
             }
         }
         self.add_texts(&dataset, "", titles, descriptions);
+
         for (text, language) in [(&draft.keywords_sv, "sv"), (&draft.keywords_en, "en")] {
             let words = values::keywords(text);
             let field = format!("keywords_{language}");
@@ -318,17 +319,22 @@ impl Writer<'_> {
     fn distributions(&mut self, draft: &Draft) {
         let licence = self.licence(&draft.licence, &draft.licence_other, "");
         let dataset = self.dataset.clone();
-        let high_value = given(&draft.high_value).is_some();
+        let is_high_value = given(&draft.high_value).is_some();
         let mut used = Vec::new();
-        let existing = draft.distributions.iter().enumerate().filter(|(_, one)| !one.is_blank());
-        for (number, one) in existing {
-            let node = self.distribution_node(one, &mut used);
-            self.distribution(number, one, &node, licence.as_ref());
-            if high_value {
+        let existing = draft
+            .distributions
+            .iter()
+            .enumerate()
+            .filter(|(_, distribution)| !distribution.is_blank());
+        for (number, distribution) in existing {
+            let node = self.distribution_node(distribution, &mut used);
+            self.distribution(number, distribution, &node, licence.as_ref());
+            if is_high_value {
                 let predicate = term::DCATAP_APPLICABLE_LEGISLATION;
                 self.add_iri(&node, predicate, HIGH_VALUE_REGULATION);
             }
         }
+
         if (used.is_empty() || self.target.parts.has_licence)
             && let Some(licence) = licence
         {
@@ -338,14 +344,23 @@ impl Writer<'_> {
 
     /// Returns a distribution's existing node, or creates one named after its URLs and format, so
     /// that the name is stable when other distributions are added or removed.
-    fn distribution_node(&mut self, one: &DraftDistribution, used: &mut Vec<Node>) -> Node {
+    fn distribution_node(
+        &mut self,
+        distribution: &DraftDistribution,
+        used: &mut Vec<Node>,
+    ) -> Node {
         let dataset = self.dataset.clone();
         let existing = self.target.parts.distributions.iter();
         let mut existing =
-            existing.filter(|node| name_of(node) == one.node && !used.contains(node));
+            existing.filter(|node| name_of(node) == distribution.node && !used.contains(node));
         let existing = existing.next().cloned();
-        let first = distribution_name([&one.access_url, &one.download_url, &one.format]);
-        let taken = |name: &str| {
+
+        let first = distribution_name([
+            &distribution.access_url,
+            &distribution.download_url,
+            &distribution.format,
+        ]);
+        let is_taken = |name: &str| {
             let node = Node::Iri(self.name_of_part(name));
             used.contains(&node) || self.target.parts.distributions.contains(&node)
         };
@@ -353,8 +368,9 @@ impl Writer<'_> {
         let numbered = (2..=DISTRIBUTIONS_MAX * 2 + 1).map(|number| format!("{first}-{number}"));
         let name = core::iter::once(first.clone())
             .chain(numbered)
-            .find(|name| !taken(name))
+            .find(|name| !is_taken(name))
             .unwrap_or_default();
+
         let class = term::DCAT_CLASS_DISTRIBUTION;
         let node = self.part(&dataset, term::DCAT_DISTRIBUTION, class, &name, existing);
         used.push(node.clone());

@@ -89,6 +89,7 @@ pub(super) fn refuse_ignored_filter(
     if !is_json && !file.starts_with("catalog.") {
         return Ok(());
     }
+
     let ignored = url.parameters().find(|(name, value)| {
         !value.is_empty()
             && (FACETS.contains(&&**name) || (is_json && matches!(&**name, "q" | "fq")))
@@ -359,12 +360,14 @@ fn action(
         bad_response(site, name, &format!("is not JSON ({})", named.unwrap_or(error)))
     })?;
     session.remarks.truncate(FINDINGS_MAX);
+
     let success = answer.get("success").map(|success| &success.kind);
     if success != Some(&Kind::Bool(true)) {
         let message = answer.get("error").and_then(|error| error.text_of("message"));
         let what = format!("is an error: {}", message.unwrap_or("no message"));
         return Err(bad_response(site, name, &what));
     }
+
     let Kind::Object(members) = &mut answer.kind else {
         return Err(bad_response(site, name, "is not a JSON object"));
     };

@@ -50,6 +50,7 @@ pub(super) fn by_address(
     {
         return Ok(Some(page));
     }
+
     if owners.is_empty() {
         return Ok(None);
     }

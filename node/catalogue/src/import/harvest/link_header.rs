@@ -40,6 +40,7 @@ fn split_outside_quotes(text: &str, separator: char) -> Vec<&str> {
     let last_bracket = text.rfind('>');
     let mut parts = Vec::new();
     let mut start = 0;
+
     for (at, character) in text.char_indices() {
         match (closing, character) {
             _ if is_escaped => is_escaped = false,

@@ -74,16 +74,19 @@ pub(super) fn damage(text: &str, signs: Signs) -> Option<(&'static NoticeKind, &
     if is_template || UNSERIALISED.iter().any(|start| text.starts_with(start)) {
         return Some((&PLACEHOLDER, text));
     }
+
     if text.is_ascii() {
         let may_be_lost = signs.question_marks && text.contains('?');
         return Some((&LOST_CHARACTERS, may_be_lost.then(|| word(has_question_mark))??));
     }
+
     // The UTF-8 of Latin letters and punctuation begins with one of these when it is misread.
     if ["Ã", "Â", "â€", "├", "√"].iter().any(|lead| text.contains(lead))
         && let Some(word) = word(is_encoded_twice)
     {
         return Some((&ENCODED_TWICE, word));
     }
+
     let is_lost = (signs.replacements && text.contains('\u{FFFD}')) || text.contains("ï¿½");
     let has_mark = |word: &str| word.contains('\u{FFFD}') || word.contains("ï¿½");
     Some((&LOST_CHARACTERS, is_lost.then(|| word(has_mark))??))

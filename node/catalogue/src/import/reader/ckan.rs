@@ -65,11 +65,13 @@ pub(super) fn read(bytes: &[u8], base: Option<&str>) -> Result<Page, ParseError>
             lines.map_err(|other| if other.line >= error.line { other } else { error })?
         }
     };
+
     let mut listing = Listing::default();
     documents.iter().try_for_each(|document| listing.add(document))?;
     for (at, package) in listing.packages.iter().enumerate() {
         reader.package(package, &Path::Root.item(at))?;
     }
+
     listing.refuse_without_packages()?;
     let paging = listing.paging();
     Ok(Page { paging, ..reader.finish() })
@@ -207,6 +209,7 @@ impl Reader {
             let name = package.text_of("name").map_or_else(|| path.to_string(), str::to_owned);
             self.without_resources.push(Notice::new(&WITHOUT_RESOURCES, name));
         }
+
         let list = path.member("resources");
         let resources = package.get("resources").map_or_default(Value::items);
         let mut has_resources = false;
@@ -218,6 +221,7 @@ impl Reader {
                 self.resource(dataset, iri, resource, licence, &list.item(at))?;
             }
         }
+
         if !has_resources && let Some(licence) = licence {
             self.map.written(dataset, term::DCTERMS_LICENSE, ValueType::Either, licence)?;
         }
@@ -290,6 +294,7 @@ impl Reader {
             let agent = self.map.nested(dataset, term::DCTERMS_PUBLISHER, class, iri)?;
             return self.table(agent, &AGENT, fields, path);
         }
+
         let Some(organization) = fields.get("organization") else { return Ok(()) };
         let Some(id) = organization.text_of("id").or_else(|| organization.text_of("name")) else {
             return Ok(());
@@ -426,6 +431,7 @@ impl<'a> Fields<'a> {
             own: own.map(|(name, value)| (name.as_str(), value)).collect(),
             extras: Vec::new(),
         };
+
         let extras = object.get("extras").map_or_default(Value::items);
         for extra in extras.iter().filter(|extra| is_current(extra)) {
             let key = extra.text_of("key").or_else(|| extra.text_of("name"));
@@ -440,6 +446,7 @@ impl<'a> Fields<'a> {
                 }
             }
         }
+
         for (name, translated) in TRANSLATED {
             fields.translate(name, translated);
         }

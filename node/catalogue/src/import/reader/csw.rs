@@ -196,6 +196,7 @@ impl Envelope<'_> {
                     .expect("writing to a string cannot fail");
             }
         }
+
         if inherited.len() > INHERITED_BYTES_MAX {
             let message = format!(
                 "the CSW response declares more than {INHERITED_BYTES_MAX} bytes of namespaces"
@@ -206,6 +207,7 @@ impl Envelope<'_> {
                 "declare only the namespaces that are used",
             ));
         }
+
         let end = source.find(|c: char| c.is_whitespace() || "/>".contains(c));
         let (name, rest) = source.split_at(end.unwrap_or(0));
         let document = format!("<?xml version=\"1.0\"?>{name}{inherited}{rest}");

@@ -144,12 +144,14 @@ impl Reader {
     fn catalogue(&mut self, file: &Value, base: Option<&str>) -> Done {
         let catalogue = self.map.node(file.text_of("@id").or(base));
         self.map.class(catalogue, term::DCAT_CLASS_CATALOG)?;
+
         let root = Path::Root;
         let list = if file.members().is_empty() { root } else { root.member("dataset") };
         let datasets = datasets(file).unwrap_or_default();
         let named = datasets.iter().enumerate();
         let nodes: Vec<TermId> =
             named.map(|(at, dataset)| self.name(dataset, &list.item(at))).collect();
+
         for (at, (dataset, node)) in datasets.iter().zip(nodes).enumerate() {
             let path = list.item(at);
             if dataset.members().is_empty() {
@@ -159,6 +161,7 @@ impl Reader {
             self.map.add(catalogue, term::DCAT_DATASET, node)?;
             self.dataset(node, dataset, &path)?;
         }
+
         for (name, value) in file.members() {
             match name.as_str() {
                 "dataset" | "@id" | "@context" | "@type" => (),
@@ -254,8 +257,9 @@ impl Reader {
     }
 
     fn access_level(&mut self, node: TermId, value: &Value, path: &Path<'_>) -> Done {
-        let letters =
-            |text: &str| text.to_lowercase().replace(|one: char| !one.is_alphabetic(), "");
+        let letters = |text: &str| {
+            text.to_lowercase().replace(|character: char| !character.is_alphabetic(), "")
+        };
         let level = value.text().map_or_default(letters);
         let level = if level == "private" { "nonpublic" } else { &level };
         let mut levels = ACCESS_LEVELS.iter();
@@ -268,6 +272,7 @@ impl Reader {
             let notice = Notice::new(&UNKNOWN_ACCESS, path.to_string()).with(text);
             self.unknown_levels.push(notice.at_line(value.line));
         }
+
         let property = format!("{POD}accessLevel");
         if let Some(text) = self.map.text(value, ValueType::Text, path) {
             self.map.add_text(node, &property, &text)?;

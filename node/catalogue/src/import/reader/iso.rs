@@ -191,6 +191,7 @@ impl Collection {
                 .iter()
                 .filter(move |[_, predicate, _]| graph.iri(*predicate) == Some(property))
         };
+
         let agents = with(RIGHTS_HOLDER).chain(with(term::DCTERMS_PUBLISHER));
         let mut names: HashMap<TermId, Vec<&str>> =
             agents.map(|[_, _, agent]| (*agent, Vec::new())).collect();
@@ -202,6 +203,7 @@ impl Collection {
         if !self.owners.admit(&names.into_values().collect::<Vec<_>>()) {
             return Ok(());
         }
+
         for remark in graph.warnings() {
             self.mapping.builder.report(Remark { line: None, ..remark.clone() });
         }
@@ -223,6 +225,7 @@ impl Collection {
                 None => {}
             }
         }
+
         let annotations = &mut self.mapping.builder.annotations;
         let of_records = core::mem::take(annotations);
         annotations.format = of_records.format;
@@ -233,6 +236,7 @@ impl Collection {
             annotations.notice(Notice::new(&warnings::NOT_CARRIED, "").with(names.join(", ")));
         }
         of_records.notices().iter().for_each(|notice| annotations.notice(notice.clone()));
+
         let graph = self.mapping.builder.finish();
         Ok(Page { form: Form::Rdf(Format::RdfXml), graph, left_out: NotCarried::default(), paging })
     }

@@ -122,6 +122,7 @@ pub(super) fn refuse_markup(text: &str) -> Result<(), ParseError> {
              URL of the RDF file itself",
         ));
     }
+
     let Some(name) = tag_name(start) else { return Ok(()) };
     let start = head(start);
     let local = name.rsplit(':').next().unwrap_or(name);
@@ -188,6 +189,7 @@ fn json_error(response: &Value) -> Option<String> {
     if fields.iter().any(|(name, value)| has(CATALOGUE_FIELDS, name) && !value.is_null()) {
         return None;
     }
+
     let is_sign = |(name, value): (&String, &Value)| match value {
         Value::Null | Value::Bool(false) => false,
         Value::Array(items) if items.is_empty() => false,
@@ -202,12 +204,13 @@ fn json_error(response: &Value) -> Option<String> {
     if !fields.iter().any(is_sign) && (fields.is_empty() || !is_only_message) {
         return None;
     }
-    let ours = if fields.contains_key("success") && fields.contains_key("help") {
+
+    let summary = if fields.contains_key("success") && fields.contains_key("help") {
         "this is an error from CKAN"
     } else {
         "this is an error in JSON, not a catalogue"
     };
-    Some(quoting(ours, json_message(response).unwrap_or_default()))
+    Some(quoting(summary, json_message(response).unwrap_or_default()))
 }
 
 /// Finds the text of an error. The JSON parser has limited the depth.

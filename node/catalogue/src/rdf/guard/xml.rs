@@ -226,6 +226,7 @@ impl Scope<'_> {
         if self.in_markup && name.as_ref() != self.innermost_name().as_bytes() {
             return if is_html_element(name) { Ok(()) } else { Err(self.broken_markup()) };
         }
+
         let Some(ended) = self.open.pop() else { return Ok(()) };
         self.namespaces -= ended.namespaces;
         self.namespace_bytes -= ended.namespace_bytes;
@@ -234,6 +235,7 @@ impl Scope<'_> {
             Some(place) => self.repairs.replace(place, "resource"),
             None => {}
         }
+
         if core::mem::take(&mut self.in_markup) {
             self.repairs.markup(ended.name, ended.content..at);
         } else if ended.kind != Kind::Value || ended.has_resource {

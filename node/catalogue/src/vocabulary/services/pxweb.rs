@@ -37,6 +37,7 @@ impl<'a> PxWebRoute<'a> {
         let (scheme, rest) = address.split(['?', '#']).next()?.split_once("://")?;
         let (authority, path) = rest.split_once('/')?;
         let parts: Vec<&str> = path.split('/').filter(|part| !part.is_empty()).collect();
+
         let is_start = |window: &[&str]| {
             let [first, second, language] = window else { return false };
             let pair = format!("{first}/{second}").to_lowercase();
@@ -46,6 +47,7 @@ impl<'a> PxWebRoute<'a> {
                 && language.len() <= "sr-Latn-RS".len()
                 && language.chars().all(|c| c.is_ascii_alphabetic() || c == '-')
         };
+
         let (application, rest) = parts.split_at_checked(parts.windows(3).position(is_start)?)?;
         let (api, [_database, .., table]) = rest.split_at_checked(3)? else { return None };
         let language = *api.last()?;

@@ -83,6 +83,7 @@ impl Scope {
         });
         let mut parameters =
             parameters.map(|(name, value)| (name.into_owned(), value.into_owned())).collect();
+
         let api = segments.windows(2).position(|pair| matches!(pair, ["api", "3" | "action"]));
         let (site, subject) = match api {
             Some(at) => {

@@ -202,10 +202,12 @@ impl Reader {
             }
             return self.object(node, "otherIdentifier", object, path);
         }
+
         let (property, _) = property(name);
         if let Some(place) = geometry(object) {
             return self.geometry(node, &property, place);
         }
+
         let class = object.text_of("@type").unwrap_or_else(|| expected(name));
         let class = class.strip_prefix("dcat:").unwrap_or(class);
         if !ENTITIES.contains(&class) {
@@ -213,6 +215,7 @@ impl Reader {
             self.map.add(node, &property, value)?;
             return self.node(value, class, object, path);
         }
+
         let entity = self.entity(object, LISTS.contains(&name), path);
         self.map.add(node, &property, entity)?;
         let only_names = object.members().iter().all(|(name, _)| name.starts_with('@'));
@@ -223,7 +226,8 @@ impl Reader {
     /// Returns the node of an entity: by its IRI, or its identifier.
     fn entity(&mut self, entity: &Value, is_listed: bool, path: &Path<'_>) -> TermId {
         let identifier = entity.get("identifier");
-        let identifier = identifier.and_then(|one| one.text().or_else(|| one.text_of("notation")));
+        let identifier =
+            identifier.and_then(|value| value.text().or_else(|| value.text_of("notation")));
         let iri = entity.text_of("@id").filter(|iri| is_iri(iri));
         let known = identifier.and_then(|identifier| self.known.get(identifier)).copied();
         let mut node = if iri.is_none()
@@ -233,6 +237,7 @@ impl Reader {
         } else {
             self.map.node(iri.or(identifier))
         };
+
         if is_listed && !self.map.claim(node, entity, path) {
             node = self.map.node(None);
         }

@@ -324,14 +324,16 @@ impl Describer<'_> {
         let frequency = about.value_at("resourceMaintenance/*/maintenanceAndUpdateFrequency");
         let frequency = frequency.and_then(codes::frequency).and_then(vocabulary::frequency_iri);
         self.optional(term::DCTERMS_ACCRUAL_PERIODICITY, frequency)?;
+
         let locales = about.values_at("defaultLocale|otherLocale/*/language");
         for value in about.values_at("language").into_iter().chain(locales) {
             let language = vocabulary::language(&record::language_code(value));
             self.optional(
                 term::DCTERMS_LANGUAGE,
-                language.map(|it| format!("{LANGUAGE}{}", it.code)),
+                language.map(|concept| format!("{LANGUAGE}{}", concept.code)),
             )?;
         }
+
         for system in root.all("referenceSystemInfo/*/referenceSystemIdentifier/*") {
             let anchor = system.all("code").into_iter().find_map(Element::anchor);
             let mut values = anchor.into_iter().chain(system.value_at("code"));
@@ -339,6 +341,7 @@ impl Describer<'_> {
             let iri = values.find_map(|code| codes::reference_system(code, space));
             self.optional(term::DCTERMS_CONFORMS_TO, iri)?;
         }
+
         for result in root.all("dataQualityInfo/*/report/*/result/*") {
             if matches!(result.value_at("pass"), Some("true" | "1")) {
                 let anchor =
@@ -420,6 +423,7 @@ impl Describer<'_> {
         let property = term::DCAT_DISTRIBUTION;
         let class = term::DCAT_CLASS_DISTRIBUTION;
         let node = self.mapping.nested(self.node, property, class, iri)?;
+
         self.mapping.add_iri(node, term::DCAT_ACCESS_URL, &link.url)?;
         if link.is_file {
             self.mapping.add_iri(node, term::DCAT_DOWNLOAD_URL, &link.url)?;
@@ -461,11 +465,13 @@ fn polygon(sides: [&str; 4]) -> Option<(String, bool)> {
     let east = within(east, 180.0)?;
     let south = within(south, 90.0)?;
     let north = within(north, 90.0)?;
+
     let is_upside_down = south > north;
     let (south, north) = (south.min(north), south.max(north));
     let ring = |west: f64, east: f64| {
         format!("(({west} {north},{east} {north},{east} {south},{west} {south},{west} {north}))")
     };
+
     // With a larger gap, the box across the antimeridian is the smaller of the two readings.
     if west - east > 180.0 {
         let halves = format!("MULTIPOLYGON({},{})", ring(west, 180.0), ring(-180.0, east));

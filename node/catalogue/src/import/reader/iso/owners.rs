@@ -54,6 +54,7 @@ impl Owners {
             }
             return Ok(());
         }
+
         let unused = self.wanted.iter().filter(|(folded, _)| !self.matched.contains(*folded));
         let unused: Vec<&str> = unused.map(|(_, name)| name.as_str()).collect();
         if self.matched.is_empty() {
