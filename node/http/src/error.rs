@@ -626,11 +626,13 @@ pub(crate) async fn explain(request: Request, next: Next) -> Response {
     if !(status.is_client_error() || status.is_server_error()) || is_explained(&response) {
         return response;
     }
+
     let mut refusal = Kind::of_status(status);
     if matches!(status, StatusCode::NOT_FOUND | StatusCode::METHOD_NOT_ALLOWED) {
         let shown: String = path.chars().take(200).collect();
         refusal.problem.detail = format!("{}: {method} {shown}", refusal.problem.detail);
     }
+
     let mut explained = refusal.into_response();
     for (name, value) in response.headers() {
         if name != CONTENT_TYPE && name != axum::http::header::CONTENT_LENGTH {

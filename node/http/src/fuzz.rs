@@ -70,6 +70,7 @@ pub fn http_headers(data: &[u8]) {
     {
         headers.insert(name, value.clone());
     }
+
     drop(rdf::negotiate(&headers, None));
     conditional::fuzz(&headers);
     let precondition = request::preconditions::read(&headers);
@@ -77,6 +78,7 @@ pub fn http_headers(data: &[u8]) {
     assert!(request::preconditions::refuse_any(&headers).is_err(), "a precondition is ignored");
     media_type(&headers);
     drop(imports::format_and_base(&mut Parameters::default(), &headers));
+
     let access = Access::new("hemlig", "token".into(), Vec::new());
     let text = value.to_str().unwrap_or_default();
     assert_eq!(access.authenticate(&headers).is_ok(), carries(text, "hemlig"));

@@ -61,12 +61,14 @@ pub(crate) async fn post(app: App, request: Request) -> ApiResult<Response> {
             "connect without an Origin header, or read the same data from /api/v1",
         ));
     }
+
     let message = read_message(&parts, body).await?;
     let server = Server::for_this_request(PublicAddress::from_parts(&parts, &app), app);
     // The middleware has checked the host against the node's own names, which rmcp does not know.
     parts.headers.insert(HOST, HeaderValue::from_static("localhost"));
     // rmcp requires that clients accept event streams, but this server never sends one.
     parts.headers.insert(ACCEPT, HeaderValue::from_static("application/json, text/event-stream"));
+
     let config = StreamableHttpServerConfig::default()
         .with_legacy_session_mode(false)
         .with_json_response(true);

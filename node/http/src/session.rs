@@ -211,6 +211,7 @@ impl<Workspace: Default> Sessions<Workspace> {
         let secret = Secret::new()?;
         let csrf_token = Secret::new()?;
         let mut state = self.lock_at(now);
+
         if state.open.len() >= SESSIONS_MAX {
             let idlest = state.open.iter().min_by_key(|(_, session)| {
                 let all = state.open.values();
@@ -221,6 +222,7 @@ impl<Workspace: Default> Sessions<Workspace> {
                 state.open.remove(&key);
             }
         }
+
         let session = Session {
             csrf_token,
             credential,

@@ -258,5 +258,6 @@ pub fn citation_text(
         Language::English => ("Data set", "edition of"),
     };
     let agency = summary.publisher_name();
+
     format!("{agency} ({year}). {title} [{kind}]. {name}, {version} {day}. {link}")
 }

@@ -131,6 +131,7 @@ pub(crate) async fn combined_rows(
         return Err(ApiError::bad_request("_as applies only to a comparison", hint));
     }
     refuse_file_parameters(&mut question)?;
+
     let combined = app.combined_if(&id, &question.conditions()?).await?;
     let found = Arc::clone(&combined).into();
     let mut response = Box::pin(rows::respond(app, found, question, options, &here, parts)).await?;

@@ -126,6 +126,7 @@ pub(crate) async fn motion(
     let dry_run = parameters.flag("dry_run")?;
     let new: NewMotion = sent(parameters, &headers, stream).await?;
     let council = app.council()?;
+
     if dry_run {
         let preview = move || {
             with_warnings(&council, council.foresee_motion(new, now())?, MotionOutcomes::default())
@@ -164,6 +165,7 @@ pub(crate) async fn vote(
     let dry_run = parameters.flag("dry_run")?;
     let new: NewVote = sent(parameters, &headers, stream).await?;
     let council = app.council()?;
+
     if dry_run {
         let preview = move || {
             with_warnings(&council, council.foresee_vote(&new, now())?, MotionOutcomes::default())
@@ -232,6 +234,7 @@ pub(crate) async fn resignation(
     let dry_run = parameters.flag("dry_run")?;
     let new: NewResignation = json_body_or_default(parameters, &headers, stream).await?;
     let council = app.council()?;
+
     let mut more = MotionOutcomes::default();
     let reader = council.clone();
     let warnings = blocking(move || reader.consequences_of_resigning()).await?;

@@ -135,6 +135,7 @@ pub(crate) async fn dataset(
         Ok((dataset.with_urls(&app.index, &here)?, dataset))
     })
     .await?;
+
     let changed = || ApiError::new(Kind::Precondition, "the dataset has changed", "omit If-Match");
     let is_current = check_file_conditions(&mut headers, &dataset.tag, changed)?;
     let validators = [(ETAG, dataset.tag)];

@@ -61,6 +61,7 @@ pub(crate) async fn events(
     let requested: Option<u64> = parameters.parsed("after", "an event number")?;
     parameters.finish()?;
     let after = last_event_id(&headers)?.or(requested);
+
     let permit = RequestContext::here().map(|context| {
         context.limits.followers.take(context.client, 1).ok_or_else(|| {
             ApiError::unavailable(
@@ -70,6 +71,7 @@ pub(crate) async fn events(
         })
     });
     let permit = permit.transpose()?;
+
     // Subscribing before the first read ensures that no change is missed.
     let live = app.index.live();
     let EventBatch { events, through, more } = EventBatch::read(&app, after).await?;

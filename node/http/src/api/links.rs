@@ -53,11 +53,13 @@ fn list(
         Some(true) => links.listed_list(),
         Some(false) => links.own_list(),
     };
+
     // A listed file goes at its first failure, so its link counts as broken from then on.
     let is_broken = |state| {
         state == LinkState::Gone || (state == LinkState::Failing && of_listed == Some(true))
     };
     base.links.retain(|link| !only_gone || is_broken(link.state));
+
     let closed = links.closed().into_iter().filter(|link| !only_gone || link.is_gone);
     let closed = closed.map(|ClosedLink { address, dataset, successor, .. }| ClosedPxWebLink {
         address,

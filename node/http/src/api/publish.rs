@@ -171,6 +171,7 @@ impl AttachedFile {
             fields.file = Some(report.edition.file);
             return Ok(None);
         }
+
         options.dataset = fields.exists.then_some(fields.id);
         options.conforms_to.clone_from(&fields.conforms_to);
         let supplied = Supplied::uploaded(app, schema, options.language).await?;
@@ -193,6 +194,7 @@ async fn publish_fields(
         None => None,
     };
     let (mut plan, notices) = prepared.unzip();
+
     let names = core::mem::take(&mut fields.conforms_to);
     let joining = match &mut plan {
         Some(plan) => core::mem::take(&mut plan.joining),
@@ -267,11 +269,13 @@ pub(crate) async fn edit(
     let options = write_options(&mut parameters, &headers)?;
     let mut patch: Box<DatasetPatch> = sent(parameters, &headers, stream).await?;
     let id = app.publisher.own_dataset(id.parse::<DatasetName>()?).await?;
+
     let mut joining = Joining::default();
     if let Some(names) = patch.conforms_to.take() {
         joining = app.publisher.plan_joining(None, names, options.check.language).await?;
         patch.conforms_to = Some(joining.iris.clone());
     }
+
     let work = write(app.clone(), EntryChange::Patch(id, patch), options, None, joining);
     let written = run_to_completion(Box::pin(work)).await?;
     respond(app, written, TableNotices::default()).await
@@ -326,6 +330,7 @@ pub(crate) async fn withdraw(
     let reason = reason(&mut parameters)?;
     let language = parameters.language()?;
     parameters.finish()?;
+
     let name = id.parse::<DatasetName>()?;
     let precondition = preconditions::read(&headers);
     let withdraw = async move {

@@ -68,11 +68,13 @@ pub(crate) async fn remove(
     };
     let disposal = if parameters.flag("trash")? { Disposal::Trash } else { Disposal::Erase };
     parameters.finish()?;
+
     let precondition = preconditions::read(&headers);
     let remove = async move { app.publisher.remove_if(&precondition, request, disposal).await };
     let report = run_to_completion(remove).await?;
-    let mut preferences = headers.get_all("prefer").iter().filter_map(|it| it.to_str().ok());
-    Ok(if preferences.any(|it| it.contains("return=representation")) {
+
+    let mut preferences = headers.get_all("prefer").iter().filter_map(|value| value.to_str().ok());
+    Ok(if preferences.any(|value| value.contains("return=representation")) {
         Json(report).into_response()
     } else {
         StatusCode::NO_CONTENT.into_response()

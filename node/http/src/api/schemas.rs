@@ -231,9 +231,11 @@ pub(crate) async fn set(
     let dry_run = parameters.flag("dry_run")?;
     let language = parameters.language()?;
     parameters.finish()?;
+
     let bytes = body(&headers, stream, SCHEMA_BYTES_MAX).await?;
     let supplied = blocking(move || Supplied::read(&bytes, language)).await?;
     let dataset = app.publisher.own_dataset(id.parse::<DatasetName>()?).await?;
+
     let work = async move {
         let tables = supplied.tables.unwrap_or_default();
         let mut plan =
@@ -297,6 +299,7 @@ fn merge(
         let hint = format!("the file has {count} tables, and the first is _table=0");
         return Err(ApiError::bad_request("the file has no such table", hint));
     }
+
     for (schema, table) in supplied.iter_mut().zip(current.iter().skip(place)) {
         if schema.source.is_empty() {
             schema.source.clone_from(&table.source);
@@ -381,6 +384,7 @@ pub(crate) async fn preview(
     options.conforms_to = parameters.many("conforms_to");
     options.redaction = RedactParameter::read(&mut parameters)?;
     parameters.finish()?;
+
     let work = async {
         let supplied = Supplied::uploaded(&app, schema, language).await?;
         let received = files::receive(&app, upload, &headers, stream).await?;

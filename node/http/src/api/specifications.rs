@@ -131,11 +131,13 @@ pub(crate) async fn add(
             return Err(ApiError::new(Kind::BadContent, detail, HINT_API));
         }
     };
+
     let draft = SpecificationDraft { title, description, version, iris, definition };
     let publisher = app.publisher.clone();
     let added =
         run_to_completion(async move { publisher.add_specification(draft, language).await });
     let added = added.await?;
+
     let mut view = view(app, &added.id.to_string()).await?;
     view.change = added.change;
     view.warnings = added.warnings;
@@ -370,6 +372,7 @@ async fn specification_template(
 ) -> ApiResult<Response> {
     let language = parameters.language()?;
     parameters.finish()?;
+
     let specification = app.specification(&id).await?;
     let name = specification.title.replace(['/', '\\'], "-");
     let file = blocking_large(move || {
@@ -380,6 +383,7 @@ async fn specification_template(
             .and_then(|mut workbook| workbook.save_to_buffer())
             .map_err(|error| ApiError::internal(&error))
     });
+
     let headers = [
         (CONTENT_TYPE, workbook::MEDIA_TYPE.to_owned()),
         (CONTENT_DISPOSITION, attachment_disposition(&format!("{name}.xlsx"))),

@@ -97,6 +97,7 @@ impl App {
             let files = index.public_files(&record.agency(), &record.entity())?;
             Ok::<_, ApiError>(coverage.keys(record.agency(), &files))
         });
+
         let keys = keys.await?;
         if !keys.is_empty() {
             replicas.inspect(&keys, wait).await;

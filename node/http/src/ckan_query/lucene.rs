@@ -94,6 +94,7 @@ pub(crate) fn parse(text: &str) -> Result<Option<Expression>, LuceneError> {
     if text.trim_start().starts_with("{!") {
         return Err(LuceneError::LocalParameters);
     }
+
     let tokens = Lexer { chars: text.chars().peekable() }.tokens()?;
     if tokens.is_empty() {
         return Ok(None);
@@ -102,6 +103,7 @@ pub(crate) fn parse(text: &str) -> Result<Option<Expression>, LuceneError> {
     if terms > TERMS_MAX {
         return Err(LuceneError::TooManyTerms);
     }
+
     let mut parser = Parser { tokens: tokens.into_iter().peekable(), depth: 0 };
     let found = parser.disjunction(None)?;
     match parser.tokens.next() {
@@ -229,6 +231,7 @@ impl Lexer<'_> {
         while self.chars.next_if(|c| c.is_whitespace()).is_some() {}
         let closed = self.chars.next().filter(|c| matches!(c, ']' | '}'));
         let closed = closed.ok_or(LuceneError::Range)?;
+
         let value = |text: Option<String>| match text {
             None => Err(LuceneError::Range),
             Some(text) => Ok(Some(text).filter(|text| text != "*")),

@@ -107,7 +107,7 @@ impl RowStoreQuery {
     /// Converts the parameters to a table query.
     fn query(&self, names: &[String], table: &Table) -> ApiResult<Query> {
         let key_of = |name: &str| {
-            let column = names.iter().position(|one| one == name);
+            let column = names.iter().position(|known| known == name);
             let column = column.and_then(|index| table.columns().get(index));
             column.map(|column| column.key().to_owned()).ok_or_else(|| {
                 let names: String = names.join(", ").chars().take(COLUMNS_CHARS_MAX).collect();
@@ -115,6 +115,7 @@ impl RowStoreQuery {
                 ApiError::bad_request(format!("there is no column {}", shown(name)), hint)
             })
         };
+
         let sort = match &self.sort {
             Some((name, descending)) => Some((key_of(name)?, *descending)),
             None => None,
@@ -127,6 +128,7 @@ impl RowStoreQuery {
             };
             Ok(Filter { column: key_of(name)?, comparison, value: value.to_owned() })
         });
+
         let limit = self.limit.unwrap_or(ROWS).min(rows_max(table.columns().len()));
         let filters = filters.collect::<Result<_, ApiError>>()?;
         Ok(Query { filters, sort, limit, after: self.offset, ..Query::default() })

@@ -232,22 +232,24 @@ fn describe_catalogue(
     document: &mut Document<'_>,
     app: &App,
     here: &PublicAddress,
-    whole: &str,
+    catalogue_iri: &str,
 ) -> ApiResult<()> {
     let own = app.index.own();
     let profile = app.index.profile(&own)?;
     let publisher = profile_iri(&own);
     let iri = |iri: &str| Object::Iri(iri.to_owned());
-    document.say(whole, term::RDF_TYPE, iri(term::DCAT_CLASS_CATALOG));
-    document.say(whole, term::DCTERMS_PUBLISHER, iri(&publisher));
-    document.say(whole, term::FOAF_HOMEPAGE, Object::Iri(here.of("/")));
+
+    document.say(catalogue_iri, term::RDF_TYPE, iri(term::DCAT_CLASS_CATALOG));
+    document.say(catalogue_iri, term::DCTERMS_PUBLISHER, iri(&publisher));
+    document.say(catalogue_iri, term::FOAF_HOMEPAGE, Object::Iri(here.of("/")));
     for (language, title, text) in [
         ("sv", "Alla kataloger i Dela", "Det som alla myndigheter i nätverket erbjuder."),
         ("en", "All catalogues in Dela", "The data published by all agencies in the federation."),
     ] {
-        document.say(whole, term::DCTERMS_TITLE, Object::in_language(title, language));
-        document.say(whole, term::DCTERMS_DESCRIPTION, Object::in_language(text, language));
+        document.say(catalogue_iri, term::DCTERMS_TITLE, Object::in_language(title, language));
+        document.say(catalogue_iri, term::DCTERMS_DESCRIPTION, Object::in_language(text, language));
     }
+
     document.say(&publisher, term::RDF_TYPE, iri(term::FOAF_AGENT));
     document.say(&publisher, term::FOAF_NAME, Object::plain(profile.name));
     Ok(())

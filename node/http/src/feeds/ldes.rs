@@ -268,6 +268,7 @@ impl Feed {
         self.add(&stream, &format!("{TREE}view"), iri(&root, ""));
         self.add(&stream, &format!("{LDES}timestampPath"), iri(AS, "published"));
         self.add(&stream, &format!("{LDES}versionOfPath"), iri(AS, "object"));
+
         let policy = self.blank();
         self.add(&root, term::RDF_TYPE, iri(TREE, "Node"));
         self.add(&root, &format!("{LDES}retentionPolicy"), Object::Blank(policy));

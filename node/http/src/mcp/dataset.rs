@@ -164,12 +164,14 @@ fn metadata(view: &DatasetView) -> Value {
     let summary = &view.summary;
     let resource = &view.resource;
     let keywords = summary.keyword.iter().map(|keyword| keyword.text.as_str());
-    let periods = resource.temporal.iter().map(|it| json!({ "from": it.start, "to": it.end }));
+    let periods =
+        resource.temporal.iter().map(|period| json!({ "from": period.start, "to": period.end }));
     let related = view.related.iter().map(|other| {
         json!({ "relation": other.relation, "id": other.id, "title": source::text(&other.title) })
     });
     let emails: Vec<String> =
         resource.contact_point.iter().flat_map(|contact| contact.email.clone()).collect();
+
     json!({
         "kind": summary.kind,
         "description": source::text(&summary.description),
@@ -211,8 +213,10 @@ fn file(server: &Server, view: &DatasetView, file: &DataFile) -> Value {
     if view.files.len() > DETAILED_FILES_MAX {
         return json!({ "file": file.name, "tables": excerpt(tables, SECTION_BYTES_MAX) });
     }
+
     let earlier = file.editions.iter().skip(1);
-    let earlier = earlier.map(|it| json!({ "edition": it.file, "edition_date": it.issued_at }));
+    let earlier =
+        earlier.map(|older| json!({ "edition": older.file, "edition_date": older.issued_at }));
     let path = format!("/dataset/{}/file/{}", view.summary.id, url::segment(&file.name));
     let facts = json!({
         "bytes": edition.bytes,

@@ -264,11 +264,13 @@ fn join(items: &[String]) -> String {
 impl TableQuery {
     /// Returns the API's parameters for everything but paging.
     pub(super) fn parameters(&self) -> Result<Vec<Parameter>, ToolError> {
-        let filters = self.filters.iter().enumerate().map(|(place, one)| one.parameter(place));
+        let filters =
+            self.filters.iter().enumerate().map(|(place, filter)| filter.parameter(place));
         let mut all = filters.collect::<Result<Vec<_>, _>>()?;
         if !self.search.is_empty() {
             all.push(("_search".to_owned(), self.search.clone()));
         }
+
         for Grouping { column, period } in &self.group_by {
             all.push((format!("{column}__groupby"), period.clone()));
         }
@@ -281,6 +283,7 @@ impl TableQuery {
             }
             all.push((format!("{column}__{function}"), String::new()));
         }
+
         if let Some(Order { column, direction }) = &self.sort {
             all.push((format!("{column}__sort"), direction.as_deref().unwrap_or("asc").to_owned()));
         }

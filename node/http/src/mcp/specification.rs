@@ -133,10 +133,12 @@ pub(super) async fn get(server: &Server, arguments: GetArguments) -> Result<Repl
     let rows = combined.rows();
     let offset = arguments.column_offset;
     let described = blocking_query(move || table::describe(&combined, 0, offset)).await?;
+
     let population = &server.app.population_of(&found).dataset;
     let absent = found
         .absent_municipalities()
-        .map(|all| excerpt(all.iter().map(|it| it.name), SOURCES_BYTES_MAX));
+        .map(|all| excerpt(all.iter().map(|municipality| municipality.name), SOURCES_BYTES_MAX));
+
     let data = json!({
         "source": source(server, &found),
         "description": found.specification.description,

@@ -75,12 +75,14 @@ pub(super) async fn run(
     let mut query = SqlQuery::default();
     query.sql = sql;
     for NamedTable { name, fields } in tables {
-        let table = serde_json::from_value(fields.into())
-            .map_err(|it| ApiError::bad_request(it.to_string(), "see the tool's input schema"))?;
+        let table = serde_json::from_value(fields.into()).map_err(|error| {
+            ApiError::bad_request(error.to_string(), "see the tool's input schema")
+        })?;
         if query.tables.insert(name, table).is_some() {
             return Err(ToolError::invalid("two tables have the same name", "rename one"));
         }
     }
+
     let result = server.app.sql_result(query.clone(), page.needs_all_rows()).await?;
     let sources = result.sql().map_or(&[][..], |sql| &sql.sources);
     let source = json!({
@@ -89,6 +91,7 @@ pub(super) async fn run(
         "api_url": server.here.of(&link(paths::SQL, &query, &[])),
     });
     let source = merge(source, rows::csv_urls(server, &result, paths::SQL, &query.parameters()));
+
     let (request, conditions) = page.request(&result, page.parameters()?, None)?;
     let is_partial = result.is_partial();
     let reply = blocking_query(move || rows::read(&result, &request, &conditions))

@@ -260,6 +260,7 @@ fn column(field: &Field, schema: &ColumnSchema, status: Status) -> Value {
         None => "not stated",
     };
     let units = meaning.units.iter().map(|(value, unit)| json!({ "value": value, "unit": unit }));
+
     let mut described = heading(field);
     for (name, value) in [
         ("title", json!(column.title())),

@@ -36,6 +36,7 @@ pub(crate) async fn mark_public_text(mut request: Request, next: Next) -> Respon
         request.headers_mut().remove(RANGE);
     }
     let is_plain_read = request.method() == Method::GET && !request.headers().contains_key(RANGE);
+
     let mut response = next.run(request).await;
     let header = |name| response.headers().get(name).and_then(|value| value.to_str().ok());
     let is_private = header(CACHE_CONTROL) == Some("no-store");

@@ -28,12 +28,15 @@ pub(crate) async fn trace(State(app): State<App>, mut request: Request, next: Ne
         known @ ("GET" | "HEAD" | "POST" | "DELETE" | "OPTIONS") => known.to_owned(),
         _ => "other".to_owned(),
     };
+
     let value = HeaderValue::from(number);
     request.headers_mut().insert(X_REQUEST_ID, value.clone());
     let span = tracing::debug_span!("request", request.id = number, %method, %path);
+
     let begun = Instant::now();
     let mut response = next.run(request).instrument(span.clone()).await;
     let took = begun.elapsed();
+
     let status = response.status().as_u16();
     span.in_scope(|| {
         tracing::debug!(status, duration_ms = took.as_secs_f64() * 1e3, "handled a request");

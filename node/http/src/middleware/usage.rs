@@ -114,27 +114,32 @@ impl Visitor {
 /// Middleware that counts the use that a handler has recorded.
 pub async fn count(State(app): State<App>, request: Request, next: Next) -> Response {
     let kind = Visitor::of(request.method(), request.headers());
-    let (Some(counting), true) = (app.usage_counter.clone(), kind != Visitor::Uncounted) else {
+    if kind == Visitor::Uncounted {
+        return next.run(request).await;
+    }
+    let Some(counter) = app.usage_counter.clone() else {
         return next.run(request).await;
     };
+
     let recorder = UsageRecorder::default();
     let response = RECORDER.scope(recorder.clone(), next.run(request)).await;
-    let is_answered = matches!(response.status(), StatusCode::OK | StatusCode::PARTIAL_CONTENT);
+    if !matches!(response.status(), StatusCode::OK | StatusCode::PARTIAL_CONTENT) {
+        return response;
+    }
     let client = RequestContext::here().map(|context| context.client);
-    let (Some(used), true, Some(Client::Network(visitor))) =
-        (recorder.0.get(), is_answered, client)
-    else {
+    let (Some(used), Some(Client::Network(visitor))) = (recorder.0.get(), client) else {
         return response;
     };
+
     match used {
         Use::Of(_, UsageKind::Opened) if kind == Visitor::Program => {}
         Use::Of(dataset, way) => {
-            if counting.used(*dataset, *way, visitor, now()) {
+            if counter.used(*dataset, *way, visitor, now()) {
                 app.metrics.used(way.name());
             }
         }
         Use::FailedSearch(words) if kind == Visitor::Person => {
-            counting.searched_in_vain(words, visitor, now());
+            counter.searched_in_vain(words, visitor, now());
         }
         Use::FailedSearch(_) => {}
     }

@@ -74,6 +74,7 @@ async fn relay(handshake: Server, socket: Upgraded, pipe: DuplexStream) -> Resul
     socket.set_max_frame_size(MESSAGE_BYTES_MAX);
     let (mut sender, mut receiver) = socket.finish();
     let (mut from_node, mut to_node) = tokio::io::split(pipe);
+
     let receiving = async {
         let mut message = Vec::new();
         loop {
@@ -92,6 +93,7 @@ async fn relay(handshake: Server, socket: Upgraded, pipe: DuplexStream) -> Resul
             sender.flush().await?;
         }
     };
+
     tokio::select! {
         ended = receiving => ended,
         ended = sending => ended,

@@ -181,6 +181,7 @@ impl NotesQuery {
         for kind in &kinds {
             word("kind", kind, &NoteKind::ALL.map(|kind| (kind.name(), ())))?;
         }
+
         let search = SearchRequest {
             words: parameters.one("q")?.unwrap_or_default(),
             matching: Matching::Most,
@@ -191,6 +192,7 @@ impl NotesQuery {
             after: parameters.one("after")?,
             ..SearchRequest::default()
         };
+
         let states = RequestState::ALL.map(|state| (state.name(), state));
         let state = parameters.word("state", &states)?;
         let is_unanswered = parameters.flag("unanswered")?;

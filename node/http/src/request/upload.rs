@@ -31,11 +31,13 @@ pub async fn write<E: std::error::Error + 'static>(
         return Err(UploadError::TooLarge.into());
     }
     files.demand_room(declared).map_err(UploadError::Disk)?;
+
     let draft = files.draft();
     let mut file = blocking(move || Receiving::new(draft)).await.map_err(UploadError::Disk)?;
     let mut batches = core::pin::pin!(
         pieces.map(|piece| piece.map_err(|error| body_error(&error))).ready_chunks(CHUNKS_AT_ONCE)
     );
+
     let mut bytes = 0;
     while let Some(batch) = batches.next().await {
         let batch: Vec<Bytes> = batch.into_iter().collect::<ApiResult<_>>()?;

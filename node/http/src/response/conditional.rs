@@ -152,6 +152,7 @@ impl Version {
         if is_current {
             *response.status_mut() = StatusCode::NOT_MODIFIED;
         }
+
         let mut set = |name, value: &str| set_header(&mut response, name, value);
         set(CONTENT_TYPE, media_type);
         set(ETAG, &tag);

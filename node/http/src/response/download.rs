@@ -155,6 +155,7 @@ pub(crate) async fn spooled(
 ) -> ApiResult<Response> {
     let watchdog = Watchdog { files, cancelled: stop.child_token() };
     let _cancel_on_drop = watchdog.cancelled.clone().drop_guard();
+
     let work = move || {
         let failed = |error: io::Error| watchdog.explain(&error);
         watchdog.check()?;
@@ -165,6 +166,7 @@ pub(crate) async fn spooled(
         Ok::<_, ApiError>((file, bytes, permit))
     };
     let (file, bytes, permit) = spawn_blocking(work).await??;
+
     let chunks = ReaderStream::with_capacity(tokio::fs::File::from_std(file), READ_BYTES);
     // The permit limits the disk space of temporary files until they are sent.
     let chunks = chunks.map(move |chunk| {

@@ -44,6 +44,7 @@ impl Selection {
             let length = [(CONTENT_RANGE, format!("bytes */{}", self.bytes))];
             return (StatusCode::RANGE_NOT_SATISFIABLE, length).into_response();
         };
+
         let headers = [
             (CONTENT_TYPE, media_type.to_string()),
             (ACCEPT_RANGES, "bytes".to_owned()),

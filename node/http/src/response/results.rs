@@ -106,6 +106,7 @@ impl ResultCache {
         };
         let stored =
             Arc::new(Stored { tag: Version::of("result").with(&body).entity_tag(), parts, body });
+
         let mut entries = self.0.lock();
         entries.running.remove(&key);
         if stored.parts.status == StatusCode::OK

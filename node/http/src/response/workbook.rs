@@ -111,6 +111,7 @@ impl<'w> WorkbookWriter<'w> {
         for field in &writer.fields {
             check_length(field, field.key())?;
         }
+
         writer.start().map_err(|error| explain(watchdog, &error))?;
         let about = about_sheet(cursor, source, language);
         writer.workbook.push_worksheet(about.map_err(|error| ApiError::internal(&error))?);
@@ -121,6 +122,7 @@ impl<'w> WorkbookWriter<'w> {
         // A fixed date instead of the clock, so that the same rows always give the same bytes.
         let created = ExcelDateTime::from_ymd(2000, 1, 1)?;
         self.workbook.set_properties(&DocProperties::new().set_creation_datetime(&created));
+
         let sheet = match self.watchdog {
             Some(watchdog) => self
                 .workbook
@@ -129,6 +131,7 @@ impl<'w> WorkbookWriter<'w> {
             None => self.workbook.add_worksheet(),
         };
         sheet.set_name("Data")?.set_freeze_panes(1, 0)?;
+
         let bold = Format::new().set_bold();
         for (column, field) in (0..COLUMNS_MAX).zip(&self.fields) {
             if let Some(format) = number_format(field) {
@@ -303,6 +306,7 @@ fn about_sheet(
         let facts = facts.into_iter().flatten().collect::<Vec<_>>().join("; ");
         (!facts.is_empty()).then(|| (COLUMN.text(language), format!("{}: {facts}", column.key())))
     });
+
     let text = Format::new().set_text_wrap().set_align(FormatAlign::Top);
     let bold = text.clone().set_bold();
     let mut sheet = Worksheet::new();

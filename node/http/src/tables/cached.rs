@@ -38,6 +38,7 @@ impl App {
     ) -> Response {
         // The computation builds a table that is not ready, and explains one that may not be read.
         let Ok(Some(state)) = self.state_of(subject.clone()).await else { return compute.await };
+
         let key = inputs.with(&state).entity_tag();
         let app = self.clone();
         let checked = async move {

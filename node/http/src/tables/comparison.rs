@@ -103,6 +103,7 @@ impl App {
             file: Some(chosen.file.clone()).filter(|name| !name.is_empty()),
             ..TableRequest::default()
         };
+
         let mut method = Method { compared_as, similar_to, chosen, population: None };
         if method.needs_population()
             && let Some(dataset) = self.population_dataset(&method.chosen).await?

@@ -58,6 +58,7 @@ impl App {
         let named = shared.named;
         let file = shared.edition.file;
         let bytes = shared.edition.bytes;
+
         blocking(move || {
             Ok::<_, CacheError>(if own.condition(&file) == Condition::Intact {
                 own.find(&file)

@@ -70,15 +70,18 @@ async fn find_or_write(
     if let Some(file) = find(exports.clone()).await? {
         return Ok(file);
     }
+
     let lock = download.app.export_writers.acquire(key.into()).await;
     if let Some(file) = find(exports.clone()).await? {
         return Ok(file);
     }
+
     // A small table does not wait for other clients' large downloads.
     let this = Arc::clone(download);
     let download = Arc::clone(download);
     let small = blocking_query(move || this.write_if_small()).await?;
     let permit = if small.is_some() { None } else { wait_for_download().await? };
+
     // The work continues if the client disconnects, so that its next attempt finds the file.
     let written = spawn_blocking(move || {
         let _held = (lock, permit);
@@ -104,6 +107,7 @@ fn write(
         // Other exports are evicted to make room, since they can be written again.
         watchdog.files.shrink_exports(0).map_err(failed)?;
     }
+
     let draft = exports.draft(key).map_err(failed)?;
     let file = File::create(draft.path()).map_err(failed)?;
     let mut out = ChecksumWriter::new(watchdog.watch(&file));

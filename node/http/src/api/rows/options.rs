@@ -43,6 +43,7 @@ impl RowOptions {
         let allowed: Vec<_> =
             FORMATS.into_iter().filter(|(name, _)| name.starts_with(extension)).collect();
         let default = allowed.first().and_then(|(_, format)| *format);
+
         let mut question = TableRequest::read(uri.query().unwrap_or_default())?;
         let options = question.options(|given| {
             let escapes_formulas = given.flag(ESCAPE_FORMULAS)?;

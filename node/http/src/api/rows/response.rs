@@ -157,6 +157,7 @@ async fn respond_with_download(
     if is_whole && download.format == PARQUET {
         return Ok(summary.add_to(export_file::parquet(download, parts).await?, &paging));
     }
+
     let metadata = serde_json::json!([download.source.metadata(), download.language.tag()]);
     let tag = entity_tag(&download.table, &parts, &metadata.to_string());
     let is_text_file = parts.uri.path().contains("/rows.") && download.format.is_text();
@@ -167,6 +168,7 @@ async fn respond_with_download(
     {
         return Ok(summary.add_to(response, &paging));
     }
+
     let response = async { Ok(summary.add_to(download.respond(&parts).await?, &paging)) };
     unless_current(tag, &parts, Box::pin(response)).await
 }

@@ -113,6 +113,7 @@ fn guide(definition: &Definition, about: &str, language: Language) -> Result<Wor
         sheet.set_column_width(place, width)?;
     }
     write_row(&mut sheet, 0, &GUIDE_HEADER.map(|name| name.text(language)))?;
+
     let mut row = 0;
     for term in &definition.columns {
         row += 1;
@@ -121,6 +122,7 @@ fn guide(definition: &Definition, about: &str, language: Language) -> Result<Wor
         let text = texts.collect::<Vec<_>>().join("\n");
         write_row(&mut sheet, row, &[&term.name, required, &notation(term, language), &text])?;
     }
+
     let label = words("(specifikation)", "(specification)").text(language);
     write_row(&mut sheet, row + 1, &[label, "", "", about])?;
     Ok(sheet)
@@ -145,6 +147,7 @@ fn notation(term: &Term, language: Language) -> String {
         (Kind::Geometry, _) => words("GeoJSON eller WKT", "GeoJSON or WKT"),
         _ => words("text", "text"),
     };
+
     let unit = term.unit.iter().map(|unit| format!("({unit})"));
     let minimum = term.constraints.minimum.iter().map(|least| format!("≥ {least}"));
     let maximum = term.constraints.maximum.iter().map(|most| format!("≤ {most}"));

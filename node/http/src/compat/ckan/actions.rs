@@ -403,6 +403,7 @@ impl Context<'_> {
     fn package_autocomplete(&self, arguments: &Arguments) -> ActionResult {
         let q = arguments.required("q")?;
         let limit = arguments.natural("limit")?.unwrap_or(10).min(LIMIT_MAX);
+
         let begins = Condition::Any(vec![
             Condition::Begins(Term::Package, q.to_lowercase()),
             Condition::Beginning { text: q.clone(), in_title: true },
@@ -410,6 +411,7 @@ impl Context<'_> {
         let mut selection = select(Condition::All(vec![packages(), begins]), 0, limit);
         selection.order = vec![Order { key: Key::Score, descending: true }];
         let found = self.index.entries(&selection)?.entries;
+
         let shown = found.iter().map(|entry| self.package(entry)).map(|package| {
             let by_name = package.name.contains(&q.to_lowercase());
             let displayed = if by_name {
@@ -445,19 +447,24 @@ impl Context<'_> {
         let chosen = arguments.list("organizations")?;
         let q = arguments.text("q")?.unwrap_or_default().to_lowercase();
         let has_type = arguments.text("type")?.is_none_or(|kind| kind == "organization");
+
         let mut found = self.organizations()?;
-        found.retain(|one| {
+        found.retain(|organization| {
             has_type
-                && (chosen.is_empty() || chosen.contains(&one.brief.name))
-                && contains(&q, &one.brief.name, &one.brief.title)
+                && (chosen.is_empty() || chosen.contains(&organization.brief.name))
+                && contains(&q, &organization.brief.name, &organization.brief.title)
         });
-        sort(&mut found, arguments, |one| (&one.brief.name, &one.brief.title, one.package_count))?;
+        sort(&mut found, arguments, |organization| {
+            (&organization.brief.name, &organization.brief.title, organization.package_count)
+        })?;
+
         let page = found.into_iter().skip(offset).take(limit);
         if all_fields {
-            let in_full: Result<Vec<_>, _> = page.map(|one| trimmed(&one, arguments)).collect();
+            let in_full: Result<Vec<_>, _> =
+                page.map(|organization| trimmed(&organization, arguments)).collect();
             return to_json(&in_full?);
         }
-        to_json(&page.map(|one| one.brief.name).collect::<Vec<_>>())
+        to_json(&page.map(|organization| organization.brief.name).collect::<Vec<_>>())
     }
 
     /// Returns all agencies and listed publishers, each with its number of datasets.
@@ -499,25 +506,29 @@ impl Context<'_> {
         let q = arguments.text("q")?.unwrap_or_default().to_lowercase();
         let limit = arguments.natural("limit")?.filter(|limit| *limit > 0).unwrap_or(THEMES.len());
         let offset = arguments.natural("offset")?.unwrap_or(0);
+
         let counts = self.index.values(packages(), Term::Theme)?;
         let count = |code: &str| {
             counts.iter().find(|(value, _)| value == code).map_or(0, |(_, count)| *count)
         };
         let all = THEMES.iter().map(|theme| GroupInFull::new(theme, count(theme.code)));
         let has_type = arguments.text("type")?.is_none_or(|kind| kind == "group");
+
         let mut found: Vec<GroupInFull> = all
-            .filter(|one| has_type && (chosen.is_empty() || chosen.contains(&one.group.name)))
-            .filter(|one| contains(&q, &one.group.name, &one.group.title))
+            .filter(|listed| has_type && (chosen.is_empty() || chosen.contains(&listed.group.name)))
+            .filter(|listed| contains(&q, &listed.group.name, &listed.group.title))
             .collect();
-        sort(&mut found, arguments, |one| {
-            (one.group.name.as_str(), one.group.title.as_str(), one.package_count)
+        sort(&mut found, arguments, |listed| {
+            (listed.group.name.as_str(), listed.group.title.as_str(), listed.package_count)
         })?;
+
         let page = found.into_iter().skip(offset).take(limit);
         if arguments.flag("all_fields", false)? {
-            let in_full: Result<Vec<_>, _> = page.map(|one| trimmed(&one, arguments)).collect();
+            let in_full: Result<Vec<_>, _> =
+                page.map(|listed| trimmed(&listed, arguments)).collect();
             return to_json(&in_full?);
         }
-        to_json(&page.map(|one| one.group.name).collect::<Vec<_>>())
+        to_json(&page.map(|listed| listed.group.name).collect::<Vec<_>>())
     }
 
     fn group_show(&self, arguments: &Arguments) -> ActionResult {

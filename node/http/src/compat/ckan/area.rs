@@ -18,6 +18,7 @@ pub(super) fn read(arguments: &Arguments) -> Result<Vec<Bounds>, Failure> {
     if extras.is_none() && arguments.value("extras").is_some() {
         return Err(Failure::Query("extras must be a JSON object".to_owned()));
     }
+
     let mut given = arguments.value(NAME);
     for (name, value) in extras.iter().flatten() {
         match name.as_str() {
@@ -32,6 +33,7 @@ pub(super) fn read(arguments: &Arguments) -> Result<Vec<Bounds>, Failure> {
             }
         }
     }
+
     let Some(value) = given else { return Ok(Vec::new()) };
     parse(value).ok_or_else(|| {
         Failure::Query(format!(
@@ -43,7 +45,7 @@ pub(super) fn read(arguments: &Arguments) -> Result<Vec<Bounds>, Failure> {
 }
 
 fn parse(value: &Value) -> Option<Vec<Bounds>> {
-    let number = |text: &str| text.trim().parse::<f64>().ok().filter(|it| it.is_finite());
+    let number = |text: &str| text.trim().parse::<f64>().ok().filter(|parsed| parsed.is_finite());
     let numbers: Vec<f64> = match value {
         Value::Array(parts) => {
             parts.iter().map(|part| number(&as_text(part))).collect::<Option<_>>()?
@@ -54,6 +56,7 @@ fn parse(value: &Value) -> Option<Vec<Bounds>> {
     if south > north || south < -90.0 || north > 90.0 {
         return None;
     }
+
     let between = |west, east| Bounds { west, south, east, north };
     if east - west >= 360.0 {
         return Some(vec![between(-180.0, 180.0)]);

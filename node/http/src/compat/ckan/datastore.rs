@@ -59,13 +59,14 @@ pub(super) async fn table(
             let files = context.files(&entry)?;
             let file = context.files_by_url(&entry, &files).remove(&resource.url);
             let file = file.filter(|file| file.has_table());
-            let nothing =
+            let no_table =
                 || Failure::NotFound(format!("Resource \"{}\" has no table.", shown(&id)));
-            Ok((entry.id, file.ok_or_else(nothing)?.name.clone()))
+            Ok((entry.id, file.ok_or_else(no_table)?.name.clone()))
         });
         Ok::<_, core::convert::Infallible>(found)
     };
     let (dataset, file) = blocking(find).await??;
+
     let edition = filters::pin(arguments, EDITION)?.map(|hash| (EDITION.to_owned(), hash));
     let question = TableRequest { file: Some(file), table: None, rest: Vec::from_iter(edition) };
     let table = app.find_file_table(DatasetName::Id(dataset), &question).await?;

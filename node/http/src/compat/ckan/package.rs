@@ -194,6 +194,7 @@ impl PackageResource {
         let format = format.map_or_default(|format| format.label);
         let is_service = !form.access_service.is_empty() || SERVICES.contains(&format.as_str());
         let day = |raw: &Option<String>| raw.as_deref().and_then(vocabulary::moment);
+
         Self {
             id,
             package_id: ckan::uuid(entry.id.as_bytes()),
@@ -226,6 +227,7 @@ fn resources(entry: &Entry) -> Vec<PackageResource> {
     let all = forms.flat_map(|form| {
         data_urls(form).into_iter().enumerate().map(move |(index, url)| (form, index, url))
     });
+
     for (form, index, url) in all.take(RESOURCES_MAX) {
         let name = if index == 0 { form.iri.as_deref().unwrap_or(&url) } else { &url };
         // The URL of a shared file differs between nodes, so its id is derived from the file name

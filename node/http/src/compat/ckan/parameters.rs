@@ -90,12 +90,13 @@ pub(super) fn check(action: Action, arguments: &Arguments) -> Result<(), Failure
 
 /// Rejects the arguments that are not in a space-separated list and could change the result.
 pub(super) fn check_among(accepted: &str, arguments: &Arguments) -> Result<(), Failure> {
-    let is_accepted = |name: &str| accepted.split(' ').any(|one| one == name);
+    let is_accepted = |name: &str| accepted.split(' ').any(|known| known == name);
     for flag in ONLY_FALSE {
         if !is_accepted(flag) && arguments.flag(flag, false)? {
             return Err(Failure::Validation(flag, "Not supported by this action".to_owned()));
         }
     }
+
     let unknown = arguments.given().map(|(name, _)| name).filter(|name| {
         !is_accepted(name) && !WITHOUT_EFFECT.contains(name) && !ONLY_FALSE.contains(name)
     });
@@ -103,6 +104,7 @@ pub(super) fn check_among(accepted: &str, arguments: &Arguments) -> Result<(), F
     if unknown.is_empty() {
         return Ok(());
     }
+
     let why = format!(
         "Invalid parameters: [{}]; the supported parameters are [{}]",
         unknown.join(", "),

@@ -121,6 +121,7 @@ impl ResourceSearch {
         if pairs.len() > TERMS_MAX {
             return Err(Failure::Validation("query", format!("More than {TERMS_MAX} terms")));
         }
+
         let order_by = arguments.text("order_by")?;
         if let Some(field) = order_by.as_deref()
             && !TEXTS.contains(&field)
@@ -129,6 +130,7 @@ impl ResourceSearch {
         {
             return Err(Failure::Validation("order_by", unknown(field)));
         }
+
         Ok(Self {
             terms: pairs.iter().map(|pair| Term::parse(pair)).collect::<Result<_, _>>()?,
             order_by,
@@ -145,6 +147,7 @@ impl ResourceSearch {
         if !self.terms.iter().all(|term| term.matches(&fields)) {
             return Ok(());
         }
+
         self.count += 1;
         let key = match &self.order_by {
             Some(field) => {
@@ -154,6 +157,7 @@ impl ResourceSearch {
             None if self.count <= self.offset || self.kept.len() >= self.limit => return Ok(()),
             None => SortValue::default(),
         };
+
         let json = to_json(resource)?;
         self.bytes += json.len();
         self.kept.push((key, json));

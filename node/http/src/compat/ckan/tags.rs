@@ -25,6 +25,7 @@ impl Context<'_> {
         if arguments.value("vocabulary_id").is_some() {
             return Ok((0, Vec::new()));
         }
+
         let tags = self.index.values(packages(), Term::Tag)?;
         let mut tags: Vec<String> = tags.into_iter().map(|(tag, _)| tag).collect();
         tags.retain(|tag| {

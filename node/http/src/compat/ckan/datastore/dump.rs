@@ -76,16 +76,19 @@ async fn find_and_write(
     if arguments.value("callback").is_some() {
         return Err(Failure::BadRequest("callback is not supported for a dump".to_owned()));
     }
+
     let table = super::table(app, address, id.clone(), &arguments).await?;
     let name = arguments.text("format")?.unwrap_or_else(|| "csv".to_owned());
     let known = FORMATS.into_iter().find(|(_, known, _)| *known == name);
     let (format, extension, media_type) = known.ok_or_else(|| {
         Failure::Validation("format", format!("{} is not one of csv, tsv, json, xml", shown(&name)))
     })?;
+
     let is_distinct = arguments.flag("distinct", false)?;
     let open = move || Ok::<_, Infallible>(select(&table, &arguments, format));
     let opened = if is_distinct { blocking_large(open).await } else { blocking_query(open).await };
     let (export, reader, facts) = opened??;
+
     let headers = [
         (CONTENT_TYPE, media_type.to_owned()),
         (CONTENT_DISPOSITION, attachment_disposition(&format!("{id}.{extension}"))),

@@ -118,6 +118,7 @@ pub(super) fn xml(fields: &[Field<'_>]) -> Layout {
     let are_ids = are_ids(fields);
     let names = element_names(fields);
     let name_bytes = names.iter().map(|name| 2 * name.len()).sum();
+
     let row = move |batch: &Batch, row: usize, out: &mut Vec<u8>| -> io::Result<()> {
         if has_id {
             write!(out, "<row _id=\"{}\">", id(batch, row))?;
@@ -133,6 +134,7 @@ pub(super) fn xml(fields: &[Field<'_>]) -> Layout {
         }
         out.write_all(b"</row>\n")
     };
+
     let opening = b"<data xmlns:xsi=\"http://www.w3.org/2001/XMLSchema-instance\">\n".to_vec();
     Layout { opening, closing: "</data>\n", name_bytes, ..Layout::lines(row) }
 }

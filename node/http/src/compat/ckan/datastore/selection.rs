@@ -47,6 +47,7 @@ impl<'t> RowSelection<'t> {
         let is_distinct = arguments.flag("distinct", false)?
             && !fields.iter().any(|field| matches!(field, Field::Id));
         let words = word_query(arguments)?;
+
         let answer = answer(table, arguments, &words, &condition, &fields)?;
         let mut rows = answer.cursor.listed_rows().unwrap_or_else(|| table.numbered_rows(None));
         let left_out = left_out(table, &words, &condition, &rows);
@@ -54,6 +55,7 @@ impl<'t> RowSelection<'t> {
         if is_distinct {
             rows = distinct(&answer, &rows, &fields, &keys)?;
         }
+
         let id_descends = match keys.first() {
             _ if is_distinct || outline.column(ID).is_some() => None,
             None => Some(false),
@@ -126,6 +128,7 @@ fn fields<'t>(table: &'t Table, arguments: &Arguments) -> Result<Vec<Field<'t>>,
         let columns = table.columns().iter().map(Field::Column);
         return Ok(has_ids.then_some(Field::Id).into_iter().chain(columns).collect());
     }
+
     let mut fields = Vec::new();
     for (index, run) in names.split(|name| has_ids && name == ID).enumerate() {
         if index > 0 {
@@ -146,10 +149,12 @@ fn word_query(arguments: &Arguments) -> Result<Query, Failure> {
     if !arguments.flag("plain", true)? {
         return Err(Failure::Validation("plain", "Only plain-text search is supported".to_owned()));
     }
+
     let by_column = arguments.object("q");
     let anywhere = if by_column.is_some() { None } else { arguments.text("q")? };
     let words = [anywhere, arguments.text("full_text")?];
     let search = words.into_iter().flatten().collect::<Vec<_>>().join(" ");
+
     let mut filters = Vec::new();
     for (column, value) in by_column.into_iter().flatten().filter(|(_, value)| !value.is_null()) {
         if value.is_array() || value.is_object() {
@@ -176,6 +181,7 @@ fn distinct(
     let mut names = HashSet::new();
     let columns: Vec<&str> =
         fields.iter().map(|field| field.name()).filter(|name| names.insert(*name)).collect();
+
     let mut sorted_by = keys.iter().map(|key| key.field.name());
     if let Some(name) = sorted_by.find(|name| *name != ID && !names.contains(name)) {
         let why = format!("With distinct, {} must also be in fields", shown(name));
