@@ -348,6 +348,7 @@ impl Client {
         let token = if write { Some(self.token.find(self)?) } else { None };
         query.extend(format.map(|format| ("format", format.name())));
         query.extend(base.map(|base| ("base", base)));
+
         let mut request = Request::post(self.api_url(path, &query))
             .header(header::ACCEPT, "application/json")
             .header(header::CONTENT_TYPE, media_type)
@@ -372,6 +373,7 @@ impl Client {
             node: self.node.to_string(),
             reason: error.to_string(),
         })?;
+
         if self.waiting == Waiting::Never || request.method() != Method::GET {
             return self.run(request);
         }
@@ -386,6 +388,7 @@ impl Client {
             || (request.method() == Method::PATCH && request.uri().path().ends_with("/redaction"));
         let is_stream = request.uri().path().ends_with("/api/v1/events");
         let is_prepared_first = request.extensions().get::<PreparedFirst>().is_some();
+
         let mut configured = request.with_agent(&self.agent).configure();
         if is_upload {
             configured = configured.timeout_recv_response(Some(IMPORT_TIMEOUT));
@@ -396,6 +399,7 @@ impl Client {
         } else if !is_stream {
             configured = configured.timeout_per_read(Some(READ_TIMEOUT));
         }
+
         let response = configured.run().map_err(|error| self.failure(&error))?;
         self.gaps.record(response.headers());
         match ConnectError::of_response(response.status(), response.headers()) {
@@ -466,6 +470,7 @@ impl Client {
                 return ClientError::Refused { problem: Box::new(problem), token_from };
             }
         }
+
         let node = self.node.to_string();
         let status = response.status();
         let location = response.headers().get(header::LOCATION).and_then(|to| to.to_str().ok());

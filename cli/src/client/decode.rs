@@ -117,6 +117,7 @@ impl Mismatch {
         if self.occurs_in(value) {
             candidates.insert(path.clone());
         }
+
         let fields = value.as_object().into_iter().flatten();
         let fields = fields.map(|(name, inner)| (Step::Field(name.clone()), inner));
         let elements = value.as_array().into_iter().flatten().map(|inner| (Step::Elements, inner));

@@ -43,6 +43,7 @@ impl Client {
         if offset > 0 {
             request = request.header(header::RANGE, format!("bytes={offset}-"));
         }
+
         let mut response = self.send(request, (), None)?;
         let skipped = match response.status() {
             // A proxy may ignore the range.
@@ -50,6 +51,7 @@ impl Client {
             StatusCode::PARTIAL_CONTENT if offset > 0 => 0,
             _ => return Err(self.refusal(&mut response, None)),
         };
+
         let mut body = response.into_body().into_reader();
         io::copy(&mut body.by_ref().take(skipped), &mut io::sink())
             .map_err(|error| self.broken_off(&error.into()))?;

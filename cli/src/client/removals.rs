@@ -22,6 +22,7 @@ impl Client {
         query.extend(edition.as_deref().map(|hash| ("edition", hash)));
         query.extend(flag("personal_data", is_personal_data));
         query.extend(flag("trash", to_trash));
+
         let url = self.api_url(&["datasets", dataset, "files"], &query);
         let token = self.token.find(self)?;
         let request = Request::delete(url).header("prefer", "return=representation");

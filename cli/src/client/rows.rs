@@ -148,6 +148,7 @@ impl Client {
             request = request.extension(PreparedFirst);
         }
         let response = self.download(request, None)?;
+
         let headers = response.headers();
         let total = header_text(headers, "x-total-count").and_then(|total| total.parse().ok());
         let next = header_text(headers, header::LINK.as_str()).and_then(next_offset);

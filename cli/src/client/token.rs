@@ -111,6 +111,7 @@ impl TokenSource {
         if let Some(data) = &self.data {
             return Ok(read(&data.join(FILE_NAME))?);
         }
+
         let node = client.node();
         if !node.is_loopback() {
             return Err(TokenError::NotGiven { node: node.to_string() }.into());
