@@ -421,12 +421,12 @@ impl Publisher {
         uploads: UploadPolicy,
     ) -> Result<ImportOutcome, PublishError> {
         let language = request.check.language;
-        let held = Arc::new(locked.published_entries().await?);
+        let published = Arc::new(locked.published_entries().await?);
         let withdraw = if request.adds_only {
             Withdraw::These(BTreeSet::new())
         } else if has_rows(&reading) {
             // An inventory has no rows for catalogues, services and series.
-            Withdraw::These(held.datasets())
+            Withdraw::These(published.datasets())
         } else {
             Withdraw::Missing
         };
@@ -438,15 +438,17 @@ impl Publisher {
 
         // Listed entries are not the agency's to import, even if their source is gone.
         let marks = self.blocking(|this| Ok(this.index.own_marks()?)).await?;
-        let left = self.shares.all().and(marks.entries().map(|(mark, _)| mark.entry).collect());
-        let part = ImportScope { left, withdraw, hold_new: false, uploads };
-        let mut planned = locked.plan(held, Arc::clone(&reading), part, request.dry_run).await?;
+        let listed = marks.entries().map(|(mark, _)| mark.entry).collect();
+        let left = self.shares.all().and(listed);
+        let scope = ImportScope { left, withdraw, hold_new: false, uploads };
+        let mut planned =
+            locked.plan(published, Arc::clone(&reading), scope, request.dry_run).await?;
 
         // This only adds warnings, so it runs on another core while the records are signed.
-        let private =
+        let identity_warnings =
             spawn_blocking(move || identity_numbers::warnings(&reading.statements, language));
 
-        let later = planned.report.warnings.len();
+        let plan_warning_count = planned.report.warnings.len();
         let mut about_files = file_warnings::of_import(&planned.files, request.dry_run, language);
         let trashed = planned.files.trashed_files.iter().map(|dataset| dataset.id).collect();
         about_files.extend(self.missing_warnings(trashed, language).await?);
@@ -458,7 +460,7 @@ impl Publisher {
 
         match planned.refuse_shrink() {
             Err(_) if request.allow_shrink || request.adds_only => {}
-            // A dry run reports the refusal as a warning.
+            // A dry run reports the refusal as its first warning.
             Err(shrink) if request.dry_run => {
                 planned.report.warnings.extend(messages::shrink(&shrink, language));
                 planned.report.warnings.rotate_right(1);
@@ -467,8 +469,11 @@ impl Publisher {
         }
 
         let mut outcome = locked.carry_out(planned).await?;
-        let at = outcome.base.warnings.len() - later;
-        outcome.base.warnings.splice(at..at, private.await.map_err(|_| PublishError::Stopped)?);
+
+        // The other warnings were put first, so the plan's own are still the last.
+        let position = outcome.base.warnings.len() - plan_warning_count;
+        let identity_warnings = identity_warnings.await.map_err(|_| PublishError::Stopped)?;
+        outcome.base.warnings.splice(position..position, identity_warnings);
         Ok(outcome)
     }
 
@@ -490,6 +495,7 @@ impl Publisher {
                 "use `dela import --add-only` (POST /api/v1/imports?add_only=true)",
             ));
         }
+
         let Reading { statements, account } = reading;
         refuse_errors(account.findings(), options.profile)?;
         let [only] = statements.as_slice() else {
@@ -549,11 +555,14 @@ impl Publisher {
         if described.record.agency() != self.index.own() {
             return Err(PublishError::NotOwn(id));
         }
+
         let iri = described.description.iri();
         let trashed = self.trash_warnings(id, &described.description, false, language).await?;
+
         let is_listed = move |this: &Self| Ok(this.index.own_marks()?.publisher(&id).is_some());
         // A listed dataset is excluded from later harvests, so its source does not bring it back.
         let keeper = if self.blocking(is_listed).await? { None } else { self.shares.keeper(&id) };
+
         let published = locked.send(vec![Statement::withdraw(iri, &reason)]).await?;
         let kept = keeper.map(|source| messages::kept(&source, iri, language));
         Ok(PublishReport {
@@ -593,10 +602,13 @@ impl Publisher {
         language: Language,
     ) -> Result<Vec<Finding>, PublishError> {
         let files = self.blocking(move |this| this.own_files.uploaded(&id)).await?;
-        let named =
-            (!files.is_empty()).then(|| DatasetFiles::new(id, title_of(description), files));
-        let trashed = named.map(|named| file_warnings::trashed(&named, dry_run, language));
-        Ok(trashed.into_iter().chain(self.missing_warnings(vec![id], language).await?).collect())
+        let mut warnings = Vec::new();
+        if !files.is_empty() {
+            let dataset = DatasetFiles::new(id, title_of(description), files);
+            warnings.push(file_warnings::trashed(&dataset, dry_run, language));
+        }
+        warnings.extend(self.missing_warnings(vec![id], language).await?);
+        Ok(warnings)
     }
 
     /// Fails while a restored or copied node waits for a person because of a twin. A removal needs

@@ -110,23 +110,26 @@ pub(super) fn plan_note(
     new.about = index.subjects_named(&new.about, new.kind)?;
     new.dataset =
         new.dataset.iter().map(|name| index.subject_named(name)).collect::<Result<_, _>>()?;
+
     let own = index.own();
     let mut note = compose::note(&new, &own)?;
     let id = EntityId::of(&own, &note.iri);
-    let held = index.reader().newest(&id).map_err(IndexError::from)?;
-    let held = held.filter(|record| record.kind() != RecordKind::Withdrawal);
-    if held.as_ref().is_some_and(|record| record.kind() != RecordKind::Note) {
+    let published = index.reader().newest(&id).map_err(IndexError::from)?;
+    let published = published.filter(|record| record.kind() != RecordKind::Withdrawal);
+    if published.as_ref().is_some_and(|record| record.kind() != RecordKind::Note) {
         return Err(refused(
             format!("{} is not a note", note.iri),
             "omit `iri`, or give the IRI of one of the agency's notes",
         )
         .into());
     }
-    let before = held.and_then(|record| Note::of(&record.description().ok()??));
+
+    let before = published.and_then(|record| Note::of(&record.description().ok()??));
     note.created = match before {
         Some(before) => before.created,
         None => Some(Day::of(now()).to_string()),
     };
+
     let description = note.describe().map_err(ComposeError::from)?;
     let statement = Statement::describe(RecordKind::Note, &description);
     let change = plan::change(&statement, index)?;

@@ -42,10 +42,10 @@ fn in_common(mut all: About, other: &About) -> About {
     if all.description != other.description {
         all.description = Sentence::default();
     }
-    all.period = all
-        .period
-        .zip(other.period.clone())
-        .map(|(one, other)| (one.0.min(other.0), one.1.max(other.1)));
+    all.period =
+        all.period.zip(other.period.clone()).map(|((start, end), (other_start, other_end))| {
+            (start.min(other_start), end.max(other_end))
+        });
     all
 }
 
@@ -75,7 +75,9 @@ fn follow_files(draft: &mut Draft, filled_in: &FilledIn, files: &About) -> Fille
     let (start, end) = files.period.clone().unwrap_or_default();
     let mut next = FilledIn::new();
     // A dataset without a description has its title in that place.
-    let repeats = [draft.description_sv == draft.title_sv, draft.description_en == draft.title_en];
+    let repeats_title_sv = draft.description_sv == draft.title_sv;
+    let repeats_title_en = draft.description_en == draft.title_en;
+
     for (field, new, value) in [
         ("title", next_title(&draft.title_sv, &files.title), &mut draft.title_sv),
         ("title", next_title(&draft.title_en, &files.title), &mut draft.title_en),
@@ -91,10 +93,11 @@ fn follow_files(draft: &mut Draft, filled_in: &FilledIn, files: &About) -> Fille
             }
         }
     }
-    if let [true, _] = repeats {
+
+    if repeats_title_sv {
         draft.description_sv.clone_from(&draft.title_sv);
     }
-    if let [_, true] = repeats {
+    if repeats_title_en {
         draft.description_en.clone_from(&draft.title_en);
     }
     next
@@ -103,9 +106,11 @@ fn follow_files(draft: &mut Draft, filled_in: &FilledIn, files: &About) -> Fille
 /// Gives a draft the values of another file, where it still has those of the one chosen first.
 #[doc(hidden)]
 pub fn follow_other_file(draft: &mut Draft, before: &About, after: &About) {
-    let [old, new] = [before, after].map(|about| about.period.clone().unwrap_or_default());
-    follow(&mut draft.period_start, &old.0, &new.0);
-    follow(&mut draft.period_end, &old.1, &new.1);
+    let (old_start, old_end) = before.period.clone().unwrap_or_default();
+    let (new_start, new_end) = after.period.clone().unwrap_or_default();
+    follow(&mut draft.period_start, &old_start, &new_start);
+    follow(&mut draft.period_end, &old_end, &new_end);
+
     for title in [&mut draft.title_sv, &mut draft.title_en] {
         if !title.is_empty() {
             follow(title, &before.title, &after.title);
@@ -140,6 +145,7 @@ impl Publisher {
         if draft == *existing.draft() {
             return Ok(None);
         }
+
         // A removal must also work on a full disk, so the state is stored after the publication.
         let last_fields = self.own_files.states.read(editions.dataset).last_fields.clone();
         self.own_files
@@ -162,7 +168,9 @@ impl Publisher {
             if filled_in.is_empty() || self.shares.keeper(&id).is_some() {
                 continue;
             }
-            let stated = statements.iter_mut().find(|one| one.entity(&self.index.own()) == id);
+
+            let stated =
+                statements.iter_mut().find(|statement| statement.entity(&self.index.own()) == id);
             let description = match &stated {
                 Some(statement) => Description::decode(&statement.body).ok(),
                 None => self.published_entry(&id)?.map(|(_, description)| description),
@@ -171,6 +179,7 @@ impl Publisher {
             let Some(followed) = self.follow_editions(&editions, description, &filled_in)? else {
                 continue;
             };
+
             let followed = Statement::describe(RecordKind::Dataset, &followed);
             match stated {
                 Some(statement) => *statement = followed,

@@ -47,14 +47,14 @@ impl PublishedEntries {
     /// Reads this agency's published entries. Its profile and notes are excluded, because catalogue
     /// files do not list them.
     pub(crate) fn read(index: &Index) -> Result<Self, IndexError> {
-        let mut held = BTreeMap::new();
+        let mut entries = BTreeMap::new();
         for record in index.reader().records(&index.own()) {
             let record = record?;
             if dataset_kind(record.kind()).is_some_and(|kind| kind != DatasetKind::Note) {
-                held.insert(record.entity(), (record.kind(), blake3::hash(record.body())));
+                entries.insert(record.entity(), (record.kind(), blake3::hash(record.body())));
             }
         }
-        Ok(Self(held))
+        Ok(Self(entries))
     }
 }
 
@@ -98,7 +98,7 @@ pub enum Withdraw {
     These(BTreeSet<EntityId>),
 }
 
-fn count(kinds: impl Iterator<Item = RecordKind>) -> u64 {
+fn count_datasets(kinds: impl Iterator<Item = RecordKind>) -> u64 {
     kinds.filter(|kind| *kind == RecordKind::Dataset).map(|_| 1).sum()
 }
 
@@ -124,55 +124,52 @@ pub(crate) struct ImportPlan {
 }
 
 impl ImportPlan {
-    /// Compares `reading` with the published entries, within the scope `part`.
+    /// Compares `reading` with the published entries, within `scope`.
     pub(crate) fn new(
-        held: &PublishedEntries,
+        published: &PublishedEntries,
         reading: &Reading,
-        part: &ImportScope,
+        scope: &ImportScope,
         publisher: &Publisher,
         dry_run: bool,
     ) -> Result<Self, PublishError> {
         let own = publisher.index.own();
-        let mut gone = held.0.clone();
-        gone.retain(|id, _| !part.left.contains(id));
-        let read = reading.account.report.clone();
-        let changes = Vec::new();
-        let created = 0;
-        let changed = 0;
-        let withdrawn = 0;
-        let unchanged = 0;
+        let mut missing = published.0.clone();
+        missing.retain(|id, _| !scope.left.contains(id));
+
         let mut plan = Self {
             report: ImportReport {
                 dry_run,
-                created,
-                changed,
-                withdrawn,
-                unchanged,
-                changes,
-                ..read
+                created: 0,
+                changed: 0,
+                withdrawn: 0,
+                unchanged: 0,
+                changes: Vec::new(),
+                ..reading.account.report.clone()
             },
-            datasets_before: count(gone.values().map(|(kind, _)| *kind)),
-            entries_before: gone.len(),
+            datasets_before: count_datasets(missing.values().map(|(kind, _)| *kind)),
+            entries_before: missing.len(),
             ..Self::default()
         };
 
         for entry in &reading.statements {
             let id = entry.entity(&own);
-            if part.left.contains(&id) {
+            if scope.left.contains(&id) {
                 plan.left += 1;
                 continue;
             }
-            let known = gone.remove(&id);
-            if known.is_none() && part.hold_new {
+            let known = missing.remove(&id);
+            if known.is_none() && scope.hold_new {
                 plan.held_back += 1;
                 continue;
             }
+
             plan.entries_after += 1;
             plan.datasets_after += u64::from(entry.kind == RecordKind::Dataset);
             if known.is_some_and(|known| known == (entry.kind, blake3::hash(&entry.body))) {
                 plan.report.unchanged += 1;
                 continue;
             }
+
             let change = if known.is_some() { ChangeKind::Changed } else { ChangeKind::Created };
             let files = publisher.own_files.uploaded(&id)?;
             if !files.is_empty() && ends_files(entry) {
@@ -185,10 +182,10 @@ impl ImportPlan {
             plan.add_change(change, id, entry.clone(), || (entry.kind, description_of(entry)));
         }
 
-        if let Withdraw::These(these) = &part.withdraw {
-            gone.retain(|id, _| these.contains(id));
+        if let Withdraw::These(these) = &scope.withdraw {
+            missing.retain(|id, _| these.contains(id));
         }
-        plan.withdraw(gone, part.uploads, &reading.account.private().collect(), publisher)?;
+        plan.withdraw(missing, scope.uploads, &reading.account.private().collect(), publisher)?;
         Ok(plan)
     }
 
@@ -210,12 +207,12 @@ impl ImportPlan {
     /// Withdraws entries. Uploaded files never keep a dataset that its source marks as `private`.
     fn withdraw(
         &mut self,
-        gone: BTreeMap<EntityId, (RecordKind, blake3::Hash)>,
+        missing: BTreeMap<EntityId, (RecordKind, blake3::Hash)>,
         uploads: UploadPolicy,
         private: &BTreeSet<EntityId>,
         publisher: &Publisher,
     ) -> Result<(), PublishError> {
-        for (id, (kind, _)) in gone {
+        for (id, (kind, _)) in missing {
             let Some(record) = publisher.index.reader().newest(&id)? else { continue };
             let Some(description) = description(&record)? else { continue };
             let files = publisher.own_files.uploaded(&id)?;
@@ -227,6 +224,7 @@ impl ImportPlan {
                 }
                 self.files.trashed_files.push(named);
             }
+
             self.datasets_lost += u64::from(kind == RecordKind::Dataset);
             let statement = Statement::withdraw(description.iri(), REASON);
             self.add_change(ChangeKind::Withdrawn, id, statement, || (kind, description));
@@ -241,11 +239,12 @@ impl ImportPlan {
         statement: Statement,
         about: impl FnOnce() -> (RecordKind, Description),
     ) {
-        *match change {
-            ChangeKind::Created => &mut self.report.created,
-            ChangeKind::Changed => &mut self.report.changed,
-            ChangeKind::Withdrawn => &mut self.report.withdrawn,
-        } += 1;
+        match change {
+            ChangeKind::Created => self.report.created += 1,
+            ChangeKind::Changed => self.report.changed += 1,
+            ChangeKind::Withdrawn => self.report.withdrawn += 1,
+        }
+
         if self.report.changes.len() < LISTED_MAX {
             let (kind, description) = about();
             self.report.changes.push(Change {
@@ -296,8 +295,8 @@ pub(crate) fn change(
 ) -> Result<Option<ChangeKind>, IndexError> {
     let newest = index.reader().newest(&statement.entity(&index.own()))?;
     Ok(match newest {
-        Some(held) if held.kind() == statement.kind && held.body() == statement.body => None,
-        Some(held) if held.kind() != RecordKind::Withdrawal => Some(ChangeKind::Changed),
+        Some(record) if record.kind() == statement.kind && record.body() == statement.body => None,
+        Some(record) if record.kind() != RecordKind::Withdrawal => Some(ChangeKind::Changed),
         _ => Some(ChangeKind::Created),
     })
 }

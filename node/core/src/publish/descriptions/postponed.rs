@@ -109,9 +109,9 @@ impl Withdrawals {
     pub fn open(file: PathBuf, publisher: Publisher) -> Self {
         let mut waiting = FILE.load(&file).unwrap_or_default();
         waiting.truncate(POSTPONED_MAX);
-        for one in &mut waiting {
-            if !matches!(one.state, PostponedState::Failed(_)) {
-                one.state = PostponedState::Interrupted;
+        for pending in &mut waiting {
+            if !matches!(pending.state, PostponedState::Failed(_)) {
+                pending.state = PostponedState::Interrupted;
             }
         }
         let waiting = Mutex::new(waiting);
@@ -164,8 +164,8 @@ impl Withdrawals {
         now: Timestamp,
     ) -> Result<(), PostponeError> {
         self.change(|waiting| {
-            waiting.retain(|one| one.id != id || one.state == PostponedState::Signing);
-            if waiting.iter().any(|one| one.id == id) {
+            waiting.retain(|pending| pending.id != id || pending.state == PostponedState::Signing);
+            if waiting.iter().any(|pending| pending.id == id) {
                 return Ok(());
             }
             if waiting.len() >= POSTPONED_MAX {
@@ -185,13 +185,13 @@ impl Withdrawals {
     /// Reschedules an interrupted or failed withdrawal, with a new undo period. Writes to the disk.
     pub fn resume(&self, id: &EntityId, now: Timestamp) -> Result<(), PostponeError> {
         self.change(|waiting| {
-            let stopped = waiting.iter_mut().find(|one| {
-                let state = &one.state;
-                one.id == *id
+            let stopped = waiting.iter_mut().find(|pending| {
+                let state = &pending.state;
+                pending.id == *id
                     && matches!(state, PostponedState::Interrupted | PostponedState::Failed(_))
             });
-            if let Some(one) = stopped {
-                one.state = PostponedState::Due(now.after(UNDO_WITHIN));
+            if let Some(pending) = stopped {
+                pending.state = PostponedState::Due(now.after(UNDO_WITHIN));
             }
             Ok(())
         })
@@ -202,36 +202,37 @@ impl Withdrawals {
     pub fn undo(&self, id: &EntityId) -> Result<bool, PostponeError> {
         self.change(|waiting| {
             let before = waiting.len();
-            waiting.retain(|one| one.id != *id || one.state == PostponedState::Signing);
+            waiting.retain(|pending| pending.id != *id || pending.state == PostponedState::Signing);
             Ok(waiting.len() < before)
         })
     }
 
     /// Signs the withdrawals that are due.
     pub async fn carry_out_due(&self, now: Timestamp) {
-        for one in self.take_due(now) {
-            let name = DatasetName::Id(one.id);
-            let done = self.inner.publisher.withdraw(name, one.reason, Language::English).await;
-            let state = match done {
+        for pending in self.take_due(now) {
+            let name = DatasetName::Id(pending.id);
+            let result =
+                self.inner.publisher.withdraw(name, pending.reason, Language::English).await;
+            let state = match result {
                 Ok(_)
                 | Err(PublishError::Index(
                     IndexError::Withdrawn { .. } | IndexError::NotFound(_),
                 )) => None,
                 Err(error) => {
-                    tracing::error!(dataset = %one.id, %error, "could not sign a withdrawal");
+                    tracing::error!(dataset = %pending.id, %error, "could not sign a withdrawal");
                     Some(PostponedState::Failed(error.to_string()))
                 }
             };
-            self.ended(one.id, state).await;
+            self.ended(pending.id, state).await;
         }
     }
 
     fn take_due(&self, now: Timestamp) -> Vec<Postponed> {
         let mut due = Vec::new();
-        for one in self.waiting().iter_mut() {
-            if matches!(one.state, PostponedState::Due(at) if at <= now) {
-                one.state = PostponedState::Signing;
-                due.push(one.clone());
+        for pending in self.waiting().iter_mut() {
+            if matches!(pending.state, PostponedState::Due(at) if at <= now) {
+                pending.state = PostponedState::Signing;
+                due.push(pending.clone());
             }
         }
         due
@@ -245,10 +246,10 @@ impl Withdrawals {
             // The lock is held during the write, to exclude concurrent changes.
             let mut waiting = withdrawals.inner.waiting.lock();
             match state {
-                None => waiting.retain(|one| one.id != id),
+                None => waiting.retain(|pending| pending.id != id),
                 Some(state) => {
-                    for one in waiting.iter_mut().filter(|one| one.id == id) {
-                        one.state = state.clone();
+                    for pending in waiting.iter_mut().filter(|pending| pending.id == id) {
+                        pending.state = state.clone();
                     }
                 }
             }
@@ -267,7 +268,7 @@ impl Withdrawals {
     ) {
         while !stop.is_cancelled() {
             self.carry_out_due(clock()).await;
-            let next = self.list().into_iter().filter_map(|one| match one.state {
+            let next = self.list().into_iter().filter_map(|pending| match pending.state {
                 PostponedState::Due(at) => Some(at),
                 _ => None,
             });
@@ -295,7 +296,7 @@ impl Withdrawals {
 
 /// Keeps the remaining undo periods as they were before a jump of the system clock.
 fn follow_jump(waiting: &mut [Postponed], jumps: &mut JumpDetector) {
-    jumps.adjust(waiting.iter_mut().filter_map(|one| match &mut one.state {
+    jumps.adjust(waiting.iter_mut().filter_map(|pending| match &mut pending.state {
         PostponedState::Due(at) => Some(at),
         _ => None,
     }));

@@ -128,6 +128,7 @@ impl DatasetFields {
         if self.file.is_none() && !self.conforms_to.is_empty() {
             patch.conforms_to = Some(Vec::new());
         }
+
         let edited = edit(published.unwrap_or(&self.composed), |editor| {
             match (published, self.file) {
                 (None, _) => {}
@@ -231,6 +232,7 @@ impl Publisher {
             fields.is_other_table = plan.replaces_other_table(&files);
         }
         self.blocking(move |this| this.refuse_listed(&id)).await?;
+
         let before = self.blocking(move |this| this.published_entry(&id)).await?;
         let published = before.clone();
         let resolved = self.blocking(move |this| Ok(this.resolve(change, published)));
@@ -244,11 +246,13 @@ impl Publisher {
         let compared = statement.clone();
         let change = self.blocking(move |this| Ok(plan::change(&compared, &this.index)?)).await?;
         let entry = change.is_some().then_some(statement);
+
         let mut warnings =
             Vec::from_iter(plan.as_ref().and_then(|plan| plan.file.no_table_warning(language)));
         if entry.as_ref().is_some_and(ends_files) {
             warnings.extend(self.trash_warnings(id, &description, dry_run, language).await?);
         }
+
         let mut changes = DescriptionChanges::default();
         if let Some((_, before)) = &before {
             changes = changes::between(before, &description);
@@ -257,6 +261,7 @@ impl Publisher {
             warnings.extend(losses::warnings(reduced.as_slice(), language));
         }
         changes.dry_run = dry_run;
+
         warnings.extend(identity_numbers::warning(&description, language));
         warnings.extend(keeps_edit.then(|| messages::edit_kept(description.iri(), language)));
         warnings.extend(findings);
@@ -267,9 +272,9 @@ impl Publisher {
             (Some(mut plan), entry) => {
                 plan.options.dry_run |= dry_run;
                 let (report, position) = Box::pin(locked.commit(entry, id, plan)).await?;
-                changes
-                    .added
-                    .extend((report.is_new && before.is_some()).then(|| added_edition(&report)));
+                if report.is_new && before.is_some() {
+                    changes.added.push(added_edition(&report));
+                }
                 warnings.splice(..0, report.more.warnings);
                 position
             }
@@ -380,12 +385,12 @@ impl Publisher {
         // The same file with another description or licence corrects them.
         let is_correction =
             files.iter().filter_map(DataFile::newest).any(|newest| newest.file == file);
+
         let old = Resource::of(published);
         let new = Resource::of(&fields.composed);
         // A renamed dataset keeps the IRI that its first title gave it.
         let is_renamed = !share_a_text(&old.title, &new.title);
-        Ok(is_renamed
-            || fields.is_other_table
-            || !(is_repeated || is_correction || is_described_alike(&old, &new)))
+        let is_same_dataset = is_repeated || is_correction || is_described_alike(&old, &new);
+        Ok(is_renamed || fields.is_other_table || !is_same_dataset)
     }
 }

@@ -47,14 +47,15 @@ impl Publisher {
         state: &State,
         plan: &EditionPlan,
     ) -> Result<Closings, PublishError> {
-        let mut found = Closings::default();
+        let mut closings = Closings::default();
         let is_new = plan.is_submitted && !plan.history.is_same_as(&plan.file.edition);
         if !is_new || plan.options.submitter == Submitter::ListedLink {
-            return Ok(found);
+            return Ok(closings);
         }
+
         let name = plan.present_name();
         let signed = self.own_files.signed(&dataset)?;
-        let Some(file) = signed.iter().find(|file| file.name == name) else { return Ok(found) };
+        let Some(file) = signed.iter().find(|file| file.name == name) else { return Ok(closings) };
         let is_examined =
             |hash: FileId| state.file(name).is_some_and(|file| file.examined.contains(&hash));
 
@@ -66,9 +67,9 @@ impl Publisher {
             // A script or an earlier release may have published a restart that is yet to be examined.
             let is_due = !is_examined(earlier.file) && Some(earlier.file) != baseline;
             if is_due && later.bytes * 2 < earlier.bytes {
-                let editions = [earlier, later];
-                closed
-                    .push((earlier, self.review.restart(dataset, name, editions, &plan.profile)?));
+                let restart =
+                    self.review.restart(dataset, name, [earlier, later], &plan.profile)?;
+                closed.push((earlier, restart));
             }
         }
         if let Some((edition, closing)) = plan.closed_edition(file)
@@ -80,7 +81,8 @@ impl Publisher {
 
         for (edition, closing) in closed {
             let is_elsewhere = |other: &DataFile| {
-                other.name != name && other.newest().is_some_and(|it| it.file == edition.file)
+                other.name != name
+                    && other.newest().is_some_and(|newest| newest.file == edition.file)
             };
             let is_needed = state.guard.closed_periods != ClosedPeriods::Discard
                 && edition.file != plan.file.edition.file
@@ -89,16 +91,16 @@ impl Publisher {
             let mut hold = None;
             if is_needed && let Some(closing) = closing {
                 let period_hold =
-                    self.hold_period(dataset, state, (name, edition), closing, &mut found)?;
+                    self.hold_period(dataset, state, (name, edition), closing, &mut closings)?;
                 hold = Some(Box::new(period_hold));
             }
-            found.events.push(Event::ClosePeriod {
+            closings.events.push(Event::ClosePeriod {
                 name: name.to_owned(),
                 hash: edition.file,
                 hold,
             });
         }
-        Ok(found)
+        Ok(closings)
     }
 
     fn hold_period(
@@ -107,11 +109,12 @@ impl Publisher {
         state: &State,
         (file, edition): (&str, &Edition),
         closing: Closing,
-        found: &mut Closings,
+        closings: &mut Closings,
     ) -> Result<Hold, PublishError> {
         self.own_files.require_room_for_closed(edition.bytes)?;
+
         let is_free = |name: &String| {
-            state.is_free(name) && found.held.iter().all(|other| other.name != *name)
+            state.is_free(name) && closings.held.iter().all(|other| other.name != *name)
         };
         let label = closing
             .period
@@ -141,12 +144,17 @@ impl Publisher {
         let received = path.map(|path| self.files.receive_from(&path)).transpose()?;
         let received = received.filter(|received| received.file == edition.file);
         let is_stored = received.is_some();
-        found.bytes.extend(received);
+        closings.bytes.extend(received);
 
         let is_wanted = state.guard.closed_periods == ClosedPeriods::Publish
             && closing.period.is_some()
             && !closing.shares_rows;
-        found.held.push(HeldPeriod { name: name.clone(), hash: edition.file, concern, is_wanted });
+        closings.held.push(HeldPeriod {
+            name: name.clone(),
+            hash: edition.file,
+            concern,
+            is_wanted,
+        });
         Ok(Hold {
             name,
             hash: edition.file,
@@ -177,7 +185,7 @@ impl EditionPlan {
         if is_kept
             && self.is_submitted
             && is_of_old_period
-            && closing().is_some_and(|it| it.is_restart)
+            && closing().is_some_and(|closing| closing.is_restart)
         {
             return Err(refused(
                 format!("\"{}\" starts again, while its last period has a held edition", hold.name),

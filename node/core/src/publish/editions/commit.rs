@@ -89,7 +89,7 @@ impl From<CommitError> for PublishError {
             | CommitError::Exists(_)
             | CommitError::Taken { .. } => &[],
         };
-        let reasons: Vec<&str> = findings.iter().map(|one| one.message.as_str()).collect();
+        let reasons: Vec<&str> = findings.iter().map(|finding| finding.message.as_str()).collect();
         Self::Dataset { message: error.to_string(), hint: reasons.join(" ") }
     }
 }
@@ -103,6 +103,7 @@ impl Publisher {
         let locked = self.lock_for_publishing().await?;
         let name = plan.file.replaces.as_ref().unwrap_or(&plan.file.name);
         locked.require(&plan.options.precondition, &DatasetName::Id(dataset), Some(name)).await?;
+
         let entry = locked.joined(dataset, plan.joining.iris.clone()).await?;
         let has_joined = !plan.joining.iris.is_empty() && !plan.options.dry_run;
         let (report, _) = Box::pin(locked.commit(entry, dataset, plan)).await?;
@@ -172,6 +173,7 @@ impl PublishGuard {
             let report = Box::pin(self.repair_earlier(dataset, edition, plan)).await?;
             return Ok((report, Vec::new()));
         }
+
         let checked = self.blocking(move |this| {
             // The dataset may have been marked since the plan was made.
             let is_link = plan.options.submitter.is_link();
@@ -276,17 +278,18 @@ impl Publisher {
         plan: &EditionPlan,
     ) -> Result<Option<Preview>, PublishError> {
         let file = &plan.file;
-        let after =
-            match self.own_files.preview(dataset, state, plan.events(state, BTreeSet::new())) {
-                Err(Refusal::NotRedacted(_)) if file.rules.after.is_lost => return Ok(None),
-                Err(Refusal::NameTaken(name)) => {
-                    return Err(refused(
-                        format!("the dataset has both \"{name}\" and \"{}\"", plan.present_name()),
-                        "share the file under another name, or remove one of the two first",
-                    ));
-                }
-                after => after?,
-            };
+        let events = plan.events(state, BTreeSet::new());
+        let after = match self.own_files.preview(dataset, state, events) {
+            Err(Refusal::NotRedacted(_)) if file.rules.after.is_lost => return Ok(None),
+            Err(Refusal::NameTaken(name)) => {
+                return Err(refused(
+                    format!("the dataset has both \"{name}\" and \"{}\"", plan.present_name()),
+                    "share the file under another name, or remove one of the two first",
+                ));
+            }
+            after => after?,
+        };
+
         let signed = self.own_files.signed(&dataset)?;
         let editions = Editions { dataset, files: list_files(state, &after, &signed, &[file])? };
         if plan.options.dry_run {
@@ -329,8 +332,9 @@ fn report(
     more.warnings.extend(file_warnings::like_files(&file.name, &placed.apart_from, language));
     more.part_of.clone_from(&placed.table);
     more.period = placed.period.map(period_label);
-    let remains = |one| file_warnings::earlier_findings(dataset, &file.name, one, language);
-    more.warnings.extend(editions_with_findings.iter().map(remains));
+    let earlier_warning =
+        |edition| file_warnings::earlier_findings(dataset, &file.name, edition, language);
+    more.warnings.extend(editions_with_findings.iter().map(earlier_warning));
     more.editions_with_findings = editions_with_findings;
     more.warnings.extend(file_warnings::superseded(&file.name, superseded_count, language));
 

@@ -51,8 +51,11 @@ impl PublishGuard {
 impl OwnFiles {
     /// Returns the number of held editions, and the size of those that are stored.
     fn held_totals(&self) -> io::Result<(usize, u64)> {
-        let all = self.states.collect(|_, summary| [summary.held])?;
-        Ok((all.iter().map(|(count, _)| count).sum(), all.iter().map(|(_, bytes)| bytes).sum()))
+        let per_dataset = self.states.collect(|_, summary| [summary.held])?;
+        Ok((
+            per_dataset.iter().map(|(count, _)| count).sum(),
+            per_dataset.iter().map(|(_, bytes)| bytes).sum(),
+        ))
     }
 
     /// Fails unless a closed period of this size can be held. Its successor must wait until it can.

@@ -45,12 +45,12 @@ impl Publisher {
         }
 
         // The file has other columns, or is written in another way. It inherits what still applies.
-        let by = |schemas| {
+        let options_with = |schemas| {
             let mut options = options.clone();
             options.file.schemas = Some(schemas);
             options
         };
-        let inferred = read(file.into_submitted(), by(Vec::new())).await?;
+        let inferred = read(file.into_submitted(), options_with(Vec::new())).await?;
         let candidate = Candidate::new(&options, None);
         let headings = self.blocking(move |this| this.headings(dataset, &candidate)).await?;
         let is_from_source = options.series.is_some();
@@ -60,7 +60,7 @@ impl Publisher {
             && inferred.schemas().first().is_some_and(|main| !has_total(main));
 
         let file = match schemas {
-            Some(schemas) => read(inferred.into_submitted(), by(schemas)).await?,
+            Some(schemas) => read(inferred.into_submitted(), options_with(schemas)).await?,
             None if is_from_source => return read(inferred.into_submitted(), options).await,
             None => inferred,
         };
@@ -150,11 +150,15 @@ fn with_settings(
     for column in &mut main.columns {
         let heading = header(column).to_owned();
         let is_named = |name: &str| is_same_column(name, &heading, headings);
-        let place = unused.iter().position(|it| column_key(header(it)) == column_key(&heading));
-        let place = place.or_else(|| unused.iter().position(|it| is_named(&it.name)));
-        let place = place.or_else(|| unused.iter().position(|it| is_named(header(it))));
-        let Some(place) = place else { continue };
-        let stated = unused.remove(place);
+        let position = unused
+            .iter()
+            .position(|candidate| column_key(header(candidate)) == column_key(&heading));
+        let position =
+            position.or_else(|| unused.iter().position(|candidate| is_named(&candidate.name)));
+        let position =
+            position.or_else(|| unused.iter().position(|candidate| is_named(header(candidate))));
+        let Some(position) = position else { continue };
+        let stated = unused.remove(position);
 
         let old_name = column.name.clone();
         if is_from_source {
@@ -170,6 +174,7 @@ fn with_settings(
         let has_same_type = column.kind.zip(stated.kind).is_none_or(|(own, other)| own == other);
         is_same_table &= has_same_type && column.unit == stated.unit;
     }
+
     let has_too_few = is_from_source && unused.len() * 2 > model.columns.len();
     if has_too_few || unused.len() == model.columns.len() {
         return None;
@@ -215,7 +220,7 @@ pub(super) fn with_kept_types(
         let old = previous.columns.iter().find(|old| header(old) == header(column));
         let old_kind = old.and_then(|old| old.kind);
         let is_in_doubt =
-            inferred.warnings.iter().any(|it| it.column.as_ref() == Some(&column.name));
+            inferred.warnings.iter().any(|warning| warning.column.as_ref() == Some(&column.name));
         let still_fits = match (old_kind, column.kind) {
             (Some(Kind::Code), Some(Kind::Number)) => column.decimal_comma.is_none(),
             (Some(Kind::Code | Kind::Number | Kind::Date | Kind::Boolean), None) => !is_in_doubt,

@@ -162,21 +162,21 @@ impl EditionOptions {
 
     /// Takes over the options that a held edition came with, unless new ones are given.
     fn continue_hold(&mut self, state: &State, hold: &Hold) -> Result<(), PublishError> {
-        let held = HoldDetails::of(hold)?;
-        self.is_paged |= held.is_paged;
+        let details = HoldDetails::of(hold)?;
+        self.is_paged |= details.is_paged;
         if self.same_columns.is_empty() {
-            self.same_columns = held.same_columns;
+            self.same_columns = details.same_columns;
         }
         if matches!(self.submitter, Submitter::Person | Submitter::Reviewer) {
-            self.review = held.review;
+            self.review = details.review;
         }
 
         let source = state.closed_file(hold).filter(|file| file.is_public());
         let with_source = source.map(|file| Membership::PartOf(file.name.clone()));
-        self.membership = self.membership.take().or(with_source).or(held.membership);
+        self.membership = self.membership.take().or(with_source).or(details.membership);
         // A closed period whose file is gone is a part of no table.
         if hold.closed_from.is_none() || source.is_some() {
-            self.period.period = self.period.period.or(held.period);
+            self.period.period = self.period.period.or(details.period);
         }
         Ok(())
     }
@@ -355,6 +355,7 @@ impl Publisher {
                     return Err(PublishError::Sensitive { findings, language });
                 }
             }
+
             let mut is_held = false;
             let mut is_closed_period = false;
             let mut signed = Vec::new();
@@ -368,23 +369,22 @@ impl Publisher {
                     is_closed_period = hold.closed_from.is_some();
                     options.continue_hold(&state, hold)?;
                 }
+
                 // A new reading of a page is still a page.
-                signed = this.own_files.signed_schemas(
-                    dataset,
-                    file.replaces.as_ref().unwrap_or(&file.name),
-                    &hash,
-                )?;
+                let signed_name = file.replaces.as_ref().unwrap_or(&file.name);
+                signed = this.own_files.signed_schemas(dataset, signed_name, &hash)?;
                 if let Some(message) = (Shape { outlines: &[], schemas: &signed }).partial() {
                     file.mark_partial(message.clone());
                 }
             }
+
             // A job has looked for the end of its source, while a link has only its URL to go by.
-            if options.is_paged
-                && (content.hides_other_pages() || !is_linked && !content.is_failure())
-            {
+            let is_unlinked_export = !is_linked && !content.is_failure();
+            if options.is_paged && (content.hides_other_pages() || is_unlinked_export) {
                 file.mark_partial(may_be_a_page());
             }
             file.mark_redacted(&signed);
+
             // A redacted file no longer has its link's bytes, so a person publishes it as an upload.
             is_linked &= file.redacted.is_none() || options.submitter.is_link();
             let dataset = options.dataset;
@@ -427,6 +427,7 @@ impl Publisher {
             let edition = editions.find(|edition| edition.file == hash).ok_or_else(missing)?;
             Ok((edition.media_type, this.own_files.signed_schemas(dataset, &wanted, &hash)?))
         });
+
         let (media_type, mut schemas) = found.await?;
         if !is_redacted(&schemas) {
             schemas.retain(|schema| schema.status != Status::Inferred);

@@ -122,9 +122,9 @@ impl ReadFile {
     /// Adds a warning that its main table is only a part, unless it has one.
     pub(crate) fn mark_partial(&mut self, message: Sentence) {
         let main = self.contents.schema.as_mut().and_then(|schema| schema.tables.first_mut());
-        if let Some(main) = main.filter(|table| {
-            table.warnings.iter().all(|warning| !warning.is(WarningCode::PartialTable))
-        }) {
+        if let Some(main) = main
+            && !main.warnings.iter().any(|warning| warning.is(WarningCode::PartialTable))
+        {
             main.warnings.insert(0, Warning::from_code(WarningCode::PartialTable, message));
             self.has_new_schema = true;
         }
@@ -133,11 +133,14 @@ impl ReadFile {
     /// Returns the warnings that do not stop the file.
     pub fn warnings(&self, language: Language) -> Vec<Finding> {
         let unchecked = self.contents.warnings.iter();
-        let unchecked = unchecked.map(|one| file_warnings::unchecked(&self.name, one, language));
+        let unchecked =
+            unchecked.map(|warning| file_warnings::unchecked(&self.name, warning, language));
         let of_tables = self.schemas().iter().flat_map(|table| {
             let source = if self.schemas().len() > 1 { table.source.as_str() } else { "" };
             let warnings = table.warnings.iter();
-            warnings.map(move |one| file_warnings::table_warning(&self.name, source, one, language))
+            warnings.map(move |warning| {
+                file_warnings::table_warning(&self.name, source, warning, language)
+            })
         });
         let not_compared =
             self.is_too_large_to_compare.then(|| file_warnings::not_compared(&self.name, language));
@@ -154,12 +157,14 @@ impl ReadFile {
     pub fn demand_fit(&self, count: usize) -> Result<(), PublishError> {
         let warnings = self.schemas().iter().flat_map(|table| &table.warnings);
         let misfits = warnings.filter(|warning| warning.is(WarningCode::SchemaMisfit));
-        let mut reasons: Vec<String> = misfits.map(|one| one.message.english.clone()).collect();
+        let mut reasons: Vec<String> =
+            misfits.map(|misfit| misfit.message.english.clone()).collect();
         reasons.extend(self.contents.refusal.iter().map(ToString::to_string));
         let confirmed = self.schemas().iter().filter(|table| table.status == Status::Confirmed);
         if reasons.is_empty() && confirmed.count() < count {
             reasons.push("it is too large to be signed, or names too many tables".to_owned());
         }
+
         if reasons.is_empty() {
             return Ok(());
         }
@@ -182,10 +187,11 @@ impl Publisher {
         options: &FileOptions,
     ) -> Result<ReadFile, PublishError> {
         let (name, media_type) = kind;
-        let mut all = EditionOptions::new(dataset, name, Submitter::Person, Language::English);
-        all.media_type = media_type.map(str::to_owned);
-        all.file = options.clone();
-        self.read_declared(received, &all).await
+        let mut edition_options =
+            EditionOptions::new(dataset, name, Submitter::Person, Language::English);
+        edition_options.media_type = media_type.map(str::to_owned);
+        edition_options.file = options.clone();
+        self.read_declared(received, &edition_options).await
     }
 
     /// Like [`Self::read_for`], with a declared schema in place of inference. Redacts nothing.
@@ -264,11 +270,13 @@ impl Publisher {
         let kind = (options.name.as_str(), options.media_type.as_deref());
         let is_same =
             previous.as_ref().is_some_and(|previous| previous.edition.file == received.file);
-        let earlier = previous.as_ref().map(|previous| previous.name.clone());
-        let mut former = options.file.replaces.clone().filter(|former| *former != options.name);
+        let previous_name = previous.as_ref().map(|previous| previous.name.clone());
+        let mut replaced_name =
+            options.file.replaces.clone().filter(|replaced_name| *replaced_name != options.name);
 
         // A repeated request finds the replacement done.
-        if let Some(missing) = former.take_if(|former| earlier.as_ref() != Some(former))
+        if let Some(missing) =
+            replaced_name.take_if(|replaced_name| previous_name.as_ref() != Some(replaced_name))
             && !is_same
         {
             return Err(PublishError::NoFile(missing));
@@ -277,7 +285,8 @@ impl Publisher {
         let mut file = self.read_by(received, kind, how).await?;
         if options.file.schemas.is_none()
             && !is_same
-            && let Some(Instructions::Signed(signed)) = previous.as_ref().map(|it| &it.how)
+            && let Some(Instructions::Signed(signed)) =
+                previous.as_ref().map(|previous| &previous.how)
             && let Some(schemas) = with_kept_types(file.schemas(), signed)
         {
             file = self.read_by(file.received, kind, &Instructions::Supplied(schemas)).await?;
@@ -285,11 +294,11 @@ impl Publisher {
         if options.file.schemas.is_none()
             && file.has_new_schema
             && let Some(dataset) = options.dataset
-            && let Some(schemas) = self.inherited_mapping(dataset, earlier, &file).await?
+            && let Some(schemas) = self.inherited_mapping(dataset, previous_name, &file).await?
         {
             file = self.read_by(file.received, kind, &Instructions::Supplied(schemas)).await?;
         }
-        file.replaces = former;
+        file.replaces = replaced_name;
 
         match previous {
             Some(previous) if !is_same => self.compare(file, previous).await,
@@ -310,6 +319,7 @@ impl Publisher {
         let received = self.stored_bytes(name, edition.file).await?;
         let how = schemas.map(without_notices).map_or(how, Instructions::Supplied);
         let mut file = self.read_stored(received, name, edition.media_type, &how).await?;
+
         // An empty placeholder for a signed table cannot be part of a schema.
         if file.contents.schema.is_none() && file.edition.tables.iter().any(|table| table.rows == 0)
         {
@@ -317,6 +327,7 @@ impl Publisher {
             let media_type = file.edition.media_type;
             file = self.read_stored(received, name, media_type, &Instructions::INFER).await?;
         }
+
         file.edition.issued_at = edition.issued_at;
         file.is_shared = true;
         Ok(file)
@@ -410,6 +421,7 @@ impl Publisher {
                 return Ok(None);
             };
             let how = instructions(&this.index, named, &name, &edition)?;
+
             // An edition that did not fit is skipped, since the next one may fit again.
             let signed = file_schemas(&this.index, named, &name)?
                 .into_iter()
@@ -436,6 +448,7 @@ impl Publisher {
         let since = old.edition.file;
         let old = self.tables.read_again(&self.files, (&old.name, &old.edition), old.how, 0).await;
         let Ok(StoredTable::Found(old)) = old else { return Ok(file) };
+
         blocking(move || {
             let Ok(Some(new)) = file.table_file(0) else { return Ok(file) };
             file.is_too_large_to_compare = !(old.fits_in_memory() && new.fits_in_memory());
@@ -444,6 +457,7 @@ impl Publisher {
             {
                 file.difference = Some(diff::compare(&old, &new));
             }
+
             let whole = file.difference.as_ref().filter(|difference| !difference.is_partial);
             if let Some(schema) = &mut file.contents.schema {
                 schema.changes = whole.map(|difference| Changes::new(since, difference.counts));

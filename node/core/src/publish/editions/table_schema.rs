@@ -83,13 +83,18 @@ impl Parts {
         let in_files = || {
             self.files.iter().enumerate().find_map(|(place, (_, schemas))| {
                 included_sheets(&self.layout, place).find_map(|(index, sheet)| {
-                    let own = schemas.get(index)?.columns.iter().find(|it| header(it) == name)?;
+                    let own = schemas
+                        .get(index)?
+                        .columns
+                        .iter()
+                        .find(|candidate| header(candidate) == name)?;
                     let (in_table, _) = sheet.names().find(|(_, in_file)| *in_file == own.name)?;
                     terms.iter().find(|term| term.name == in_table)
                 })
             })
         };
-        let spelt_otherwise = || terms.iter().find(|it| column_key(&it.name) == column_key(name));
+        let spelt_otherwise =
+            || terms.iter().find(|candidate| column_key(&candidate.name) == column_key(name));
         terms.iter().find(|term| term.name == name).or_else(in_files).or_else(spelt_otherwise)
     }
 }
@@ -228,14 +233,16 @@ impl Publisher {
         let published = self.blocking(move |this| {
             let files = this.own_files.signed(&dataset)?;
             let edition = files.iter().find(|file| file.name == name).and_then(DataFile::newest);
-            let schemas = edition.map(|it| this.own_files.signed_schemas(dataset, &name, &it.file));
+            let schemas =
+                edition.map(|edition| this.own_files.signed_schemas(dataset, &name, &edition.file));
             Ok(schemas.transpose()?.unwrap_or_default())
         });
         let mut published = published.await?;
 
         // The correction may have made another sheet the main table.
-        let place = published.iter().position(|schema| schema.source == after.source);
-        let before = place.map_or_else(|| after.clone(), |place| published.swap_remove(place));
+        let position = published.iter().position(|schema| schema.source == after.source);
+        let before =
+            position.map_or_else(|| after.clone(), |position| published.swap_remove(position));
         let correction = SchemaCorrection::between(before, after.clone());
         let name = plan.present_name().to_owned();
         Box::pin(self.with_corrected_parts(plan, &name, &correction)).await
@@ -278,7 +285,7 @@ impl Publisher {
             for file in parts {
                 let hash = file.newest().map(|edition| edition.file);
                 let schemas =
-                    hash.map(|it| this.own_files.signed_schemas(dataset, &file.name, &it));
+                    hash.map(|hash| this.own_files.signed_schemas(dataset, &file.name, &hash));
                 files.push((file.clone(), schemas.transpose()?.unwrap_or_default()));
             }
             Ok(Some(Parts { files, layout }))
@@ -308,25 +315,28 @@ impl Publisher {
                 schemas = blocking(move || Ok(read.schemas_in_use())).await?;
             }
 
-            let mut ended = schemas.clone();
+            let mut without_totals = schemas.clone();
             for (index, sheet) in included_sheets(&parts.layout, place) {
-                if let Some((schema, ended)) = schemas.get_mut(index).zip(ended.get_mut(index)) {
+                if let Some((schema, without_totals)) =
+                    schemas.get_mut(index).zip(without_totals.get_mut(index))
+                {
                     change.apply(schema, sheet);
-                    ended.clone_from(schema);
-                    correction.leave_out_total(ended);
+                    without_totals.clone_from(schema);
+                    correction.leave_out_total(without_totals);
                 }
             }
 
             // A part without that last row does not fit, and keeps all its rows.
-            if ended != schemas {
-                let plan = Box::pin(self.reread(dataset, file, ended, language)).await?;
+            if without_totals != schemas {
+                let plan = Box::pin(self.reread(dataset, file, without_totals, language)).await?;
                 if plan.file.demand_fit(0).is_ok() {
                     plans.push(plan);
                     continue;
                 }
             }
             if schemas != *signed {
-                let confirmed = schemas.iter().filter(|it| it.status == Status::Confirmed).count();
+                let confirmed =
+                    schemas.iter().filter(|schema| schema.status == Status::Confirmed).count();
                 let plan = Box::pin(self.reread(dataset, file, schemas, language)).await?;
                 plan.file.demand_fit(confirmed)?;
                 plans.push(plan);
@@ -387,6 +397,7 @@ impl PublishGuard {
         if parts.is_empty() {
             return Ok(Vec::new());
         }
+
         let dataset = change.dataset;
         let checked = self.blocking(move |this| {
             for part in &mut parts {

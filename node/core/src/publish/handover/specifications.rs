@@ -160,11 +160,14 @@ impl<'a> Transfer<'a> {
         }
         let (original, version) = self.shown_original()?;
         let claims_original = self.copy.as_ref().is_some_and(|copy| copy.iris.contains(&self.iri));
-        let (true, Some((read, published))) = (claims_original, self.stated) else {
-            return Err(refused(
-                "the successor has no copy of it",
-                "run `dela handover take` at the successor's node first",
-            ));
+        let (read, published) = match self.stated {
+            Some(stated) if claims_original => stated,
+            _ => {
+                return Err(refused(
+                    "the successor has no copy of it",
+                    "run `dela handover take` at the successor's node first",
+                ));
+            }
         };
 
         let campaign = self.campaign_of(&self.former)?;

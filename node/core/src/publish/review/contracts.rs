@@ -94,6 +94,7 @@ impl Publisher {
             let message = format!("the rule `{}` is to be both relaxed and enforced", both.name());
             return Err(refused(message, "name each rule once"));
         }
+
         let lock = self.lock().await;
         self.blocking(move |this| {
             let _lock = lock;
@@ -102,7 +103,8 @@ impl Publisher {
             for name in names {
                 let file = this.own_files.signed_file(dataset, &name)?;
                 let mut stored = this.review.current_contract(dataset, &file, &state)?;
-                stored.contract.relaxed = &(&stored.contract.relaxed | &relax) - &enforce;
+                let relaxed = &stored.contract.relaxed | &relax;
+                stored.contract.relaxed = &relaxed - &enforce;
                 let key = state.file(&name).ok_or(PublishError::NoFile(name.clone()))?.key;
                 this.review.save_contract(dataset, key, &stored)?;
             }
@@ -156,7 +158,7 @@ pub(in crate::publish) fn delete_strays(
         state.files.iter().map(|file| path(data, dataset, file.key)).collect();
     for path in list_folder(&data.join(data_folder::CONTRACTS))? {
         let is_of_dataset =
-            path.file_name().is_some_and(|it| it.to_string_lossy().starts_with(&prefix));
+            path.file_name().is_some_and(|name| name.to_string_lossy().starts_with(&prefix));
         if is_of_dataset && path.extension().is_none() && !own.contains(&path) {
             state_file::remove(&path)?;
         }
@@ -182,10 +184,8 @@ impl Review {
         name: &str,
     ) -> io::Result<FileContract> {
         let Some(file) = state.file(name) else { return Ok(FileContract::default()) };
-        Ok(CONTRACT
-            .read(&path(&self.own_files.data, dataset, file.key))?
-            .present()
-            .unwrap_or_default())
+        let stored = CONTRACT.read(&path(&self.own_files.data, dataset, file.key))?;
+        Ok(stored.present().unwrap_or_default())
     }
 
     /// Returns the contract of a shared file, after it has learnt from all approved editions.
@@ -240,9 +240,9 @@ impl Review {
         name: &str,
     ) -> Result<Vec<ContractTerm>, PublishError> {
         let state = self.own_files.state(dataset)?;
-        let contract = self
-            .current_contract(dataset, &self.own_files.signed_file(dataset, name)?, &state)?
-            .contract;
+        let file = self.own_files.signed_file(dataset, name)?;
+        let contract = self.current_contract(dataset, &file, &state)?.contract;
+
         let term = |(rule, text)| ContractTerm {
             rule,
             text,

@@ -50,7 +50,8 @@ pub(crate) fn find(new: Submission<'_>, history: &History) -> Vec<Finding> {
     let report = new.file.redacted().map(|redacted| &redacted.report);
     if let Some(misfit) = report.and_then(|report| report.misfit.as_ref()) {
         // The other checks would only see an empty file.
-        let failure = concerns::failure(new.content).map(|it| Doubt::FailedExport.because(it));
+        let failure =
+            concerns::failure(new.content).map(|concern| Doubt::FailedExport.because(concern));
         return failure
             .into_iter()
             .chain([Doubt::Misfit.because(concerns::redaction(misfit))])
@@ -109,9 +110,10 @@ impl Submission<'_> {
         let rules = &self.file.rules;
         let mut found: Vec<_> = rules.ended.iter().map(concerns::ended_rule).collect();
 
-        let mut idle = self.file.redacted().into_iter().flat_map(|it| &it.report.idle);
-        let has_untested = history.public.as_ref().is_some_and(|it| it.has_unredacted_editions);
-        if has_untested && rules.rewrites.is_some() && idle.any(|it| !it.has_nothing_to_hide) {
+        let mut idle = self.file.redacted().into_iter().flat_map(|redacted| &redacted.report.idle);
+        let has_untested =
+            history.public.as_ref().is_some_and(|public| public.has_unredacted_editions);
+        if has_untested && rules.rewrites.is_some() && idle.any(|rule| !rule.has_nothing_to_hide) {
             found.push(concerns::untested_editions());
         }
         found.into_iter()
@@ -141,7 +143,9 @@ impl Submission<'_> {
         let contract = &history.contract.contract;
 
         let mut found = Vec::from_iter(self.failure(Some(&old), history));
-        found.extend(concerns::partial(Some(&old), &new).map(|it| Doubt::Partial.because(it)));
+        found.extend(
+            concerns::partial(Some(&old), &new).map(|concern| Doubt::Partial.because(concern)),
+        );
         let left = concerns::left_specifications(&approved, &new, self.specifications);
         let changes = concerns::broken_off(&new, self.content).into_iter().chain(left);
         found.extend(changes.map(|concern| Doubt::Change.because(concern)));

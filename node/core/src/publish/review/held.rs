@@ -212,7 +212,8 @@ impl Publisher {
                 Box::pin(self.accept_as_replacement(held, plan)).await?;
             }
             PendingEdition::Held(_) => {
-                self.commit(Box::pin(self.prepare_answered(id, answers, language)).await?).await?;
+                let plan = Box::pin(self.prepare_answered(id, answers, language)).await?;
+                self.commit(plan).await?;
             }
             PendingEdition::Published(change) if answers.are_given() => {
                 let message = format!("this edition of \"{}\" is public, not held", change.name);
@@ -349,7 +350,11 @@ impl Review {
         let is_relaxed =
             |rule| state.guard.relaxes(rule) || stored.contract.relaxed.contains(&rule);
         concerns.retain(|concern| !concern.rule.is_some_and(is_relaxed));
-        Ok((!concerns.is_empty()).then(|| UnreviewedChange {
+        if concerns.is_empty() {
+            return Ok(None);
+        }
+
+        Ok(Some(UnreviewedChange {
             dataset,
             name: file.name.clone(),
             edition: newest,

@@ -102,9 +102,9 @@ impl Review {
                 self.learn_nested_fields(&mut known, dataset, file, plan)?;
             }
             let submitted = Some(new.submitted().file);
+            let newest = file.newest().map(|edition| edition.file);
             history.series.push(Sibling {
-                has_moved_on: known.approved == submitted
-                    && file.newest().map(|it| it.file) != submitted,
+                has_moved_on: known.approved == submitted && newest != submitted,
                 name: file.name.clone(),
                 period: period_of(file, &self.files),
                 contract: known.contract,
@@ -121,6 +121,7 @@ impl Review {
             if !history.contract.contract.has_table() {
                 history.contract.contract = predecessor.contract.clone();
                 history.is_next_file = true;
+
                 let key = DatasetKey { agency: self.index.own(), dataset };
                 let table = self.index.groups_among(key, &files)?.table_of(&predecessor.name);
                 let renamed = table.map_or_default(|table| table.renamed);
@@ -173,15 +174,13 @@ impl Review {
         };
 
         let schemas = self.own_files.signed_schemas(dataset, &signed.name, &newest.file)?;
+        let approved_schemas =
+            self.own_files.signed_schemas(dataset, &signed.name, &approved.file)?;
         Ok(Some(PublicEdition {
             edition: newest.clone(),
             has_unredacted_editions: signed.editions.len() > 1 && !is_redacted(&schemas),
             schemas,
-            approved_schemas: self.own_files.signed_schemas(
-                dataset,
-                &signed.name,
-                &approved.file,
-            )?,
+            approved_schemas,
             period: period_of(signed, &self.files),
             doubtful,
             next_doubtful,

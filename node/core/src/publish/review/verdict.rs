@@ -83,6 +83,18 @@ const VERDICTS: [(Doubt, [Action; 7]); 15] = [
     (Doubt::OneLine,         [Pass,   Pass,    Pass,  Pass,   Hold, Pass, Pass]),
 ];
 
+/// The columns of [`VERDICTS`], in order.
+#[derive(Clone, Copy)]
+enum VerdictColumn {
+    Person,
+    Reviewer,
+    Script,
+    Guarded,
+    Job,
+    Link,
+    Listed,
+}
+
 /// The outcome for a plan that is not refused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Verdict {
@@ -96,26 +108,28 @@ impl EditionPlan {
     /// Looks up the effect of a kind of finding on this edition.
     fn action(&self, doubt: Doubt) -> Action {
         let column = match self.options.submitter {
-            Submitter::Person => 0,
-            Submitter::Reviewer => 1,
+            Submitter::Person => VerdictColumn::Person,
+            Submitter::Reviewer => VerdictColumn::Reviewer,
             // Somebody has written the rules that a script sends, and sees its error.
             Submitter::Program { .. }
                 if self.file.rules.is_changed && doubt <= Doubt::MissedRows =>
             {
-                1
+                VerdictColumn::Reviewer
             }
             Submitter::Program { is_guarded }
                 if is_guarded || self.history.settings.holds_uploads =>
             {
-                3
+                VerdictColumn::Guarded
             }
-            Submitter::Program { .. } => 2,
-            Submitter::Job => 4,
-            Submitter::Link => 5,
-            Submitter::ListedLink => 6,
+            Submitter::Program { .. } => VerdictColumn::Script,
+            Submitter::Job => VerdictColumn::Job,
+            Submitter::Link => VerdictColumn::Link,
+            Submitter::ListedLink => VerdictColumn::Listed,
         };
+
         let row = VERDICTS.iter().find(|(listed, _)| *listed == doubt);
-        row.expect("the table has every kind of finding").1[column]
+        let (_, actions) = row.expect("the table has every kind of finding");
+        actions[column as usize]
     }
 
     /// Returns the findings that its submitter is shown.
@@ -253,7 +267,8 @@ impl EditionPlan {
     /// Like [`Self::warnings`], with the privacy findings, for an edition that nobody has confirmed.
     pub fn review_warnings(&self) -> Vec<ReportedFinding> {
         let privacy = super::concerns::privacy(&self.file.contents.findings);
-        let privacy = privacy.iter().map(|it| it.finding(&self.file.name, self.options.language));
+        let privacy =
+            privacy.iter().map(|concern| concern.finding(&self.file.name, self.options.language));
         privacy.chain(self.warnings()).collect()
     }
 

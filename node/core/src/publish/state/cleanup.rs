@@ -86,18 +86,19 @@ impl OwnFiles {
         self.forget_check();
         self.damage.track(stored.public_hashes());
 
-        let effects =
-            self.states.change(dataset, None, |it| Ok::<_, PublishError>(it.cleanup()))?;
+        let effects = self
+            .states
+            .change(dataset, None, |journal| Ok::<_, PublishError>(journal.cleanup()))?;
         // The state must not name a folder that is gone, nor lack one that is made.
-        let has_trash = effects.iter().any(|it| matches!(it, Effect::CopyToTrash { .. }));
+        let has_trash = effects.iter().any(|effect| matches!(effect, Effect::CopyToTrash { .. }));
         let mut result = if has_trash { self.states.save(dataset) } else { Ok(()) };
 
-        let mut waiting = BTreeSet::new();
+        let mut awaiting_trash = BTreeSet::new();
         let mut done = Vec::new();
         let mut missing = Vec::new();
         for effect in &effects {
             let performed = match effect {
-                Effect::Delete { hash, .. } if waiting.contains(hash) => continue,
+                Effect::Delete { hash, .. } if awaiting_trash.contains(hash) => continue,
                 Effect::Delete { hash, place: Place::Shared } => {
                     released.push((dataset, *hash));
                     continue;
@@ -107,7 +108,7 @@ impl OwnFiles {
                     if matches!(copied, Ok(false)) {
                         missing.push(Event::DropFromTrash { entry: entry.clone(), hash: *hash });
                     } else if copied.is_err() {
-                        waiting.insert(*hash);
+                        awaiting_trash.insert(*hash);
                     }
                     copied.map(drop)
                 }
@@ -167,7 +168,9 @@ impl OwnFiles {
         self.damage.untrack(&unused);
         self.files.remove(&unused)?;
 
-        for of_dataset in released.chunk_by(|one, next| one.0 == next.0) {
+        for of_dataset in
+            released.chunk_by(|(dataset, _), (next_dataset, _)| dataset == next_dataset)
+        {
             let delete =
                 |(_, hash): &(_, FileId)| Effect::Delete { hash: *hash, place: Place::Shared };
             let done: Vec<Effect> = of_dataset.iter().map(delete).collect();

@@ -39,9 +39,9 @@ impl OwnFiles {
         let mut editions = Editions { dataset, files: list_files(before, after, &signed, &read)? };
         self.fit_list(&mut editions, &signed, &read)?;
         for (file, listed) in after.public_files().zip(&editions.files) {
-            let own: Vec<&ReadFile> =
-                read.iter().copied().filter(|it| it.name == file.name).collect();
-            if !own.is_empty() {
+            let new_editions: Vec<&ReadFile> =
+                read.iter().copied().filter(|read_file| read_file.name == file.name).collect();
+            if !new_editions.is_empty() {
                 let signed_name = signed_name(before, file).unwrap_or(&file.name);
                 let names = (signed_name, file.former_names.as_slice());
                 statements.extend(schemas_statement(
@@ -49,7 +49,7 @@ impl OwnFiles {
                     dataset,
                     names,
                     (listed, &file.kept),
-                    &own,
+                    &new_editions,
                 )?);
             }
         }
@@ -74,8 +74,9 @@ pub(in crate::publish) fn list_files(
     let signed: BTreeMap<_, _> = signed.iter().map(|file| (&file.name, file)).collect();
     let list = |file: &File| {
         let signed = names.get(&file.key).and_then(|name| signed.get(name).copied());
-        let own: Vec<&ReadFile> = read.iter().copied().filter(|it| it.name == file.name).collect();
-        list_file(file, signed, &own)
+        let new_editions: Vec<&ReadFile> =
+            read.iter().copied().filter(|read_file| read_file.name == file.name).collect();
+        list_file(file, signed, &new_editions)
     };
     after.public_files().map(list).collect()
 }

@@ -88,14 +88,25 @@ struct Cached {
 /// Changes whenever a state file is replaced, or its damaged version is set aside or deleted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct FileVersion {
-    /// The inode, the size and the time of the last change.
-    file: Option<(u64, u64, i64, i64)>,
+    file: Option<FileStamp>,
     is_set_aside: bool,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+struct FileStamp {
+    inode: u64,
+    bytes: u64,
+    /// The time of the last change, in seconds and nanoseconds.
+    changed_at: (i64, i64),
 }
 
 impl FileVersion {
     fn of(path: &Path) -> Self {
-        let describe = |it: fs::Metadata| (it.ino(), it.len(), it.ctime(), it.ctime_nsec());
+        let describe = |metadata: fs::Metadata| FileStamp {
+            inode: metadata.ino(),
+            bytes: metadata.len(),
+            changed_at: (metadata.ctime(), metadata.ctime_nsec()),
+        };
         Self {
             file: fs::metadata(path).ok().map(describe),
             is_set_aside: damage::is_set_aside(path),
@@ -189,7 +200,8 @@ impl StateStore {
     /// Writes a journal that has changed in memory.
     pub(super) fn save(&self, dataset: EntityId) -> io::Result<()> {
         let mut memory = self.memory.lock();
-        let unsaved = memory.cache.get(&dataset).filter(|it| !it.is_saved && !it.is_unreadable);
+        let unsaved =
+            memory.cache.get(&dataset).filter(|cached| !cached.is_saved && !cached.is_unreadable);
         let Some(mut cached) = unsaved.cloned() else { return Ok(()) };
         self.write_file(dataset, &mut cached)?;
         memory.insert(dataset, cached);
@@ -200,7 +212,9 @@ impl StateStore {
         let path = self.path(dataset);
         if cached.is_unreadable {
             return Err(io::Error::other(format!("{} cannot be read", path.display())));
-        } else if *cached.journal == Journal::new(State::default()) {
+        }
+
+        if *cached.journal == Journal::new(State::default()) {
             if cached.version.file.is_some() {
                 state_file::remove(&path)?;
             }
@@ -218,7 +232,9 @@ impl StateStore {
         let path = self.path(dataset);
         let version = FileVersion::of(&path);
         let known = memory.cache.get(&dataset).cloned();
-        if let Some(known) = known.as_ref().filter(|it| it.version == version && !it.is_unreadable)
+        if let Some(known) = &known
+            && known.version == version
+            && !known.is_unreadable
         {
             return known.clone();
         }
@@ -236,9 +252,9 @@ impl StateStore {
         };
 
         // Reading may have set the file aside. A file that changed in another way is read again.
-        let now = FileVersion::of(&path);
-        let version = if now.file.is_none() { now } else { version };
-        journal.set_damaged(is_unreadable || now.is_set_aside);
+        let version_after = FileVersion::of(&path);
+        let version = if version_after.file.is_none() { version_after } else { version };
+        journal.set_damaged(is_unreadable || version_after.is_set_aside);
         let journal = Arc::new(journal);
         let cached = Cached { journal, version, is_saved, is_unreadable, followed: None };
         memory.insert(dataset, cached.clone());
@@ -264,6 +280,7 @@ impl StateStore {
             }
             self.memory.lock().is_scanned = true;
         }
+
         let memory = self.memory.lock();
         Ok(memory
             .summaries
@@ -280,7 +297,7 @@ impl StateStore {
     /// Returns whether it is known, without reading the disk, that no dataset has a proposal.
     pub(super) fn is_idle(&self) -> bool {
         let Some(memory) = self.memory.try_lock() else { return false };
-        memory.is_scanned && memory.cache.values().all(|it| it.journal.proposal().is_none())
+        memory.is_scanned && memory.cache.values().all(|cached| cached.journal.proposal().is_none())
     }
 }
 
@@ -306,7 +323,8 @@ impl Summary {
     fn of(cached: &Cached) -> Self {
         let journal = &cached.journal;
         let state = journal.state();
-        let states = || [state].into_iter().chain(journal.proposal().map(|it| &it.state));
+        let states =
+            || [state].into_iter().chain(journal.proposal().map(|proposal| &proposal.state));
 
         let mut shared = journal.awaiting_trash();
         shared.extend(states().flat_map(State::public_hashes));
@@ -315,7 +333,10 @@ impl Summary {
             shared: shared.into_iter().collect(),
             trash: state.trash.iter().map(|entry| entry.id.clone()).collect(),
             held: (state.holds().count(), stored.map(|(_, hold)| hold.bytes).sum()),
-            needs_review: state.files.iter().any(|it| it.hold.is_some() || it.baseline().is_some()),
+            needs_review: state
+                .files
+                .iter()
+                .any(|file| file.hold.is_some() || file.baseline().is_some()),
             has_rules: !state.rules.files.is_empty(),
             is_proposing: journal.proposal().is_some(),
             is_unfinished: journal.is_unfinished() || !cached.is_saved,

@@ -99,13 +99,13 @@ impl PublishGuard {
     pub(crate) async fn transact(&self, mut changes: Vec<Change>) -> Result<(), PublishError> {
         self.publisher.refuse_while_held_for_twin()?;
         let datasets: Vec<EntityId> = changes.iter().map(|change| change.dataset).collect();
-        let decided = async {
+        let signing = async {
             let (unsigned, changes) = self
                 .blocking(move |this| {
                     let mut unsigned = Unsigned::default();
                     for change in &mut changes {
-                        let of_tables = this.table_statements(change)?;
-                        change.statements.extend(of_tables);
+                        let table_statements = this.table_statements(change)?;
+                        change.statements.extend(table_statements);
                         this.own_files.begin(change, &mut unsigned)?;
                         for file in &change.files {
                             this.review.dates.forget(&file.edition.file);
@@ -122,7 +122,7 @@ impl PublishGuard {
             }
             Ok(())
         };
-        self.conclude(datasets, Box::pin(decided).await).await
+        self.conclude(datasets, Box::pin(signing).await).await
     }
 
     async fn sign_proposed(&self, unsigned: Unsigned) -> Result<(), PublishError> {
@@ -139,22 +139,20 @@ impl PublishGuard {
     async fn conclude(
         &self,
         datasets: Vec<EntityId>,
-        decided: Result<(), PublishError>,
+        signing_result: Result<(), PublishError>,
     ) -> Result<(), PublishError> {
         // The driver may have signed before it stopped. The next start finds out.
-        if matches!(decided, Err(PublishError::Stopped)) {
-            return decided;
+        if matches!(signing_result, Err(PublishError::Stopped)) {
+            return signing_result;
         }
 
-        let is_done = decided.is_ok();
+        let is_done = signing_result.is_ok();
         let concluded = self.blocking(move |this| {
             let own_files = &this.own_files;
             for dataset in &datasets {
                 let is_signed = is_done || own_files.is_signed(*dataset)?;
-                own_files.end_proposal(
-                    *dataset,
-                    if is_signed { Journal::commit } else { Journal::refuse },
-                );
+                let end = if is_signed { Journal::commit } else { Journal::refuse };
+                own_files.end_proposal(*dataset, end);
                 own_files.follow(*dataset)?;
                 own_files.drop_recovered(*dataset)?;
             }
@@ -162,7 +160,7 @@ impl PublishGuard {
         });
         // The records are already signed, so the node must not go on with half of this done.
         let concluded = OnPanic::Abort.scope(concluded).await;
-        decided.and(concluded)
+        signing_result.and(concluded)
     }
 
     /// Repeats the publications that a crash has interrupted.
@@ -172,7 +170,7 @@ impl PublishGuard {
         }
 
         let datasets =
-            self.blocking(|this| Ok(this.own_files.states.find(|it| it.is_proposing)?));
+            self.blocking(|this| Ok(this.own_files.states.find(|summary| summary.is_proposing)?));
         for dataset in datasets.await? {
             let unsigned = self.blocking(move |this| this.own_files.repeat(dataset)).await?;
             let signed = match unsigned {
@@ -222,8 +220,9 @@ impl OwnFiles {
                 statements = self.statements_between(journal.state(), &proposal.state, change)?;
             }
 
-            let encode = |it: &Statement| {
-                (it.iri.clone(), it.kind.number(), data_encoding::BASE64.encode(&it.body))
+            let encode = |statement: &Statement| {
+                let body = data_encoding::BASE64.encode(&statement.body);
+                (statement.iri.clone(), statement.kind.number(), body)
             };
             let stored = statements.iter().map(encode).collect();
             proposal.publication = Publication { proposed_at: now(), records, statements: stored };
@@ -242,7 +241,9 @@ impl OwnFiles {
         for effect in &effects {
             let Effect::Store { hash, place: Place::Held } = effect else { continue };
             let closed = change.closed.iter().find(|received| received.file == *hash);
-            if let Some(from) = closed.map(|it| it.draft.path()).or(change.held.as_deref()) {
+            if let Some(from) =
+                closed.map(|received| received.draft.path()).or(change.held.as_deref())
+            {
                 self.store_held(dataset, *hash, from)?;
             }
         }

@@ -98,19 +98,21 @@ impl PublishGuard {
     pub(super) async fn publish_removals(&self) -> Result<(), PublishError> {
         let statements = self.blocking(move |this| {
             let Some(set) = this.own_files.own_removals() else { return Ok(Vec::new()) };
-            let mut all = this.index.reader().covered_records(&set)?;
+            let mut covered_datasets = this.index.reader().covered_records(&set)?;
             // Only the newest edition is signed with its tables, and that may be another one now.
-            let files = all.iter_mut().flat_map(|covered| &mut covered.remaining.files);
+            let files =
+                covered_datasets.iter_mut().flat_map(|covered| &mut covered.remaining.files);
             for newest in files.filter_map(|file| file.editions.first_mut()) {
                 if newest.tables.is_empty() {
                     newest.tables = this.files.contents(&newest.file).unwrap_or_default().tables;
                 }
             }
+
             let mut statements = Vec::new();
-            for covered in &mut all {
+            for covered in &mut covered_datasets {
                 this.own_files.trim_list(&mut covered.remaining, &[])?;
                 let mut lists =
-                    covered.records.iter().filter(|it| it.kind() == RecordKind::Editions);
+                    covered.records.iter().filter(|record| record.kind() == RecordKind::Editions);
                 if let Some(listed) = lists.find_map(|record| Editions::decode(record.body()).ok())
                 {
                     statements
@@ -120,6 +122,7 @@ impl PublishGuard {
             }
             Ok(statements)
         });
+
         let statements = statements.await?;
         if statements.is_empty() {
             return Ok(());
