@@ -112,6 +112,7 @@ impl Search {
     pub fn tallies(&self) -> Result<Arc<Tallies>, SearchError> {
         let searcher = self.inner.reader.searcher();
         let generation = searcher.generation().generation_id();
+
         // The lock is held during the computation, so that concurrent callers wait for its result.
         let mut cached = self.inner.tallies.whole.lock();
         if let Some((of, tallies)) = &*cached
@@ -119,6 +120,7 @@ impl Search {
         {
             return Ok(Arc::clone(tallies));
         }
+
         let segments = self.inner.tallies.segments.values(&searcher, |_, segment| {
             let mut sums = TallyOfSegment::new(segment)?;
             for doc in segment.doc_ids_alive() {
@@ -126,6 +128,7 @@ impl Search {
             }
             sums.finish()
         });
+
         let mut tallies = Tallies::default();
         for segment in self.inner.check_damage(segments)? {
             for (agency, part) in segment.iter() {
@@ -133,6 +136,7 @@ impl Search {
                 tallies.agencies.entry(*agency).or_default().add(part);
             }
         }
+
         let tallies = Arc::new(tallies);
         *cached = Some((generation, Arc::clone(&tallies)));
         Ok(tallies)
@@ -179,6 +183,7 @@ impl TallyOfSegment {
             number_of(DatasetKind::DataService)?,
             number_of(DatasetKind::DatasetSeries)?,
         ];
+
         let agency = columns.str(Term::Agency.name())?;
         let agencies = agency.as_ref().map_or(0, |column| column.dictionary().num_terms());
         Ok(Self {

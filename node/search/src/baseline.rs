@@ -51,6 +51,7 @@ impl Baseline {
         let mut parser =
             QueryParser::new(inner.index.schema(), of_words.collect(), analysis::analyzers());
         parser.set_conjunction_by_default();
+
         let terms: serde_json::Map<_, _> = Term::FACETS
             .iter()
             .map(|facet| {

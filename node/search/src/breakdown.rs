@@ -58,6 +58,7 @@ impl Search {
                 return Ok(Arc::clone(division));
             }
         }
+
         let division = Arc::new(self.divide(agency)?);
         let mut cached = self.inner.divisions.lock();
         if cached.of == generation {
@@ -74,6 +75,7 @@ impl Search {
         let listed = Condition::Is(Term::Refers, crate::LISTED_BY.to_owned());
         let mut all = vec![Condition::Is(Term::Kind, kind), Condition::Not(Box::new(listed))];
         all.extend(agency.map(|id| Condition::Is(Term::Agency, id.to_owned())));
+
         let selection = Selection {
             condition: Condition::All(all),
             order: Vec::new(),
@@ -81,6 +83,7 @@ impl Search {
             limit: 0,
             counted: vec![Term::Licence, Term::Format, Term::Theme],
         };
+
         let mut counts = self.select(&selection)?.counts.into_iter();
         let mut next = || {
             let mut values = counts.next().unwrap_or_default();

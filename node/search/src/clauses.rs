@@ -165,6 +165,7 @@ impl<'a> FoundWord<'a> {
             with_rare_form: none(),
             with_any_form: none(),
         };
+
         for form in forms {
             let (mut form, entries) = FoundForm::new(form, index)?;
             let count = form.count.max(found.forms.first().map_or(0, |word| word.count));

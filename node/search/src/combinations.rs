@@ -39,6 +39,7 @@ impl Combinations {
         if column.get_cardinality().is_full() {
             return Self::default();
         }
+
         let mut numbers = HashMap::with_hasher(RandomState::default());
         let mut values = Vec::new();
         let mut its = Vec::new();

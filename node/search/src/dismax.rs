@@ -194,6 +194,7 @@ impl Weight for BlockDisMaxWeight {
             }
             scorer.seek(scorer.first + WINDOW);
         }
+
         while any.doc() != TERMINATED {
             visit(any.doc(), any.score());
             any.advance();
@@ -206,6 +207,7 @@ impl Weight for BlockDisMaxWeight {
         for way in &self.ways {
             sources.extend(way.open(segment, boost)?.map(|source| (source, Block::new())));
         }
+
         let Some(size) = sources.iter().map(|(source, _)| source.size()).max() else {
             return Ok(Box::new(EmptyScorer));
         };
@@ -214,6 +216,7 @@ impl Weight for BlockDisMaxWeight {
             members.seek(0);
             return Ok(Box::new(ConstScorer::new(members, *score)));
         }
+
         let mut scorer = BlockDisMaxScorer {
             sources,
             size,

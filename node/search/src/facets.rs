@@ -219,6 +219,7 @@ impl BrowseCountCache {
         let all = || self.0.lock();
         let before =
             all().iter().find(|(of, _)| of == filters).map(|(_, cached)| Arc::clone(cached));
+
         let weight = query.weight(EnableScoring::disabled_from_searcher(searcher))?;
         let cached = before.unwrap_or_default();
         let segments = cached.values(searcher, |ordinal, segment| {
@@ -226,6 +227,7 @@ impl BrowseCountCache {
         })?;
         let segments = (0..).zip(segments.into_iter().map(Arc::unwrap_or_clone));
         let counts = facets.merge_fruits(segments.collect());
+
         let mut all = all();
         all.retain(|(of, _)| of != filters);
         all.push_front((filters.clone(), cached));

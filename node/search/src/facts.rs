@@ -80,6 +80,7 @@ impl Search {
             }
             return Ok(());
         }
+
         let segments = self.inner.facts.values(&searcher, |_, segment| {
             let mut facts = Vec::new();
             visit_segment(segment, &mut |entry| facts.push(entry))?;

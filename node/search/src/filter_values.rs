@@ -53,6 +53,7 @@ impl Search {
         for term in TYPED {
             let typed = filters.of(term);
             check_filter(term, typed)?;
+
             let mut indexed = None;
             let mut values = Vec::new();
             for value in typed {
@@ -84,6 +85,7 @@ impl Search {
             if self.has_value(term, value)? {
                 continue;
             }
+
             let indexed = self.indexed_values(self.inner.fields.term(term))?;
             let named = indexed.iter().flat_map(|key| {
                 let labels = [Language::Swedish, Language::English].map(|it| term.label(key, it));
@@ -116,6 +118,7 @@ impl Search {
         let wanted = number.unwrap_or_else(|| comparable(typed));
         let licence = (term == Term::Licence).then(|| vocabulary::licence_name(typed));
         let is_excel = term == Term::Format && is_excel(typed);
+
         let mut found = Vec::new();
         for (folded, value) in indexed {
             let is_meant = match &licence {

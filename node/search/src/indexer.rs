@@ -404,12 +404,14 @@ impl Indexer {
         let mut follower = Follower::new(source, search)?;
         let shared = Arc::new(Shared::default());
         let of_thread = Arc::clone(&shared);
+
         let thread = std::thread::Builder::new().name("indexer".to_owned()).spawn(move || {
             loop {
                 let (requested, done) = of_thread.state.lock().erasures;
                 follower.expedite(of_thread.state.lock().own_writes.awaited);
                 let step = follower.step(Instant::now());
                 of_thread.report((follower.indexed(), follower.read()), &step);
+
                 let until = match step {
                     Ok(Step::More) => Some(Instant::now()),
                     Ok(Step::CommitAt(due)) => Some(due),

@@ -421,6 +421,7 @@ impl Query {
             hasher.update(&u64::try_from(text.len()).unwrap_or(u64::MAX).to_be_bytes());
             hasher.update(text.as_bytes());
         };
+
         part(&self.words);
         part(match self.matching {
             Matching::All => "all",
@@ -435,6 +436,7 @@ impl Query {
             part(term.name());
             part(value);
         }
+
         let hash = hasher.finalize();
         hash.as_bytes().first_chunk().map_or(0, |bytes| u64::from_be_bytes(*bytes))
     }
@@ -509,6 +511,7 @@ impl Search {
         // The writer reloads the reader after each commit.
         let reader = index.reader_builder().reload_policy(ReloadPolicy::Manual).try_into();
         let reader = reader.map_err(|error| SearchError::Engine(error.to_string()))?;
+
         let inner = Inner {
             dir: dir.to_owned(),
             index,

@@ -238,6 +238,7 @@ impl Place {
                 ways.push(with_all(spelling, field, score));
             }
         }
+
         let mut members = Vec::new();
         for member in &self.members {
             let name = words(member.name);

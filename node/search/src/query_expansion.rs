@@ -48,6 +48,7 @@ impl ExpandedQuery {
         if typed.len() > QUERY_BYTES_MAX {
             return Err(SearchError::TooLong { bytes: typed.len() });
         }
+
         let vocabulary = Vocabulary { searcher, fields, analysis: Analysis::new() };
         let mut expander = QueryExpander { vocabulary, builder: Builder::new(fields) };
         let typed = analysis::composed(typed);

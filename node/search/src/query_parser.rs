@@ -247,6 +247,7 @@ impl<'a> Builder<'a> {
                 _ => {}
             }
         }
+
         let letters = word.chars().count();
         // The stem of `badplatser` is the singular, whose own stem is shorter still.
         let singular = self.analysis.swedish(word).filter(|stem| {

@@ -175,6 +175,7 @@ impl Cut {
         let mut best_with_rarest_word = 0.0;
         // The highest ranks so far, the lowest first.
         let mut ranks = [0.0; FIRST_PAGE + 1];
+
         for rival in rivals {
             if rival.score > best {
                 best = rival.score;
@@ -187,6 +188,7 @@ impl Cut {
                 ranks.sort_unstable_by(Score::total_cmp);
             }
         }
+
         Self {
             score_min: best * SHARE_OF_BEST_MIN,
             with_rarest_word_min: best_with_rarest_word * SHARE_OF_BEST_MIN,

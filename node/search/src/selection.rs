@@ -84,9 +84,11 @@ impl Search {
         let limit = (*limit).min(LIMIT_MAX);
         let inner = &self.inner;
         let query = inner.fields.refinement.restrict(condition.query(&inner.fields)?, refinement);
+
         let mut order = sort_keys(order);
         order.extend(&refinement.order);
         let rows = self.rows(&*query, &Ranking { order: &order, offset: *offset, limit })?;
+
         let counts = if counted.is_empty() {
             Vec::new()
         } else {

@@ -108,6 +108,7 @@ impl Collector for Ranking<'_> {
             };
             keys.push((source, descending));
         }
+
         Ok(RankingOfSegment {
             keys,
             id_descends: self.id_descends(),

@@ -159,6 +159,7 @@ impl Synonyms {
                 Kinship::Same | Kinship::Related => {}
             }
         }
+
         let Some(first) = forms.first().cloned() else { return };
         let number = self.lines.len();
         self.lines.push(meant.into_iter().map(|words| Synonym { words, kinship }).collect());
@@ -185,6 +186,7 @@ impl Synonyms {
                 }
             }
         }
+
         let limited = meant.into_iter().map(|all| {
             let (synonyms, translations): (Vec<&Synonym>, Vec<&Synonym>) =
                 all.into_iter().partition(|it| it.kinship <= Kinship::Related);

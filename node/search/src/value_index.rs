@@ -373,6 +373,7 @@ impl ValueIndex {
                 prefixes.extend([folded.clone(), stem.clone()]);
             }
         }
+
         let mut all = Vec::new();
         for ((dataset, _), file) in &*self.0.read() {
             let values: BTreeSet<usize> =

@@ -191,11 +191,13 @@ impl Writer {
     ) -> Result<(), SearchError> {
         self.remove(&document.id);
         self.seen.add(&document.id);
+
         let mut filled = if derived.is_duplicate {
             self.builder.bare(&document.id)
         } else {
             self.builder.fill(document, derived.is_listed)
         };
+
         if let Some(at) = derived.overdue_at {
             filled.add_u64(self.search.inner.fields.overdue, at.as_millis());
         }
