@@ -55,6 +55,7 @@ impl StoredColumn {
             }
             _ => DataType::Utf8View,
         };
+
         Ok(Self {
             name,
             reader,
@@ -79,6 +80,7 @@ impl StoredColumn {
                 Decimal128Array::new(amounts.into(), nulls).with_data_type(self.data_type.clone()),
             ));
         }
+
         let (values, bytes, is_in_row_order) = self.reader.dictionary_size();
         let read = self.rows_read.fetch_add(rows.len(), Ordering::Relaxed) + rows.len();
         if is_in_row_order
@@ -87,6 +89,7 @@ impl StoredColumn {
         {
             return self.build(&|visit| self.reader.values(rows, visit));
         }
+
         let loaded = self.dictionary.get().cloned().map_or_else(|| self.values(0..values), Ok)?;
         let codes = UInt32Array::from(self.reader.codes(rows).map_err(external)?);
         Ok(take(self.dictionary.get_or_init(|| loaded), &codes, None)?)
@@ -109,6 +112,7 @@ impl StoredColumn {
                 Arc::new(builder.finish())
             }};
         }
+
         let own = self.data_type.clone();
         let array: ArrayRef = match self.reader.column.value_type {
             ValueType::Integer => array!(Int64Builder::new(), Integer),

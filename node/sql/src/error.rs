@@ -105,6 +105,7 @@ fn about_form(text: &str) -> Option<SqlError> {
             ),
         });
     }
+
     let (_, form, instead) = OTHER_FORMS.iter().find(|(message, ..)| text.contains(message))?;
     Some(replaced(form, instead))
 }
@@ -126,11 +127,13 @@ pub(crate) fn explain(error: &DataFusionError, tables: &[(String, TableFile)]) -
         },
         other => other.message().into_owned(),
     };
+
     let (text, stated) = text.rsplit_once(" at Line: ").unwrap_or((&text, ""));
     let stated = stated
         .split_once(", Column: ")
         .and_then(|(line, column)| line.parse().ok().zip(column.parse().ok()));
     let start = error.diagnostic().and_then(|it| it.span).map(|span| span.start);
+
     let mut explained = about_form(text).unwrap_or_else(|| describe(root, text, tables));
     explained.place =
         stated.or_else(|| start?.line.try_into().ok().zip(start?.column.try_into().ok()));

@@ -29,6 +29,7 @@ pub(crate) async fn resolve(plan: LogicalPlan, state: &SessionState) -> Result<L
     if values.is_empty() {
         return Ok(plan);
     }
+
     let replace = |part: Expr| {
         Ok(values.get(&part).cloned().map_or_else(|| Transformed::no(part), Transformed::yes))
     };
@@ -36,6 +37,7 @@ pub(crate) async fn resolve(plan: LogicalPlan, state: &SessionState) -> Result<L
         LogicalPlan::Filter(_) => step.map_expressions(|filter| filter.transform_up(replace)),
         other => Ok(Transformed::no(other)),
     })?;
+
     Optimizer::with_rules(vec![Arc::new(PushDownFilter::new())]).optimize(
         plan.data,
         state,
@@ -78,6 +80,7 @@ fn finds_period(inner: &Subquery) -> Result<bool> {
             _ => false,
         })
     })?;
+
     Ok(!has_other_step
         && inner.outer_ref_columns.is_empty()
         && inner.subquery.max_rows() == Some(1))

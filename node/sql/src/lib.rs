@@ -108,9 +108,11 @@ fn context() -> Result<SessionContext> {
     options.sql_parser.enable_ident_normalization = false;
     "nulls_last".clone_into(&mut options.sql_parser.default_null_ordering);
     options.execution.enable_recursive_ctes = false;
+
     let no_disk = DiskManagerBuilder::default().with_mode(DiskManagerMode::Disabled);
     let runtime = RuntimeEnvBuilder::new().with_disk_manager_builder(no_disk).build_arc()?;
     let state = SessionStateBuilder::new().with_config(config).with_runtime_env(runtime);
+
     // This rule turns some joins into selections, whose unmatched rows would not be reported.
     let mut rules = Optimizer::new().rules;
     rules.retain(|rule| rule.name() != "eliminate_join");

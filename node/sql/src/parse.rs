@@ -34,6 +34,7 @@ impl Names {
         };
         let mut scopes: Vec<Vec<String>> = tables.iter().map(|(_, table)| columns(table)).collect();
         scopes.push(tables.iter().map(|(name, _)| name.clone()).collect());
+
         let mut names = Self::default();
         for scope in &scopes {
             let mut seen = HashMap::new();
@@ -44,6 +45,7 @@ impl Names {
                 }
             }
         }
+
         let exact: HashSet<String> = scopes.into_iter().flatten().collect();
         let by_case =
             (exact.len() > names.spellings.len()).then(|| Self { exact, ..names.clone() });
@@ -69,6 +71,7 @@ pub(crate) fn query(sql: &str, names: &Names) -> Result<Box<Query>> {
     if !tokens.first().is_some_and(|first| begins_query(&first.token)) {
         return Err(not_a_query());
     }
+
     let mut names = names.clone();
     for token in &mut tokens {
         if let Token::Word(word) = &mut token.token {
@@ -79,6 +82,7 @@ pub(crate) fn query(sql: &str, names: &Names) -> Result<Box<Query>> {
             }
         }
     }
+
     let parse = |dialect: &dyn Dialect| {
         Parser::new(dialect).with_tokens_with_locations(tokens.clone()).parse_statements()
     };

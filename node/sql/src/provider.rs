@@ -94,6 +94,7 @@ impl StoredTable {
         if let Some(rows) = selections.get(&filters) {
             return Ok(Arc::clone(rows));
         }
+
         let mut by_columns = BTreeMap::<_, Vec<Expr>>::new();
         for filter in &filters {
             let columns = self.columns_of(filter);
@@ -103,6 +104,7 @@ impl StoredTable {
                 .or_default()
                 .push(filter.clone());
         }
+
         // The filters that must read rows come last.
         let mut rows = self.table.numbered_rows(core::iter::once(0..u32::MAX));
         for filter in by_columns.into_values().rev().filter_map(conjunction) {
@@ -127,6 +129,7 @@ impl StoredTable {
             column.reader.keep(&mut rows, &codes).map_err(external)?;
             return Ok(rows);
         }
+
         let mut kept = self.table.numbered_rows([]);
         let mut batch = rows_from(&rows, 0, BATCH as usize);
         while let Some(last) = batch.last() {

@@ -235,6 +235,7 @@ impl Walk<'_> {
         {
             self.test(input, condition)?;
         }
+
         for (left, right) in &join.on {
             let sides = [left, right].map(|key| input.used_by([key]));
             if joins::may_be_misspelt(&self.codes(&sides[0])?, &self.codes(&sides[1])?) {
@@ -243,10 +244,12 @@ impl Walk<'_> {
             }
             self.joined.push(sides);
         }
+
         if matches!(join.join_type, JoinType::Inner | JoinType::Left | JoinType::Right) {
             let keys = |side| input.used_by(&joins::keys(join, side));
             self.keyed_joins.push((join.clone(), [keys(0), keys(1)]));
         }
+
         let is_product = join.on.is_empty() && join.join_type == JoinType::Inner;
         if is_product && input.rows > PAIRS_MAX {
             return Err(external(too_many_pairs()));

@@ -105,6 +105,7 @@ fn merges_outer_keys(select: &Select) -> bool {
             || ast::visit_expressions(&select.selection, find).is_break()
             || select.from.iter().any(|from| from.joins.len() > 1)
     };
+
     select.from.iter().flat_map(|from| &from.joins).any(|join| match &join.join_operator {
         JoinOperator::FullOuter(on) | JoinOperator::Right(on) | JoinOperator::RightOuter(on) => {
             match on {
@@ -198,6 +199,7 @@ impl VisitorMut for Rewriter {
                 "SELECT coalesce(a.x, b.x) AS x FROM a FULL JOIN b ON a.x = b.x",
             ));
         }
+
         self.name_columns(&mut select.projection);
         Flow::Continue(())
     }

@@ -50,6 +50,7 @@ fn pieces(pattern: &str) -> Result<Vec<Piece<'_>>> {
     let begins = |text: &str, name: &str| {
         text.get(..name.len()).is_some_and(|start| start.eq_ignore_ascii_case(name))
     };
+
     let mut pieces = Vec::new();
     let mut rest = pattern;
     while let Some(first) = rest.chars().next() {

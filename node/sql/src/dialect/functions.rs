@@ -250,6 +250,7 @@ impl ScalarUDFImpl for RowFunction {
         let arrays = ColumnarValue::values_to_arrays(&call.args)?;
         let fields = arrays.iter().map(|array| SortField::new(array.data_type().clone()));
         let keys = RowConverter::new(fields.collect())?.convert_columns(&arrays)?;
+
         let mut known = HashMap::new();
         let mut results = Vec::new();
         let mut indices = Vec::new();
@@ -260,6 +261,7 @@ impl ScalarUDFImpl for RowFunction {
             }
             indices.push(index as u64);
         }
+
         let results = if results.is_empty() {
             new_empty_array(call.return_type())
         } else {

@@ -31,6 +31,7 @@ pub(super) fn rewrite(plan: LogicalPlan, state: &SessionState) -> Result<Logical
         Ok(Transformed::no(part))
     })?;
     let plan = compare_intervals(plan, state)?;
+
     // The engine would drop a time zone by converting to UTC, which can change the day.
     let to_local_time = state.udf("to_local_time")?;
     rewrite_expressions(plan, |part, schema| match part {
@@ -104,6 +105,7 @@ fn count_copies(step: LogicalPlan) -> Result<Transformed<LogicalPlan>> {
     if matches!(**left, LogicalPlan::Distinct(_)) {
         return Ok(Transformed::no(step));
     }
+
     let columns = |side: &LogicalPlan| {
         side.schema().columns().into_iter().map(Expr::Column).collect::<Vec<_>>()
     };
@@ -111,6 +113,7 @@ fn count_copies(step: LogicalPlan) -> Result<Transformed<LogicalPlan>> {
         let number = row_number().partition_by(columns(side)).build()?.alias(name);
         LogicalPlanBuilder::from(Arc::clone(side)).window([number])
     };
+
     let one = numbered(left, "__left_copy")?;
     let other = numbered(right, "__right_copy")?.build()?;
     let keys: (Vec<Column>, Vec<Column>) = (one.schema().columns(), other.schema().columns());

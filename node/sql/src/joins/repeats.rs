@@ -111,6 +111,7 @@ pub(super) async fn check(plan: &LogicalPlan, state: &SessionState) -> Result<Op
         calls.extend(own.iter().filter_map(|call| Call::of(call, input, &groups)).flatten());
         Ok(TreeNodeRecursion::Continue)
     })?;
+
     let mut checker = Checker { state, has_repeated_keys: HashMap::new() };
     for call in calls {
         if let Some(found) = checker.check(&call).await? {
@@ -173,6 +174,7 @@ impl Checker<'_> {
                 suspects.push(numbered);
             }
         }
+
         let mut found = None;
         for numbered in suspects {
             let Some(own) = self.repeats(call, numbered).await? else { return Ok(None) };

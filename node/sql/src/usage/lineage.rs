@@ -178,11 +178,13 @@ impl Output {
         if let Expr::Column(column) = expression {
             return self.of(column);
         }
+
         let own = period_of(expression);
         let names_period = match expression {
             Expr::ScalarFunction(call) => NAMING_PERIODS.contains(&call.name()),
             _ => false,
         };
+
         let sources = parts(expression).into_iter().flat_map(|part| self.trace(part, parts));
         let reduced = sources.map(|source| match source.period {
             None | Some(Period::Day) => Source { period: own.or(source.period), ..source },

@@ -172,11 +172,13 @@ impl Scanned {
             Expr::Like(like) => like.negated,
             other => matches!(other, Expr::Not(_)),
         };
+
         let columns = self.stored.columns_of(filter);
         let [column] = &*columns else { return Ok(false) };
         if !is_negation || !column.data_type.is_string() || column.reader.column.name != key {
             return Ok(false);
         }
+
         let texts = cast(&StringArray::from(vec![Some(""), None]), &column.data_type)?;
         // A cast of the empty text may fail. The filter would not have kept it then.
         let passes = Predicate::new(state, filter, &columns)?.passes(vec![texts]);
@@ -235,6 +237,7 @@ impl Scanned {
             if !tally.unjudged_columns.contains(name) {
                 odd.intersect(&self.rows);
             }
+
             let count = odd.count();
             let swedish = format!(
                 "Celler i ”{name}” som har en annan typ är NULL (högst {count}). Texten finns i ”{name}__text”."

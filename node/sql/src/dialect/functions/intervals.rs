@@ -78,11 +78,13 @@ pub(super) fn age(row: Row<'_>) -> Result<ScalarValue> {
     let second = row.time(1)?;
     let earlier = first.min(second);
     let later = first.max(second);
+
     let mut age = Interval {
         months: (month_of(later) - month_of(earlier)).into(),
         days: f64::from(later.day()) - f64::from(earlier.day()),
         seconds: (later.time() - earlier.time()).as_seconds_f64(),
     };
+
     if age.seconds < 0.0 {
         age.seconds += DAY_SECONDS;
         age.days -= 1.0;
@@ -149,6 +151,7 @@ pub(super) fn text(row: Row<'_>) -> Result<ScalarValue> {
     let counts = counts.into_iter().filter(|(count, _)| *count != 0.0);
     let mut parts: Vec<String> =
         counts.map(|(count, unit)| format!("{count} {unit}{}", plural(count))).collect();
+
     if seconds != 0.0 || parts.is_empty() {
         let sign = if seconds < 0.0 { "-" } else { "" };
         let minutes = (seconds.abs() / 60.0).trunc();
