@@ -116,6 +116,7 @@ impl ClockState {
                 self.doubted = Some(DoubtedTime { time, lasted });
             }
         }
+
         if distance(system, self.trusted) <= CLOCK_SET_BACK {
             *self = Self { trusted: system, doubted: None };
         } else if self.doubted.is_none() {

@@ -171,11 +171,13 @@ impl StoredFile {
     pub fn compress_to(&self, out: &File, goes_on: &dyn Fn() -> bool) -> io::Result<bool> {
         let mut compressor = zstd::bulk::Compressor::new(LEVEL)?;
         compressor.include_checksum(true)?;
+
         let mut end = ENDS_AT + 8 * self.pieces();
         let skipped = u32::try_from(end - SIGNATURE_AT).map_err(io::Error::other)?.to_le_bytes();
         let mut head =
             [&SKIPPABLE[..], &skipped, SIGNATURE, self.hash.as_bytes(), &self.length.to_le_bytes()]
                 .concat();
+
         for number in 0..self.pieces() {
             if !goes_on() {
                 return Ok(false);

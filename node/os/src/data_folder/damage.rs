@@ -91,6 +91,7 @@ pub fn find(data: &Path) -> Vec<Damage> {
             }
         }
     }
+
     found.sort_by(|one, other| one.path.cmp(&other.path));
     found.dedup_by(|one, other| one.path == other.path);
     found

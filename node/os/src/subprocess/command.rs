@@ -20,11 +20,13 @@ pub fn serve(mut arguments: impl Iterator<Item = OsString>) -> ExitCode {
     let hidden: Vec<PathBuf> =
         arguments.by_ref().take_while(|it| it != "--").map(PathBuf::from).collect();
     rustix::process::nice(10).ok();
+
     let node = getppid();
     let started = hide(&hidden)
         .map_err(|error| io::Error::other(format!("commands need Linux with Landlock: {error}")))
         .and_then(|()| thread::Builder::new().spawn(move || end_with(node)))
         .and_then(|_| Command::new(arguments.next().unwrap_or_default()).args(arguments).status());
+
     match started {
         Ok(status) => {
             let code = status.code().or(status.signal().map(|signal| 128 + signal));

@@ -36,6 +36,7 @@ pub fn confine(limits: Limits) -> io::Result<()> {
     drop(std::fs::write("/proc/self/oom_score_adj", "1000"));
     // Lower the priority, so that searches come first.
     rustix::process::nice(10).ok();
+
     let Limits { memory_bytes, processor_seconds } = limits;
     for (resource, soft, hard) in [
         (Resource::Data, memory_bytes, memory_bytes),
@@ -46,6 +47,7 @@ pub fn confine(limits: Limits) -> io::Result<()> {
     ] {
         lower_limit(resource, soft, hard)?;
     }
+
     if let Err(error) = filter() {
         use std::io::Write as _;
         drop(writeln!(io::stderr(), "cannot install the seccomp filter: {error}"));
