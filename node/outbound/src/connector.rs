@@ -65,10 +65,12 @@ impl Connector for ProxyConnector {
         else {
             return self.direct.connect(details, None).map_err(name_tls_failure);
         };
+
         let mut inner = self.connect_to_proxy(proxy, details).map_err(|error| {
             let cause = error.into_io();
             ConnectError::ProxyUnreachable(format!("{}: {cause}", proxy.authority()))
         })?;
+
         let host = uri.host().unwrap_or_default();
         if !details.needs_tls() {
             let port = uri.port_u16().map_or_default(|port| format!(":{port}"));
@@ -76,6 +78,7 @@ impl Connector for ProxyConnector {
             let rewrite = Some((origin, proxy.authorization_line()));
             return Ok(Some(Box::new(ProxyTransport { inner, rewrite, is_tunnel: false })));
         }
+
         let request = proxy.connect_request(&format!("{host}:{}", uri.port_u16().unwrap_or(443)));
         send(&mut *inner, request.as_bytes(), details.timeout)?;
         await_tunnel(&mut *inner, details.timeout)?;
