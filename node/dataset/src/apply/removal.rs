@@ -148,6 +148,7 @@ impl Change<'_> {
                 }
             }
         }
+
         emptied
             .into_iter()
             .filter_map(|trashed_at| self.revoke_mark(trashed_at, removed_at))
