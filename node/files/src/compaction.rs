@@ -60,6 +60,7 @@ impl Files {
             }
             self.compress(file, &stored, is_stopping)
         });
+
         match compacted {
             Err(error) if is_damage(&error) => {
                 self.verdicts.forget(file);

@@ -161,6 +161,7 @@ impl Files {
 
     fn open(folder: PathBuf, parsing: Parsing) -> io::Result<Self> {
         fs::create_dir_all(&folder)?;
+
         // Delete the leftovers of interrupted writes: drafts, and sidecars without their file.
         for entry in fs::read_dir(&folder)? {
             let entry = entry?;
@@ -171,6 +172,7 @@ impl Files {
                 fs::remove_file(entry.path())?;
             }
         }
+
         let (drafts, table_cache, verdicts, replacing) = Default::default();
         exports::clear(&folder)?;
         let limits = CacheLimits::default();

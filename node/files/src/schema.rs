@@ -86,6 +86,7 @@ impl EditionSchema {
     pub fn decode(json: &str) -> Option<Self> {
         let mut schema: Self = serde_json::from_str(json).ok()?;
         schema.tables.truncate(TABLES_MAX);
+
         let mut confirmed = core::mem::take(&mut schema.confirmed_with_conventions);
         confirmed.append(&mut schema.confirmed_with_range);
         for (index, table) in schema.tables.iter_mut().enumerate() {
@@ -103,6 +104,7 @@ impl EditionSchema {
             }
             table.warnings.truncate(NOTES_MAX);
         }
+
         schema.chart = schema.chart.filter(Chart::is_sound);
         Some(schema)
     }

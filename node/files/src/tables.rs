@@ -115,11 +115,13 @@ impl Files {
     ) -> io::Result<StoredTable> {
         self.table_cache.forget(file);
         let table = self.open_table(tables.path(), file, key, index);
+
         let stored = with_suffix(&self.place(file), TABLES);
         File::open(tables.path())?.sync_all()?;
         let alone = self.replacing.lock();
         fs::rename(tables.path(), &stored)?;
         drop(alone);
+
         // The file may have been removed while it was parsed.
         if self.find(file).is_none() {
             self.remove(&[*file].into())?;
@@ -142,6 +144,7 @@ impl Files {
             Ok(storage) => Arc::new(storage),
             Err(error) => return outdated(error),
         };
+
         let stored = find(&storage, key, index).or_else(outdated)?;
         if let StoredTable::Found(table) = &stored {
             self.table_cache.insert(CachedTable {
