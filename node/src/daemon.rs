@@ -450,6 +450,7 @@ fn run(
         tracing::warn!("{warning}");
     }
     raise_file_limit();
+
     let runtime = match tokio::runtime::Builder::new_multi_thread().enable_all().build() {
         Ok(runtime) => runtime,
         Err(error) => return fail(1, &error, &["check the system's limit on threads"]),

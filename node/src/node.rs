@@ -619,6 +619,7 @@ fn start_driver(
         .reporting_answers(details.index().answer_wait())
         .with_listings(details.index().listings())
         .with_task_monitor(tasks.monitor().clone());
+
     let (sender, receiver) = oneshot::channel();
     let runtime = tokio::runtime::Handle::current();
     thread::Builder::new()

@@ -359,6 +359,7 @@ fn save_receipt(
         // A removal of personal data then names this destination. Only the command knows its backups.
         receipt.note_kept(&args.file, made_at, None);
     }
+
     let destination = Destination::open(data, &args.file);
     let saved = receipt
         .save(data)
@@ -392,6 +393,7 @@ fn capture(
                 || exported.records.is_ok() && name == Path::new(data_folder::RESTORED_RECORDS)
         };
         let snapshot = Snapshot::take(&config.data, &has_other_source)?;
+
         let has_published =
             exported.position.is_some() && exported.position != records::position(config);
         if !has_published || attempts == SNAPSHOTS_MAX {
@@ -429,6 +431,7 @@ fn summary(
         // The backup itself is on stdout.
         (None, None) => return String::new(),
     };
+
     for outside in &label.outside {
         let _ = writeln!(text, "the node also needs {outside}, which is not in the backup");
     }
@@ -494,6 +497,7 @@ impl Keys {
                 (None, _) => {}
             }
         }
+
         let fault = key_check::verify(data, current).err().map(|error| error.to_string());
         Ok(Self { agency: identity::stated(data)?, files, are_plain, fault })
     }

@@ -55,6 +55,7 @@ fn show(config: &Config) -> Result<String, CommandError> {
     let folder = &config.data;
     let passphrase = config.passphrase_file.as_deref().map(Passphrase::read).transpose()?;
     let agency = identity::stated(folder)?;
+
     let mut text = format!("agency {}\n", agency.id());
     let node = Some(identity::NODE_KEY.to_owned()).filter(|name| folder.join(name).exists());
     for name in key_check::key_files(folder)?.into_iter().chain(node) {
@@ -71,6 +72,7 @@ fn show(config: &Config) -> Result<String, CommandError> {
         };
         let _ = writeln!(text, "{name:<20} {kept:<13} {public}");
     }
+
     text.push_str(&statements(&agency));
     Ok(text)
 }
@@ -87,6 +89,7 @@ pub(super) fn statements(agency: &Agency) -> String {
         let at = keys.issued_at;
         let _ = writeln!(text, "statement {number} {what:<9} {at} key {}", keys.key);
     }
+
     let now = agency.current();
     if now.recovery_keys.is_empty() {
         text.push_str("no recovery keys: the agency cannot be recovered if its keys are lost\n");
@@ -108,6 +111,7 @@ fn encrypt(config: &Config, new_file: Option<&Path>) -> Result<String, CommandEr
     let folder = &config.data;
     let _alone = dela_store::hold(&folder.join(data_folder::STORE))?;
     key_file::finish(folder)?;
+
     let before = Passphrase::of_folder(folder, config.passphrase_file.as_deref())?;
     let names = key_check::key_files(folder)?;
     let is_any_plain = names.iter().any(|name| !key_file::is_locked(&folder.join(name)));
@@ -118,6 +122,7 @@ fn encrypt(config: &Config, new_file: Option<&Path>) -> Result<String, CommandEr
             Passphrase::ask_for_new("New passphrase for the keys: ")?.ok_or(KeyFileError::Empty)?
         }
     };
+
     let count = rewrite(folder, &names, before.as_ref(), Some(&after))?;
     Ok(format!(
         "Encrypted {count} keys. They are unusable without the passphrase, so keep a copy of it away \
@@ -157,12 +162,14 @@ fn rewrite(
                 Err(_) if is_copy => continue,
                 read => read?,
             };
+
         let (inside, name) = name.split_once('/').unwrap_or(("", name));
         sets.entry(inside)
             .or_default()
             .add_secret(name, key_file::to_text(&key, after)?.as_bytes());
         count += 1;
     }
+
     for (inside, files) in sets {
         files.put(&folder.join(inside))?;
     }

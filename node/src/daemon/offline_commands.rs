@@ -103,6 +103,7 @@ pub(super) fn found(config: &Config, args: &FoundArgs) -> Result<String, Command
     moving::demand_unset(config.federation.as_deref(), None)?;
     let _held = hold(config)?;
     let keys = keys(config)?;
+
     let cards = args.cards.iter().map(|path| read_card(path)).collect::<Result<Vec<_>, _>>()?;
     let home = keys.found(
         &NewFederation {
@@ -117,6 +118,7 @@ pub(super) fn found(config: &Config, args: &FoundArgs) -> Result<String, Command
         now(),
     )?;
     moving::ask(&config.data, config.federation.as_deref(), &home)?;
+
     let federation = home.federation;
     let founders = args.cards.len() + 1;
     let sign =
@@ -131,11 +133,13 @@ pub(super) fn join(config: &Config, invitation: &str) -> Result<String, CommandE
         text => text.to_owned(),
     };
     let invitation = Invitation::parse(&text)?;
+
     let _held = hold(config)?;
     let has_only_keys = Identity::exists(&config.data)
         && !high_water(config).exists()
         && CurrentFederation::of(&config.data)?.is_none();
     moving::ask(&config.data, config.federation.as_deref(), &invitation.home)?;
+
     let Invitation { name, home } = invitation;
     let name = if name.is_empty() { home.federation.to_string() } else { name };
     if has_only_keys {

@@ -443,6 +443,7 @@ fn stated(folder: &Path, files: &[PathBuf]) -> Result<(Agency, Option<String>), 
         }
         return Ok((identity::stated(folder)?, None));
     }
+
     let mut all = Vec::new();
     let mut name = None;
     for path in files {
@@ -474,6 +475,7 @@ struct AgencyKeysResponse {
 fn order_statements(mut all: Vec<Vec<u8>>) -> Result<Agency, RecoverError> {
     all.sort();
     all.dedup();
+
     let mut opened = Err(AgencyError::NoInception);
     for index in 0..all.len() {
         let tried = all.get(index).map(|first| Agency::open(vec![first.clone()]));
@@ -484,6 +486,7 @@ fn order_statements(mut all: Vec<Vec<u8>>) -> Result<Agency, RecoverError> {
         }
         opened = tried.unwrap_or(opened);
     }
+
     let mut agency = opened.map_err(RecoverError::Statements)?;
     while !all.is_empty() {
         let mut last = AgencyError::OutOfPlace;

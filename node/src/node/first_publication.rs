@@ -36,11 +36,13 @@ pub(super) fn prepare(
             restored.load(store)?;
         }
     }
+
     let reader = store.reader();
     let agency = identity.agency.id();
     let details = config.details();
     let profile = pending_profile(&reader, agency, &details)?;
     let is_named = details.get(Field::Name).is_some();
+
     let mut carry = Carry::pending(&config.data)?;
     if let Some(carry) = &mut carry {
         carry.arrive(&reader, agency)?;

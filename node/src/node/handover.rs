@@ -41,6 +41,7 @@ pub(super) fn serve(
     let app = app.with_sign_ins(before.map(|before| before.sign_ins.clone()));
     let serving = listener.try_clone().map_err(system("keeping the HTTP listener"))?;
     let handover = Handover { listener, sign_ins: app.sign_ins() };
+
     let stop = stop.clone();
     let server = tokio::spawn(async move {
         if live.changed().await.is_err() {

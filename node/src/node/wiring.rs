@@ -114,11 +114,13 @@ impl Wiring<'_> {
         access.program = Some(program);
         let jobs = Jobs::start(access, app.index.clone(), app.publisher.clone(), tasks);
         let app = app.with_jobs(jobs.map_err(system("opening the jobs"))?);
+
         let inbox = Inbox::open(config.data.join(data_folder::INBOX));
         let inbox = inbox.map_err(system("opening the inbox"))?;
         tasks.spawn("inbox cleanup", inbox.clone().tidy(tasks.token()));
         let app = app.with_inbox(inbox).with_data_folder(DataFolder::new(&config.data));
         let app = app.with_own_details(details.clone()).with_task_monitor(tasks.monitor().clone());
+
         tasks.spawn("monthly summaries", app.publisher.clone().follow_months(tasks.token()));
         let damage = app.problems.damage.clone();
         tasks.spawn("verification", damage.follow(config.data.clone(), tasks.token()));
@@ -127,6 +129,7 @@ impl Wiring<'_> {
             details.clone().follow_in_datasets(app.publisher.clone(), tasks.token()),
         );
         tasks.spawn("federation renaming", details.clone().replace_placeholder(now()));
+
         app.council().iter().for_each(|council| council.start_in(tasks));
         app.combiner().start_in(tasks);
         self.start_notifications(app.clone())?;
@@ -143,6 +146,7 @@ impl Wiring<'_> {
                 mailer.follow(move |it| app.reporter().problems(it).ok()),
             );
         }
+
         if let Some(webhook) = config.webhook()? {
             let language = webhook.language();
             let webhook = webhook.with_outbound(outbound.clone());

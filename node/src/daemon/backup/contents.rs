@@ -78,6 +78,7 @@ impl BackupContents<'_> {
         // Another agency may be writing to the same name, or have a backup called `FILE.new`.
         let draft = atomic_file::with_suffix(file, &format!(".{}.new", self.label.agency.short()));
         let out = lock_draft(&draft).map_err(at(file))?;
+
         let write = || {
             let (_, warnings) = self.write(&out).map_err(at(file))?;
             out.sync_all().map_err(at(file))?;
@@ -85,12 +86,14 @@ impl BackupContents<'_> {
                 let why = "the backup differs from what was written; check the disk";
                 return Err(at(file)(io::Error::other(why)));
             }
+
             // Writing may have taken hours.
             overwrite::check(file, &self.keys.agency)?;
             fs::rename(&draft, file).map_err(at(file))?;
             atomic_file::sync_folder(atomic_file::folder_of(file)).map_err(at(file))?;
             Ok(warnings)
         };
+
         // Delete a partial file, which may contain keys.
         write().inspect_err(|_| drop(fs::remove_file(&draft)))
     }
@@ -234,6 +237,7 @@ impl BackupContents<'_> {
         let names = [damaged.as_slice(), &self.snapshot.restarted].concat();
         let rescued = self.earlier.map(|earlier| overwrite::rescue_state(earlier, &names));
         let rescued = rescued.transpose()?.unwrap_or_default();
+
         let mut warnings = String::new();
         for name in damaged {
             let copy = rescued.get(name);
@@ -241,6 +245,7 @@ impl BackupContents<'_> {
             let outcome = if copy.is_some() { KEPT } else { LOST };
             let _ = writeln!(warnings, "warning: {} is damaged; {outcome}", name.display());
         }
+
         for name in &self.snapshot.restarted {
             if let Some(bytes) = rescued.get(name) {
                 let place = Path::new(overwrite::BEFORE_DAMAGE).join(name);

@@ -43,6 +43,7 @@ pub(super) fn check(path: &Path, agency: &Agency) -> Result<bool, BackupError> {
     if !is_backup(path) {
         return Err(BackupError::Taken(path.to_owned()));
     }
+
     let mut entries = read_start(path).map_err(at(path))?;
     let label = entries.get(LABEL).and_then(|label| serde_json::from_slice(label).ok());
     let BackupOwner { agency: owner } =
@@ -50,6 +51,7 @@ pub(super) fn check(path: &Path, agency: &Agency) -> Result<bool, BackupError> {
     if owner != agency.id() {
         return Err(BackupError::OtherAgency { path: path.to_owned(), owner, own: agency.id() });
     }
+
     let names = core::iter::once(identity::INCEPTION.to_owned());
     let names = names.chain((1..usize::MAX).map(identity::rotation_name));
     let stated = Agency::open(names.map_while(|name| entries.remove(&name)).collect());
@@ -158,12 +160,14 @@ pub(super) fn rescue(
     if lost.is_empty() {
         return Ok(rescued);
     }
+
     let mut archive = Archive::new(File::open(earlier)?);
     let folder = atomic_file::folder_of(earlier);
     for mut entry in archive.entries_with_seek()?.map_while(Result::ok) {
         let path = entry.path().ok();
         let hash = path.and_then(|path| path.file_name()?.to_str()?.parse::<FileId>().ok());
         let Some(hash) = hash.filter(|hash| lost.contains_key(hash)) else { continue };
+
         let mut bytes = tempfile::Builder::new().suffix(".draft").tempfile_in(folder)?;
         match io::copy(&mut entry, &mut bytes) {
             Ok(_) if has_hash(bytes.path(), &hash) => {
@@ -189,6 +193,7 @@ pub(super) fn rescue_state(
     if damaged.is_empty() {
         return Ok(rescued);
     }
+
     let mut archive = Archive::new(File::open(earlier)?);
     for entry in archive.entries_with_seek()?.map_while(Result::ok) {
         let Ok(path) = entry.path() else { continue };
@@ -201,6 +206,7 @@ pub(super) fn rescue_state(
         let Some(encoding) = encoding.filter(|encoding| encoding.is_verified_in_memory()) else {
             continue;
         };
+
         let mut bytes = Vec::new();
         let read = entry.take(state_file::BYTES_MAX).read_to_end(&mut bytes);
         if read.is_ok() && encoding.verify(&bytes).is_ok() {

@@ -60,6 +60,7 @@ pub(super) fn export(
         }
         Err(error) => (Err(error.into()), None),
     };
+
     // A node that is still being restored has its records in the file from that backup.
     let restored = File::open(data.join(data_folder::RESTORED_RECORDS));
     ExportedCatalogue {

@@ -200,10 +200,12 @@ fn go_back(draft: &Path, label: &BackupMetadata, is_move: bool) -> io::Result<St
         fs::remove_file(tokens)?;
         text.push_str("warning: the named tokens are damaged; create them again\n");
     }
+
     went_back::migrate(draft)?;
     if !is_move {
         went_back::set(draft, Some(label.made_at))?;
     }
+
     let flag = WentBack::read(draft)?;
     let mut valid = went_back::token_names(draft)?;
     valid.retain(|name| !flag.disabled_tokens.contains(name));

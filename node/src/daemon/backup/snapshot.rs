@@ -71,6 +71,7 @@ impl Snapshot {
         if is_left_out(&name) || skip(&name) {
             return Ok(());
         }
+
         let path = data.join(&name);
         // The folders at the top may be links to another disk. Deeper links are not followed.
         let is_top = name.components().count() == 1;
@@ -81,6 +82,7 @@ impl Snapshot {
                 "{name} is a broken link; check that its disk is mounted"
             )));
         }
+
         // It may have been deleted after the folder was listed.
         let Some(metadata) = unless_missing(found)? else { return Ok(()) };
         if metadata.is_dir() {
