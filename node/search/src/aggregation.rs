@@ -115,8 +115,8 @@ impl Search {
 
         // The lock is held during the computation, so that concurrent callers wait for its result.
         let mut cached = self.inner.tallies.whole.lock();
-        if let Some((of, tallies)) = &*cached
-            && *of == generation
+        if let Some((cached_generation, tallies)) = &*cached
+            && *cached_generation == generation
         {
             return Ok(Arc::clone(tallies));
         }

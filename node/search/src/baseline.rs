@@ -45,11 +45,12 @@ impl Baseline {
     pub fn of(search: &Search) -> Result<Self, SearchError> {
         let inner = &search.inner;
         let fields = inner.fields;
-        let of_words = [fields.title, fields.keyword, fields.body];
-        let of_words = of_words.iter().flat_map(|field| [field.swedish, field.english]);
-        let of_words = of_words.chain([fields.title_words, fields.name_words, fields.body_words]);
+        let word_fields = [fields.title, fields.keyword, fields.body];
+        let word_fields = word_fields.iter().flat_map(|field| [field.swedish, field.english]);
+        let word_fields =
+            word_fields.chain([fields.title_words, fields.name_words, fields.body_words]);
         let mut parser =
-            QueryParser::new(inner.index.schema(), of_words.collect(), analysis::analyzers());
+            QueryParser::new(inner.index.schema(), word_fields.collect(), analysis::analyzers());
         parser.set_conjunction_by_default();
 
         let terms: serde_json::Map<_, _> = Term::FACETS

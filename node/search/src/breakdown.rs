@@ -48,13 +48,13 @@ impl Search {
     /// theme. The result is cached until the index changes.
     pub fn division(&self, agency: Option<&str>) -> Result<Arc<Division>, SearchError> {
         let generation = self.inner.reader.searcher().generation().generation_id();
-        let whose = agency.map(str::to_owned);
+        let cache_key = agency.map(str::to_owned);
         {
             let mut cached = self.inner.divisions.lock();
             if cached.of != generation {
                 *cached = CachedBreakdowns { of: generation, divisions: BTreeMap::new() };
             }
-            if let Some(division) = cached.divisions.get(&whose) {
+            if let Some(division) = cached.divisions.get(&cache_key) {
                 return Ok(Arc::clone(division));
             }
         }
@@ -65,7 +65,7 @@ impl Search {
             if cached.divisions.len() > CACHED_AGENCIES_MAX {
                 cached.divisions.clear();
             }
-            cached.divisions.insert(whose, Arc::clone(&division));
+            cached.divisions.insert(cache_key, Arc::clone(&division));
         }
         Ok(division)
     }

@@ -42,17 +42,17 @@ impl Combinations {
 
         let mut numbers = HashMap::with_hasher(RandomState::default());
         let mut values = Vec::new();
-        let mut its = Vec::new();
+        let mut entry_values = Vec::new();
         let of_entries = (0..column.num_docs()).map(|entry| {
-            its.clear();
-            its.extend(column.values_for_doc(entry).take(VALUES_MAX + 1));
-            if let Some(number) = numbers.get(&its) {
+            entry_values.clear();
+            entry_values.extend(column.values_for_doc(entry).take(VALUES_MAX + 1));
+            if let Some(number) = numbers.get(&entry_values) {
                 return *number;
             }
             match u16::try_from(values.len()) {
-                Ok(number) if number < COMBINATIONS_MAX && its.len() <= VALUES_MAX => {
-                    numbers.insert(its.clone(), number);
-                    values.push(its.as_slice().into());
+                Ok(number) if number < COMBINATIONS_MAX && entry_values.len() <= VALUES_MAX => {
+                    numbers.insert(entry_values.clone(), number);
+                    values.push(entry_values.as_slice().into());
                     number
                 }
                 _ => OTHER,

@@ -403,28 +403,28 @@ impl Indexer {
     pub fn start<S: Source>(source: S, search: &Search) -> Result<Self, IndexerError> {
         let mut follower = Follower::new(source, search)?;
         let shared = Arc::new(Shared::default());
-        let of_thread = Arc::clone(&shared);
+        let thread_shared = Arc::clone(&shared);
 
         let thread = std::thread::Builder::new().name("indexer".to_owned()).spawn(move || {
             loop {
-                let (requested, done) = of_thread.state.lock().erasures;
-                follower.expedite(of_thread.state.lock().own_writes.awaited);
+                let (requested, done) = thread_shared.state.lock().erasures;
+                follower.expedite(thread_shared.state.lock().own_writes.awaited);
                 let step = follower.step(Instant::now());
-                of_thread.report((follower.indexed(), follower.read()), &step);
+                thread_shared.report((follower.indexed(), follower.read()), &step);
 
                 let until = match step {
                     Ok(Step::More) => Some(Instant::now()),
                     Ok(Step::CommitAt(due)) => Some(due),
                     Ok(Step::Idle) if requested > done => {
-                        erase(&mut follower.writer, &of_thread, requested)
+                        erase(&mut follower.writer, &thread_shared, requested)
                     }
                     Ok(Step::Idle) => {
-                        settle(&mut follower.writer, &of_thread);
+                        settle(&mut follower.writer, &thread_shared);
                         None
                     }
                     Err(_) => Some(Instant::now() + RETRY_INTERVAL),
                 };
-                if !of_thread.wait(until) {
+                if !thread_shared.wait(until) {
                     return;
                 }
             }

@@ -267,7 +267,8 @@ fn nearest_beginning(word: &str, longer: &str) -> String {
         place.and_then(|place| row.get(place)).copied().unwrap_or(usize::MAX / 2)
     };
 
-    let mut rows = (Vec::new(), (0..=word.len()).collect::<Vec<usize>>());
+    let mut earlier_row: Vec<usize> = Vec::new();
+    let mut previous_row: Vec<usize> = (0..=word.len()).collect();
     let mut best = (word.len(), 0);
     let mut last = None;
     // A prefix that is longer by more than the allowed edits cannot be nearer.
@@ -279,18 +280,19 @@ fn nearest_beginning(word: &str, longer: &str) -> String {
             let is_swapped = last == Some(*typed)
                 && place.checked_sub(1).and_then(|place| word.get(place)) == Some(&letter);
             let swapped =
-                if is_swapped { at(&rows.0, place.checked_sub(1)) } else { usize::MAX / 2 };
-            let ways = [
-                at(&rows.1, Some(place)) + usize::from(*typed != letter),
-                at(&rows.1, Some(place + 1)) + 1,
+                if is_swapped { at(&earlier_row, place.checked_sub(1)) } else { usize::MAX / 2 };
+            let costs = [
+                at(&previous_row, Some(place)) + usize::from(*typed != letter),
+                at(&previous_row, Some(place + 1)) + 1,
                 at(&row, Some(place)) + 1,
                 swapped + 1,
             ];
-            row.push(ways.into_iter().min().unwrap_or(usize::MAX / 2));
+            row.push(costs.into_iter().min().unwrap_or(usize::MAX / 2));
         }
 
         best = best.min((at(&row, Some(word.len())), length));
-        rows = (rows.1, row);
+        earlier_row = previous_row;
+        previous_row = row;
         last = Some(letter);
     }
     longer.chars().take(best.1).collect()
