@@ -86,7 +86,8 @@ pub(crate) fn query(sql: &str, names: &Names) -> Result<Box<Query>> {
     let parse = |dialect: &dyn Dialect| {
         Parser::new(dialect).with_tokens_with_locations(tokens.clone()).parse_statements()
     };
-    match <[_; 1]>::try_from(parse(&PostgreSqlDialect {}).or_else(|_| parse(&GenericDialect))?) {
+    let statements = parse(&PostgreSqlDialect {}).or_else(|_| parse(&GenericDialect))?;
+    match <[_; 1]>::try_from(statements) {
         Ok([Statement::Query(query)]) => Ok(query),
         _ => Err(not_a_query()),
     }

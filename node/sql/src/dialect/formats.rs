@@ -129,9 +129,8 @@ pub(super) fn read_time(text: &str, pattern: &str) -> Result<NaiveDateTime> {
             fields.set_month(fields.month().unwrap_or(1).into())?;
             fields.set_day(fields.day().unwrap_or(1).into())?;
         }
-        fields.set_hour(
-            (12 * fields.hour_div_12().unwrap_or(0) + fields.hour_mod_12().unwrap_or(0)).into(),
-        )?;
+        let hour = 12 * fields.hour_div_12().unwrap_or(0) + fields.hour_mod_12().unwrap_or(0);
+        fields.set_hour(hour.into())?;
         fields.set_minute(fields.minute().unwrap_or(0).into())?;
         fields.to_naive_datetime_with_offset(0)
     };

@@ -245,10 +245,9 @@ impl Scanned {
             let english = format!(
                 "Cells of another type in “{name}” are NULL (up to {count}). “{name}__text” has their text."
             );
-            warnings.extend(
-                (count > 0)
-                    .then(|| warning(WarningCode::OddCellsNull, swedish, english).about(name)),
-            );
+            if count > 0 {
+                warnings.push(warning(WarningCode::OddCellsNull, swedish, english).about(name));
+            }
         }
         Ok(warnings)
     }

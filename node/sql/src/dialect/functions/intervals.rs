@@ -21,11 +21,10 @@ impl Interval {
     #[expect(clippy::cast_precision_loss, reason = "53 bits hold the microseconds of 285 years")]
     fn of(value: &ScalarValue) -> Result<Self> {
         let is_duration = matches!(value.data_type(), DataType::Duration(_));
-        match value.cast_to(&if is_duration {
-            DataType::Duration(TimeUnit::Microsecond)
-        } else {
-            INTERVAL
-        })? {
+        let target_type =
+            if is_duration { DataType::Duration(TimeUnit::Microsecond) } else { INTERVAL };
+
+        match value.cast_to(&target_type)? {
             ScalarValue::DurationMicrosecond(Some(micros)) => {
                 const DAY: i64 = 86_400_000_000;
                 Ok(Self {
