@@ -268,6 +268,7 @@ impl Chart {
         });
         let only = plan.only.iter();
         let (unit, units) = units(marks);
+
         Self {
             title: None,
             file_lines: file_lines(table),
@@ -362,6 +363,7 @@ impl Chart {
             Some(_) => (CHART_STEPS_MAX * 5 / 4, CHART_STEP_BYTES_MAX, CHART_LINES_MAX),
             None => (CHART_ALL_BARS_MAX, CHART_TEXT_BYTES_MAX, 1),
         };
+
         let has_sound_sizes = (2..=labels_max).contains(&labels)
             && (1..=series_max).contains(&self.series.len())
             && self.only.len().max(self.total_names.len()) <= CHART_FIXED_MAX
@@ -374,6 +376,7 @@ impl Chart {
             })
             && self.labels.iter().all(|label| label.len() <= label_bytes_max)
             && self.texts().all(|text| text.len() <= CHART_TEXT_BYTES_MAX);
+
         let has_sound_positions = self.positions.is_empty()
             || (self.step.is_some()
                 && self.positions.len() == labels
@@ -383,10 +386,12 @@ impl Chart {
                 && series.gaps.is_sorted_by(|one, next| one < next)
                 && series.gaps.iter().all(|gap| series.values.get(*gap) == Some(&None))
         });
+
         let values = || self.series.iter().flat_map(|series| series.values.iter().flatten());
         // An operation from a later version is read as `Each`, and must not be captioned as one.
         let has_sound_operation = self.measure.is_none() == (self.operation == Operation::Count)
             && (self.operation != Operation::Each || self.rows == values().count());
+
         has_sound_sizes
             && has_sound_positions
             && has_sound_series

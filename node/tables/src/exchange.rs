@@ -184,6 +184,7 @@ fn check_names(schema: &TableSchema, object: &Object<'_>) -> Result<(), Refusal>
             ));
         }
     }
+
     let mut used: Vec<_> = schema.primary_key.iter().map(|name| ("primaryKey", name)).collect();
     if let ChartChoice::Chosen(chart) = &schema.chart {
         let columns = [&chart.along].into_iter().chain(&chart.measure).chain(&chart.by);
@@ -192,9 +193,11 @@ fn check_names(schema: &TableSchema, object: &Object<'_>) -> Result<(), Refusal>
             .filter(|name| !crate::chart::may_be_derived(name, schema));
         used.extend(own.map(|name| (extension::CHART, name)));
     }
+
     let Some((property, name)) = used.into_iter().find(|(_, name)| !names.contains(name)) else {
         return Ok(());
     };
+
     let name = excerpt(name);
     let known: Vec<&str> = schema.columns.iter().map(|column| column.name.as_str()).collect();
     let known = excerpt(&known.join(", "));

@@ -83,6 +83,7 @@ pub fn table_pages(data: &[u8]) {
         [Api::RowStore, Api::DataStore, Api::Features, Api::Wfs, Api::ArcGis, Api::OData];
     let Some((first, data)) = data.split_first() else { return };
     let url = || "https://a.example/t".to_owned();
+
     for format in [FileFormat::Csv, FileFormat::Json] {
         let pxweb = Task::PxWeb {
             urls: [url(), url(), url(), url()],
@@ -94,6 +95,7 @@ pub fn table_pages(data: &[u8]) {
             .or((first % 8 == 7).then_some(&Api::Linked))
             .map_or(pxweb, |it| Task::Pages(*it, url(), format));
         let task = if first & 0x40 == 0 { task } else { Task::Flattened(Box::new(task)) };
+
         let mut responses = parts(data);
         let mut spool = Vec::new();
         let mut file = Vec::new();
@@ -103,6 +105,7 @@ pub fn table_pages(data: &[u8]) {
             let body = responses.next().ok_or(Failure::Request(Some(404)))?;
             Ok(collect::PageResponse::new(request.url.clone(), None, body.to_vec()))
         };
+
         let Ok(table) = collect::collect(&task, &mut server, &mut spool) else { continue };
         assert!(table.assemble(&mut &*spool, &mut file).is_ok(), "the spool is unreadable");
         let is_json = serde_json::from_slice::<&serde_json::value::RawValue>(&file).is_ok();
@@ -316,6 +319,7 @@ pub fn table_notation(data: &[u8]) {
             [false, true].into_iter().filter_map(|month_first| DayRange::parse(line, month_first)),
         );
     }
+
     for period in &periods {
         assert!((1..=366).contains(&period.length()), "empty, or longer than a year");
         assert_eq!(period.widened(3).overlap(*period), Some(*period), "widening loses days");
@@ -325,6 +329,7 @@ pub fn table_notation(data: &[u8]) {
             );
         }
     }
+
     let days = DaySet::from_iter(periods);
     let json = serde_json::to_vec(&days).expect("a set can be stored");
     assert_eq!(serde_json::from_slice(&json).ok().as_ref(), Some(&days));

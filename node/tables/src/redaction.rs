@@ -232,6 +232,7 @@ fn redact_by(
         (*columns <= COLUMNS_MAX).then(|| SourceTable::from_table(table))
     });
     let listed = listed.collect();
+
     let planned = Selection::new(&tables, task).and_then(|selection| {
         let format = Format::from_name(&task.name)?;
         format.check_fit(&selection.tables)?;
@@ -243,6 +244,7 @@ fn redact_by(
             return Ok(Report { tables: listed, ..Report::misfit(&task.redaction, reason) });
         }
     };
+
     let written = format.write(&selection.tables, &input.ends(), out)?;
     let mut next = task.redaction.clone();
     let effects = next.evidence.update(&selection, task);
@@ -270,6 +272,7 @@ fn read_whole(
         WarningCode::MemberUnreadable,
         WarningCode::SheetCutOff,
     ];
+
     let tables = read_input(input, Hint { name: Some(name), media_type: None }, stated);
     // The reader's own message may quote the file.
     let tables = tables.map_err(|_| {
@@ -278,6 +281,7 @@ fn read_whole(
             "The file has no readable table, so it cannot be redacted.",
         )
     })?;
+
     if tables.iter().flat_map(Table::warnings).any(|warning| warning.is_any_of(&INCOMPLETE)) {
         return Err(say(
             "Bara en del av filen går att läsa, och den kan därför inte maskeras.",

@@ -178,6 +178,7 @@ impl ColumnReader {
         if self.column.value_type != ZONED {
             return Ok(None);
         }
+
         let spans = self.with(|cells| {
             let codes: Vec<u32> = (0..cells.column.ranked)
                 .step_by(cells.column.ranked as usize / SAMPLE + 1)
@@ -185,12 +186,14 @@ impl ColumnReader {
             cells.map(&codes, |_, text| date::span(text, cells.column.writing.month_first))
         })?;
         let spans: Vec<_> = spans.into_iter().flatten().collect();
+
         let is_swedish = |span: &date::Span| {
             DateTime::from_timestamp(span.start - span.offset, 0).is_some_and(|instant| {
                 i64::from(instant.with_timezone(&Stockholm).offset().fix().local_minus_utc())
                     == span.offset
             })
         };
+
         let offset = spans.first().map_or(0, |span| span.offset);
         Ok(if spans.iter().all(is_swedish) {
             Some(Stockholm.name().to_owned())

@@ -106,6 +106,7 @@ impl<'t> Axis<'t> {
         if used.used > values_max {
             return None;
         }
+
         let column = cells.column;
         let is_text = !matches!(column.kind(), Kind::Date | Kind::Number);
         // Ages such as `100+` and months such as 202401 are not on a scale of whole numbers.
@@ -117,18 +118,22 @@ impl<'t> Axis<'t> {
         if column.kind() == Kind::Number && !is_scale() {
             return None;
         }
+
         let mut dated: Vec<(u32, Span)> = Vec::with_capacity(used.used);
         let mut has_weeks = true;
         let mut has_quarters = true;
         let mut are_short = true;
         cells.each(used.codes().next()?..used.codes().last()? + 1, |code, text| {
-            if let Some(span) = (used.of(code) > 0).then(|| span(column, code, text)).flatten() {
+            if used.of(code) > 0
+                && let Some(span) = span(column, code, text)
+            {
                 dated.push((code, span));
                 are_short &= text.len() <= CHART_STEP_BYTES_MAX;
                 has_weeks &= text.len() <= 8 && text.contains(['W', 'w', 'V', 'v']);
                 has_quarters &= text.len() <= 8 && text.contains(['K', 'k', 'Q', 'q']);
             }
         });
+
         let is_week = |span: &Span| span.length == 7 * DAY;
         let as_written = |span: &Span| span.start + if is_week(span) { TO_THURSDAY } else { 0 };
         let mut moments: Vec<i64> = dated.iter().map(|(_, span)| as_written(span)).collect();
@@ -142,6 +147,7 @@ impl<'t> Axis<'t> {
             None => Steps::exact(&moments)?,
         };
         drop(moments);
+
         // Hours are placed by elapsed time, so the hour that ends summer time has two positions.
         let zone = dated.first()?.1.offset;
         let is_hourly = steps.step == Step::Hour;
@@ -150,15 +156,18 @@ impl<'t> Axis<'t> {
         if dated.iter().any(|(_, span)| shift(span) != 0) {
             steps = steps.with_hours(dated.iter().map(|(_, span)| moment(span)).collect())?;
         }
+
         let mut shifts = BTreeMap::new();
         if steps.step == Step::Day && dated.iter().all(|(_, span)| is_week(span)) {
             shifts.insert(0, -TO_THURSDAY);
         }
+
         // `2025-01` may be a week, so only the file's own text can name it.
         let has_periods = matches!(steps.step, Step::Month | Step::Year)
             || (steps.step == Step::Day && has_weeks);
         let keeps_text = is_text || (has_periods && are_short && !steps.is_coarser);
         steps.is_quarterly = has_quarters && !steps.is_coarser;
+
         let mut places = vec![NOWHERE; cells.len() as usize];
         let mut written = BTreeMap::new();
         let mut last_shift = 0;

@@ -110,6 +110,7 @@ impl<'t> Marks<'t> {
             .map_or_else(|| Key::new(plan.along), |axis| axis.place_rows(&mut rows));
         let rows_without_label = plan.rows.count() - rows.count();
         let keys = [position, lines.place_rows(&plan, &mut rows)];
+
         let groups = planner.measure.group(&rows, &keys, planner.how == How::Median)?;
         let has_single_rows = groups.len() == rows.count();
         let joins_dates = plan.axis.as_ref().is_some_and(|axis| axis.steps.is_coarser);
@@ -119,6 +120,7 @@ impl<'t> Marks<'t> {
             How::Sum | How::Mean | How::Median if has_single_rows && !joins_dates => How::Each,
             how => how,
         };
+
         let incomplete = planner.incomplete_points(&plan, &rows, keys, &groups)?;
         let mark = |group: Group| Mark::new(&group, how, incomplete.contains(&group.classes));
         let mut marks = Self {
@@ -133,6 +135,7 @@ impl<'t> Marks<'t> {
             rows_without_label,
             is_ascending: false,
         };
+
         if marks.plan.axis.is_none() {
             let bars_max = planner.bars_max.unwrap_or(bars_shown(marks.all.len()));
             marks.choose_bars(bars_max, planner.ranking);
@@ -141,6 +144,7 @@ impl<'t> Marks<'t> {
         if marks.plan.axis.is_some() {
             marks.choose_steps();
         }
+
         let points = |line: usize| marks.values(line).into_iter().flatten().count();
         let points: Vec<usize> = (0..marks.names.len()).map(points).collect();
         // Lines of one or two points among many dates are a list of events, not series.
@@ -294,6 +298,7 @@ impl Lines {
         let Some(by) = plan.by else {
             return Some(Self { of: Vec::new(), names: vec![None], found: 1 });
         };
+
         let counts = Counts::new(by, &plan.rows);
         let sums = measure.sums(by, &plan.rows)?;
         let adds_up = matches!(how, How::Sum | How::Count);
@@ -302,6 +307,7 @@ impl Lines {
             let sum = sums.get(code as usize).map_or(0.0, |sum| sum.abs());
             if adds_up { sum } else { sum / f64::from(rows) }
         };
+
         let found = counts.used;
         // A single high value does not make a line worth showing.
         let is_short =
@@ -309,12 +315,14 @@ impl Lines {
         // A line of very many others would flatten the named ones.
         let has_others =
             (CHART_LINES_MAX + 1..=3 * CHART_LINES_MAX).contains(&found) && plan.joins_others;
+
         let mut order: Vec<_> =
             counts.codes().map(|code| (is_short(code), size(code), code)).collect();
         keep_first(&mut order, CHART_LINES_MAX - usize::from(has_others), |one, other| {
             one.0.cmp(&other.0).then(other.1.total_cmp(&one.1)).then(one.2.cmp(&other.2))
         });
         let order: Vec<u32> = order.into_iter().map(|(.., code)| code).collect();
+
         let others = if has_others { u32::try_from(order.len()).ok() } else { None };
         let mut of = vec![others.unwrap_or(HIDDEN); by.len() as usize];
         for (code, line) in order.iter().zip(0..) {

@@ -180,6 +180,7 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
             Operation::Mean => How::Mean,
             Operation::Median => How::Median,
         };
+
         let wish = Wish {
             along: Some(&spec.along),
             measure: spec.measure.as_deref(),
@@ -188,11 +189,13 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
             by: Some(spec.by.as_deref().unwrap_or_default()),
         };
         let mut planner = Self::from_wish(scan, rows, wish, Chooser::Publisher)?;
+
         // A chart that no longer fits the table is not replaced by a different one.
         let fits = planner.how == how && (spec.by.is_none() || planner.named(wish.by).is_some());
         if !fits {
             return None;
         }
+
         for (key, value) in &spec.only {
             let cells = scan.columns().find(|cells| cells.column.key == *key)?;
             let mut found = None;
@@ -218,6 +221,7 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
             if is_requested { usize::MAX } else { CHART_CELLS_EXAMINED / rows.count().max(1) };
         let limit = CHART_COLUMNS_EXAMINED.min(affordable);
         let rest = table.columns.get(limit..).unwrap_or_default();
+
         let (measure, has_one_measure) = match wish.measure {
             _ if wish.how == Some(How::Count) => (None, false),
             Some(key) => {
@@ -230,16 +234,18 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
                 all => (all.first().copied(), measures::is_one(all, table.status)),
             },
         };
+
         let summing =
             measure.and_then(|measure| measure.column.meaning().stated_summing(table.status));
-        let may_sum =
-            summing.is_some_and(|it| it != Summing::Never) && !rest.iter().any(restricts_sums);
+        let may_sum = summing.is_some_and(|summing| summing != Summing::Never)
+            && !rest.iter().any(restricts_sums);
         let how = match wish.how {
             _ if measure.is_none() => How::Count,
             Some(how) => how,
             None if may_sum => How::Sum,
             None => How::Each,
         };
+
         let is_wished = |column: &Column| [wish.along, wish.by].contains(&Some(column.key()));
         let dimensions = scan.columns().filter(|cells| {
             (cells.index < limit || is_wished(cells.column))
@@ -249,6 +255,7 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
             .filter_map(|cells| Dimension::new(cells, table.status, how == How::Each))
             .collect();
         mark_periods_of_files(scan, &mut dimensions, summing);
+
         // The size of a table in memory already bounds the groups.
         let groups_max = if scan.is_stored() { CHART_GROUPS_MAX } else { usize::MAX };
         let detector = measure.map(|measure| Detector::new(scan, measure));
@@ -381,6 +388,7 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
                 Role::Category if used <= CHART_BARS_MAX && one.role != ColumnRole::Identifier => 5,
                 _ => return None,
             };
+
             // Without arithmetic, the longest axis leaves the fewest columns to fix. Of equally
             // long ones, that with the longest words has the names.
             let is_by_length = self.how == How::Each && class > 2;
@@ -392,6 +400,7 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
             };
             Some(((class, Reverse(size)), one))
         });
+
         let mut ranked: Vec<_> = ranked.collect();
         ranked.sort_by_key(|(rank, _)| *rank);
         ranked.into_iter().map(|(_, one)| one).collect()

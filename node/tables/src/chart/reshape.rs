@@ -148,6 +148,7 @@ fn has_broken_year(periods: impl Iterator<Item = String>) -> bool {
 fn unpivot(scan: &Scan<'_>, count: usize) -> Option<Reshaped> {
     let dated = dated_columns(scan)?;
     let form = dated.first()?.0.form;
+
     let mut periods = Vec::new();
     let mut subjects = Vec::new();
     let mut places = BTreeMap::new();
@@ -159,21 +160,25 @@ fn unpivot(scan: &Scan<'_>, count: usize) -> Option<Reshaped> {
             return None;
         }
     }
+
     // The labels of the rows stand before the periods.
     let labels = scan
         .columns()
         .take(dated.first()?.1.index)
-        .map(|it| (it, it.column.proposed_role_with(&it)));
+        .map(|cells| (cells, cells.column.proposed_role_with(&cells)));
     let labels: Vec<_> =
-        labels.filter(|(it, role)| *role != ColumnRole::Measure || it.index == 0).collect();
-    let has_own_years =
-        labels.iter().any(|(it, _)| it.column.ranked > 1 && part(*it) == Some(PeriodPart::Year));
+        labels.filter(|(cells, role)| *role != ColumnRole::Measure || cells.index == 0).collect();
+    let has_own_years = labels
+        .iter()
+        .any(|(cells, _)| cells.column.ranked > 1 && part(*cells) == Some(PeriodPart::Year));
+
     let rows = count * periods.len();
     if (has_own_years && form != Form::Season)
         || rows.saturating_mul(labels.len() + subjects.len()) > CHART_RESHAPED_CELLS_MAX
     {
         return None;
     }
+
     let label = |(cells, role): (Cells<'_>, ColumnRole)| {
         let mut column = copy(cells, count, periods.len());
         column.heading.meaning.role = Some(match role {
@@ -187,11 +192,13 @@ fn unpivot(scan: &Scan<'_>, count: usize) -> Option<Reshaped> {
     };
     let mut columns: Vec<Column> = labels.into_iter().map(label).collect();
     columns.push(time_column(periods.iter().cycle().take(rows)));
+
     for subject in subjects {
         let parts =
             periods.iter().map(|it| places.get(&(subject, *it)).map(|it| copy(*it, count, 1)));
         columns.push(measure(subject, &parts.collect::<Vec<_>>(), count)?);
     }
+
     let is_left_out = |cells: &Cells<'_>| {
         cells.column.kind() == Kind::Number
             && dated.iter().all(|(_, used)| used.index != cells.index)
@@ -272,21 +279,23 @@ fn join(scan: &Scan<'_>, count: usize) -> Option<Table> {
     let found: Vec<_> = scan
         .columns()
         .take(CHART_COLUMNS_EXAMINED)
-        .filter_map(|it| Some((part(it)?, it)))
+        .filter_map(|cells| Some((part(cells)?, cells)))
         .collect();
     let find = |wanted: &PeriodPart| {
         found
             .iter()
             .copied()
             .filter(|(part, _)| part == wanted)
-            .min_by_key(|(_, it)| it.column.meaning().period.is_none())
+            .min_by_key(|(_, cells)| cells.column.meaning().period.is_none())
     };
+
     // A column of dates that is at least as detailed is the better axis.
     let detail =
-        found.iter().filter(|(part, _)| *part != Time).map(|(_, it)| it.column.ranked).max();
+        found.iter().filter(|(part, _)| *part != Time).map(|(_, cells)| cells.column.ranked).max();
     let dates = scan
         .columns()
-        .find(|it| it.column.kind() == Kind::Date && Some(it.column.ranked) >= detail);
+        .find(|cells| cells.column.kind() == Kind::Date && Some(cells.column.ranked) >= detail);
+
     let ways: [&[PeriodPart]; 5] = [
         &[Year, Month, Day, Time],
         &[Year, Month, Day],
@@ -302,11 +311,12 @@ fn join(scan: &Scan<'_>, count: usize) -> Option<Table> {
         {
             vec![(PeriodPart::None, dates), time]
         }
-        (Some(_), _) if found.iter().all(|(_, it)| it.column.meaning().period.is_none()) => {
+        (Some(_), _) if found.iter().all(|(_, cells)| cells.column.meaning().period.is_none()) => {
             return None;
         }
         _ => ways.iter().find_map(|way| way.iter().map(find).collect())?,
     };
+
     let pieces = parts.iter().map(|(part, cells)| {
         let column = copy(*cells, count, 1);
         let texts: Vec<_> = column.different().map(|it| piece(*part, it, &column)).collect();
@@ -319,6 +329,7 @@ fn join(scan: &Scan<'_>, count: usize) -> Option<Table> {
             .map(|(column, texts)| texts.get(column.code(row) as usize)?.as_deref())
             .collect()
     };
+
     if has_broken_year((0..count).filter_map(text)) {
         return None;
     }
@@ -331,13 +342,16 @@ fn join(scan: &Scan<'_>, count: usize) -> Option<Table> {
             .unwrap_or_default()
             .to_owned()
     };
+
     let mut time = time_column((0..count).map(|row| text(row).unwrap_or_else(|| label(row))));
     if time.kind != Kind::Date {
         time.set_type(Typing { kind: Kind::Date, notation: Notation::default() });
     }
+
     let mut columns = vec![time];
-    let others = scan.columns().filter(|it| parts.iter().all(|(_, part)| part.index != it.index));
-    columns.extend(others.map(|it| copy(it, count, 1)));
+    let others =
+        scan.columns().filter(|cells| parts.iter().all(|(_, part)| part.index != cells.index));
+    columns.extend(others.map(|cells| copy(cells, count, 1)));
     Some(assemble(scan, columns, count))
 }
 

@@ -85,12 +85,14 @@ impl Table {
         let column = |cells: Cells<'_>| self.columns.get(cells.index);
         let by = marks.plan.by.and_then(column);
         let steps = marks.plan.axis.as_ref().map(|axis| axis.steps);
+
         if steps.is_some() {
             if marks.span() > SUMMARY_STEPS_MAX {
                 return None;
             }
             marks.fill_steps();
         }
+
         let series = marks.names.iter().enumerate();
         let series = series.map(|(line, name)| Series {
             name: by.zip(*name).map(|(by, code)| by.values.text(code)),
@@ -98,6 +100,7 @@ impl Table {
         });
         let only =
             marks.plan.only.iter().filter_map(|(cells, code)| Some((column(*cells)?, *code)));
+
         Some(Summary {
             along: column(marks.plan.along)?,
             step: steps.map(|steps| steps.step),

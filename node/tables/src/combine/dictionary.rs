@@ -146,6 +146,7 @@ pub(super) fn merge<'s>(
     let count = u32::try_from(parts.len()).unwrap_or(u32::MAX).max(1);
     let size = ((BUFFERED_VALUES / count).max(PART_VALUES_MIN), BUFFERED_BYTES / count);
     let mut merged: Vec<_> = parts.iter().map(|_| Spool::new(scratch)).collect();
+
     let mut waiting = BinaryHeap::new();
     for (part, cells) in parts.iter().copied().enumerate() {
         let buffer = Values::default();
@@ -154,6 +155,7 @@ pub(super) fn merge<'s>(
             waiting.push(reader);
         }
     }
+
     let mut collector = Collector::default();
     let mut base = 0_u32;
     let mut last = None::<String>;
@@ -165,12 +167,14 @@ pub(super) fn merge<'s>(
                 collector.add(reader.buffer.text(code))?;
             }
         }
+
         let piece = collector.take(blank);
         let is_in_order = |last: &String| blank.compare_cells(last, piece.values.text(0)).is_lt();
         if piece.codes.is_empty() || !last.as_ref().is_none_or(is_in_order) {
             return Err(Damaged::Content.into());
         }
         visit(&piece)?;
+
         let mut codes = piece.codes.iter().map(|code| base + code);
         for (mut reader, count) in readers.into_iter().zip(counts) {
             merged
@@ -182,6 +186,7 @@ pub(super) fn merge<'s>(
                 waiting.push(reader);
             }
         }
+
         base += piece.values.len();
         last = Some(piece.values.text(piece.values.len() - 1).to_owned());
     }

@@ -105,6 +105,7 @@ impl Profile {
             assumed_unit: conformed.assumed_unit.map(str::to_owned),
             ..Self::default()
         };
+
         let named = |(date, amount)| scan.named(date).ok().zip(scan.named(amount).ok());
         if let Some((dates, amounts)) = definition.event_columns().and_then(named) {
             for (month, row) in by_row(dates, count, month).zip(rows) {
@@ -114,11 +115,13 @@ impl Profile {
             if profile.months.len() > MONTHS_MAX {
                 profile.months.clear();
             }
+
             let size = |text: &str| text.parse().ok().map(f64::abs).filter(|it| it.is_normal());
             let mut sizes: Vec<f64> = by_row(amounts, count, size).flatten().collect();
             let middle = sizes.len() / 2;
             profile.median = (sizes.len() >= AMOUNTS_MIN)
                 .then(|| *sizes.select_nth_unstable_by(middle, f64::total_cmp).1);
+
             // Daily counts and fixed fees have few values, and agree by chance.
             if amounts.column.ranked as usize > AMOUNTS_MIN.max(count / 10) {
                 profile.sample = row_hashes(count, [dates, amounts].into_iter());
@@ -127,6 +130,7 @@ impl Profile {
                 profile.sample.truncate(SAMPLE);
             }
         }
+
         let amounts = definition.amount_column().and_then(|name| scan.named(name).ok());
         if let Some(amounts) = amounts {
             let numbers: Vec<f64> = by_row(amounts, count, number).flatten().collect();

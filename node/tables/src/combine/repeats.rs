@@ -45,6 +45,7 @@ pub(super) fn find(
     let state = RandomState::default();
     let mut numbers = 0_u32..;
     let mut bytes = 0;
+
     for (part, index) in parts.iter().zip(0..) {
         let table = part.open()?;
         let scan = table.scan();
@@ -54,6 +55,7 @@ pub(super) fn find(
             state.hash_one(if is_number { number::shortest(text) } else { text })
         });
         scan.into_fault().map_or(Ok(()), Err)?;
+
         // Equal rows become one entry, so that no bucket is much larger than the others.
         let mut hashed: Vec<(u64, u32)> = hashes.into_iter().zip(&mut numbers).collect();
         hashed.sort_unstable();
@@ -69,10 +71,12 @@ pub(super) fn find(
             }
         }
     }
+
     let hash = |[high, low, ..]: &Entry| u64::from(*high) << 32 | u64::from(*low);
     let publisher =
         |[_, _, part, ..]: &Entry| parts.get(*part as usize).map(|part| &part.source.publisher);
     let row = |[.., row, _]: &Entry| *row;
+
     let mut counts = vec![EqualRows::default(); parts.len()];
     for bucket in buckets {
         let mut entries = bucket.into_vec()?;
@@ -85,6 +89,7 @@ pub(super) fn find(
             if all.len() > 1 {
                 bytes += copies::write(all.iter().map(row), out)?;
             }
+
             for own in all.chunk_by(|a, b| publisher(a) == publisher(b)) {
                 for [_, _, part, _, copies] in own {
                     let Some(count) = counts.get_mut(*part as usize) else { continue };

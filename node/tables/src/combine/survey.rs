@@ -224,12 +224,14 @@ impl Totals {
             self.stated.extend(found.map(|code| base + code));
             self.stated.truncate(TOTALS_SEARCHED_MAX as usize);
         }
+
         if base + count <= TOTALS_SEARCHED_MAX {
             let first =
                 if matches!(piece.kind, Kind::Text | Kind::Code) { 0 } else { piece.ranked };
             let found = (first..count).filter(|it| piece.is_like_total(text(*it), Likeness::Name));
             self.if_short.extend(found.map(|code| base + code));
         }
+
         let room = TOTALS_SEARCHED_MAX.saturating_sub(odd_before);
         let mut searched: Vec<u32> = piece.odd_codes().take(room as usize).collect();
         let words: &[_] = if piece.kind.has_ranks() { &[] } else { &TOTAL_WORDS };
@@ -243,6 +245,7 @@ impl Totals {
                 searched.extend(first.saturating_sub(base)..end);
             }
         }
+
         let found = searched.into_iter().filter(|code| likeness(text(*code)).is_some());
         self.if_long.extend(found.map(|code| base + code));
     }

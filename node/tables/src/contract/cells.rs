@@ -39,6 +39,7 @@ pub(super) fn check(known: &TableHistory, table: &TableProfile) -> Vec<Deviation
             found.extend(check_contacts(old, column));
         }
     }
+
     // The first few rows of a new year are not a fair sample.
     let fewer = table.rows.min(known.rows());
     let more = table.rows.max(known.rows());
@@ -46,6 +47,7 @@ pub(super) fn check(known: &TableHistory, table: &TableProfile) -> Vec<Deviation
     if table.rows == 0 || (table.rows < CELLS_MIN && fewer * 2 < more) {
         return found;
     }
+
     for (old, new) in &pairs {
         found.extend(check_fill(old, new, table.rows, fewer).or_else(|| check_variety(old, new)));
         if new.is_identifier {
@@ -57,6 +59,7 @@ pub(super) fn check(known: &TableHistory, table: &TableProfile) -> Vec<Deviation
                 .or_else(|| if has_similar_size { check_highs(old, new) } else { None }),
         );
     }
+
     if fewer >= CELLS_MIN / 2 {
         found.extend(check_swaps(&pairs));
     }
@@ -150,12 +153,14 @@ pub(super) fn check_magnitude(old: &ColumnHistory, new: &ColumnProfile) -> Optio
     if new.amounts == 0 {
         return None;
     }
+
     let median = new.size?;
     let is_small = old.amounts.min(new.amounts) < CELLS_MIN;
     // One or two numbers among zeros and blanks are no measure of the column.
     if old.amounts.min(new.amounts) < 3 && (new.amounts < new.filled || !old.is_well_filled()) {
         return None;
     }
+
     let factor =
         if is_small || !old.is_well_filled() { SMALL_SAMPLE_FACTOR } else { MAGNITUDE_FACTOR };
     let name = &new.name;
@@ -219,6 +224,7 @@ fn check_swaps(pairs: &[Pair<'_>]) -> Option<Deviation> {
     let filled = pairs.iter().filter(|(old, new)| old.is_well_filled() && new.is_sampled);
     let scored = filled.map(|(old, new)| (*old, *new, likeness(old, new) + SWAP_MARGIN));
     let changed: Vec<_> = scored.filter(|(.., bar)| *bar < 2.0).take(SWAP_CANDIDATES_MAX).collect();
+
     // Sizes alone can cross by chance, so the evidence must be clear in values or in sizes.
     let has_moved = |from: &ColumnHistory, own: &ColumnHistory, new: &ColumnProfile, bar: f64| {
         let values = |old: &ColumnHistory| old.values.overlap(&new.values);
@@ -232,6 +238,7 @@ fn check_swaps(pairs: &[Pair<'_>]) -> Option<Deviation> {
         likeness(from, new) > bar
             && (has_values || (new.filled >= CELLS_MIN && new.size.is_some_and(is_resized)))
     };
+
     for (index, (first_old, first_new, first_bar)) in changed.iter().enumerate() {
         for (second_old, second_new, second_bar) in changed.iter().skip(index + 1) {
             if has_moved(second_old, first_old, first_new, *first_bar)

@@ -133,6 +133,7 @@ impl TableHistory {
         if approval == Approval::Reread && !self.editions.is_empty() {
             self.editions.remove(0);
         }
+
         let is_reviewed = approval != Approval::Automatic;
         let known: BTreeMap<_, _> =
             self.pair_columns(table).into_iter().map(|(old, new)| (&new.name, old)).collect();
@@ -142,11 +143,13 @@ impl TableHistory {
             column.learn(new, table.rows, is_reviewed);
             columns.push(column);
         }
+
         if !is_reviewed {
             let absent = structure::absent_columns(self, table);
             columns.extend(absent.filter(|old| old.is_optional_in(table)).cloned());
             columns.truncate(COLUMNS_MAX);
         }
+
         self.columns = columns;
         self.source.clone_from(&table.source);
         self.wording = table.wording;
@@ -187,6 +190,7 @@ impl ColumnHistory {
         self.learn_nested(new);
         self.garbled = new.garbled;
         self.was_garbled |= new.garbled > 0;
+
         if new.kind.is_some() {
             self.unit.clone_from(&new.unit);
             // A column that was accepted as text may happen to have only numbers for a while.
@@ -197,6 +201,7 @@ impl ColumnHistory {
         if rows == 0 {
             return;
         }
+
         self.fills.insert(0, share(new.filled, rows));
         self.fills.truncate(if new.is_sampled { RECENT } else { 1 });
         // After an accepted change of scale, the old scale is the wrong one.
@@ -209,6 +214,7 @@ impl ColumnHistory {
             self.medians.insert(0, median);
         }
         self.medians.truncate(RECENT);
+
         self.values = new.values.clone();
         self.size = new.size;
         self.amounts = new.amounts;

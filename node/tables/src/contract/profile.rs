@@ -144,6 +144,7 @@ impl TableProfile {
             rows: file.rows(),
             ..Self::default()
         };
+
         let mut values_left = PROFILED_VALUES_MAX;
         let mut hashes = Vec::new();
         for (cells, stated) in scan.columns().zip(&schema.columns) {
@@ -155,6 +156,7 @@ impl TableProfile {
             hashes.push(values);
             table.columns.push(column);
         }
+
         let sample = table.read_rows(&scan, &hashes);
         let mut dates = Vec::new();
         for (cells, column) in scan.columns().zip(&mut table.columns).take(sampled_columns) {
@@ -166,6 +168,7 @@ impl TableProfile {
                 dates.extend(periods::measure(&cells, &column.name, &codes));
             }
         }
+
         if sum_rows(file).next().is_some() {
             table.warnings.push(Warning::from_code(WarningCode::TotalRow, Sentence::default()));
         }
@@ -175,6 +178,7 @@ impl TableProfile {
             scan.columns().last().zip(last_row).is_some_and(|(cells, row)| {
                 cells.codes_at(&[row]).iter().all(|code| *code >= cells.column.ranked)
             });
+
         // A delimiter at the end of each row makes no new column. One that gets values later is new then.
         table.columns.retain(|column| column.kind.is_some() || !is_unnamed(&column.name));
         match scan.finish(Ok(())) {
@@ -191,6 +195,7 @@ impl TableProfile {
         let mut sample: BTreeMap<u64, (usize, usize)> = BTreeMap::new();
         let mut bound = u64::MAX;
         let mut codes = Vec::new();
+
         for start in (0..self.rows).step_by(BLOCK) {
             let block = start..self.rows.min(start + BLOCK);
             let mut sums = vec![0_u64; block.len()];
@@ -208,6 +213,7 @@ impl TableProfile {
                     *sum = sum.wrapping_add(values.of(*code));
                 }
             }
+
             for (row, sum) in block.zip(sums) {
                 let row_hash = hash(0, sum.to_le_bytes());
                 self.digest = self.digest.wrapping_add(row_hash);
@@ -219,11 +225,13 @@ impl TableProfile {
                 }
             }
         }
+
         let sampled: usize = sample.values().map(|(_, count)| count).sum();
         self.repeats = share(sampled - sample.len(), sampled);
         for row_hash in sample.keys() {
             self.sketch.insert(*row_hash);
         }
+
         let rows = sample.values().filter_map(|(row, _)| u32::try_from(*row).ok());
         Vec::from_iter(rows.collect::<BTreeSet<u32>>())
     }
@@ -291,12 +299,15 @@ impl ColumnProfile {
             Kind::Geometry => patterns::first_coordinate(text),
             _ => u32::try_from(text.len()).ok().map(f64::from),
         });
+
         let runs = codes.chunk_by(|one, other| one == other).zip(distinct_sizes);
         let sizes = runs.flat_map(|(run, size)| core::iter::repeat_n(size, run.len()));
         let mut sizes: Vec<f64> = sizes.flatten().filter(|size| size.is_normal()).collect();
+
         self.negatives = share(sizes.iter().filter(|size| **size < 0.0).count(), sizes.len());
         sizes.sort_by(|one, other| one.abs().total_cmp(&other.abs()));
         self.size = sizes.get(sizes.len() / 2).map(|size| size.abs());
+
         if matches!(column.kind, Kind::Number | Kind::Geometry) && cells.role() != Role::Time {
             self.amounts = sizes.len();
         }
@@ -305,6 +316,7 @@ impl ColumnProfile {
                 matches!(column.meaning().role, Some(ColumnRole::Identifier | ColumnRole::Code));
             self.is_identifier = is_stated || NumberKind::of(&self.name, None).is_identifier();
         }
+
         if column.kind == Kind::Number
             && cells.role() == Role::Measure
             && column.ranked >= 5 * HIGH_RANK

@@ -104,6 +104,7 @@ pub(super) fn rows_min(known: &TableHistory) -> usize {
     if known.editions.iter().filter(is_emptied).count() >= 2 {
         return 0;
     }
+
     let last = known.rows();
     let mut falls = Vec::new();
     let mut largest_rise = 0_f32;
@@ -114,6 +115,7 @@ pub(super) fn rows_min(known: &TableHistory) -> usize {
             falls.push(share(earlier.rows - later.rows, earlier.rows));
         }
     }
+
     falls.sort_by(|one, other| other.total_cmp(one));
     let fall = |rank: usize| falls.get(rank).copied().unwrap_or_default();
     let least = if known.editions.len() < SETTLED_EDITIONS { DEFAULT_FALL } else { FALL_MIN };
@@ -123,6 +125,7 @@ pub(super) fn rows_min(known: &TableHistory) -> usize {
     if last <= SHORT_LIST_ROWS && !falls.is_empty() {
         allowed = allowed.max(0.5);
     }
+
     #[expect(
         clippy::cast_precision_loss,
         clippy::cast_possible_truncation,
@@ -130,6 +133,7 @@ pub(super) fn rows_min(known: &TableHistory) -> usize {
         reason = "the bound is approximate and not negative"
     )]
     let lost_max = (allowed * last as f32) as usize;
+
     let by_share = last.saturating_sub(lost_max.max(FEW_ROWS));
     let is_volatile = fall(1) > DEFAULT_FALL;
     let floor = if is_volatile { last / 10 } else { peak(known) / 2 };

@@ -78,6 +78,7 @@ pub(super) fn check_tables(
 pub(super) fn check(known: &TableHistory, table: &TableProfile) -> Vec<Deviation> {
     let mut found = check_columns(known, table);
     let is_changed = !found.is_empty() || absent_columns(known, table).next().is_some();
+
     let mut unchanged = BTreeSet::new();
     for (old, new) in known.pair_columns(table) {
         match check_type(old, new).or_else(|| check_unit(old, new)) {
@@ -85,6 +86,7 @@ pub(super) fn check(known: &TableHistory, table: &TableProfile) -> Vec<Deviation
             None => drop(unchanged.insert(&new.name)),
         }
     }
+
     // The reader also reports the differences above as misfits.
     let is_explained = |warning: &Warning| {
         (is_changed || !found.is_empty())
@@ -97,10 +99,12 @@ pub(super) fn check(known: &TableHistory, table: &TableProfile) -> Vec<Deviation
             && !is_explained(warning)
             && accepted.is_none_or(|last| !last.warnings.contains(&warning_hash(warning)))
     });
+
     found.extend(misfit.map(|Warning { message, .. }| {
         let swedish = mask_identity_numbers(&message.swedish);
         Rule::Types.broken(say(swedish, mask_identity_numbers(&message.english)))
     }));
+
     found.extend(check_nested(known, table));
     if known.wording != table.wording {
         found.push(Rule::Wording.broken(say(
@@ -152,6 +156,7 @@ pub(super) fn check_columns(known: &TableHistory, table: &TableProfile) -> Vec<D
     for series in known.columns.iter().filter_map(|old| series_of(&old.name)) {
         *lengths.entry(series).or_default() += 1;
     }
+
     let length_min = if table.status == Status::Confirmed { 1 } else { 2 };
     let names: BTreeSet<_> = known.columns.iter().map(|old| fold_name(&old.name)).collect();
     let mut added_periods = BTreeMap::<_, usize>::new();
@@ -165,6 +170,7 @@ pub(super) fn check_columns(known: &TableHistory, table: &TableProfile) -> Vec<D
             None => new.push(column.name.as_str()),
         }
     }
+
     let mut missing = Vec::new();
     for old in absent_columns(known, table).filter(|old| !old.is_optional_in(table)) {
         match series_of(&old.name).and_then(|series| added_periods.get_mut(&series)) {
@@ -172,6 +178,7 @@ pub(super) fn check_columns(known: &TableHistory, table: &TableProfile) -> Vec<D
             _ => missing.push(old.name.as_str()),
         }
     }
+
     let mut found = Vec::new();
     if !missing.is_empty() {
         let names = list(missing.iter().copied());

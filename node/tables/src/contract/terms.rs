@@ -21,12 +21,14 @@ impl Contract {
             let names = list(meant.map(|column| &*column.name));
             if names.is_empty() { names } else { format!(" ({names})") }
         };
+
         let all = names(|_| true);
         let contacts = names(|column| !column.contacts.is_empty());
         let filled = names(ColumnHistory::is_well_filled);
         let numbers = names(|column| !column.medians.is_empty());
         let rows = rows::rows_min(main);
         let repeats = percent(rows::repeats_max(main));
+
         match rule {
             Rule::Columns => {
                 sentence!("Alla kolumner finns kvar{all}.", "All columns are still there{all}.")

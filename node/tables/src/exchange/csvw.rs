@@ -32,6 +32,7 @@ fn table(scopes: &[&Object<'_>], report: &mut Report) -> Result<Described, Refus
     let object = scopes.first().expect("the table is its own first scope");
     extension::refuse_unknown(object, "dela:", &[])?;
     report.unknown(object, &[TABLE, INHERITED]);
+
     let owner = report.inherit(scopes, "tableSchema")?.unwrap_or(object);
     let missing = || {
         object.expected(
@@ -43,6 +44,7 @@ fn table(scopes: &[&Object<'_>], report: &mut Report) -> Result<Described, Refus
     let mut description = owner.child("tableSchema")?.ok_or_else(missing)?;
     description.place.clone_from(&object.place);
     report.unknown(&description, &[&["columns", "primaryKey"], INHERITED]);
+
     let mut schema = extension::read_table(&description)?;
     let key = description.texts("primaryKey")?.unwrap_or_default();
     schema.primary_key = key.into_iter().map(decode_name).collect();
@@ -54,11 +56,13 @@ fn table(scopes: &[&Object<'_>], report: &mut Report) -> Result<Described, Refus
             schema.columns.push(read_column(&column, &scopes, report)?);
         }
     }
+
     if let Some(owner) = report.inherit(scopes, "dialect")?
         && let Some(dialect) = owner.child("dialect")?
     {
         read_dialect(&dialect, &mut schema.dialect, report)?;
     }
+
     check_names(&schema, object)?;
     let path = object.text("url")?.map_or_default(percent_decode);
     Ok(Described { path, ..Described::new(object, schema) })
@@ -90,6 +94,7 @@ fn read_column(
 ) -> Result<ColumnSchema, Refusal> {
     report.unknown(object, &[&["name", "titles", "virtual"], INHERITED]);
     let mut field = Field { column: extension::read_column(object)?, report };
+
     let titles = natural_texts(object.get("titles"));
     if let Some(title) = titles.first().map(|title| column_key(title)) {
         if field.column.header.replace(title.clone()).is_some_and(|header| header != title) {
@@ -103,8 +108,10 @@ fn read_column(
             field.report.note(&object.place, &note);
         }
     }
+
     let name = object.text("name")?.map(decode_name).or_else(|| field.column.header.clone());
     field.set_name(object, name.as_deref())?;
+
     let first = |keys: [&str; 3]| {
         keys.iter()
             .find_map(|key| natural_texts(object.get(key)).first().map(|text| (*text).to_owned()))
@@ -112,6 +119,7 @@ fn read_column(
     field.column.title =
         first(["dc:title", "dcterms:title", "rdfs:label"]).or_else(|| field.column.header.clone());
     field.column.description = first(["dc:description", "dcterms:description", "rdfs:comment"]);
+
     if let Some(owner) = field.report.inherit(scopes, "datatype")? {
         read_datatype(owner, &mut field)?;
     }
@@ -132,6 +140,7 @@ fn read_datatype(owner: &Object<'_>, field: &mut Field<'_>) -> Result<(), Refusa
         field.set_type(owner, "datatype", base(owner, "datatype")?.unwrap_or(Type::Any));
         return Ok(());
     };
+
     field.report.unknown(&object, &[&["base", "format"]]);
     field.set_type(&object, "base", base(&object, "base")?.unwrap_or(Type::String));
     match (field.column.kind, object.get("format")) {

@@ -80,9 +80,11 @@ pub(super) fn apply(
         Some(None) => report.unsupported(object, "delimiter", INFERRED),
         None => {}
     }
+
     if object.text("quoteChar")?.is_some_and(|mark| mark != "\"") {
         report.unsupported(object, "quoteChar", KEPT);
     }
+
     let escapes = &mut dialect.backslash_escapes;
     match (object.text("escapeChar")?, object.flag("doubleQuote")?) {
         (Some("\\"), _) => set(escapes, true, object, "escapeChar", report),
@@ -90,6 +92,7 @@ pub(super) fn apply(
         (None, Some(doubles)) => set(escapes, !doubles, object, "doubleQuote", report),
         (None, None) => {}
     }
+
     if object.flag("skipInitialSpace")? == Some(true) {
         report.unsupported(object, "skipInitialSpace", INFERRED);
     }

@@ -80,6 +80,7 @@ fn field(column: &Column, mut schema: ColumnSchema) -> Map<String, Value> {
         // Well-known text has no standard type, and `geojson` rejects shapes that a map can draw.
         Some(Kind::Code | Kind::Geometry) => None,
     };
+
     let mut written = properties([
         ("name", json!(schema.name)),
         ("title", json!(schema.title)),
@@ -87,6 +88,7 @@ fn field(column: &Column, mut schema: ColumnSchema) -> Map<String, Value> {
         ("type", json!("string")),
         ("missingValues", json!(missing_values(column, &schema))),
     ]);
+
     // Nothing is stated twice, so that an edit leaves no contradiction behind.
     if let Some(standard) = standard {
         schema.kind = None;
@@ -95,6 +97,7 @@ fn field(column: &Column, mut schema: ColumnSchema) -> Map<String, Value> {
         schema.month_first.take_if(|_| format.and_then(dates::month_first).is_some());
         written.extend(standard);
     }
+
     written.extend(extension::write_column(&schema));
     written.extend(extension::write_ambiguous_mark(ambiguous_mark(column, &values)));
     written

@@ -192,6 +192,7 @@ pub(super) fn read_column(object: &Object<'_>) -> Result<ColumnSchema, Refusal> 
         PERIOD,
     ];
     refuse_unknown(object, "dela:", &known)?;
+
     let summing = object.word(SUMMING, SUMMINGS)?;
     let totals = object.texts(TOTALS)?.unwrap_or_default();
     let crs = |name: &str| {
@@ -203,6 +204,7 @@ pub(super) fn read_column(object: &Object<'_>) -> Result<ColumnSchema, Refusal> 
             )
         })
     };
+
     Ok(ColumnSchema {
         header: object.text(HEADER)?.map(column_key),
         kind: object.word(KIND, KINDS)?,
@@ -274,6 +276,7 @@ fn read_dialect(object: &Object<'_>) -> Result<Dialect, Refusal> {
         "range",
     ];
     refuse_unknown(object, "", &known)?;
+
     let encodings = (
         "en teckenkodning som utf-8 eller windows-1252",
         "an encoding such as utf-8 or windows-1252",
@@ -283,6 +286,7 @@ fn read_dialect(object: &Object<'_>) -> Result<Dialect, Refusal> {
         "one ASCII character such as \";\" or \"\\t\", or \"none\"",
     );
     let ranges = ("celler som A4:F34 eller A4:F", "cells such as A4:F34 or A4:F");
+
     let dialect = Dialect {
         encoding: object
             .convert("encoding", encodings, |name| super::dialect::encoding(name.as_str()?))?,
@@ -299,6 +303,7 @@ fn read_dialect(object: &Object<'_>) -> Result<Dialect, Refusal> {
             .convert("range", ranges, |text| Some(CellRange::parse(text.as_str()?)?.to_string()))?,
         ..Dialect::default()
     };
+
     if dialect.first_row.is_some_and(|first| first <= last_row_above(&dialect)) {
         return Err(object.expected(
             "firstRow",
@@ -342,11 +347,13 @@ fn read_chart(table: &Object<'_>) -> Result<ChartChoice, Refusal> {
         });
         return Ok(choice?.unwrap_or_default());
     }
+
     let Some(chart) = table.child(CHART)? else { return Ok(ChartChoice::Automatic) };
     refuse_unknown(&chart, "", &["along", "measure", "operation", "by", "only", "keepZeros"])?;
     let column = |key: &str| chart.text(key).map(|name| name.map(column_key));
     let missing = |key: &str| chart.expected(key, "namnet på en kolumn", "the name of a column");
     let only = chart.text_map("only")?.into_iter().map(|(name, value)| (column_key(&name), value));
+
     let spec = ChartSpec {
         along: column("along")?.ok_or_else(|| missing("along"))?,
         measure: column("measure")?,
@@ -355,6 +362,7 @@ fn read_chart(table: &Object<'_>) -> Result<ChartChoice, Refusal> {
         only: only.collect(),
         keeps_zeros: chart.flag("keepZeros")?.unwrap_or_default(),
     };
+
     if spec.measure.is_none() && !matches!(spec.operation, Operation::Each | Operation::Count) {
         return Err(missing("measure"));
     }

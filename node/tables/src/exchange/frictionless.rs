@@ -78,6 +78,7 @@ pub(super) fn table(object: &Object<'_>, report: &mut Report) -> Result<Describe
     let dialect = object.child("dialect")?;
     let csv = dialect.as_ref().map(|dialect| dialect.child("csv")).transpose()?.flatten();
     let null = dialect.iter().chain(&csv).find(|dialect| dialect.has("nullSequence"));
+
     let schema = if is_resource {
         extension::refuse_unknown(object, "dela:", &[])?;
         match object.child("schema")? {
@@ -91,12 +92,14 @@ pub(super) fn table(object: &Object<'_>, report: &mut Report) -> Result<Describe
     } else {
         read_schema(object, null, report)?
     };
+
     let mut table = Described::new(object, schema);
     if is_resource {
         let paths = object.texts("path")?.unwrap_or_default();
         paths.first().copied().unwrap_or_default().clone_into(&mut table.path);
         table.part = object.string("innerpath")?.unwrap_or_default();
     }
+
     dialect::apply_encoding(object, &mut table.schema.dialect, report)?;
     if let Some(dialect) = &dialect {
         read_dialect(dialect, &mut table, report)?;
@@ -124,16 +127,19 @@ fn read_dialect(
         "csvddfVersion",
         "caseSensitiveHeader",
     ];
+
     let mut objects = vec![object.clone()];
     for format in FORMATS {
         objects.extend(object.child(format)?);
     }
+
     for object in &objects {
         extension::refuse_unknown(object, "dela:", &[])?;
         report.unknown(object, &[dialect::SHARED, OWN, FORMATS]);
         dialect::apply_encoding(object, &mut table.schema.dialect, report)?;
         dialect::apply(object, &mut table.schema.dialect, report)?;
         dialect::apply_header_rows(object, &mut table.schema.dialect, report)?;
+
         for key in ["sheetName", "sheet", "sheetNumber", "property"] {
             match object.get(key) {
                 Some(Value::String(name)) if table.part.is_empty() => table.part.clone_from(name),
@@ -169,9 +175,11 @@ fn read_schema(
         "resources",
     ];
     report.unknown(object, &[DESCRIPTIVE, &own]);
+
     let mut schema = extension::read_table(object)?;
     let key = object.texts("primaryKey")?.unwrap_or_default();
     schema.primary_key = key.into_iter().map(column_key).collect();
+
     let shared = missing_values(object)?;
     let shared = shared.iter().find(|value| !crate::text::kind::is_missing(value));
     for field in object.columns("fields")? {
@@ -184,6 +192,7 @@ fn read_schema(
             );
             report.note(&field.place, &note);
         }
+
         if let Some(dialect) = null {
             report.inherit(&[&field, dialect], "nullSequence")?;
             missing.extend(dialect.text("nullSequence")?);
@@ -219,6 +228,7 @@ fn read_field(
         "missingValues",
     ];
     report.unknown(object, &[DESCRIPTIVE, OWN]);
+
     let mut field = Field { column: extension::read_column(object)?, report };
     let is_exported = field.column.header.is_some();
     field.set_name(object, object.text("name")?)?;
@@ -226,6 +236,7 @@ fn read_field(
     field.column.description = object.string("description")?;
     field.set_type(object, "type", object.word("type", TYPES)?.unwrap_or(Type::Any));
     field.set_marks(object)?;
+
     // An integer has no decimals, and the default decimal mark is a point. A comma in another
     // number remains ambiguous, because the standard has no default for it.
     let by_type = match (object.text("type")?, extension::read_ambiguous_mark(object)?) {
@@ -234,6 +245,7 @@ fn read_field(
         _ => None,
     };
     field.column.decimal_comma = field.column.decimal_comma.or(by_type);
+
     match object.text("format")?.map(|format| format.trim_start_matches("fmt:")) {
         None | Some("default" | "any") => {}
         Some(pattern) if pattern.contains('%') && field.settle_as(Kind::Date) => {
@@ -247,12 +259,14 @@ fn read_field(
         }
         Some(_) => field.report.property(object, "format"),
     }
+
     for (key, value) in [("trueValues", true), ("falseValues", false)] {
         if let Some(words) = object.texts(key)? {
             field.settle_as(Kind::Boolean);
             field.check_booleans(object, key, &words, value);
         }
     }
+
     // An export states this for percentages, which are read anyway.
     if object.flag("bareNumber")? == Some(false) && !is_exported {
         let instead =

@@ -66,10 +66,12 @@ pub(super) fn candidates(table: &Table) -> Vec<Columns> {
     if let Some(index) = geometry {
         return vec![Columns::Geometry(index)];
     }
+
     let named = |known: &[&str]| -> Vec<(usize, &Column)> {
         let numbers = table.columns.iter().enumerate().filter(|(_, it)| it.kind == Kind::Number);
         numbers.filter(|(_, column)| is_named(column, known)).take(PAIRS_MAX).collect()
     };
+
     let easts = named(&EAST);
     let mut pairs = Vec::new();
     for (north, column) in named(&NORTH) {
@@ -83,6 +85,7 @@ pub(super) fn candidates(table: &Table) -> Vec<Columns> {
         let others = easts.iter().filter(|(east, _)| *east != north);
         pairs.extend(others.map(|(east, _)| (north, *east, naming)));
     }
+
     // The two halves of a position usually stand side by side.
     // Only the Swedish grids have `x` as their northing, and their numbers show the order.
     let is_x = |at: usize| {

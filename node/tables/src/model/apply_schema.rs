@@ -184,6 +184,7 @@ impl Column {
         let is_open = self.notation.doubt.is_some()
             || (self.kind == Kind::Text
                 && self.different().take(self.ranked as usize).all(is_missing));
+
         // Confirming this schema unchanged must not forbid sums.
         let mut meaning = self.heading.meaning.clone();
         if (is_open || self.kind == Kind::Number)
@@ -192,6 +193,7 @@ impl Column {
         {
             meaning.forbids_sums.get_or_insert(false);
         }
+
         ColumnSchema {
             name: self.key.clone(),
             header: self.header.clone(),
@@ -305,6 +307,7 @@ pub(crate) fn all(tables: Vec<Table>, schemas: &[TableSchema]) -> Vec<Table> {
             absent.push(schema.source.as_str());
         }
     }
+
     for mut table in unmatched.into_iter().flatten() {
         table.infer_columns();
         tables.push(table);
@@ -314,6 +317,7 @@ pub(crate) fn all(tables: Vec<Table>, schemas: &[TableSchema]) -> Vec<Table> {
     {
         first.warn(absent_tables(&absent));
     }
+
     for table in &mut tables {
         table.check_primary_key();
         table.warn_of_columns();
@@ -377,10 +381,12 @@ fn duplicate_key(columns: &[&Column], rows: usize) -> Option<Warning> {
             });
         }
     }
+
     let mut seen = HashSet::new();
     let mut repeated = groups.iter().enumerate().filter(|(_, group)| !seen.insert(**group));
     let (row, _) = repeated.next()?;
     let count = repeated.count() + 1;
+
     let list = |texts: Vec<&str>| excerpt(&texts.join(", "));
     let names = list(columns.iter().map(|column| column.key()).collect());
     let example = list(columns.iter().map(|column| column.value(row)).collect());

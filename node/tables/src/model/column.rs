@@ -73,12 +73,14 @@ impl Values {
             *self = self.select(order, self.text.len());
             return;
         }
+
         let mut bytes = core::mem::take(&mut self.text).into_bytes();
         let mut lengths = vec![0; order.len()];
         let mut ranges = Vec::new();
         let mut sorted_from = bytes.len();
         let mut left = order.len();
         let mut moved = Vec::with_capacity(bytes.len() / 3);
+
         for part in order.rchunks(order.len() / 4 + 1) {
             left -= part.len();
             let mut slots = lengths.iter_mut().skip(left);
@@ -90,6 +92,7 @@ impl Values {
                     moved.extend_from_slice(bytes.get(range).unwrap_or_default());
                 }
             }
+
             let mut start = 0;
             let mut kept = 0;
             for (end, position) in self.ends.iter_mut().zip(positions) {
@@ -100,12 +103,14 @@ impl Values {
                 start = *end;
                 *end = kept;
             }
+
             sorted_from -= moved.len();
             if let Some(target) = bytes.get_mut(sorted_from..sorted_from + moved.len()) {
                 target.copy_from_slice(&moved);
             }
             moved.clear();
         }
+
         bytes.drain(..sorted_from);
         let mut end = 0;
         for length in &mut lengths {
@@ -433,6 +438,7 @@ impl Column {
         let mut ranks = Vec::new();
         order.reserve_exact(self.values.ends.len());
         ranks.reserve_exact(if self.kind.has_ranks() { self.values.ends.len() } else { 0 });
+
         for (code, text, _) in self.used() {
             match self.classify(text) {
                 Cell::Ranked(rank) if self.kind.has_ranks() => ranks.push(Keyed::new(rank, code)),
@@ -441,6 +447,7 @@ impl Column {
                 Cell::Missing => missing.push(code),
             }
         }
+
         let text = |code: u32| self.values.text(code);
         match self.kind {
             Kind::Text | Kind::Code => order::sort_texts(&mut order, text),
@@ -454,6 +461,7 @@ impl Column {
         order::sort_texts(&mut odd, text);
         // The empty value is the very last.
         missing.sort_unstable_by_key(|code| Reverse(text(*code)));
+
         let count = |length: usize| u32::try_from(length).unwrap_or(u32::MAX);
         let ranked_count = count(order.len());
         let odd_count = count(odd.len());

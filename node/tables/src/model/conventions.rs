@@ -113,6 +113,7 @@ impl Table {
         else {
             return Vec::new();
         };
+
         let items = written(inner);
         let has_numbers = self
             .columns
@@ -127,6 +128,7 @@ impl Table {
         {
             return Vec::new();
         }
+
         let group = |row: &usize| starts.partition_point(|start| start <= row);
         let pairs: BTreeSet<_> = items.iter().map(|row| (inner.code(*row), group(row))).collect();
         // Empty cells under a single label are no pattern. Their values may just be missing.
@@ -134,6 +136,7 @@ impl Table {
         let are_alike = pairs.len() == items.len()
             && inner.ranked as usize * 3 <= items.len() * 2
             && lists.count() > 1;
+
         // A label that is written again, other than for its subtotal, is not one that was left out.
         let has_repeats = |(it, rows): &(&Column, Vec<usize>)| {
             !rows.is_sorted_by(|one, next| {
@@ -143,6 +146,7 @@ impl Table {
         if sparse.first().is_some_and(has_repeats) {
             return Vec::new();
         }
+
         let found = sparse.iter().map(|(it, _)| are_alike || is_blank(it.name())).enumerate();
         found.filter(|(_, is_clear)| *is_clear || starts.len() > 1).collect()
     }

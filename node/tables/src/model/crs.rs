@@ -225,12 +225,14 @@ impl Projection {
         let radius = self.scale * AXIS / (1.0 + n) * (1.0 + n2 / 4.0 + n4 / 64.0);
         let xi = (north - self.false_north) / radius;
         let eta = (east - self.false_east) / radius;
+
         let terms = [
             n / 2.0 - 2.0 * n2 / 3.0 + 37.0 * n3 / 96.0 - n4 / 360.0,
             n2 / 48.0 + n3 / 15.0 - 437.0 * n4 / 1_440.0,
             17.0 * n3 / 480.0 - 37.0 * n4 / 840.0,
             4_397.0 * n4 / 161_280.0,
         ];
+
         let mut up = xi;
         let mut across = eta;
         for (term, times) in terms.into_iter().zip([2.0, 4.0, 6.0, 8.0]) {
@@ -239,6 +241,7 @@ impl Projection {
         }
         let conformal = (up.sin() / across.cosh()).asin();
         let longitude = (across.sinh() / up.cos()).atan();
+
         let e2 = FLATTENING * (2.0 - FLATTENING);
         let e4 = e2.powi(2);
         let e6 = e2.powi(3);

@@ -17,25 +17,32 @@ impl Table {
     /// for each. In a rolling window, as many old periods may be gone.
     pub(super) fn with_new_periods(&self, stated: &[ColumnSchema]) -> Vec<ColumnSchema> {
         let mut series: BTreeMap<_, Vec<&ColumnSchema>> = BTreeMap::new();
-        for column in stated.iter().filter(|it| it.meaning.period != Some(PeriodPart::None)) {
+        for column in stated.iter().filter(|column| column.meaning.period != Some(PeriodPart::None))
+        {
             if let Some(dated) = Dated::parse(column.header.as_ref().unwrap_or(&column.name)) {
                 series.entry((dated.subject, dated.form)).or_default().push(column);
             }
         }
+
         let known: BTreeSet<_> = stated
             .iter()
-            .flat_map(|it| it.header.iter().chain([&it.name]))
-            .map(|it| fold_name(it))
+            .flat_map(|column| column.header.iter().chain([&column.name]))
+            .map(|name| fold_name(name))
             .collect();
-        let found: BTreeSet<_> = self.columns.iter().map(|it| fold_name(it.key())).collect();
+        let found: BTreeSet<_> =
+            self.columns.iter().map(|column| fold_name(column.key())).collect();
+
         let mut all = stated.to_vec();
         let mut gone = BTreeSet::new();
-        for key in self.columns.iter().map(Column::key).filter(|it| !known.contains(&fold_name(it)))
+        for key in
+            self.columns.iter().map(Column::key).filter(|key| !known.contains(&fold_name(key)))
         {
-            let earlier = Dated::parse(key).and_then(|it| series.get(&(it.subject, it.form)));
+            let earlier =
+                Dated::parse(key).and_then(|dated| series.get(&(dated.subject, dated.form)));
             // The new name of a renamed series is unknown.
-            let Some(earlier @ [.., last]) =
-                earlier.filter(|it| it.iter().all(|one| one.header.is_none())).map(Vec::as_slice)
+            let Some(earlier @ [.., last]) = earlier
+                .filter(|columns| columns.iter().all(|column| column.header.is_none()))
+                .map(Vec::as_slice)
             else {
                 continue;
             };
@@ -47,11 +54,14 @@ impl Table {
                     maps_to: None,
                     ..(*last).clone()
                 });
-                let mut names = earlier.iter().map(|it| &it.name);
-                gone.extend(names.find(|it| !gone.contains(it) && !found.contains(&fold_name(it))));
+                let mut names = earlier.iter().map(|column| &column.name);
+                gone.extend(
+                    names.find(|name| !gone.contains(name) && !found.contains(&fold_name(name))),
+                );
             }
         }
-        all.retain(|it| !gone.contains(&it.name));
+
+        all.retain(|column| !gone.contains(&column.name));
         all
     }
 }
@@ -83,6 +93,7 @@ impl Column {
         let mut schema = schema.clone();
         let mut changes = Vec::new();
         let name = excerpt(self.key());
+
         let unit = self.units_text();
         if let Some(old) = schema.file_unit.clone().filter(|old| *old != unit)
             && (unit.is_empty() || schema.unit.as_ref() != Some(&unit))
@@ -96,6 +107,7 @@ impl Column {
                 "The column “{name}” has the unit “{unit}” in the file. It was “{old}”."
             ));
         }
+
         let grouping = schema.decimal_comma.map(|is_comma| if is_comma { '.' } else { ',' });
         if let Some((old, new)) = schema.file_mark.zip(grouping)
             && old != new

@@ -188,6 +188,7 @@ impl Grid {
         if self.is_cut {
             return false;
         }
+
         self.rows_seen = self.rows_seen.saturating_add(1);
         let mut has_value = false;
         // The columns that got only spaces. They are removed again if the row has no other value.
@@ -207,6 +208,7 @@ impl Grid {
                 blanks.push(column);
             }
         }
+
         if self.is_cut {
             // A row that fits only in part is dropped.
             self.drafts.iter_mut().for_each(|draft| draft.codes.truncate(self.rows));

@@ -321,6 +321,7 @@ impl Tally {
         if let Some(typing) = declared.and_then(|kind| self.fit(kind, clues, stated)) {
             return typing;
         }
+
         // Labels and identifiers that only partly look like numbers or dates are text.
         let has_labels = NumberKind::of(&heading.name, None) == NumberKind::Code
             || matches!(
@@ -328,6 +329,7 @@ impl Tally {
                 Some(ColumnRole::Category | ColumnRole::Code | ColumnRole::Identifier)
             );
         let is_enough = |count| if has_labels { self.is_all(count) } else { self.is_most(count) };
+
         if self.is_most(self.seasons) && self.seasons >= self.dates {
             Typing::of(Kind::Text)
         } else if is_enough(self.dates) && self.dates >= self.numbers {

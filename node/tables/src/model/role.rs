@@ -339,6 +339,7 @@ impl Column {
             Some(range) if self.is_drawable(cells) => range,
             _ => return ColumnRole::Other,
         };
+
         let number_kind = self.number_kind();
         let is_row_number = self.is_unique(cells) && self.mentions(ROW_NUMBERS);
         if number_kind == NumberKind::Code && !is_row_number {
@@ -347,6 +348,7 @@ impl Column {
         if !cells.are_whole() {
             return ColumnRole::Measure;
         }
+
         let is_gapless = greatest - least + 1.0 <= f64::from(self.ranked);
         // So many quantities within so short a range would hardly all be different.
         let is_dense = (greatest - least) * 8.0 <= f64::from(self.ranked).powi(2);
@@ -358,6 +360,7 @@ impl Column {
         let may_be_years = names_year || self.is_called(PERIODS) || (is_gapless && self.ranked > 2);
         let is_period = self.is_called(PERIODS) && least >= 0.0;
         let rows_with_each = cells.coded_rows() / self.ranked as usize;
+
         if !is_amount && ((are_years(cells) && may_be_years && !self.has_unit()) || is_period) {
             ColumnRole::Time
         } else if !is_amount && self.is_scale() {

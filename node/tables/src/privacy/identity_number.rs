@@ -260,6 +260,7 @@ impl Written {
             _ => Spelling::Short,
         });
         let mut is_ambiguous = self.is_ambiguous || spelling >= Spelling::Nine;
+
         let has_century = |value: u64| [16, 18, 19, 20].contains(&(value / 10_000_000_000));
         if spelling == Spelling::Twelve && value % 100 == 1 {
             let is_vat = ends_with_country(before);
@@ -270,6 +271,7 @@ impl Written {
                 is_ambiguous = spelling != Spelling::Distinctive;
             }
         }
+
         let number = value % 10_000_000_000;
         let year = match value / 100_000_000 {
             // Authorities write 16 before an organisation number, also a sole trader's.
@@ -277,10 +279,12 @@ impl Written {
             year if 2000 + year % 100 <= RECENT_TO => 2000 + year % 100,
             year => 1900 + year % 100,
         };
+
         let has_date = (count < 12 || has_century(value)) && is_birthday(year, number);
         if is_fragment(before, after, spelling) {
             return None;
         }
+
         let recent_year = Some(year).filter(|year| has_date && *year >= RECENT_FROM);
         if spelling != Spelling::Distinctive {
             let is_time = number / 100 % 100 < 24 && number % 100 < 60;
@@ -320,6 +324,7 @@ fn is_fragment(before: &[u8], after: &[u8], spelling: Spelling) -> bool {
     let has_digit = |word: &mut dyn Iterator<Item = &u8>| {
         word.take(REACH).take_while(|byte| byte.is_ascii_alphanumeric()).any(u8::is_ascii_digit)
     };
+
     let is_hex = |bytes: &[u8]| bytes.iter().all(u8::is_ascii_hexdigit);
     let is_uuid_group = |group: &[u8]| matches!(group, [b'-', hex @ .., b'-'] if is_hex(hex));
     let is_uuid = before.last_chunk::<6>().is_some_and(|group| is_uuid_group(group))
@@ -329,11 +334,13 @@ fn is_fragment(before: &[u8], after: &[u8], spelling: Spelling) -> bool {
     if is_uuid {
         return true;
     }
+
     if spelling == Spelling::Distinctive {
         let is_decimal = |pair: &[u8]| matches!(pair, [b'0'..=b'9', b'.']);
         return before.last_chunk::<2>().is_some_and(|pair| is_decimal(pair))
             && matches!(after, [b'.', b'0'..=b'9', ..]);
     }
+
     // A comma between two long numbers separates the items of a list.
     let is_fraction = match before {
         [.., b'0'..=b'9', b'.'] => true,
@@ -349,6 +356,7 @@ fn is_fragment(before: &[u8], after: &[u8], spelling: Spelling) -> bool {
         }
         _ => false,
     };
+
     is_fraction
         || has_fraction
         || (!before.ends_with(b"%20") && has_digit(&mut before.iter().rev()))

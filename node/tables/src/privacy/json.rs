@@ -25,6 +25,7 @@ pub(super) fn search(text: &str, tally: &mut Tally<'_>) {
     let mut parents = Vec::new();
     let mut level = Level::default();
     let mut at = 0;
+
     while let Some(byte) = bytes.get(at) {
         let start = at;
         at += 1;

@@ -40,6 +40,7 @@ impl Lines {
         let (mut row, mut index, offset) = self.next;
         let mut is_quoted = false;
         let mut next = 0;
+
         while next < bytes.len() + usize::from(is_last) {
             let at = finder.next_from(next);
             let byte = bytes.get(at).copied().unwrap_or(b'\n');
@@ -49,23 +50,26 @@ impl Lines {
             if !is_line_end && (byte != delimiter || is_quoted) {
                 continue;
             }
+
             let cell = text.get(start..at).unwrap_or_default();
             // A line of prose can be wrapped at the dash of a number.
             if is_line_end && at < bytes.len() && ends_inside_number(cell) {
                 continue;
             }
-            let (name, sieve) =
-                headings.get(index).map_or(("", Sieve::UNNAMED), |it| (it.0.as_str(), it.1));
+
+            let (name, sieve) = headings
+                .get(index)
+                .map_or(("", Sieve::UNNAMED), |(name, sieve)| (name.as_str(), *sieve));
             if sieve.passes(cell) {
                 tally.add_sifted(cell, Field { name, index, is_technical: false }, offset + start);
             }
             if row < HEAD_ROWS && index < COLUMNS_MAX && name.is_empty() && is_heading(cell) {
                 headings.resize(headings.len().max(index + 1), (String::new(), Sieve::UNNAMED));
-                headings
-                    .get_mut(index)
-                    .into_iter()
-                    .for_each(|it| *it = (cell.to_owned(), Sieve::of(cell)));
+                if let Some(heading) = headings.get_mut(index) {
+                    *heading = (cell.to_owned(), Sieve::of(cell));
+                }
             }
+
             start = next;
             if is_line_end {
                 row = row + 1;
@@ -75,6 +79,7 @@ impl Lines {
                 index += 1;
             }
         }
+
         self.next = (row, index, offset + start);
         start
     }

@@ -46,6 +46,7 @@ pub(super) fn search(text: &str, dialect: Dialect, tally: &mut Tally<'_>) {
         paragraph: None,
         runs: 0,
     };
+
     let mut rest = text;
     while !rest.is_empty() {
         search.position = text.len() - rest.len();
@@ -53,6 +54,7 @@ pub(super) fn search(text: &str, dialect: Dialect, tally: &mut Tally<'_>) {
         let length = rest.bytes().position(|byte| byte == b'<').unwrap_or(rest.len());
         let (before, after) = rest.split_at(length);
         search.text(before);
+
         let after = after.get(1..).unwrap_or_default();
         rest = if let Some(data) = after.strip_prefix("![CDATA[") {
             let (data, rest) = data.split_once("]]>").unwrap_or((data, ""));
@@ -70,6 +72,7 @@ pub(super) fn search(text: &str, dialect: Dialect, tally: &mut Tally<'_>) {
             after
         };
     }
+
     search.end_paragraph();
 }
 

@@ -41,6 +41,7 @@ pub(super) fn search(mut file: impl Read, dialect: Dialect, tally: &mut Tally<'_
         let read = file.by_ref().take(wanted as u64).read_to_end(&mut buffer);
         outcome.is_broken |= read.is_err();
         let is_last = !read.is_ok_and(|count| count == wanted);
+
         let end = match end_of_last(&buffer, &[b"row", b"table-row", b"si"]) {
             _ if is_last => buffer.len(),
             Some(end) => end,
@@ -50,6 +51,7 @@ pub(super) fn search(mut file: impl Read, dialect: Dialect, tally: &mut Tally<'_
                 buffer.len()
             }),
         };
+
         let piece = buffer.get(..end).unwrap_or_default();
         if let Some(decoded) = text::decode(piece).filter(|it| walk::is_readable(&it.text)) {
             markup::search(&decoded.text, dialect, tally);
@@ -57,6 +59,7 @@ pub(super) fn search(mut file: impl Read, dialect: Dialect, tally: &mut Tally<'_
             binary::search(piece, Field { is_technical: true, ..Field::default() }, tally);
             outcome.is_broken = true;
         }
+
         if is_last {
             return outcome;
         }

@@ -40,15 +40,18 @@ pub(super) fn search(bytes: &[u8], tally: &mut Tally<'_>) -> Option<Outcome> {
         }
     }
     drop(database);
+
     // Otherwise this would only join adjacent values, such as two dates, into false numbers.
     if outcome.has_unchecked || outcome.is_too_large {
         binary::search(bytes, technical(0), tally);
     }
+
     let page_bytes = page_bytes(bytes)?;
     let free = free_pages(bytes, page_bytes);
     let page_count = number_at::<4>(bytes, 28).filter(|count| *count > 0).unwrap_or(usize::MAX);
     let work_left = bytes.len().saturating_mul(SQLITE_WORK_PER_BYTE_MAX);
     let mut remains = Remains { tally, work_left };
+
     for (number, page) in (1..).zip(bytes.chunks(page_bytes)) {
         if free.contains(&number) {
             outcome.has_deleted_rows |= remains.search(page);

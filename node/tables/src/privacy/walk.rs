@@ -130,11 +130,13 @@ impl<'a> Walk<'a> {
             _ if is_geometry(bytes, part.name) => return self.strings(bytes, part),
             _ => None,
         };
+
         if container.is_none()
             && let Some(file) = DbaseFile::parse(bytes)
         {
             return self.dbase(&file, part);
         }
+
         match container {
             Some(_) if part.depth >= PRIVACY_DEPTH_MAX => {
                 self.log.add_gap(&part.place, Gap::TooDeep);
@@ -301,17 +303,20 @@ impl<'a> Walk<'a> {
         } else {
             (zip.has("content.xml") && zip.has("mimetype")).then_some(Dialect::OpenDocument)
         };
+
         if zip.names().any(|name| zip.is_locked(name)) {
             self.log.add_gap(&part.place, Gap::Locked);
         }
         if zip.is_cut {
             self.log.add_gap(&part.place, Gap::TooManyFiles);
         }
+
         let mut names = Tally::after(self.cells, false);
         for name in zip.names().chain(zip.remarks.iter().map(String::as_str)) {
             names.add(name, Field::default(), 0);
         }
         self.log.add_numbers(&part.place.names(), names.finish(), None);
+
         for name in zip.names().filter(|name| !zip.is_locked(name)) {
             if !self.admit() {
                 return;

@@ -114,16 +114,19 @@ impl Archive<'_> {
                 Err(refusal) => unread.push((name, refusal)),
             }
         }
+
         put_data_first(&mut tables);
         tables.extend(secondary);
         is_cut |= tables.len() > TABLES_MAX;
         tables.truncate(TABLES_MAX);
+
         // A member can have the same path as a sheet of another member.
         let mut sources = BTreeSet::new();
         for table in &mut tables {
             table.source = workbook::unique_source(&table.source, &sources);
             sources.insert(table.source.clone());
         }
+
         let Some(first) = tables.first_mut() else {
             return Err(unread.into_iter().next().map_or_else(no_table, named_refusal));
         };

@@ -191,16 +191,19 @@ fn collect_rows(
                 spool.write_all(&file)?;
                 return Ok(Collected { rows, ..Collected::default() });
             };
+
             let table = super::px::read(&String::from_utf8_lossy(&file))
                 .ok()
                 .filter(|it| it.rows() as u64 == rows);
             let table =
                 table.ok_or_else(|| Failure::new("the table can be saved only as a .px file"))?;
+
             let mut writer = RowWriter::new(*format, spool);
             for row in 0..table.rows() {
                 writer
                     .row(table.columns().iter().map(|it| (it.key(), Cell::Text(it.value(row)))))?;
             }
+
             let mut declared = table.schema().columns;
             for column in &mut declared {
                 // The written file has no units of its own to compare with.

@@ -80,11 +80,13 @@ fn even_share(sample: &str, syntax: Syntax, rival: Option<char>) -> usize {
     let mut reader = Rows::new(sample, syntax);
     let mut cells = Vec::new();
     let mut header = None;
+
     while reader.read(&mut cells) {
         if cells.iter().all(|cell| is_blank(cell)) {
             continue;
         }
         rows += 1;
+
         // In a row that has another delimiter too, commas between digits are decimal commas.
         let has_rival = || rival.is_some_and(|mark| cells.iter().any(|cell| cell.contains(mark)));
         // That does not hold below a header that has only commas, and as many of them.
@@ -93,6 +95,7 @@ fn even_share(sample: &str, syntax: Syntax, rival: Option<char>) -> usize {
         if header.is_none() && is_comma && !is_mixed && are_names(&cells) {
             header = Some(cells.len());
         }
+
         let is_sentence =
             is_comma && rival.is_some() && cells.iter().skip(1).all(|cell| cell.starts_with(' '));
         let halves =
@@ -100,6 +103,7 @@ fn even_share(sample: &str, syntax: Syntax, rival: Option<char>) -> usize {
         *lengths.entry(cells.len() - decimals).or_default() += halves;
         split_rows += usize::from(cells.len() - decimals > 1);
     }
+
     let several = lengths.iter().filter(|(cells, _)| **cells > 1);
     let most = several.max_by_key(|(_, halves)| **halves);
     // Commas in the sentences of a few rows are no delimiters.
@@ -368,6 +372,7 @@ impl<'a> Rows<'a> {
         while self.text.get(self.at..).is_some_and(|rest| rest.starts_with('\u{feff}')) {
             self.at += '\u{feff}'.len_utf8();
         }
+
         loop {
             self.take_delimited(cells);
             // A line can have a hundred million cells, and the grid keeps no more than this.
@@ -382,6 +387,7 @@ impl<'a> Rows<'a> {
                     }
                 }
             }
+
             match self.byte(self.at) {
                 None => return true,
                 Some(end @ (b'\n' | b'\r')) => {
@@ -392,6 +398,7 @@ impl<'a> Rows<'a> {
                 }
                 Some(_) => self.at += self.syntax.delimiter.map_or(1, char::len_utf8),
             }
+
             if self.syntax.skips_spaces {
                 self.at = self.after_spaces(self.at);
             } else if !self.has_unspaced_cell {
@@ -488,6 +495,7 @@ impl<'a> Rows<'a> {
         if self.byte(opening) != Some(b'"') {
             return None;
         }
+
         let start = opening + 1;
         let (end, line) = match self.closing {
             Some(closing) if closing.0 >= start => closing,
@@ -498,12 +506,14 @@ impl<'a> Rows<'a> {
             self.has_open_quote = true;
             return None;
         }
+
         let cell = self.text.get(start..end)?;
         self.at = self.ends_cell(end + 1)?;
         if line > self.line && self.ends_inside_another_cell(cell) {
             self.merged_lines += line - self.line;
         }
         self.line = line;
+
         if self.syntax.backslash_escapes && cell.contains(['\\', '"']) {
             let (text, has_stray) = unescape(cell, None);
             self.has_stray_quote |= has_stray;

@@ -51,6 +51,7 @@ impl Footnotes {
         if !source.is_empty() {
             table.note(sentence!("Källa: {source}", "Source: {source}"));
         }
+
         let (mandatory, others): (Vec<_>, Vec<_>) =
             self.notes.into_iter().partition(|note| note.is_mandatory);
         for note in others.iter().take(MESSAGES_MAX) {
@@ -59,6 +60,7 @@ impl Footnotes {
         if others.len() > MESSAGES_MAX {
             table.note(more(others.len() - MESSAGES_MAX));
         }
+
         let mut left = MANDATORY_NOTE_BYTES_MAX;
         let mut sentences = Vec::new();
         for note in &mandatory {
@@ -69,6 +71,7 @@ impl Footnotes {
             let text = shortened(&note.text, &mut left);
             sentences.push(sentence(&shortened(&note.subjects.join("; "), &mut left), &text));
         }
+
         for group in sentences.chunks(sentences.len().div_ceil(MESSAGES_MAX).max(1)) {
             let (swedish, english): (Vec<&str>, Vec<&str>) =
                 group.iter().map(|one| (one.swedish.as_str(), one.english.as_str())).unzip();

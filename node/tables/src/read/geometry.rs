@@ -131,6 +131,7 @@ fn check_degrees(table: &mut Table) {
     const NORTH: [Range<f64>; 2] = [54.0..72.0, 4.0..35.0];
     let is_geometry = |column: &&Column| column.kind() == Kind::Geometry;
     let Some(column) = table.columns().iter().find(is_geometry) else { return };
+
     let mut places = 0;
     let mut swapped = 0;
     let mut others = 0;
@@ -142,6 +143,7 @@ fn check_degrees(table: &mut Table) {
         swapped += usize::from(latitudes.contains(&x) && longitudes.contains(&y));
         others += usize::from(x.abs() > 180.0 || y.abs() > 90.0);
     }
+
     if others > 0 {
         let message = say(
             "Koordinaterna är inte i grader, och filen säger inte i vilket system de är.",

@@ -100,6 +100,7 @@ impl Metadata {
         let mut unread = Unread::default();
         let mut listed = BTreeSet::new();
         let mut tried = 0;
+
         for content @ [name, data_type, ..] in &self.contents {
             if !listed.insert(name.to_ascii_lowercase()) {
                 continue;
@@ -123,6 +124,7 @@ impl Metadata {
             };
             unread.0.push((cause, name.clone()));
         }
+
         let is_unlisted =
             |name: &&str| !is_housekeeping(name) && !listed.contains(&name.to_ascii_lowercase());
         let unlisted = database.stored_tables().filter(is_unlisted);

@@ -57,6 +57,7 @@ fn tables(
     if let Some(geojson) = esri::to_geojson(&root, None) {
         return read(&geojson, dialects);
     }
+
     let datasets = stat::datasets(&root);
     let mut tables = Vec::new();
     if datasets.is_empty() {
@@ -71,6 +72,7 @@ fn tables(
             }
             tables.push(table);
         }
+
         // The title of a document belongs to its table only if it has just one.
         if let ([table], Some(title)) = (&mut *tables, root.first_text(&["title", "name"]))
             && root.text("type") != "Feature"
@@ -83,6 +85,7 @@ fn tables(
             tables.push(Table { source, ..stat::read(&dataset, &mut left)? });
         }
     }
+
     let is_cut = tables.len() > TABLES_MAX;
     tables.truncate(TABLES_MAX);
     let first = tables.first_mut().ok_or_else(no_table)?;
@@ -149,6 +152,7 @@ fn search<'a>(object: &Members<'a>, path: &[String], lists: &mut Vec<List<'a>>) 
     let title = object.first_text(&["title", "name"]).map(|title| excerpt(&title));
     let system = system(object);
     let mut used = Vec::new();
+
     for (key, value) in &object.0 {
         let path = || [path, &[excerpt(key)]].concat();
         if let Some(items) = raw::items(value).filter(|items| is_table(key, items)) {
@@ -169,6 +173,7 @@ fn search<'a>(object: &Members<'a>, path: &[String], lists: &mut Vec<List<'a>>) 
             search(&inner, &path(), lists);
         }
     }
+
     // A list that names the columns of another is not a table of its own.
     for header in used {
         let header = [path, &[header.to_owned()]].concat();
@@ -254,6 +259,7 @@ impl List<'_> {
             self.add_objects(&mut grid)
         };
         *left = grid.left;
+
         let mut table = if has_arrays && self.names.is_empty() {
             let dialect = dialects.of(&source);
             let context = SheetContext { marks: Marks::Typed, dialect, ..SheetContext::default() };
@@ -270,6 +276,7 @@ impl List<'_> {
                 self.names.into_iter().map(|name| Heading { name, ..Heading::default() });
             Table::new(grid, headings.collect(), &rows, Marks::Typed)
         };
+
         table.source = source;
         table.title = table.title.take().or(self.title);
         if others > 0 {

@@ -95,9 +95,11 @@ fn table(file: &Input<'_>, budget: &mut Budget) -> Result<Table, Failure> {
     }
     let is_narrowed = leaves.len() > COLUMNS_MAX;
     leaves.truncate(COLUMNS_MAX);
+
     let mut grid = Grid::new(GridBudget::default()).with_columns(leaves.len());
     grid.is_narrowed = is_narrowed;
     let rows_max = budget.cells_max / leaves.len();
+
     for group in metadata.row_groups() {
         let stated = usize::try_from(group.num_rows()).map_err(|_| Failure::Damaged)?;
         let rows = stated.min(rows_max - grid.rows);
@@ -115,6 +117,7 @@ fn table(file: &Input<'_>, budget: &mut Budget) -> Result<Table, Failure> {
             break;
         }
     }
+
     let headings = leaves.iter().zip(&grid.drafts).map(|(leaf, draft)| leaf.heading(draft));
     let headings = headings.collect();
     let mut table = Table::declared(grid, headings);

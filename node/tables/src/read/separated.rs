@@ -105,6 +105,7 @@ impl Reader {
             choose_escapes(parts.body, syntax, dialect.backslash_escapes, &mut warnings);
         syntax.skips_spaces =
             syntax.delimiter.is_some() && delimited::is_spaced(parts.body, syntax);
+
         let marks = match syntax.delimiter {
             Some(',') => Marks::PointLikely,
             Some(';') | None => Marks::CommaLikely,
@@ -112,6 +113,7 @@ impl Reader {
         };
         let delimiter_doubt =
             dialect.delimiter.is_none().then(|| delimiter_doubt(parts.body, syntax)).flatten();
+
         let mut around = SheetContext { marks, dialect, ..SheetContext::default() };
         let mut grid = Grid::new(GridBudget::of(length));
         let mut cells = Vec::new();
@@ -121,6 +123,7 @@ impl Reader {
             around.above.resize_with(grid.rows, || preamble::comment(line));
             around.lengths.resize(grid.rows, cells.len().try_into().unwrap_or(u16::MAX));
         }
+
         let length = length - parts.preamble.len();
         Self {
             syntax,
@@ -149,12 +152,14 @@ impl Reader {
             memchr::memrchr_iter(b'\n', body.as_bytes()).nth(CELL_LINES_MAX).unwrap_or(0)
         };
         let mut used = 0;
+
         while rows.read(&mut cells) {
             let is_open = core::mem::take(&mut rows.has_open_quote);
             if is_open && rows.position() > certain {
                 break;
             }
             used = rows.position();
+
             let length = cells.len().try_into().unwrap_or(u16::MAX);
             let merged_lines = core::mem::take(&mut rows.merged_lines);
             let opens_quote = is_open && self.open_quote.is_none();
@@ -164,6 +169,7 @@ impl Reader {
                 lengths.push(length);
                 continue;
             }
+
             if !grid.add_block(&mut block) {
                 break;
             }
@@ -171,6 +177,7 @@ impl Reader {
                 grid.reserve(self.length, self.read + used);
                 self.is_reserved = true;
             }
+
             if !needs_number && block.take(&mut cells) {
                 lengths.push(length);
             } else if grid.add(cells.iter().map(|cell| &**cell).enumerate()) {
@@ -186,6 +193,7 @@ impl Reader {
                 break;
             }
         }
+
         grid.add_block(&mut block);
         lengths.truncate(grid.rows);
         self.read += used;
@@ -210,12 +218,14 @@ impl Reader {
             );
             warnings.push(Warning::from_code(WarningCode::QuoteUnclosed, message));
         }
+
         let rows = grid.rows.saturating_sub(around.above.len());
         let is_unsplit = syntax.delimiter.is_none() && around.dialect.delimiter.is_none();
         if rows == 0 || (is_unsplit && self.length / rows > PROSE_LINE_BYTES) {
             let message = say("Filen är text utan kolumner.", "the file is text without columns");
             return Err(Refusal::with_hint(message, as_other()));
         }
+
         let mut table = layout::table(grid, around)
             .ok_or_else(|| Refusal::new(say("Filen är tom.", "the file is empty")))?;
         table.dialect.delimiter = Some(syntax.delimiter.unwrap_or('\0'));

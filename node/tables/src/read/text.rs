@@ -208,6 +208,7 @@ fn narrow(bytes: &[u8], stated: Option<Charset>) -> Option<(Text<'_>, bool)> {
     if is_binary(bytes) {
         return None;
     }
+
     let is_unicode =
         |charset: &Charset| [UTF_8, UTF_16LE, UTF_16BE].map(Charset::Web).contains(charset);
     let legacy = stated.filter(|charset| !is_unicode(charset));
@@ -218,6 +219,7 @@ fn narrow(bytes: &[u8], stated: Option<Charset>) -> Option<(Text<'_>, bool)> {
         };
         return Some((text, true));
     }
+
     if legacy.is_none_or(|charset| charset == Charset::Web(WINDOWS_1252)) && is_mixed(bytes) {
         return Some((mixed(bytes), true));
     }
@@ -228,6 +230,7 @@ fn narrow(bytes: &[u8], stated: Option<Charset>) -> Option<(Text<'_>, bool)> {
     if let Some(encoding) = declared(bytes) {
         return Some((Charset::Web(encoding).read(bytes), false));
     }
+
     let (charset, warning) = guess::guess(bytes);
     let mut text = charset.read(bytes);
     text.warnings.extend(warning);

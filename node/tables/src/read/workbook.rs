@@ -138,11 +138,13 @@ impl Sheet {
         let drafts = self.grid.drafts.iter().enumerate();
         let used = drafts.filter(|(_, draft)| !draft.codes.is_empty()).map(|(column, _)| column);
         let hidden_columns = used.filter(|column| !is_shown(column)).count();
+
         let dialect = dialects.of(&source);
         let name = Some(self.name).filter(|name| !name.is_empty());
         let around = SheetContext { name, dialect, ..SheetContext::default() };
         let mut table = layout::table(self.grid, around)?;
         table.source = source;
+
         self.scaled.report(&mut table);
         for (count, hidden) in [
             (self.hidden_rows, Hidden::Rows(self.hidden_rows)),

@@ -156,6 +156,7 @@ impl<'a> Zip<'a> {
         let earliest = bytes.len().saturating_sub(END_BYTES + 0xffff);
         let last = bytes.get(earliest..)?;
         let end = earliest + last.windows(4).rposition(|four| four == b"PK\x05\x06")?;
+
         let mut count = place::<2>(bytes, end + 10)?;
         let mut at = place::<4>(bytes, end + 16)?;
         if at == 0xffff_ffff || count == 0xffff {
@@ -164,6 +165,7 @@ impl<'a> Zip<'a> {
             count = place::<8>(bytes, long.checked_add(32)?)?;
             at = place::<8>(bytes, long.checked_add(48)?)?;
         }
+
         let mut entries = BTreeMap::new();
         let mut remarks = vec![decode_name(bytes.get(end + END_BYTES..).unwrap_or_default())];
         for index in 0..count.min(ENTRIES_MAX) {
@@ -171,10 +173,12 @@ impl<'a> Zip<'a> {
             if !header.starts_with(b"PK\x01\x02") {
                 return None;
             }
+
             let [name, extra, comment] = [28, 30, 32].map(|field| place::<2>(header, field));
             let name = name?;
             let extra = extra?;
             let comment = comment?;
+
             let raw = header.get(46..46 + name)?;
             let mut path = decode_name(raw);
             if let Some(unicode) = unicode_name(raw, header.get(46 + name..46 + name + extra)?) {
@@ -187,11 +191,13 @@ impl<'a> Zip<'a> {
                 let (stem, extension) = path.split_at(path.rfind('.').unwrap_or(path.len()));
                 path = format!("{stem} ({}){extension}", index + 1);
             }
+
             let remark = header.get(46 + name + extra..).and_then(|rest| rest.get(..comment));
             remarks.extend(remark.filter(|remark| !remark.is_empty()).map(decode_name));
             entries.insert(path, ZipEntry::open(bytes, header, name, extra));
             at = at.checked_add(46 + name + extra + comment)?;
         }
+
         let is_cut = bytes.get(at..).is_some_and(|next| next.starts_with(b"PK\x01\x02"));
         Some(Self { entries, is_cut, remarks, room })
     }

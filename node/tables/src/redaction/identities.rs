@@ -32,12 +32,14 @@ pub(super) fn rows(table: &Table, masked: &[&Column]) -> Bits {
             id_columns.push((is_masked || flags.is_some(), column));
         }
     }
+
     let is_name = |column: &&&Column| {
         column.kind == Kind::Text && id_columns.iter().all(|(_, id)| id.key != column.key)
     };
     let names = masked.iter().rev().filter(is_name).max_by_key(|column| {
         column.different().take(NAMES_SAMPLED).filter(|name| has_legal_form(name)).count()
     });
+
     // A ledger also has the buyer's number, which varies less than the supplier's.
     let with_organisations = id_columns
         .iter()
@@ -123,6 +125,7 @@ pub fn suggested_mask(schemas: &[TableSchema], findings: &[Finding]) -> Vec<Stri
     ];
     const IMPERSONAL: [&str; 8] =
         ["konto", "account", "kommun", "förvaltning", "köpare", "kopare", "nämnd", "namnd"];
+
     let mut suggested = Vec::new();
     for (index, schema) in schemas.iter().enumerate() {
         let found = findings.iter().filter(|finding| finding.table == index);

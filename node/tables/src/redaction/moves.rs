@@ -61,6 +61,7 @@ impl ColumnHistory {
                 table.rows().step_by(table.original.rows / SKETCHED_ROWS + 1).collect();
             let sample: Vec<u32> =
                 rows.iter().copied().step_by(rows.len() / SAMPLED_ROWS + 1).collect();
+
             let dropped = table
                 .dropped_columns()
                 .map(|original| (RedactedColumn { original, mask: None }, true));
@@ -71,6 +72,7 @@ impl ColumnHistory {
                     Measured::new(index, &rows, column, is_dropped, &sample)
                 })
                 .collect();
+
             for target in &columns {
                 let past = before.get(&target.key);
                 let mut facts = target.facts.clone();

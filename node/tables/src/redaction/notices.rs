@@ -141,6 +141,7 @@ fn summary(table: &RedactedTable<'_>, rules: &[Rule]) -> Warning {
         "Filen är en maskerad version av ett original.",
         "The file is a redacted version of an original.",
     )];
+
     let mut rows = Bits::none(table.original.rows);
     let mut names = Vec::new();
     if has(Action::Mask) {
@@ -159,6 +160,7 @@ fn summary(table: &RedactedTable<'_>, rules: &[Rule]) -> Warning {
             "In {count} of the rows, {MASK} replaces values of {names}."
         ));
     }
+
     if has(Action::DropColumns) {
         parts.push(say("Kolumner är utelämnade.", "Columns are left out."));
     }
@@ -172,6 +174,7 @@ fn summary(table: &RedactedTable<'_>, rules: &[Rule]) -> Warning {
             say("Text under tabellen är utelämnad.", "Text below the table is left out.")
         });
     }
+
     let (swedish, english): (Vec<_>, Vec<_>) =
         parts.into_iter().map(|part| (part.swedish, part.english)).unzip();
     Warning::from_code(WarningCode::Redacted, say(swedish.join(" "), english.join(" ")))

@@ -36,6 +36,7 @@ impl Original {
     pub(super) fn update(&mut self, tables: &[RedactedTable<'_>]) -> Vec<Sentence> {
         let mut doubts = Vec::from_iter(self.update_broken_rows(tables));
         doubts.extend(self.columns.update(tables));
+
         let originals = || tables.iter().map(|table| table.original);
         let lines = originals().flat_map(output::omitted_lines);
         let lines: BTreeSet<_> =
@@ -49,6 +50,7 @@ impl Original {
                  not a row of data or a new unit.",
             ));
         }
+
         let hidden = || originals().flat_map(Table::hidden);
         let has_hidden_rows = hidden().any(|part| matches!(part, Hidden::Rows(_)));
         let hidden_columns =
@@ -59,6 +61,7 @@ impl Original {
                 "The original has hidden rows or columns. They become visible unless a rule leaves them out.",
             ));
         }
+
         // A corrected copy of the redacted file has no such lines.
         if !lines.is_empty() {
             self.omitted_lines = lines;

@@ -155,12 +155,14 @@ fn write_text(
     let delimiter = own_delimiter
         .filter(|mark| [',', ';', '\t', '|'].contains(mark))
         .unwrap_or(usual_delimiter);
+
     let (heading, mut dialect) = heading(table);
     // Swedish Excel, which expects semicolons, needs the mark to read UTF-8.
     let mut text = String::from(if delimiter == ';' { "\u{feff}" } else { "" });
     for row in heading {
         push_line(&mut text, row.into_iter(), delimiter);
     }
+
     let columns = table.columns();
     for row in table.rows() {
         if text.len() >= CHUNK_BYTES {
@@ -169,11 +171,13 @@ fn write_text(
         }
         push_line(&mut text, columns.iter().map(|column| column.cell(row)), delimiter);
     }
+
     // The contract takes a missing line break as a sign that the export was cut off.
     if own_delimiter.is_some() && ends_with_newline(ends) == Some(false) {
         text.pop();
     }
     out.write_all(text.as_bytes())?;
+
     dialect.encoding = Some("utf-8".to_owned());
     dialect.delimiter = (columns.len() > 1).then_some(delimiter);
     dialect.backslash_escapes = Some(false);

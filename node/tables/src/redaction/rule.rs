@@ -142,6 +142,7 @@ impl Rule {
                  column.",
             ));
         }
+
         let is_open = |filter: Filter| {
             is_blank(&filter.value)
                 && !matches!(filter.comparison, Comparison::IsNull | Comparison::IsNotNull)
@@ -149,6 +150,7 @@ impl Rule {
         if self.conditions().any(is_open) {
             return Err(say("Ett villkor saknar sitt värde.", "A condition has no value."));
         }
+
         if has_identity_number(&self.describe().english) {
             return Err(say(
                 "Reglerna sparas, och får därför inte innehålla personnummer. Maskera alla rader med \

@@ -19,6 +19,7 @@ pub(super) fn for_original(task: &Task) -> Vec<TableSchema> {
     if task.has_exact_dialects {
         return schemas;
     }
+
     let layouts = &task.redaction.layouts;
     if schemas.is_empty() {
         return layouts
@@ -26,6 +27,7 @@ pub(super) fn for_original(task: &Task) -> Vec<TableSchema> {
             .map(|layout| TableSchema { columns: Vec::new(), ..layout.clone() })
             .collect();
     }
+
     for (index, schema) in schemas.iter_mut().enumerate() {
         let named = layouts.iter().find(|layout| layout.source == schema.source);
         let Some(layout) = named.or(layouts.get(index)) else {
@@ -34,6 +36,7 @@ pub(super) fn for_original(task: &Task) -> Vec<TableSchema> {
                 if is_for_original { lasting_part(&schema.dialect) } else { Dialect::default() };
             continue;
         };
+
         schema.source.clone_from(&layout.source);
         schema.dialect = layout.dialect.clone();
         for column in &layout.columns {
@@ -87,6 +90,7 @@ pub(super) fn layouts(
             ..ColumnSchema::default()
         })
     };
+
     let layout = |(index, table): (usize, &RedactedTable<'_>)| {
         let schema = paired(stated, tables, index)
             .filter(|schema| schema.status == Status::Confirmed || !task.has_exact_dialects);
@@ -150,10 +154,12 @@ fn remove_private_parts(schema: &mut TableSchema, table: &RedactedTable<'_>) {
         stated.name == column.key
             || fold_name(header(stated)) == fold_name(selection::header(column))
     };
+
     let dropped = schema
         .columns
         .extract_if(.., |stated| table.dropped_columns().any(|column| describes(stated, column)));
     let dropped: Vec<String> = dropped.map(|stated| stated.name).collect();
+
     let mut masked = Vec::new();
     for column in table
         .columns()
@@ -172,6 +178,7 @@ fn remove_private_parts(schema: &mut TableSchema, table: &RedactedTable<'_>) {
             }
         }
     }
+
     let is_changed = |name: &String| dropped.contains(name) || masked.contains(name);
     if schema.primary_key.iter().any(is_changed) {
         schema.primary_key.clear();

@@ -62,6 +62,7 @@ impl<'t> Selection<'t> {
         };
         let mut kept: Vec<_> =
             tables.iter().filter(|table| !is_dropped(table)).map(RedactedTable::new).collect();
+
         let evidence = &task.redaction.evidence;
         let mut effects = Vec::new();
         for rule in rules {
@@ -73,6 +74,7 @@ impl<'t> Selection<'t> {
                 effects.push(Observation::default());
                 continue;
             }
+
             let mut seen = Observation::default();
             let mut is_used = rule.action == Action::DropSheet
                 && tables.iter().any(|table| is_in_scope(rule, table));
@@ -87,6 +89,7 @@ impl<'t> Selection<'t> {
                     seen.effect.other_tables += 1;
                 }
             }
+
             if !is_used {
                 if !evidence.shows_removal(rule, &kept) {
                     return Err(unused(rule, tables));
@@ -95,6 +98,7 @@ impl<'t> Selection<'t> {
             }
             effects.push(seen);
         }
+
         kept.retain(|table| !table.columns().is_empty());
         if kept.is_empty() {
             return Err(say(
@@ -102,6 +106,7 @@ impl<'t> Selection<'t> {
                 "The rules leave out the whole file.",
             ));
         }
+
         kept.iter_mut().for_each(RedactedTable::mask_repeated_names);
         let changes_columns = rules.iter().any(|rule| !rule.columns.is_empty());
         let is_redacted_copy = changes_columns && kept.iter().all(RedactedTable::keeps_its_columns);
@@ -216,6 +221,7 @@ impl<'t> RedactedTable<'t> {
         let table = self.original;
         let texts =
             || table.columns.iter().enumerate().filter(|(_, column)| column.kind == Kind::Text);
+
         let mut repeats = Vec::new();
         for (masked, rows) in
             texts().filter_map(|(index, column)| Some((column, self.masks.get(&index)?)))
@@ -239,6 +245,7 @@ impl<'t> RedactedTable<'t> {
                 }
             }
         }
+
         for (index, row) in repeats {
             self.masks.entry(index).or_insert_with(|| Bits::none(table.rows)).insert(row);
         }

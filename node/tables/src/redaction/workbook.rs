@@ -71,6 +71,7 @@ fn package_parts(names: &[String]) -> [(&'static str, String); 4] {
     let each = |part: fn(usize, &str) -> String| -> String {
         (1..).zip(names).map(|(number, name)| part(number, name)).collect()
     };
+
     let types = each(|number, _| {
         format!(
             r#"<Override PartName="/xl/worksheets/sheet{number}.xml" ContentType="{TYPE}-officedocument.spreadsheetml.worksheet+xml"/>"#
@@ -84,6 +85,7 @@ fn package_parts(names: &[String]) -> [(&'static str, String); 4] {
         ),
         format!("{types}</Types>"),
     ];
+
     let sheets = each(|number, name| {
         format!(r#"<sheet name="{}" sheetId="{number}" r:id="rId{number}"/>"#, escaped(name))
     });
@@ -92,6 +94,7 @@ fn package_parts(names: &[String]) -> [(&'static str, String); 4] {
     let relations = |list: &str| {
         format!(r#"<Relationships xmlns="{PACKAGE}/relationships">{list}</Relationships>"#)
     };
+
     [
         ("[Content_Types].xml", types.concat()),
         ("_rels/.rels", relations(&relation(1, "officeDocument", "xl/workbook.xml"))),

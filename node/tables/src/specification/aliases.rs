@@ -101,6 +101,7 @@ impl Skip {
                 "they apply to one file only",
             ),
         };
+
         let count = texts.len();
         let mut distinct = texts.to_vec();
         distinct.dedup();
@@ -137,17 +138,20 @@ pub(super) fn add(
             "it is larger than {size} MiB"
         )));
     }
+
     let tables = read_cells(bytes).map_err(|error| refuse(error.0.message))?;
     let rows = tables.first().into_iter().flat_map(|table| {
         (0..table.rows()).map(|row| table.row(row).take(16).map(str::trim).collect::<Vec<_>>())
     });
     let rows: Vec<Vec<&str>> = rows.filter(|row| row.iter().any(|it| !it.is_empty())).collect();
+
     let mut reader = Reader::new(definition);
     let layout = rows.first().and_then(|header| Layout::from_header(header));
     let layout = layout.or_else(|| Layout::from_cells(&rows, |name| reader.term(name).is_some()));
     let layout = layout.ok_or_else(|| {
         refuse(say("Dess kolumner känns inte igen.", "its columns are not recognised"))
     })?;
+
     let mut skipped: BTreeMap<Skip, Vec<String>> = BTreeMap::new();
     for row in rows.iter().skip(layout.has_header.into()) {
         let cell = |at: usize| row.get(at).copied().unwrap_or_default();

@@ -210,9 +210,11 @@ impl<'a, 'd> Checker<'a, 'd> {
             &limits.exclusive_minimum,
             &limits.exclusive_maximum,
         ];
+
         let pattern = limits.pattern.as_ref().and_then(|pattern| Pattern::new(pattern, false));
         budget.has_skipped |= pattern.is_none() && limits.pattern.is_some();
         let expected = Expected::of(term);
+
         Self {
             is_unit_accepted: style.unit.as_ref().is_none_or(|unit| expected.accepts(unit)),
             own: Spellings::of_term(term, budget),
@@ -237,10 +239,12 @@ impl<'a, 'd> Checker<'a, 'd> {
         if clean(cell) == MASK && matches!(self.term.kind, Kind::Text | Kind::Code) {
             return Ok(Cow::Borrowed(MASK));
         }
+
         let text = self.resolve(clean(cell));
         if text.is_empty() {
             return if self.term.is_required { Err(Fault::Required) } else { Ok(text) };
         }
+
         let value = match self.term.kind {
             Kind::Number => Cow::Owned(self.number(&text)?),
             Kind::Date => {
@@ -256,6 +260,7 @@ impl<'a, 'd> Checker<'a, 'd> {
             _ if !has_format(&text, self.term.format) => return Err(Fault::WrongFormat),
             _ => text,
         };
+
         let value = if self.own.allows(&value) {
             value
         } else {

@@ -234,6 +234,7 @@ impl<'d> Work<'d, '_> {
             }
             return Some(empty(term, rows));
         };
+
         let style = self.style(source, cells);
         let blank = blank(term);
         let mut checker =
@@ -257,6 +258,7 @@ impl<'d> Work<'d, '_> {
             fits &= code.is_some();
             results.push((code.unwrap_or(0), fault));
         });
+
         self.warnings.extend(doubts(term, &checker));
         if core::mem::take(&mut self.budget.has_skipped) {
             self.warnings.push(
@@ -264,6 +266,7 @@ impl<'d> Work<'d, '_> {
                     .about(&term.name),
             );
         }
+
         let mut codes = Vec::new();
         cells.codes(0..rows, &mut codes);
         let mut begun = BTreeMap::new();
@@ -284,6 +287,7 @@ impl<'d> Work<'d, '_> {
                 self.marks.mark(index, row, || Some(cells.text(old).into_owned()));
             }
         }
+
         for (fault, code) in [
             (Fault::AmbiguousNumber, WarningCode::AmbiguousNumber),
             (Fault::AmbiguousDate, WarningCode::AmbiguousDate),
@@ -338,6 +342,7 @@ impl<'d> Work<'d, '_> {
                 |number: Option<f64>| number.map_or_else(|| "–".to_owned(), |it| it.to_string());
             self.marks.mark(index, row, || Some(format!("{}, {}", shown(pair.0), shown(pair.1))));
         }
+
         let column = |(name, is_north): (&str, bool)| {
             let mut values = Values::default();
             values.add("");
@@ -350,6 +355,7 @@ impl<'d> Work<'d, '_> {
             let codes = located.positions.iter().map(code).collect::<Option<_>>()?;
             Some(build(&added(name, Kind::Number, ColumnRole::Coordinate), values, codes))
         };
+
         let both = [(columns::LATITUDE, true), (columns::LONGITUDE, false)];
         let both: Option<Vec<Column>> = both.into_iter().map(column).collect();
         report.coordinates = Some(located.summary);
@@ -379,6 +385,7 @@ fn pairs(
         });
         return centres.into_iter().map(Option::unwrap_or_default).collect();
     }
+
     let numbers = |source: &Source<'_, '_>| {
         let Some(cells) = source.cells else { return vec![None; rows] };
         let mark = notation::decimal_comma(cells, source.term);
@@ -391,6 +398,7 @@ fn pairs(
             notation::coordinate(text, mark).ok()?.parse().ok()
         })
     };
+
     let crs = north.cells.into_iter().chain(east.cells).find_map(|it| it.column.crs());
     // Attributes beside a geometry are either degrees, or in the geometry's system.
     let of_file = geometry.and_then(|it| it.column.crs().or_else(|| Crs::of_geometry(&it.text(0))));

@@ -47,6 +47,7 @@ fn field(term: &Term) -> Map<String, Value> {
         (_, Format::Uuid) => ("string", Some("uuid")),
         _ => ("string", None),
     };
+
     let column = ColumnSchema {
         name: term.name.clone(),
         kind: Some(term.kind).filter(|kind| standard == "string" && *kind != Kind::Text),
@@ -56,6 +57,7 @@ fn field(term: &Term) -> Map<String, Value> {
         meaning: term.meaning.clone(),
         ..ColumnSchema::default()
     };
+
     let typed = |text: &String| {
         let is_json = matches!(term.kind, Kind::Number | Kind::Boolean);
         if is_json && let Ok(value) = serde_json::from_str::<Value>(text) {
@@ -77,11 +79,13 @@ fn field(term: &Term) -> Map<String, Value> {
         ("maxLength", json!(limits.max_length)),
         ("pattern", json!(limits.pattern)),
     ]);
+
     let missing: Vec<&str> = if term.missing_values.is_empty() {
         Vec::new()
     } else {
         [""].into_iter().chain(term.missing_values.iter().map(String::as_str)).collect()
     };
+
     let mut written = write_column(&column);
     written.remove("dela:header");
     written.extend(properties([

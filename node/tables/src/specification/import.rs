@@ -63,11 +63,13 @@ impl Definition {
         if json.get("columns").is_some() && json.get("fields").is_none() {
             json = serde_json::json!({ "tableSchema": json });
         }
+
         let mut schemas = Vec::new();
         find_schemas(&mut json, &mut schemas);
         if schemas.len() > 1 {
             return Err(several_tables(schemas.len()));
         }
+
         let mut extras = Vec::new();
         let mut position = None;
         let mut shared = None;
@@ -77,6 +79,7 @@ impl Definition {
             shared = schema.remove(VALUE_ALIASES);
             extras = field::take_extras(schema);
         }
+
         let imported = exchange::import_json(&json)?;
         let [table] = imported.tables.as_slice() else {
             return Err(several_tables(imported.tables.len()));
@@ -86,9 +89,11 @@ impl Definition {
         if definition.columns.len() > TERMS_MAX {
             return definition.validated().map(|definition| (definition, Vec::new()));
         }
+
         let ignored = imported.ignored.into_iter();
         let mut warnings: Vec<_> =
             ignored.map(|it| Warning::from_code(WarningCode::NotApplied, it)).collect();
+
         let unique = definition.columns.iter().zip(&extras).filter(|(_, it)| it.is_unique());
         let unique: Vec<String> = unique.map(|(term, _)| term.name.clone()).collect();
         if definition.key.is_empty() {
@@ -97,10 +102,12 @@ impl Definition {
         for name in unique.iter().filter(|name| definition.key != core::slice::from_ref(*name)) {
             warnings.push(field::not_applied(name, "unique"));
         }
+
         for (term, extras) in definition.columns.iter_mut().zip(extras) {
             let is_key = definition.key.contains(&term.name);
             Extras::apply(extras, term, is_key, &mut warnings)?;
         }
+
         if let Some(population) = population {
             definition.population = field::parsed(population, POPULATION)?;
         }

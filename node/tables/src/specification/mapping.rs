@@ -82,6 +82,7 @@ impl<'a> Matcher<'a> {
                 free.entry(key).or_default().push(index);
             }
         }
+
         let keys: Vec<Vec<String>> = self.terms.iter().map(of_term).collect();
         let mut owners = BTreeMap::new();
         for (term, keys) in keys.iter().enumerate() {
@@ -91,6 +92,7 @@ impl<'a> Matcher<'a> {
                 }
             }
         }
+
         for (found, keys) in self.found.iter_mut().zip(&keys).filter(|(it, _)| it.is_none()) {
             let mut candidates = keys.iter().filter_map(|key| free.get(key)).flatten().copied();
             let index = candidates.find(|index| self.is_taken.get(*index) == Some(&false));

@@ -157,6 +157,7 @@ pub(super) fn date(
         _ => date::span(text, month_first.unwrap_or_default()),
     };
     let span = span.ok_or(Fault::NotADate)?;
+
     let (year, month, day) = date::year_month_day(span.start.div_euclid(DAY));
     let seconds = span.start.rem_euclid(DAY);
     let mut iso = format!("{year:04}-{month:02}");

@@ -108,6 +108,7 @@ impl Marks {
         else {
             return;
         };
+
         deviation.cells += 1;
         if deviation.cells <= SEARCHED
             && deviation.examples.len() < DEVIATION_EXAMPLES_MAX
@@ -116,11 +117,13 @@ impl Marks {
         {
             deviation.examples.push(Example { row: row as u64 + 1, text });
         }
+
         let key = (*list, index);
         if let Some((_, longer)) = self.latest.filter(|(latest, _)| *latest == key) {
             *list = longer;
             return;
         }
+
         let length = list_at(&self.lists, *list).map_or(0, |list| list.length) + 1;
         // One mark beyond the limit is kept, and written as an ellipsis.
         if length <= ROW_DEVIATIONS_MAX + 1 {

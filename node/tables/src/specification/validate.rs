@@ -41,11 +41,13 @@ impl Definition {
                 say("Ange kolumnerna som alla ska ha.", "list the columns that all files share"),
             ));
         }
+
         let mut names = BTreeSet::new();
         for term in &mut self.columns {
             check_name(term, &mut names)?;
             term.missing_values.sort_unstable();
         }
+
         let position = self.position.iter().flat_map(|(north, east)| [north, east]);
         if let Some(name) = self.key.iter().chain(position).find(|it| self.term(it).is_none()) {
             let name = excerpt(name);
@@ -57,6 +59,7 @@ impl Definition {
                 say("Skriv kolumnens namn exakt.", "spell it as the column is named"),
             ));
         }
+
         self.check_values()?;
         check_size(self.encode().len())?;
         Ok(self)
@@ -79,6 +82,7 @@ impl Definition {
                 say("Skriv enkla alias som vanlig text.", "write simple aliases as plain text"),
             ));
         }
+
         let values = aliases().flat_map(|aliases| aliases.spellings.keys());
         let values = values.chain(replacing().map(|(_, value)| value));
         let mut values =
@@ -111,6 +115,7 @@ fn check_name(term: &Term, taken: &mut BTreeSet<String>) -> Result<(), Refusal> 
             ),
         ));
     }
+
     if columns::ALL.contains(&folded.as_str()) {
         return Err(Refusal::with_hint(
             sentence!(
@@ -123,6 +128,7 @@ fn check_name(term: &Term, taken: &mut BTreeSet<String>) -> Result<(), Refusal> 
             ),
         ));
     }
+
     if !taken.insert(folded) {
         return Err(Refusal::with_hint(
             sentence!("Flera kolumner heter ”{name}”.", "several columns are named “{name}”"),

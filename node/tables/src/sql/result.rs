@@ -73,6 +73,7 @@ impl ResultBuilder {
                 draft.codes,
                 false,
             );
+
             // Months and quarters are text in SQL, but a chart needs them as periods.
             let is_period = |text: &str| {
                 text.is_empty()
@@ -86,6 +87,7 @@ impl ResultBuilder {
                 } else {
                     kind
                 };
+
             column.set_type(Typing {
                 kind,
                 notation: Notation { decimal_comma: Some(false), ..Notation::default() },

@@ -42,6 +42,7 @@ pub fn statement(table: &TableFile, name: &str, request: &Request) -> String {
         .collect();
     let labels: Vec<String> =
         groups.iter().map(|(field, group)| group_label(field, group)).collect();
+
     let alias =
         |value: &str, name: String| if value == name { name } else { format!("{value} AS {name}") };
     let mut selected: Vec<String> = labels
@@ -50,7 +51,10 @@ pub fn statement(table: &TableFile, name: &str, request: &Request) -> String {
         .map(|(value, (field, _))| alias(value, identifier(field.key())))
         .collect();
     selected.extend(
-        request.aggregates.iter().map(|one| alias(&computed(table, one), identifier(&one.key()))),
+        request
+            .aggregates
+            .iter()
+            .map(|aggregate| alias(&computed(table, aggregate), identifier(&aggregate.key()))),
     );
     if selected.is_empty() && !query.columns.is_empty() {
         let chosen = table.outline().select_columns(&query.columns).unwrap_or_default();
@@ -59,34 +63,44 @@ pub fn statement(table: &TableFile, name: &str, request: &Request) -> String {
         );
     }
     selected.extend(selected.is_empty().then(|| "*".to_owned()));
-    let mut before = search(table, &query.search);
-    let mut after = Vec::new();
+
+    let mut row_conditions = search(table, &query.search);
+    let mut group_conditions = Vec::new();
     for filter in &query.filters {
-        if let Some(one) = request.aggregates.iter().find(|one| one.key() == filter.column) {
-            let is_extreme = matches!(one.function, Function::Min | Function::Max);
-            let source = if is_extreme { table.field(&one.column) } else { None };
-            after.push(condition(&computed(table, one), source, filter, &filter.operands(None)));
+        if let Some(aggregate) =
+            request.aggregates.iter().find(|aggregate| aggregate.key() == filter.column)
+        {
+            let is_extreme = matches!(aggregate.function, Function::Min | Function::Max);
+            let source = if is_extreme { table.field(&aggregate.column) } else { None };
+            group_conditions.push(condition(
+                &computed(table, aggregate),
+                source,
+                filter,
+                &filter.operands(None),
+            ));
         } else {
             let field = table.field(&filter.column);
             let column = identifier(field.map_or(&filter.column, Field::key));
             let operands = filter.operands(table.scan().named(&filter.column).ok());
-            before.push(condition(&column, field, filter, &operands));
+            row_conditions.push(condition(&column, field, filter, &operands));
         }
     }
+
     let clauses = [
         ("SELECT", selected.join(", ")),
         ("FROM", name.to_owned()),
-        ("WHERE", before.join("\n  AND ")),
+        ("WHERE", row_conditions.join("\n  AND ")),
         ("GROUP BY", labels.join(", ")),
-        ("HAVING", after.join("\n  AND ")),
+        ("HAVING", group_conditions.join("\n  AND ")),
         ("ORDER BY", order(table, request)),
         ("LIMIT", "1000".to_owned()),
     ];
     let clauses = clauses.iter().filter(|(_, text)| !text.is_empty());
     let text =
         clauses.map(|(keyword, text)| format!("{keyword} {text}")).collect::<Vec<_>>().join("\n");
+
     let searches_values = query.search.contains(|found: char| found.is_ascii_digit())
-        || before.concat().contains(" AS VARCHAR)");
+        || row_conditions.concat().contains(" AS VARCHAR)");
     if searches_values { format!("{NOTE_ON_TEXT}{text}") } else { text }
 }
 
@@ -197,23 +211,33 @@ fn search(table: &TableFile, words: &str) -> Vec<String> {
 }
 
 /// Returns a filter's condition on an expression. Without a field, that is a number.
-fn condition(of: &str, field: Option<&Field>, filter: &Filter, operands: &[String]) -> String {
+fn condition(
+    expression: &str,
+    field: Option<&Field>,
+    filter: &Filter,
+    operands: &[String],
+) -> String {
     let is_text = field.is_some_and(|it| it.value_type() == ValueType::Text);
-    let text = if is_text { of.to_owned() } else { format!("CAST({of} AS VARCHAR)") };
+    let text =
+        if is_text { expression.to_owned() } else { format!("CAST({expression} AS VARCHAR)") };
     let call = |function: &str| {
         format!("{function}(lower({text}), {})", string(&filter.value.to_lowercase()))
     };
-    let with = |operator: &str| compare(of, field, operator, &filter.value);
+    let with = |operator: &str| compare(expression, field, operator, &filter.value);
     let any = || {
         let values = operands.iter();
         format!(
             "({})",
-            values.map(|value| compare(of, field, "=", value)).collect::<Vec<_>>().join(" OR ")
+            values
+                .map(|value| compare(expression, field, "=", value))
+                .collect::<Vec<_>>()
+                .join(" OR ")
         )
     };
     let cell = field
-        .filter(|field| of == identifier(field.key()))
-        .map_or_else(|| of.to_owned(), |field| label(field, None));
+        .filter(|field| expression == identifier(field.key()))
+        .map_or_else(|| expression.to_owned(), |field| label(field, None));
+
     match filter.comparison {
         Comparison::Exact => with("="),
         Comparison::Differs => format!("({}) IS NOT TRUE", with("=")),
@@ -233,41 +257,47 @@ fn condition(of: &str, field: Option<&Field>, filter: &Filter, operands: &[Strin
     }
 }
 
-fn compare(of: &str, field: Option<&Field>, operator: &str, value: &str) -> String {
+fn compare(expression: &str, field: Option<&Field>, operator: &str, value: &str) -> String {
     let value = value.trim();
     let column = field.map(Field::column);
     if let Some(field) = field
         && let Some(span) = period(&field.column, value)
     {
-        let of =
-            dated(of, field, if span.length > 7 * DAY { "period_day" } else { "period_start" });
+        let expression = dated(
+            expression,
+            field,
+            if span.length > 7 * DAY { "period_day" } else { "period_start" },
+        );
         let [first, end] = [span.start, span.start + span.length]
             .map(|seconds| format!("DATE '{}'", day_text(seconds.div_euclid(DAY))));
         return match operator {
-            "=" => format!("{of} >= {first} AND {of} < {end}"),
-            ">" => format!("{of} >= {end}"),
-            "<=" => format!("{of} < {end}"),
-            _ => format!("{of} {operator} {first}"),
+            "=" => format!("{expression} >= {first} AND {expression} < {end}"),
+            ">" => format!("{expression} >= {end}"),
+            "<=" => format!("{expression} < {end}"),
+            _ => format!("{expression} {operator} {first}"),
         };
     }
+
     if let Some(odd) = field.filter(|field| !has_type_of(&field.column, value)).and_then(companion)
     {
         return format!("{odd} {operator} {}", string(value));
     }
-    let of = match field {
-        Some(field) if operator != "=" => ordered(of, field),
-        _ => of.to_owned(),
+
+    let expression = match field {
+        Some(field) if operator != "=" => ordered(expression, field),
+        _ => expression.to_owned(),
     };
     let literal = match column {
-        Some(it) if it.kind == Kind::Boolean => {
-            it.parse(value, it.writing).map(|rank| (rank > 0.0).to_string())
+        Some(column) if column.kind == Kind::Boolean => {
+            column.parse(value, column.writing).map(|rank| (rank > 0.0).to_string())
         }
-        Some(it) if it.kind != Kind::Number => None,
+        Some(column) if column.kind != Kind::Number => None,
         _ => {
-            let comma = column.is_some_and(|it| it.writing.decimal_comma) && !value.contains('.');
-            let bare = column.map_or(value.into(), |it| it.bare(value));
+            let comma =
+                column.is_some_and(|column| column.writing.decimal_comma) && !value.contains('.');
+            let bare = column.map_or(value.into(), |column| column.bare(value));
             number::plain(&bare, comma).or_else(|| number::plain(&bare, !comma))
         }
     };
-    format!("{of} {operator} {}", literal.unwrap_or_else(|| string(value)))
+    format!("{expression} {operator} {}", literal.unwrap_or_else(|| string(value)))
 }

@@ -36,11 +36,13 @@ pub(super) fn find(table: &Table) -> Option<Vec<u8>> {
     if table.columns.iter().any(|column| column.values.len() as usize == table.rows) {
         return Some(list);
     }
+
     let cells: usize = table.columns.iter().map(|column| column.codes.len()).sum();
     let is_sparse = table.rows * table.columns.len() > 16 * cells;
     if table.columns.len() < 4 || !has(Kind::Date) || !has(Kind::Number) || is_sparse {
         return None;
     }
+
     // A first pass rules out most rows with a few bits each.
     let state = RandomState::default();
     let slots = (8 * table.rows).next_power_of_two().min(1 << 28);
@@ -53,11 +55,13 @@ pub(super) fn find(table: &Table) -> Option<Vec<u8>> {
         }
         seen.insert(slot(hash));
     });
+
     let mut suspects = Vec::new();
     each_hash(table, &state, |hash, row| {
         suspects.extend(shared.contains(slot(hash)).then_some((hash, row)));
     });
     suspects.sort_unstable();
+
     let sets = suspects.chunk_by(|one, next| one.0 == next.0);
     let mut sets: Vec<_> = sets.filter(|set| set.len() > 1).collect();
     sets.sort_unstable_by_key(|set| set.first().map(|(_, row)| *row));

@@ -361,6 +361,7 @@ impl Layout {
         if beginning != *BEGINNING {
             return Err(Damaged::Form.into());
         }
+
         let read_length = |at: u64| {
             let mut length = [0; 8];
             storage.read_at(at, &mut length).map(|()| u64::from_le_bytes(length))
@@ -376,11 +377,13 @@ impl Layout {
         if head_bytes > STORED_HEAD_BYTES_MAX || length > end.saturating_sub(body) {
             return Err(Damaged::Content.into());
         }
+
         let (head_at, arrays) = if is_streamed {
             (end - length, body..end - length)
         } else {
             (body, body + length..end)
         };
+
         let mut json = vec![0; head_bytes];
         storage.read_at(head_at, &mut json)?;
         let head: Head<Fields> = serde_json::from_slice(&json).map_err(|_| Damaged::Content)?;
@@ -393,6 +396,7 @@ impl Layout {
         if !is_sound {
             return Err(Damaged::Content.into());
         }
+
         let mut fields = Vec::new();
         let mut extents = Vec::new();
         let mut at = arrays.start;
@@ -405,6 +409,7 @@ impl Layout {
             fields.push(field);
             extents.push(extent);
         }
+
         if at.checked_add(copies_bytes.unwrap_or(0)) != Some(arrays.end) {
             return Err(Damaged::Content.into());
         }

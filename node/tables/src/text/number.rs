@@ -22,6 +22,7 @@ pub(crate) fn plain(text: &str, decimal_comma: bool) -> Option<String> {
     let text = trim(text);
     let text = text.strip_suffix('%').map_or(text, str::trim_end);
     let (decimal, other) = if decimal_comma { (',', '.') } else { ('.', ',') };
+
     // Some ledgers put the sign last. After a whole number, as in `1990-`, it may mean "since".
     let behind = text.strip_suffix('-').filter(|rest| rest.contains(decimal));
     let (sign, text) = match text.strip_prefix(MINUS).or(behind) {
@@ -31,6 +32,7 @@ pub(crate) fn plain(text: &str, decimal_comma: bool) -> Option<String> {
     if !text.starts_with(|first: char| first.is_ascii_digit() || first == '.' || first == ',') {
         return None;
     }
+
     let (text, exponent) = match text.split_once(['e', 'E']) {
         Some((text, exponent)) => (text, Some(exponent)),
         None => (text, None),
@@ -44,6 +46,7 @@ pub(crate) fn plain(text: &str, decimal_comma: bool) -> Option<String> {
     if !all_digits(decimals) {
         return None;
     }
+
     let mut number = String::with_capacity(text.len() + 4);
     number.push_str(sign);
     if whole.is_empty() {
@@ -59,6 +62,7 @@ pub(crate) fn plain(text: &str, decimal_comma: bool) -> Option<String> {
         number.push('.');
         number.push_str(decimals);
     }
+
     if let Some(exponent) = exponent {
         let digits = exponent.strip_prefix(['+', '-']).unwrap_or(exponent);
         // Programs write 1e+05 or 1.0E5. 1E5 is a room or a class.

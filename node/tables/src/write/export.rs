@@ -154,6 +154,7 @@ impl Encoder {
                 return Ok(Self::Parquet(Box::new(writer?)));
             }
         };
+
         let mut header = Vec::new();
         if let Lines::Csv(dialect) = lines {
             let columns = cursor.fields().iter().map(Field::column);
@@ -204,6 +205,7 @@ impl Encoder {
                 mem::take(writer.output())
             }
         };
+
         *self = Self::Finished;
         Ok(Some(last))
     }
@@ -228,6 +230,7 @@ pub fn check_export_size(
         let geometry = table.fields().iter().find(|field| field.column().kind() == Kind::Geometry);
         request.query.columns.extend(geometry.map(|field| field.key().to_owned()));
     }
+
     let cursor = table.run(&request)?;
     let rows = cursor.remaining() as u64;
     let columns = cursor.fields().len() as u64;
@@ -238,6 +241,7 @@ pub fn check_export_size(
     {
         return Err(QueryError::Refused(too_wide(columns)));
     }
+
     let keys = cursor.fields().iter().map(|field| field.key().len());
     let is_json_lines =
         matches!(format, Some(ExportFormat::JsonLines | ExportFormat::TypedJsonLines));

@@ -47,11 +47,13 @@ impl GeoJsonWriter {
         let file = cursor.table().ok_or_else(|| QueryError::Refused(grouped()))?;
         let locator = Locator::of_file(file)?.ok_or_else(|| QueryError::Refused(no_places()))?;
         let geometry = locator.geometry_key();
+
         // A column may be selected twice, but an object has each name once.
         let mut taken: BTreeSet<String> = BTreeSet::new();
         let fields = || cursor.fields().iter().enumerate();
         let names: Vec<String> =
             fields().map(|(index, field)| unique_key(field.key(), index, &mut taken)).collect();
+
         let mut properties = Vec::new();
         let mut columns = Vec::new();
         for ((index, field), name) in fields().zip(names) {
@@ -71,6 +73,7 @@ impl GeoJsonWriter {
                 is_geometry: geometry.as_deref() == Some(field.key()),
             });
         }
+
         let mut about: Map<_, _> =
             metadata.iter().map(|(key, value)| ((*key).to_owned(), json!(value))).collect();
         about.insert("columns".to_owned(), json!(columns));

@@ -78,12 +78,14 @@ impl<W: Write + Send> ParquetWriter<W> {
         let types = leaves.iter().map(|leaf| leaf.parquet_type().map(Arc::new));
         let types = types.chain(geo.iter().map(GeoColumn::parquet_type));
         let schema = Type::group_type_builder("schema").with_fields(types.collect::<Result<_>>()?);
+
         let own = [
             ("columns", describe(fields, &leaves)),
             ("warnings", serde_json::to_string(warnings)?),
         ];
         let pairs = metadata.iter().chain(&own);
         let pairs = pairs.map(|(key, value)| KeyValue::new(format!("dela.{key}"), value.clone()));
+
         let properties = WriterProperties::builder()
             .set_compression(Compression::ZSTD(ZstdLevel::default()))
             .set_statistics_enabled(EnabledStatistics::Chunk)
@@ -94,6 +96,7 @@ impl<W: Write + Send> ParquetWriter<W> {
                 pairs.chain(geo.iter().map(GeoColumn::metadata)).collect(),
             ))
             .build();
+
         let file = SerializedFileWriter::new(out, Arc::new(schema.build()?), Arc::new(properties))?;
         Ok(Self { file, fields: fields.to_vec(), leaves, geo, group: RowGroup::default() })
     }

@@ -75,6 +75,7 @@ impl FormattedColumn {
                 prefix.push(b':');
             }
         }
+
         let mut bytes = Vec::with_capacity(column.values.text.len() + SHORT);
         let mut offsets = vec![0];
         for value in column.different().chain([""]) {

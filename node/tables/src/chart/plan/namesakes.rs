@@ -30,6 +30,7 @@ impl<'t> Plan<'t> {
             return self;
         };
         let names = *named;
+
         // A code that stands for a name has about as many values, and no closer column of names.
         let is_candidate = |other: &&Dimension<'t>| {
             (other.role == ColumnRole::Code
@@ -46,6 +47,7 @@ impl<'t> Plan<'t> {
                 })
                 && other.cells.len() <= TOTALS_SEARCHED_MAX
         };
+
         self.namesakes = planner.dimensions.iter().filter(is_candidate).find_map(|other| {
             let keys = [Key::new(other.cells), Key::new(names)];
             let pairs = planner.measure.group(&self.rows, &keys, false)?;
@@ -57,6 +59,7 @@ impl<'t> Plan<'t> {
                 name_of,
             })
         });
+
         if let Some(namesakes) = &self.namesakes {
             *named = namesakes.codes;
         }

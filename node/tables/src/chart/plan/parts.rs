@@ -28,8 +28,10 @@ impl Planner<'_, '_> {
         if self.how != How::Sum || !plan.is_time || !has_periods || is_ledger {
             return Some(BTreeSet::new());
         }
+
         let groups_max = self.measure.groups_max;
         let unchecked = (!self.is_statistics()).then(BTreeSet::new);
+
         // A part is named by the first columns that tell the rows of a point apart.
         let mut keys = vec![position, line];
         let mut distinct = points.len();
@@ -49,15 +51,18 @@ impl Planner<'_, '_> {
         if distinct < row_count {
             return Some(BTreeSet::new());
         }
+
         keys.remove(0);
         let Some([firsts, lasts]) = ends_of_parts(rows, position, &keys, groups_max) else {
             return unchecked;
         };
+
         // Unless a schema says that the table is statistics, most parts must be in most periods.
         let periods = points.iter().map(|point| point.classes[0]).collect::<BTreeSet<_>>().len();
         if !self.is_statistics() && firsts.len().saturating_mul(periods) / 3 > row_count / 2 {
             return Some(BTreeSet::new());
         }
+
         let lacks_part = |point: &&Group| {
             let at = (point.classes[1], point.classes[0]);
             let begun = firsts.partition_point(|first| *first <= at);

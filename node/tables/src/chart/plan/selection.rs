@@ -55,6 +55,7 @@ impl<'t, 'p> Selection<'t, 'p> {
         let axis =
             (is_ordered && !has_timestamps).then(|| planner.axis(along, &counts, None)).flatten();
         let is_line = axis.is_some() || (is_ordered && has_timestamps);
+
         let by = planner
             .named(planner.wish.by)
             .filter(|by| is_line && by.cells.index != along.cells.index);
@@ -70,6 +71,7 @@ impl<'t, 'p> Selection<'t, 'p> {
             quarters_needed: 0,
             is_narrowed: false,
         };
+
         for (cells, code) in &planner.only {
             if selection.has_value(*cells, *code) {
                 selection.fix_at(*cells, *code)?;
@@ -78,6 +80,7 @@ impl<'t, 'p> Selection<'t, 'p> {
                 selection.fix(planner.named(Some(cells.column.key()))?)?;
             }
         }
+
         match planner.how {
             How::Count => {
                 selection.choose_lines();
@@ -86,6 +89,7 @@ impl<'t, 'p> Selection<'t, 'p> {
             How::Each => selection.single_out_cells()?,
             How::Sum | How::Mean | How::Median => selection.guard_arithmetic()?,
         }
+
         // A slice that lacks most of the axis comes from a list of events, not from statistics.
         let may_be_events = planner.how == How::Each && planner.chooses_axis();
         let covered = Counts::new(along.cells, &selection.rows).used;
@@ -102,6 +106,7 @@ impl<'t, 'p> Selection<'t, 'p> {
                 self.leave_out(along.cells, &totals);
             }
         }
+
         if planner.wish.by.is_none()
             && let Some(by) = self.by
         {
@@ -110,6 +115,7 @@ impl<'t, 'p> Selection<'t, 'p> {
                 self.leave_out(by.cells, &totals);
             }
         }
+
         self.name_constants();
         let counts = Counts::new(along.cells, &self.rows);
         let axis = match self.steps_max(&counts) {
@@ -117,24 +123,29 @@ impl<'t, 'p> Selection<'t, 'p> {
             None => Some(self.take_exact_axis(&counts)?),
             steps_max => Some(planner.axis(along, &counts, steps_max)?),
         };
+
         let is_addable = |by: &Dimension<'t>| {
             by.is_addable
                 && !by.is_contents
                 && !by.is_time
-                && !planner.detector.as_ref().is_some_and(|it| it.finds_any(by.cells, &self.rows))
+                && !planner
+                    .detector
+                    .as_ref()
+                    .is_some_and(|other| other.finds_any(by.cells, &self.rows))
         };
         let joins_others = planner.how == How::Count
             || (planner.how == How::Sum && self.by.is_some_and(is_addable));
         let is_latest = |cells: &Cells<'_>| {
-            planner.named(Some(cells.column.key())).is_some_and(|it| it.is_time)
-                && planner.only.iter().all(|(it, _)| it.index != cells.index)
+            planner.named(Some(cells.column.key())).is_some_and(|other| other.is_time)
+                && planner.only.iter().all(|(other, _)| other.index != cells.index)
         };
+
         Some(Plan {
             warnings: self.warnings(axis.as_ref())?,
             is_narrowed: self.is_narrowed,
             constants: self.constants(),
             namesakes: None,
-            latest: self.only.iter().map(|it| it.0).filter(is_latest).collect(),
+            latest: self.only.iter().map(|(cells, _)| *cells).filter(is_latest).collect(),
             along: along.cells,
             axis,
             is_time: along.is_time,
@@ -296,6 +307,7 @@ impl<'t, 'p> Selection<'t, 'p> {
         self.fix_all(Self::marks, |one, rows| one.main_total(rows, measure).is_some())?;
         self.fix_contents()?;
         self.fix_all(Self::marks, |one, _| one.is_time)?;
+
         loop {
             let marks = self.marks();
             let count = marks.count()?;
@@ -303,6 +315,7 @@ impl<'t, 'p> Selection<'t, 'p> {
                 self.separate_subjects();
                 return Some(());
             }
+
             let others = self.others().into_iter().filter(|one| one.role != ColumnRole::Identifier);
             let mut others: Vec<_> = others.collect();
             // A column with too many groups ends the search, so the likeliest goes first.
@@ -313,6 +326,7 @@ impl<'t, 'p> Selection<'t, 'p> {
                 .into_iter()
                 .filter(|(split, _)| *split > count)
                 .max_by_key(|(split, one)| (*split, one.is_text(), Reverse(one.cells.index)))?;
+
             if split == marks.rows()
                 && self.chooses_lines()
                 && (!best.column.meaning().never_added
@@ -348,6 +362,7 @@ impl<'t, 'p> Selection<'t, 'p> {
     fn guard_arithmetic(&mut self) -> Option<()> {
         let planner = self.planner;
         self.fix_contents()?;
+
         for dimension in self.others() {
             let totals = dimension.totals(&self.rows);
             let groups = || if dimension.is_time { self.marks() } else { self.bars_or_lines() };
@@ -360,6 +375,7 @@ impl<'t, 'p> Selection<'t, 'p> {
                 None => self.leave_out(dimension.cells, &totals),
             }
         }
+
         self.choose_lines();
         self.fix_all(Self::bars_or_lines, |one, _| {
             let is_addable = match planner.chooser {
@@ -368,6 +384,7 @@ impl<'t, 'p> Selection<'t, 'p> {
             };
             !is_addable && !one.is_time
         })?;
+
         // A publisher who chose a sum of a column that must not be summed saw its latest period.
         let may_select_period = match planner.summing {
             Some(Summing::Never) => planner.chooser == Chooser::Publisher,

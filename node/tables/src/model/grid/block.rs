@@ -91,10 +91,12 @@ impl Draft {
             numbers.clear();
             return numbers.extend(texts().map(|_| number));
         }
+
         match self.run_with(texts()) {
             None => self.end_run(),
             run => self.run = run,
         }
+
         let hashes: Vec<u32> = texts().map(|text| self.known.hash(text)).collect();
         self.known.guess(&hashes, &self.values, numbers);
         for ((text, hash), number) in texts().zip(hashes).zip(numbers) {

@@ -85,6 +85,7 @@ impl Column {
         let Some(doubt) = self.notation.doubt else {
             return (self.odd > 0).then(|| (WarningCode::OddCells, self.describe_odd_cells()));
         };
+
         let (code, Sentence { swedish, english }) = match doubt {
             Doubt::AmbiguousNumber => (WarningCode::AmbiguousNumber, self.describe_both_numbers()?),
             Doubt::AmbiguousDate => (WarningCode::AmbiguousDate, self.describe_both_dates()?),
@@ -113,6 +114,7 @@ impl Column {
                 (WarningCode::CurrencyInCells, reason)
             }
         };
+
         let name = excerpt(&self.key);
         let message = sentence!(
             "Kolumnen ”{name}” läses som text: {swedish}",

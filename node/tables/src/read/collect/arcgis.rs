@@ -43,11 +43,13 @@ impl Layer {
         if fields.is_empty() {
             return Err(Failure::new("the server does not describe the layer's fields"));
         }
+
         let id = fields.iter().find(|field| field.text("type") == "esriFieldTypeOID");
         let id = id.map_or(layer.text("objectIdField"), |field| field.text("name")).into_owned();
         let dates = esri::date_fields(&layer);
         let zone =
             if dates.is_empty() { None } else { Zone::of_layer(&layer).map_err(Failure::new)? };
+
         let supports = |name| layer.object("advancedQueryCapabilities").text(name) != "false";
         let is_paged = supports("supportsPagination");
         let page_rows = number(&layer, &["maxRecordCount"]).unwrap_or(rows_max).clamp(1, rows_max);
@@ -57,6 +59,7 @@ impl Layer {
         let order = parameter(query, "orderByFields").filter(|order| !order.is_empty());
         let order = order.or_else(|| supports("supportsOrderBy").then(|| id.clone()));
         let limit = if is_paged { page_rows.to_string() } else { String::new() };
+
         let query = with(
             query,
             &[
@@ -65,6 +68,7 @@ impl Layer {
                 ("f", format),
             ],
         );
+
         let labels = Labels::of_layer(&layer, &fields);
         Ok(Self {
             query,

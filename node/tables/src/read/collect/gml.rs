@@ -69,29 +69,32 @@ pub(super) fn to_geojson(xml: &str) -> Result<String, Failure> {
     let document =
         is_shallow(xml).then(|| Document::parse(xml).ok()).flatten().ok_or_else(no_rows)?;
     let root = document.root_element();
-    if let Some(report) = root.descendants().find(|it| name(*it).ends_with("ExceptionReport")) {
+    if let Some(report) = root.descendants().find(|node| name(*node).ends_with("ExceptionReport")) {
         return Err(server_error(&text(report)));
     }
     if name(root) != "FeatureCollection" {
         return Err(no_rows());
     }
-    let system = root.descendants().find_map(|it| it.attribute("srsName"));
+
+    let system = root.descendants().find_map(|node| node.attribute("srsName"));
     let crs = system.and_then(Crs::parse);
     // Only these forms of a name mean EPSG's order of the axes.
-    let is_official = system.is_some_and(|it| {
-        (it.starts_with("urn:") || it.contains("/def/crs/")) && !it.contains("CRS84")
+    let is_official = system.is_some_and(|system| {
+        (system.starts_with("urn:") || system.contains("/def/crs/")) && !system.contains("CRS84")
     });
     let reader =
         Reader { crs, is_north_first: is_official && crs.is_some_and(Crs::is_north_first) };
+
     let members = elements(root)
-        .filter(|it| ["member", "featureMember", "featureMembers"].contains(&name(*it)));
+        .filter(|node| ["member", "featureMember", "featureMembers"].contains(&name(*node)));
     let features =
-        list(members.flat_map(elements).map(|it| reader.feature(it))).ok_or_else(|| {
+        list(members.flat_map(elements).map(|node| reader.feature(node))).ok_or_else(|| {
             Failure::new(
                 "the GML has arcs, solids, several layers or several coordinate systems; name one \
                       layer, and add outputFormat=application/json to the URL",
             )
         })?;
+
     let total = json!(root.attribute("numberMatched").or(root.attribute("numberOfFeatures")));
     let next = json!(root.attribute("next"));
     Ok(format!(
@@ -155,7 +158,10 @@ impl Reader {
                 .any(|word| name(it).contains(word))
                 || it.attribute("srsName").is_some_and(|name| Crs::parse(name) != self.crs)
         };
-        (!node.descendants().any(is_unsupported)).then_some(())?;
+        if node.descendants().any(is_unsupported) {
+            return None;
+        }
+
         let all = |names: [&'static str; 2]| {
             node.descendants().filter(move |it| names.contains(&name(*it)))
         };
@@ -174,6 +180,7 @@ impl Reader {
             ),
             _ => ("LineString", all(["LineString", "Curve"]).map(line).collect()),
         };
+
         Some(match parts.as_slice() {
             [only] if !name(node).starts_with("Multi") => object(kind, only.as_ref()?),
             _ => object(&format!("Multi{kind}"), &list(parts.into_iter())?),

@@ -94,12 +94,14 @@ impl<'a> Page<'a> {
                 ("features", &["numberMatched", "totalFeatures"], root)
             }
         };
+
         let rows = root.find(list).and_then(raw::items).ok_or_else(no_rows)?;
         let objects = |name| root.items(name).into_iter().filter_map(Members::of);
         let link = objects("links").filter(|link| link.text("rel") == "next");
         let link = link.min_by_key(|link| !link.text("type").contains("json"));
         let next = root.first_text(&["@odata.nextLink", "@nextLink", "next"]);
         let is_cut = |object: &Members<'_>| object.text("exceededTransferLimit") == "true";
+
         Ok(Self {
             // Several servers state a total of zero after the last row.
             total: number(&root, totals)

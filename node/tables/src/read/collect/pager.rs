@@ -306,6 +306,7 @@ impl<'a, 'w> Pager<'a, 'w> {
                 }
                 response => response?,
             };
+
             let json = decode(response.body, self.zone)?;
             let mut page = Page::parse(self.api, &json)?;
             if index == 0 {
@@ -313,6 +314,7 @@ impl<'a, 'w> Pager<'a, 'w> {
                     fields::fetch(self.api, self.server, &self.start, &response.url, &json)?;
                 self.notations.fields.extend(stated);
             }
+
             page.next = page.next.or(response.next);
             self.rows_min = self.rows_min.max(response.total);
             if self.api == Api::Wfs && index == 1 && self.has_seen(&page) {
@@ -322,6 +324,7 @@ impl<'a, 'w> Pager<'a, 'w> {
             if self.api == Api::Wfs && page.crs.is_none() {
                 page.crs = self.find_unnamed_crs(&page)?;
             }
+
             self.add(&page)?;
             if self.api == Api::Features && index == 0 && page.next.is_none() {
                 self.offset_parameter = self.find_offset_parameter(&url, &page)?;
@@ -330,6 +333,7 @@ impl<'a, 'w> Pager<'a, 'w> {
             } else if self.api == Api::RowStore {
                 url = lower_ignored_limit(&url, page.limit).unwrap_or(url);
             }
+
             if self.is_last(&page) {
                 self.ending = if page.rows.is_empty() { Ending::EmptyPage } else { Ending::NoLink };
                 return Ok(());
@@ -399,6 +403,7 @@ impl<'a, 'w> Pager<'a, 'w> {
         if first.rows.len() < 2 || self.total.is_some() {
             return Ok(None);
         }
+
         let one_row = with(url, &[("limit", "1")]);
         let response = optional(self.request(&one_row))?.ok_or_else(unproved)?;
         let json = decode(response.body, None)?;
@@ -408,6 +413,7 @@ impl<'a, 'w> Pager<'a, 'w> {
         if sample.total > Some(1) || sample.rows.len() > 1 {
             return Ok(None);
         }
+
         let start = sample.rows.first().map(|row| row.get());
         for name in ["offset", "startindex"] {
             let response = optional(self.request(&with(&one_row, &[(name, "1")])))?;
@@ -503,10 +509,12 @@ impl<'a, 'w> Pager<'a, 'w> {
             row.0.retain(|(name, _)| !name.contains('@'));
         }
         let shape = row.0.pop_if(|_| has_geometry);
+
         if self.options.flattens {
             row = self.flattener.flatten(row);
         }
         let row = self.labels.add_to(row);
+
         let times: Vec<_> =
             row.0.iter().map(|(name, value)| self.local_time(name, value)).collect();
         let cells =
@@ -521,6 +529,7 @@ impl<'a, 'w> Pager<'a, 'w> {
         let shape =
             shape.as_ref().map(|(name, shape)| (&**name, Cell::Geometry(shape.get(), page.crs)));
         self.writer.row(cells.chain(shape))?;
+
         if has_geometry || self.writer.is_geojson() {
             let is_taken = row.find(geometry::COLUMN).is_some();
             self.notations.add_column(if is_taken {

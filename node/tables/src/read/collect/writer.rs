@@ -208,6 +208,7 @@ impl<'a> RowWriter<'a> {
                 Cell::Text(text) => members.push(format!("{}:{}", json!(name), json!(text))),
             }
         }
+
         let members = members.join(",");
         let geometry = geometry.unwrap_or("null");
         Ok(match table.format {

@@ -199,6 +199,7 @@ fn restrict(connection: &mut Connection, file_bytes: usize, work: usize) -> rusq
     ] {
         connection.set_db_config(setting, is_on)?;
     }
+
     for (limit, most) in [
         // Text in UTF-16 can grow by half.
         (Limit::SQLITE_LIMIT_LENGTH, file_bytes.saturating_mul(2)),
@@ -209,6 +210,7 @@ fn restrict(connection: &mut Connection, file_bytes: usize, work: usize) -> rusq
     ] {
         connection.set_limit(limit, i32::try_from(most).unwrap_or(i32::MAX))?;
     }
+
     // A cell takes up to four instructions, so a scan uses up its own budget first.
     let mut calls_left = work.saturating_mul(4) / usize::from(PROGRESS_STEPS);
     let is_used_up = move || {

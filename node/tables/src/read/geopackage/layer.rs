@@ -47,6 +47,7 @@ impl Layer<'_> {
         };
         columns.sort_by_key(is_geometry);
         let attributes = columns.iter().take_while(|column| !is_geometry(column)).count();
+
         let mut grid = Grid::new(*left).with_columns(columns.len());
         let mut doubts = Doubts::default();
         let scanned = database.scan(self.name, &columns, |values| {
@@ -64,6 +65,7 @@ impl Layer<'_> {
             }
             grid.add(cells.iter().map(|cell| &**cell).enumerate())
         });
+
         *left = grid.left;
         match scanned {
             Err(Failure::TooLarge) => grid.is_cut = true,
@@ -72,6 +74,7 @@ impl Layer<'_> {
         if grid.is_cut && grid.rows == 0 {
             return Err(Failure::TooLarge);
         }
+
         let headings = self.headings(&columns, attributes, &grid);
         let mut table = Table::declared(grid, headings);
         doubts.record_in(&mut table);

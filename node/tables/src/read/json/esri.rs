@@ -104,6 +104,7 @@ fn geometry(shape: &RawValue, has_z: bool) -> Option<String> {
             position(x, y, z)
         }))
     };
+
     let (kind, parts): (_, Vec<_>) = if shape.find("x").is_some() {
         let [x, y, z] = ["x", "y", "z"].map(|axis| shape.text(axis).parse().ok());
         ("Point", x.zip(y).and_then(|(x, y)| position(x, y, z)).into_iter().map(Some).collect())
@@ -118,6 +119,7 @@ fn geometry(shape: &RawValue, has_z: bool) -> Option<String> {
         let polygons = polygons(serde_json::from_str(shape.find("rings")?.get()).ok()?);
         ("Polygon", polygons.iter().map(|rings| list(rings.iter().map(line))).collect())
     };
+
     Some(match parts.as_slice() {
         [] => "null".to_owned(),
         [only] => object(kind, only.as_ref()?),

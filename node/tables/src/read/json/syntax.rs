@@ -67,10 +67,12 @@ pub(super) fn repaired(text: &str) -> String {
         });
         let (token, after) = rest.split_at(length);
         rest = after;
+
         if comment.is_some() || first.is_whitespace() || first == '\0' {
             output.extend(token.chars().map(|mark| if mark == '\n' { mark } else { ' ' }));
             continue;
         }
+
         if let Some(at) = comma.take()
             && matches!(first, ']' | '}')
         {
@@ -84,6 +86,7 @@ pub(super) fn repaired(text: &str) -> String {
             _ => token,
         });
     }
+
     // JSON Lines may end with a comma too.
     output.truncate(comma.unwrap_or(output.len()));
     output
@@ -107,6 +110,7 @@ pub(super) fn refusal(text: &str, error: &serde_json::Error) -> Refusal {
     let found = text.split('\n').nth(line.saturating_sub(1)).unwrap_or_default();
     let found = found.as_bytes().get(column.saturating_sub(1));
     let reason = error.to_string();
+
     let (swedish, english) = match found {
         _ if error.is_eof() => ("filen är avkortad", "the file is cut off"),
         Some(b'\'') => ("text står inom enkla citattecken", "a text has single quotation marks"),
@@ -126,6 +130,7 @@ pub(super) fn refusal(text: &str, error: &serde_json::Error) -> Refusal {
         _ if reason.contains("number") => ("ett tal är felskrivet", "a number is malformed"),
         _ => ("där står något som inte är ett värde", "this is not a JSON value"),
     };
+
     Refusal::with_hint(
         sentence!(
             "Filen är skadad JSON på rad {line}, tecken {column}: {swedish}.",

@@ -40,6 +40,7 @@ pub(super) fn doubts(
     if layout.data.is_empty() {
         return Vec::new();
     }
+
     let sample = sheet.sample(layout.data.clone());
     let profile = Profile::new(&sample);
     let is_lost = |index: &usize| {
@@ -50,6 +51,7 @@ pub(super) fn doubts(
     let above = titles.chain(layout.skipped()).rev().take(LAYOUT_SAMPLE_ROWS).find(is_lost);
     let units = layout.units.filter(|row| sheet.row(*row).has(Look::Number) && is_lost(row));
     let below = (layout.data.end..sheet.grid.rows).take(FOOT_ROWS).find(is_lost);
+
     // If a note has gone, the stated number of notes takes the last row, which may have empty cells.
     let continues_table = |index: &usize| {
         let row = sheet.row(*index);
@@ -59,6 +61,7 @@ pub(super) fn doubts(
     let below = below.or_else(|| (layout.data.end..sheet.grid.rows).next().filter(continues_table));
     let mut doubts: Vec<Doubt> =
         above.or(units).into_iter().chain(below).map(Doubt::Skipped).collect();
+
     let other = other_table(sheet, layout, repeated).or_else(|| {
         sample
             .iter()
@@ -73,12 +76,14 @@ pub(super) fn doubts(
     if other.is_none() && !around.lengths.is_empty() {
         doubts.extend(uneven_row(sheet, layout, around));
     }
+
     let last = layout.data.end - 1;
     let last_block = sheet.gaps().iter().rfind(|row| (layout.data.start + 1..=last).contains(row));
     let is_new_note = |row: &&usize| last - **row < FOOT_ROWS && is_marked(&sheet.row(**row));
     if around.dialect.footer_rows.is_some() && !around.dialect.keeps_places {
         doubts.extend(last_block.filter(is_new_note).copied().map(Doubt::DataMayBeNotes));
     }
+
     // A series may be called "Summa …" in all its rows.
     if layout.data.len() > 1
         && is_total(&sheet.row(last))
@@ -141,6 +146,7 @@ fn uneven_row(sheet: &Sheet<'_>, layout: &Layout, around: &SheetContext) -> Opti
     let grid = sheet.grid;
     let data = layout.data.clone();
     let is_comma = around.marks == Marks::PointLikely;
+
     // A lone name above `1,5` and `2,5` is taken for a title.
     let title = layout.top().checked_sub(1).filter(|row| {
         let is_inferred = around.dialect.header_rows.is_none() && layout.header.is_empty();
@@ -152,6 +158,7 @@ fn uneven_row(sheet: &Sheet<'_>, layout: &Layout, around: &SheetContext) -> Opti
     });
     let names = layout.header.iter().copied().chain(title).map(length).max();
     let expected = names.unwrap_or_else(|| length(data.start));
+
     let has_extra =
         |row: usize| (expected..length(row)).any(|at| !grid.text(row, at).trim().is_empty());
     // One delimiter too many at the end of every row does no harm.
@@ -172,10 +179,12 @@ fn uneven_row(sheet: &Sheet<'_>, layout: &Layout, around: &SheetContext) -> Opti
             Doubt::Long(row)
         });
     }
+
     let unsplit = || data.clone().filter(|row| expected > 1 && length(*row) == 1);
     if unsplit().count() * 2 > data.len() {
         return unsplit().next().map(Doubt::Short);
     }
+
     // Many short rows are headings, and not pieces of rows.
     let broken = || super::broken_rows::find(layout, &around.lengths);
     if let Some(row) = broken().next()
@@ -183,6 +192,7 @@ fn uneven_row(sheet: &Sheet<'_>, layout: &Layout, around: &SheetContext) -> Opti
     {
         return Some(Doubt::Short(row));
     }
+
     let last = data.end - 1;
     let are_others_full = (data.start..last).all(|row| length(row) >= expected);
     (data.len() > 2 && are_others_full && length(last) < expected).then_some(Doubt::Short(last))

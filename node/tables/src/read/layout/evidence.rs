@@ -33,6 +33,7 @@ pub(super) fn judge(row: &Row<'_>, below: &[Row<'_>]) -> Verdict {
     let others: Vec<&Row<'_>> =
         below.iter().filter(|other| row.count == 1 || other.cells != row.cells).collect();
     let recurs = |column, cell: Cell<'_>| others.iter().any(|other| other.cell(column) == cell);
+
     let mut names = 0;
     let mut values = 0;
     let mut numbers = 0;
@@ -57,6 +58,7 @@ pub(super) fn judge(row: &Row<'_>, below: &[Row<'_>]) -> Verdict {
             Look::Blank => {}
         }
     }
+
     if numbers > 0 {
         let is_series = is_series(row) && !below.first().is_some_and(is_series);
         return if names > values && is_series {
@@ -69,6 +71,7 @@ pub(super) fn judge(row: &Row<'_>, below: &[Row<'_>]) -> Verdict {
             Verdict::Data
         };
     }
+
     match (names, periods) {
         _ if names + periods < values => Verdict::Data,
         (0, 0) => Verdict::Assumed,

@@ -77,11 +77,13 @@ pub(super) fn infer(sheet: &Sheet<'_>, rows: Range<usize>, doubts: &mut Vec<Doub
     let sample = sheet.sample(rows.clone());
     let profile = Profile::new(&sample);
     let is_one_column = sample.iter().all(|row| row.count < 2);
+
     let tail = (rows.start + 1..rows.end).rev().take(FOOT_ROWS).map(|index| sheet.row(index));
     let mut tail: Vec<Row<'_>> = tail.take_while(|row| may_be_note(row, &profile)).collect();
     tail.reverse();
     let body_end = tail.first().map_or(rows.end, |row| row.index);
     let has_headings = sample.iter().any(|row| row.index < body_end && row.count == 1);
+
     let begins_notes = |row: &&Row<'_>| {
         let is_sentence = is_prose(row) && row.label().ends_with('.') && !has_headings;
         let is_hinted = row.count == 1 && (is_sentence || begins_with_note_word(row.label()));
@@ -91,6 +93,7 @@ pub(super) fn infer(sheet: &Sheet<'_>, rows: Range<usize>, doubts: &mut Vec<Doub
             row.is_below_gap || is_marked(row) || is_hinted
         }
     };
+
     let first = tail.iter().find(begins_notes);
     let end = first.map_or(rows.end, |row| row.index);
     if let Some(row) = first {
@@ -98,6 +101,7 @@ pub(super) fn infer(sheet: &Sheet<'_>, rows: Range<usize>, doubts: &mut Vec<Doub
         let is_sure = is_marked(row) || (row.is_below_gap && is_text);
         doubts.extend((!is_sure).then_some(Doubt::NotesMayBeData(end)));
     }
+
     let is_lone_text = |row: &&Row<'_>| {
         row.index < end && row.count == 1 && is_prose(row) && !has_headings && !is_one_column
     };

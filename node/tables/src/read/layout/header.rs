@@ -16,6 +16,7 @@ pub(super) fn infer(sheet: &Sheet<'_>, doubts: &mut Vec<Doubt>) -> Layout {
         units,
         data: sheet.start + first..sheet.grid.rows,
     };
+
     let mut first = first_full_row(&rows);
     for position in first + 1..rows.len().min(HEAD_ROWS) {
         if rows.get(first..position).is_some_and(|facts| are_facts(facts, &rows, position)) {
@@ -24,6 +25,7 @@ pub(super) fn infer(sheet: &Sheet<'_>, doubts: &mut Vec<Doubt>) -> Layout {
     }
     let largest = below_blocks_of_facts(&rows);
     first = largest.unwrap_or(first);
+
     let marks = rows.iter().skip(first).take(2).take_while(|row| is_form_row(row)).count();
     if marks > 0
         && let Some(names) = rows.get(first + marks)
@@ -33,12 +35,14 @@ pub(super) fn infer(sheet: &Sheet<'_>, doubts: &mut Vec<Doubt>) -> Layout {
     {
         first += marks;
     }
+
     let has_stub = first > 0 && heads_numbers_only(&rows, first - 1);
     if has_stub {
         first -= 1;
     } else if is_page_heading(&rows, first) {
         first += 1;
     }
+
     let (last, is_plain) = last_header_row(&rows, first);
     let verdict = match rows.get(first) {
         Some(_) if has_stub => Verdict::Header,
@@ -52,6 +56,7 @@ pub(super) fn infer(sheet: &Sheet<'_>, doubts: &mut Vec<Doubt>) -> Layout {
         doubts.push(Doubt::NoHeader(sheet.start + first));
         return layout(Vec::new(), None, first);
     }
+
     let top = first_header_row(&rows, first, last);
     // Group names above a row confirm that it is a header.
     let verdict = if top < first && is_plain { Verdict::Header } else { verdict };
@@ -60,6 +65,7 @@ pub(super) fn infer(sheet: &Sheet<'_>, doubts: &mut Vec<Doubt>) -> Layout {
     let units = units::is_unit_row(after(&rows, last)).then_some(sheet.start + last + 1);
     let begin = last + 1 + usize::from(units.is_some());
     let data = rows.get(begin..).unwrap_or_default();
+
     let chosen = sheet.start + last;
     let above = if largest.is_none() { rows.get(..first).unwrap_or_default() } else { &[] };
     let rival = rival_above(sheet, above, header, verdict).or_else(|| rival_below(header, data));
@@ -70,6 +76,7 @@ pub(super) fn infer(sheet: &Sheet<'_>, doubts: &mut Vec<Doubt>) -> Layout {
         }
         None => {}
     }
+
     doubts.extend(units.map(Doubt::Units));
     layout(header.iter().map(|row| row.index).collect(), units, begin)
 }
@@ -197,6 +204,7 @@ fn are_facts(facts: &[Row<'_>], rows: &[Row<'_>], position: usize) -> bool {
     let (Some(row), Some((top, others))) = (rows.get(position), facts.split_first()) else {
         return false;
     };
+
     let widest = facts.iter().map(Row::extent).max().unwrap_or(0);
     let have_colons = facts.iter().all(|fact| fact.count == 1 || is_labelled_fact(fact));
     let is_set_off = row.is_below_gap || have_colons || widest < row.extent();
@@ -208,6 +216,7 @@ fn are_facts(facts: &[Row<'_>], rows: &[Row<'_>], position: usize) -> bool {
     {
         return false;
     }
+
     let below = block(after(rows, position));
     let profile = Profile::new(below);
     if !row.has_only_names(&profile) || row.count * 2 <= profile.count || profile.count < 2 {
@@ -217,6 +226,7 @@ fn are_facts(facts: &[Row<'_>], rows: &[Row<'_>], position: usize) -> bool {
     if have_colons {
         return true;
     }
+
     // Names above a column of numbers are a table already.
     let own = || others.iter().take_while(|other| !other.is_below_gap);
     let is_table = own().count() > 1
@@ -230,6 +240,7 @@ fn are_facts(facts: &[Row<'_>], rows: &[Row<'_>], position: usize) -> bool {
         && names_all
         && facts.len() <= PAIRS_MAX
         && below.len() >= if facts.len() + 3 < position { 2 } else { 10 } * facts.len();
+
     is_dwarfed
         || !is_table
             && ((is_wider && (row.is_below_gap || contrasts > 0 || facts.len() > 1))
@@ -289,6 +300,7 @@ fn last_header_row(rows: &[Row<'_>], first: usize) -> (usize, bool) {
             is_unnamed(column)
                 || names.iter().filter(|name| Some(*name) == names.get(column)).count() > 1
         };
+
         let is_needed = (contrasts > 1 && next.contrasts(&profile).any(is_ambiguous))
             || (contrasts > 0 && share_cell(upper, next))
             || (next.filled().all(|(column, _)| is_unnamed(column))
@@ -297,6 +309,7 @@ fn last_header_row(rows: &[Row<'_>], first: usize) -> (usize, bool) {
             && next.cell(profile.first()).look == Look::Blank
             && (last > first || !next.has_duplicates())
             && !units::is_unit_row(after(rows, last));
+
         if !next.has_only_names(&profile) || !(is_needed || is_likely) {
             break;
         }
@@ -363,6 +376,7 @@ fn rival_below(header: &[Row<'_>], data: &[Row<'_>]) -> Option<usize> {
     if names.len() == 1 {
         return data.iter().take(3).find(|row| row.is_below_gap).map(|row| row.index);
     }
+
     // Group names leave holes in the header, which a row of numbers such as ages may fill.
     let named = names.iter().position(|name| !name.is_empty()).unwrap_or(0);
     let holes = profile
@@ -372,6 +386,7 @@ fn rival_below(header: &[Row<'_>], data: &[Row<'_>]) -> Option<usize> {
     if holes.len() > 1 && holes.first() < header.last().map(Row::extent).as_ref() {
         return data.first().map(|row| row.index);
     }
+
     let position = data.iter().take(ROWS).position(|row| row.has(Look::Number))?.checked_sub(1)?;
     let row = data.get(position)?;
     let below = block(after(data, position));
@@ -381,6 +396,7 @@ fn rival_below(header: &[Row<'_>], data: &[Row<'_>]) -> Option<usize> {
             && !cell.text.contains(|mark: char| mark.is_ascii_digit())
             && below.iter().all(|other| other.cell(column).look != Look::Words)
     };
+
     let is_header = row.count > 1
         && below.len() > 1
         && !row.has_duplicates()

@@ -41,6 +41,7 @@ fn with_aligned_groups(mut rows: Vec<Vec<&str>>) -> Vec<Vec<&str>> {
         for (column, name) in lower.iter().enumerate().filter(|(_, it)| !is_blank(it)) {
             places.entry(name.trim()).or_default().push(column);
         }
+
         let Some(starts) = places.into_values().filter(|it| it.len() > 1).min() else { continue };
         let width = starts
             .iter()
@@ -48,6 +49,7 @@ fn with_aligned_groups(mut rows: Vec<Vec<&str>>) -> Vec<Vec<&str>> {
             .map(|(one, next)| next - one)
             .min()
             .unwrap_or(0);
+
         let only_name = |start: &usize| {
             let mut filled =
                 (*start..start + width).filter(|at| upper.get(*at).is_some_and(|it| !is_blank(it)));
@@ -55,6 +57,7 @@ fn with_aligned_groups(mut rows: Vec<Vec<&str>>) -> Vec<Vec<&str>> {
             filled.next().is_none().then_some(first)
         };
         let names: Option<Vec<usize>> = starts.iter().map(only_name).collect();
+
         let is_centred = |(name, start): (&usize, &usize)| name - start <= width / 2;
         for (name, start) in names
             .filter(|it| it.iter().zip(&starts).all(is_centred))

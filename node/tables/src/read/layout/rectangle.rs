@@ -108,9 +108,11 @@ fn table_beside(
     let is_used = |place: usize| {
         !name(place).is_empty() || sample.iter().any(|row| row.cell(place).look != Look::Blank)
     };
+
     let used: Vec<(usize, usize)> =
         sheet.columns.iter().copied().enumerate().filter(|(place, _)| is_used(*place)).collect();
     let [(first, _), (second, _), ..] = *used else { return None };
+
     used.windows(3).skip(1).find_map(|three| {
         let [(_, before), (place, column), (next, after)] = *three else { return None };
         let is_set_off = column > before + 1 && after == column + 1;
@@ -118,6 +120,7 @@ fn table_beside(
             && (is_set_off || layout.header.len() == 1)
             && name(place) == name(first)
             && (is_set_off || name(next) == name(second));
+
         let labels: BTreeSet<&str> =
             sample.iter().map(|row| row.cell(place).text).filter(|text| !text.is_empty()).collect();
         let has_labels =
@@ -179,6 +182,7 @@ fn second_header(
     let header = sheet.row(*layout.header.last()?);
     let columns: Vec<usize> =
         profile.amounts().filter(|column| profile.look(*column) == Look::Number).collect();
+
     // Among many single numbers, one is such a year by chance.
     let trusts_years = columns.len() > 1 || sample.len() < 30;
     let is_like = |row: &Row<'_>, column: usize| {
@@ -187,6 +191,7 @@ fn second_header(
         cell.look == Look::Words && cell == name
             || trusts_years && distance.is_some_and(|years| years <= YEARS_APART_MAX)
     };
+
     // The very same header is a page break, unless the same things are listed again below it.
     let first = sample.first()?;
     let lists_again = |row: &Row<'_>| {
@@ -195,6 +200,7 @@ fn second_header(
             && first.has(Look::Words)
             && sample.get(1).is_some_and(|second| second.label() != first.label())
     };
+
     let is_header = |row: &&Row<'_>| {
         (row.cells != header.cells || lists_again(row))
             && !columns.is_empty()

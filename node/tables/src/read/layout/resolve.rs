@@ -19,6 +19,7 @@ pub(super) fn layout(sheet: &Sheet<'_>, dialect: &Dialect, doubts: &mut Vec<Doub
     let inferred = Dialect::default();
     let dialect =
         if dialect.header_rows.is_some() && stated.is_none() { &inferred } else { dialect };
+
     let is_inferred = stated.is_none();
     let mut guesses = Vec::new();
     let mut layout = match stated {
@@ -28,6 +29,7 @@ pub(super) fn layout(sheet: &Sheet<'_>, dialect: &Dialect, doubts: &mut Vec<Doub
         }
         None => header::infer(sheet, &mut guesses),
     };
+
     // A stated row overrides an inferred header, but must come after a stated one.
     let mut least = if is_inferred { 0 } else { layout.header.last().map_or(0, |last| last + 1) };
     if let Some(number) = dialect.unit_row {
@@ -41,6 +43,7 @@ pub(super) fn layout(sheet: &Sheet<'_>, dialect: &Dialect, doubts: &mut Vec<Doub
             doubts.push(Doubt::UnitsMisfit(number));
         }
     }
+
     if let Some(number) = dialect.first_row {
         if let Some(row) = grid.row_from(number).filter(|row| number > 0 && *row >= least) {
             layout.header.retain(|header| *header < row);
@@ -51,10 +54,12 @@ pub(super) fn layout(sheet: &Sheet<'_>, dialect: &Dialect, doubts: &mut Vec<Doub
             doubts.push(Doubt::FirstRowMisfit(number));
         }
     }
+
     if is_inferred && layout.header.is_empty() {
         guesses = vec![Doubt::NoHeader(layout.data.start)];
     }
     doubts.append(&mut guesses);
+
     layout.data.end = match dialect.footer_rows {
         // The end of the file was not read.
         _ if grid.is_cut => grid.rows,

@@ -33,6 +33,7 @@ impl Shape {
             Self::ColumnOutside(column) => (WarningCode::RowsSkipped, column_letters(column)),
             Self::RangeMisfit => (WarningCode::SchemaMisfit, String::new()),
         };
+
         let message = match self {
             Self::TableBeside(_) => sentence!(
                 "I kolumn {place} verkar en annan tabell börja. Värdena på en rad hör då inte ihop.",

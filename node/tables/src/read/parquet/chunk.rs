@@ -33,6 +33,7 @@ pub(super) fn read(
         Compression::LZO => return Err(Failure::Unsupported("LZO".to_owned())),
         _ => {}
     }
+
     // Some writers mean "no dictionary" by the offset 0.
     let offset = column.dictionary_page_offset().filter(|offset| *offset > 0);
     let start = offset.unwrap_or(column.data_page_offset());
@@ -41,6 +42,7 @@ pub(super) fn read(
     let column = column.set_data_page_offset(0).build()?;
     let page_bytes = thrift::page_bytes(&bytes);
     spend(&mut budget.page_bytes, page_bytes.ok_or(Failure::Damaged)?)?;
+
     let before = draft.codes.len();
     let mut chunk = Chunk {
         leaf,
@@ -51,6 +53,7 @@ pub(super) fn read(
         cell: String::new(),
         depth: 0,
     };
+
     for page in SerializedPageReader::new(Arc::new(Bytes::from(bytes)), &column, rows, None)? {
         chunk.add_page(&page?)?;
         if chunk.draft.codes.len() - before > rows {

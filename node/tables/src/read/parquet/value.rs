@@ -57,6 +57,7 @@ impl Format {
         };
         let physical = column.physical_type();
         let is_integer = matches!(physical, Physical::INT32 | Physical::INT64);
+
         match (column.logical_type_ref(), column.converted_type()) {
             (Some(LogicalType::Timestamp(time)), _) => {
                 Self::Timestamp { digits: digits(&time.unit), is_utc: time.is_adjusted_to_u_t_c }

@@ -36,6 +36,7 @@ impl<'a> Keywords<'a> {
                 rest = after;
                 continue;
             }
+
             let (name, after) = rest.split_at(rest.find(['(', '=', ';'])?);
             let (about, after) =
                 after.strip_prefix('(').map_or((Vec::new(), after), |names| strings(names, ')'));
@@ -43,11 +44,13 @@ impl<'a> Keywords<'a> {
                 rest = after;
                 continue;
             };
+
             // Lines without a statement may precede the keyword.
             let keyword = name.trim().lines().next_back().unwrap_or_default().trim();
             if keyword == "DATA" {
                 return Some((keywords, after));
             }
+
             let (values, after) = strings(after, ';');
             is_translation = keyword.contains('[');
             if !is_translation {
@@ -97,6 +100,7 @@ fn strings(text: &str, end: char) -> (Vec<Cow<'_, str>>, &str) {
         if rest.is_empty() || rest.starts_with(';') || (is_new_line && begins_statement(rest)) {
             return (values, rest);
         }
+
         if let Some(after) = rest.strip_prefix(',') {
             rest = after;
             is_new = true;

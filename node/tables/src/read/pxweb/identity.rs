@@ -123,6 +123,7 @@ impl Identity {
         let Some(Description { variables, .. }) = description else { return Likeness::Different };
         let labels = bounded(metadata).and_then(|json| serde_json::from_slice(json).ok());
         let Labels { label, extension: Extension { px } } = labels.unwrap_or_default();
+
         let label = words(label.as_deref().unwrap_or_default());
         let begins_label = |text: &str| {
             let words = words(text);
@@ -131,10 +132,12 @@ impl Identity {
         let ids = [Some(id), px.tableid.as_deref(), px.matrix.as_deref()];
         let has_id = |own: &String| ids.iter().flatten().any(|id| id.eq_ignore_ascii_case(own));
         let has_title = begins_label(subject(&self.title));
+
         if self.names.is_empty() {
             let is_similar = has_title || self.guesses.iter().any(has_id);
             return if is_similar { Likeness::Similar } else { Likeness::Different };
         }
+
         let codes: BTreeSet<_> = variables.iter().map(|one| one.code.to_lowercase()).collect();
         let names: BTreeSet<_> = variables.iter().map(|one| one.text.to_lowercase()).collect();
         let has_variables = codes == self.codes || names == self.names;
@@ -144,6 +147,7 @@ impl Identity {
         let has_table_id = self.table_id.as_ref().is_some_and(has_id);
         let has_other_id = self.table_id.is_some() && px.tableid.is_some() && !has_table_id;
         let has_matrix = self.matrix.as_ref().is_some_and(has_id) && !has_other_id;
+
         match (has_variables, has_table_id || (has_matrix && has_contents)) {
             (true, true) => Likeness::Same,
             (false, true) => Likeness::Similar,

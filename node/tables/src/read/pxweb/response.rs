@@ -120,6 +120,7 @@ fn translated(head: &str, wanted: &[&str], address: &str) -> Option<String> {
     let statements = statements(head);
     let default = statements.iter().find(|one| one.keyword == "LANGUAGE")?;
     let default = default.rest.split('"').nth(1)?;
+
     let names_in = |language: Option<&str>| -> Vec<String> {
         let lists = statements
             .iter()
@@ -127,12 +128,14 @@ fn translated(head: &str, wanted: &[&str], address: &str) -> Option<String> {
         let lists: Vec<&str> = lists.flat_map(|one| [one.keyword, one.rest]).collect();
         variables(&lists.concat()).into_iter().map(|one| one.name).collect()
     };
+
     let wanted: BTreeSet<&str> = wanted.iter().copied().collect();
     let fit = |names: &[String], language: &str| {
         let marks = [format!("/{language}/"), format!("lang={language}")];
         let is_in_address = marks.iter().any(|mark| address.contains(mark));
         (names.iter().filter(|name| wanted.contains(name.as_str())).count(), is_in_address)
     };
+
     let original = names_in(None);
     let languages: BTreeSet<&str> = statements.iter().filter_map(|one| one.language).collect();
     let (language, names) = languages
@@ -141,6 +144,7 @@ fn translated(head: &str, wanted: &[&str], address: &str) -> Option<String> {
         .map(|language| (language, names_in(Some(language))))
         .filter(|(_, names)| names.len() == original.len())
         .max_by_key(|(language, names)| fit(names, language))?;
+
     let is_complete = |keyword: &str| {
         let count = |language| {
             statements
@@ -153,6 +157,7 @@ fn translated(head: &str, wanted: &[&str], address: &str) -> Option<String> {
     if fit(&names, language) <= fit(&original, default) || !is_complete("VALUES") {
         return None;
     }
+
     let renamed = original.iter().zip(&names).map(|(old, new)| (old.as_str(), new.as_str()));
     Some(swapped(&statements, (default, language), &renamed.collect()))
 }
@@ -169,6 +174,7 @@ fn swapped(
     for one in statements.iter().filter(is_translation) {
         translations.entry(one.keyword).or_default().extend([one.keyword, one.rest]);
     }
+
     let mut first: Vec<&str> = Vec::new();
     let mut last: Vec<&str> = Vec::new();
     for &Statement { keyword, language: own, rest } in statements {
@@ -188,6 +194,7 @@ fn swapped(
             (None, None, None) => first.extend([keyword, rest]),
         }
     }
+
     first.into_iter().chain(translations.into_values().flatten()).chain(last).collect()
 }
 

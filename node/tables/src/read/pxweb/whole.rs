@@ -30,11 +30,13 @@ pub(in crate::read) fn fetch(
     let mut request =
         PageRequest { url: config.clone(), accept: "*/*".to_owned(), ..PageRequest::default() };
     let limits = optional(server(&request))?.map_or_default(|it| ServerLimits::parse(&it.body));
+
     request.url = metadata.clone();
     request.pause = limits.interval();
     let described = server(&request)?.body;
     let mut description = Description::parse(&described)
         .ok_or_else(|| Failure::new("the URL does not return a PxWeb table"))?;
+
     let labels: Vec<_> =
         description.variables.iter().map(|it| (it.code.clone(), it.text.clone())).collect();
     let wanted: Vec<(&str, &str)> = labels.iter().map(|(code, name)| (&**code, &**name)).collect();
@@ -44,6 +46,7 @@ pub(in crate::read) fn fetch(
         let body = server(&PageRequest { body: Some(query), progress, ..request.clone() })?.body;
         Response::parse(&body, &names, table).ok_or_else(mismatch)
     };
+
     let mut queries = counting_queries(&described).into_iter();
     for (at, unlisted) in
         description.variables.iter_mut().enumerate().filter(|it| it.1.values.is_none())
@@ -55,6 +58,7 @@ pub(in crate::read) fn fetch(
         unlisted.values =
             Some(if returned.has_codes { returned.values } else { positions.collect() });
     }
+
     let plan = Plan::select(description, CELLS_MAX, &[]);
     let mut block_cells = limits.cells_max().unwrap_or(BLOCK_CELLS).min(BLOCK_CELLS);
     let parts = loop {
@@ -75,6 +79,7 @@ pub(in crate::read) fn fetch(
             parts => break parts?,
         }
     };
+
     let file = merge(&parts, plan.cells()).and_then(|merged| plan.file(merged.as_bytes(), table));
     Ok((file.ok_or_else(mismatch)?, plan.cells()))
 }
@@ -142,22 +147,37 @@ fn merge(parts: &[Response], cells: u64) -> Option<String> {
         let values = occurrences(&variable.values).enumerate();
         offsets.extend(values.map(|(at, value)| ((&*variable.name, value), at * stride)));
     }
-    let mut data = (size as u64 == cells).then(|| vec![None; size])?;
+
+    if size as u64 != cells {
+        return None;
+    }
+    let mut data = vec![None; size];
     for part in parts {
         let mut places = vec![0];
         for variable in variables(&part.head) {
-            let own = occurrences(&variable.values)
+            let value_offsets = occurrences(&variable.values)
                 .map(|value| offsets.get(&(&*variable.name, value)).copied());
-            let own: Vec<usize> = own.collect::<Option<_>>()?;
-            (places.len().checked_mul(own.len())? <= size).then_some(())?;
-            places = places.iter().flat_map(|base| own.iter().map(move |it| base + it)).collect();
+            let value_offsets: Vec<usize> = value_offsets.collect::<Option<_>>()?;
+            if places.len().checked_mul(value_offsets.len())? > size {
+                return None;
+            }
+            places = places
+                .iter()
+                .flat_map(|base| value_offsets.iter().map(move |it| base + it))
+                .collect();
         }
+
         let mut numbers = tokens(part.data.strip_prefix("DATA=")?);
         for place in places {
-            data.get_mut(place)?.replace(numbers.next()?).is_none().then_some(())?;
+            if data.get_mut(place)?.replace(numbers.next()?).is_some() {
+                return None;
+            }
         }
-        numbers.next().is_none().then_some(())?;
+        if numbers.next().is_some() {
+            return None;
+        }
     }
+
     // The byte order mark outranks the code page of the responses.
     let mut file = format!("\u{feff}{head}DATA=\r\n");
     for line in data.chunks(all.last()?.values.len().max(1)) {
@@ -186,6 +206,7 @@ fn merge_keywords(parts: &[Response]) -> Option<String> {
             order.push(key);
             Vec::new()
         });
+
         // Two blocks can have the same labels for different codes.
         let mut codes = None;
         if statement.keyword == "VALUES" {
@@ -197,6 +218,7 @@ fn merge_keywords(parts: &[Response]) -> Option<String> {
             values.push(value);
         }
     }
+
     let mut head = String::new();
     for key @ (keyword, language, subject) in order {
         let values = merged.get(&key)?;
@@ -219,6 +241,7 @@ fn merge_keywords(parts: &[Response]) -> Option<String> {
         let language = language.map_or_default(|it| format!("[{it}]"));
         head.extend([keyword, &language, subject, &value, ";\r\n"]);
     }
+
     // A response may have fewer labels than codes.
     let text = format!("{head}DATA=");
     let (keywords, _) = crate::read::px::syntax::Keywords::parse(&text)?;

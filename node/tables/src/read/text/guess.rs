@@ -148,6 +148,7 @@ pub(super) fn guess(bytes: &[u8]) -> (Charset, Option<Warning>) {
     if nordic.fitting == census.total || (is_mostly_swedish && nordic.rings > 0) {
         return (usual, None);
     }
+
     let detected = Charset::Web(detect(bytes));
     let western = census.reading(usual, WESTERN);
     let others = [
@@ -160,6 +161,7 @@ pub(super) fn guess(bytes: &[u8]) -> (Charset, Option<Warning>) {
         (Charset::Web(ISO_8859_15), WESTERN),
     ]
     .map(|(charset, alphabets)| census.reading(charset, alphabets));
+
     let is_legacy = |one: &Reading| [Charset::Dos, Charset::Web(MACINTOSH)].contains(&one.charset);
     let is_candidate = |one: &&Reading| {
         if is_legacy(one) {
@@ -172,6 +174,7 @@ pub(super) fn guess(bytes: &[u8]) -> (Charset, Option<Warning>) {
     let rank = |one: &&Reading| (one.fitting, one.swedish, one.charset == detected);
     // Of equal readings, `max_by_key` returns the last.
     let best = candidates().rev().chain([&western]).max_by_key(rank).unwrap_or(&western);
+
     let doubt = |chosen, rival| warning(bytes, chosen, rival);
     if is_runs && detected != usual && best.percent < PLAUSIBLE {
         return (detected, doubt(detected, usual));
@@ -183,6 +186,7 @@ pub(super) fn guess(bytes: &[u8]) -> (Charset, Option<Warning>) {
     if let Some(warning) = doubt(best.charset, usual) {
         return (best.charset, Some(warning));
     }
+
     let is_sure = is_mostly_swedish || (detected == usual && census.total >= EVIDENCE_MIN);
     let rivals = candidates().filter(|one| !is_sure && one.fitting >= best.fitting);
     let rivals = rivals.map(|one| one.charset);

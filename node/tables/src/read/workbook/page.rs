@@ -46,6 +46,7 @@ pub(crate) fn read(text: &str, dialects: &Dialects) -> Option<Result<Vec<Table>,
             rest = after;
         }
     }
+
     reader.text(rest);
     if let Some(sheet) = &mut reader.sheet {
         sheet.is_broken_off = true;

@@ -62,6 +62,7 @@ impl ScaledCells {
                      them unscaled, as they are stored ({cells})."
                 ),
             };
+
             if *scaling == Scaling::Divided {
                 table.note(message);
             } else {

@@ -39,9 +39,11 @@ pub(crate) fn read(bytes: &[u8], dialects: &Dialects) -> Result<Vec<Table>, Refu
             say("Spara den som xlsx och dela den igen.", "save it as xlsx and share it again");
         return Err(Refusal::with_hint(message, hint));
     };
+
     let stream = container.read(stream);
     let book = Book::read(&stream)?;
     let mut sheets = Sheets::new(bytes.len(), dialects);
+
     // Each sheet ends where the next begins, so that none is read for two.
     let begins: BTreeSet<usize> = book.sheets.iter().map(|(_, at, _)| *at).collect();
     let mut read = BTreeSet::new();
@@ -83,6 +85,7 @@ impl<'a> CompoundFile<'a> {
             small_below: place::<4>(bytes, 56)?,
             ..CompoundFile::default()
         };
+
         // The header lists the first 109 sectors of the allocation table. The others are listed in
         // a chain of sectors, each of which ends with the number of the next.
         let sectors = bytes.len() / sector;
@@ -100,6 +103,7 @@ impl<'a> CompoundFile<'a> {
                 container.next.extend(sector_numbers(part));
             }
         }
+
         let folder = container.chain(place::<4>(bytes, 48)?);
         for entry in folder.as_chunks::<128>().0 {
             let length = place::<2>(entry, 64)?.saturating_sub(2).min(64);
@@ -109,6 +113,7 @@ impl<'a> CompoundFile<'a> {
             let length = if is_empty { 0 } else { place::<4>(entry, 120)? };
             container.streams.push((name, place::<4>(entry, 116)?, length));
         }
+
         let (_, first, _) = container.streams.first()?;
         container.small = container.chain(*first);
         let small_next = container.chain(place::<4>(bytes, 60)?);
@@ -249,6 +254,7 @@ impl<'a> StringReader<'a> {
         let mut flags = self.number::<1>()?;
         let runs = if flags & 8 == 0 { 0 } else { self.number::<2>()? };
         let phonetic = if flags & 4 == 0 { 0 } else { self.number::<4>()? };
+
         let mut text = String::new();
         while letters > 0 {
             let before = self.piece;
@@ -257,6 +263,7 @@ impl<'a> StringReader<'a> {
                 flags = self.number::<1>()?;
                 rest = self.rest()?;
             }
+
             let width = if flags & 1 == 0 { 1 } else { 2 };
             let count = (rest.len() / width).min(letters);
             if count == 0 {
@@ -271,6 +278,7 @@ impl<'a> StringReader<'a> {
             self.at += bytes.len();
             letters -= count;
         }
+
         self.skip(runs * 4);
         self.skip(phonetic);
         Some(text)
@@ -300,6 +308,7 @@ impl Book {
         let mut own: BTreeMap<usize, Format> = BTreeMap::new();
         let mut strings: Vec<&[u8]> = Vec::new();
         let mut last = 0;
+
         for (record_type, record) in records(stream) {
             match record_type {
                 0x002f => return Err(protected()),
@@ -338,6 +347,7 @@ impl Book {
             }
             last = record_type;
         }
+
         let mut strings = StringReader::new(strings);
         strings.skip(8);
         book.strings = core::iter::from_fn(|| strings.text::<2>()).collect();
@@ -350,6 +360,7 @@ impl Book {
         let mut hidden = BTreeSet::new();
         let mut waiting = None;
         sheet.is_broken_off = true;
+
         for (record_type, record) in sheet_records(stream) {
             let field = |at| place::<2>(record, at).unwrap_or(0);
             let row = field(0);
@@ -391,6 +402,7 @@ impl Book {
                 }
             }
         }
+
         for (row, values) in rows {
             let cells = values.into_iter().map(|(column, value)| match value {
                 Value::Text(text) => Cell { column, text, is_text: true },
@@ -420,6 +432,7 @@ impl Book {
             36 => "#NUM!",
             _ => "#N/A",
         };
+
         let double = || Some(Value::Number(f64::from_bits(number::<8>(record, 6)?), format));
         let text = match record_type {
             0x00fd => Cow::Borrowed(&**self.strings.get(place::<4>(record, 6)?)?),

@@ -343,6 +343,7 @@ impl<'a> Reader<'a> {
         // A formula whose result is an empty string has the type `str`.
         let is_computed = !self.has_formula || !text.is_empty() || self.form == "str";
         self.sheet.uncomputed += usize::from(!is_computed);
+
         let column = self.column;
         let text_cell = |text| Cell { column, text, is_text: true };
         let cell = match &*self.form {
@@ -362,6 +363,7 @@ impl<'a> Reader<'a> {
             "d" => Cell { column, text: text.replace('T', " ").into(), is_text: false },
             _ => text_cell(Cow::Owned(text)),
         };
+
         if column < COLUMNS_MAX && !cell.text.is_empty() {
             self.cells.push(cell);
         }

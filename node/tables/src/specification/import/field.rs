@@ -94,12 +94,14 @@ impl Extras {
             properties.extend(keys.filter_map(|key| object.remove_entry(key)));
         };
         take_from(field);
+
         as_texts(field.get_mut("missingValues"));
         let titles = natural_texts(field.get("titles")).into_iter().map(str::to_owned);
         let titles: Vec<String> = titles.collect();
         if let Some(first) = titles.first() {
             field.insert("titles".to_owned(), first.as_str().into());
         }
+
         let example = field.get("example").and_then(text).unwrap_or_default();
         let constraints = field.remove("constraints");
         let lower = |value: Option<&Value>| value.and_then(text).unwrap_or_default().to_lowercase();
@@ -132,6 +134,7 @@ impl Extras {
             }
             (if standard == "string" { kind.clone() } else { standard.to_owned() }, format)
         };
+
         if let Some(Value::Object(constraints)) = constraints {
             properties.extend(constraints);
         }
@@ -173,6 +176,7 @@ impl Extras {
             || stated.starts_with("unsigned")
             || ["int", "long", "short", "byte", "year", "gyear"].contains(&stated);
         let has = |key: &str| self.properties.get(key);
+
         if stated.is_empty() && term.kind == Kind::Text {
             if has("trueValues").is_some() {
                 term.kind = Kind::Boolean;
@@ -180,6 +184,7 @@ impl Extras {
                 term.kind = Kind::Number;
             }
         }
+
         term.format = match (term.kind, stated, format) {
             (Kind::Number, ..) if is_whole => Format::Integer,
             (Kind::Code, _, "digits") => Format::Integer,
@@ -197,6 +202,7 @@ impl Extras {
             (Kind::Text, "geopoint", _) => Format::Point,
             _ => Format::Any,
         };
+
         let has_length = ["pattern", "length", "minLength"].iter().any(|key| has(key).is_some());
         let has_bounds = has("minimum").or(has("maximum")).is_some();
         let is_code = match term.meaning.role {
@@ -238,6 +244,7 @@ fn set(term: &mut Term, key: &str, value: &Value) -> Option<()> {
     let format = term.format;
     let bound =
         || if kind.has_ranks() { canonical(&text(value)?, kind, Format::Any) } else { None };
+
     let limits = &mut term.constraints;
     match key {
         "unique" => {}

@@ -127,6 +127,7 @@ impl Keys {
             }
             return;
         }
+
         for block in entries.chunks_mut(1_024) {
             self.fill(block, depth + CHUNK_BYTES, text);
             for (entry, index) in block.iter_mut().zip(0..) {

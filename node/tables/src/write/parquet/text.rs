@@ -109,12 +109,14 @@ pub(super) fn write<W: Write + Send>(
     let mut sink = TrackedWrite::new(Vec::new());
     let mut writer = SerializedPageWriter::new(&mut sink);
     let mut zstd = zstd::bulk::Compressor::new(ZstdLevel::default().compression_level())?;
+
     let dictionary = dictionary(pages);
     let mut encodings = vec![Encoding::PLAIN, Encoding::RLE];
     let mut data_offset = 0;
     let mut unpacked = 0;
     let mut rows = 0;
     let mut nulls = 0;
+
     if let Some((values, _)) = &dictionary {
         let mut bytes = Vec::new();
         plain(values, &mut bytes)?;
@@ -127,6 +129,7 @@ pub(super) fn write<W: Write + Send>(
         unpacked = written.uncompressed_size;
         encodings.push(Encoding::RLE_DICTIONARY);
     }
+
     for (number, page) in pages.iter().enumerate() {
         let (mut bytes, codes) = page.levels()?;
         rows = rows + page.rows;
@@ -144,6 +147,7 @@ pub(super) fn write<W: Write + Send>(
             plain(&values.collect::<Vec<_>>(), &mut bytes)?;
             Encoding::PLAIN
         };
+
         let page = Page::DataPage {
             buf: zstd.compress(&bytes)?.into(),
             num_values: page.rows.try_into()?,
@@ -154,6 +158,7 @@ pub(super) fn write<W: Write + Send>(
         };
         unpacked += writer.write_page(CompressedPage::new(page, bytes.len()))?.uncompressed_size;
     }
+
     let chunk = Bytes::from(sink.into_inner()?);
     let metadata = ColumnChunkMetaData::builder(column)
         .set_compression(Compression::ZSTD(ZstdLevel::default()))
@@ -165,6 +170,7 @@ pub(super) fn write<W: Write + Send>(
         .set_data_page_offset(data_offset.try_into()?)
         .set_statistics(statistics(pages, nulls))
         .build()?;
+
     let closed = ColumnCloseResult {
         bytes_written: chunk.len() as u64,
         rows_written: rows as u64,

@@ -27,6 +27,7 @@ impl Section {
         let mut sections = Vec::new();
         let mut section = Self::default();
         let mut characters = code.chars().filter(|character| !character.is_control());
+
         while let Some(character) = characters.next() {
             match character {
                 ';' if sections.len() == 2 => break,
@@ -52,6 +53,7 @@ impl Section {
                 }
             }
         }
+
         sections.push(section);
         sections
     }

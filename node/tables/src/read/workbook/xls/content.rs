@@ -76,6 +76,7 @@ fn visit_records(book: &Book, stream: &[u8], each: &mut dyn FnMut(Content<'_>)) 
     let mut depth = 0_usize;
     let mut continued = 0;
     let mut field = NO_COLUMN;
+
     for (record_type, record) in records(stream) {
         if record_type != 0x003c {
             continued = record_type;
