@@ -72,11 +72,13 @@ pub(crate) async fn render(State(app): State<App>, http_request: Request, next: 
     let (parts, body) = http_request.into_parts();
     let mut head = parts.clone();
     let mut response = next.run(Request::from_parts(parts, body)).await;
+
     let language = response.extensions().get::<AsPage>().map(|AsPage(language)| *language);
     if language.is_none() && !is_for_page(&head) {
         return response;
     }
     let Some(error) = response.extensions_mut().remove::<ApiError>() else { return response };
+
     let Ok(mut request) = PageRequest::from_request_parts(&mut head, &app).await;
     request.language = language.flatten().unwrap_or(request.language);
     let request_id = head.headers.get("x-request-id").and_then(|id| id.to_str().ok());
@@ -88,6 +90,7 @@ pub(crate) async fn render(State(app): State<App>, http_request: Request, next: 
         can_repeat: head.method.is_safe(),
         request_id: request_id.map(str::to_owned),
     };
+
     let page = Box::pin(page(app, &request, failure, is_staff)).await;
     *response.body_mut() = Body::from(visible(page.into_string()));
     response.headers_mut().remove(CONTENT_LENGTH);

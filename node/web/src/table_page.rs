@@ -50,10 +50,12 @@ where
         Some(Tab::Comparison) => Subject::Comparison(id.clone()),
         Some(_) => Subject::Combined(id.clone()),
     };
+
     // A combined table is cited with today's date.
     let today = tab.map_or_default(|_| Day::of(now()).to_string());
     let inputs =
         inputs.with(request.address.of(&request.here)).with(request.language.tag()).with(today);
+
     let headers = request.headers.clone();
     let response = compute(app.clone(), id, request);
     Box::pin(app.once_per_version(

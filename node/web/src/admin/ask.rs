@@ -69,6 +69,7 @@ async fn send(app: App, request: PageRequest, headers: HeaderMap, stream: Body) 
     if let Some(fault) = validate(&submission) {
         return Ok(show(app, request, submission, Some(fault)).await);
     }
+
     let inbox = app.inbox.clone();
     let index = app.index.clone();
     let from = client_ip();
@@ -81,6 +82,7 @@ async fn send(app: App, request: PageRequest, headers: HeaderMap, stream: Body) 
         let sent = Submission { about: about.collect(), ..sent };
         Ok(inbox.receive(sent, &form, from, now()))
     });
+
     let error = match received.await? {
         Ok(id) => return redirect(request.language, &format!("/ask/{id}"), [], ""),
         Err(InboxError::Disk(error)) => return Err(ApiError::internal(&error).into()),

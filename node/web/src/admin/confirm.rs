@@ -444,19 +444,22 @@ fn changes(ui: &AdminUi<'_>, before: &CharterView, after: &CharterView) -> Html 
         let names = those.seats.iter().filter(|seat| !sits(seat.agency));
         names.map(|seat| seat.name.clone()).collect::<Vec<String>>().join(", ")
     };
-    let of = |charter: &CharterView| {
+    let thresholds_of = |charter: &CharterView| {
         let seats = charter.seats.len();
         format!("{}, {}, {} / {seats}", charter.admit, charter.revoke, charter.amend)
     };
-    let new = |before: &str, after: &str| if before == after { "" } else { after }.to_owned();
-    let thresholds = new(&of(before), &of(after));
+    let if_changed =
+        |before: &str, after: &str| if before == after { "" } else { after }.to_owned();
+
+    let thresholds = if_changed(&thresholds_of(before), &thresholds_of(after));
     let rows = [
-        (general::FEDERATION_NAME, new(&before.name, &after.name)),
-        (msg::PURPOSE, new(&before.purpose, &after.purpose)),
+        (general::FEDERATION_NAME, if_changed(&before.name, &after.name)),
+        (msg::PURPOSE, if_changed(&before.purpose, &after.purpose)),
         (msg::SEATS_NEW, lacking(before, after)),
         (msg::SEATS_GONE, lacking(after, before)),
         (msg::THRESHOLDS, thresholds),
     ];
+
     html! {
         @for (label, value) in rows.into_iter().filter(|(_, value)| !value.is_empty()) {
             (ui.frame.fact(label, &value))

@@ -179,21 +179,23 @@ pub(super) fn save_fields(
     fields: &Fields,
 ) -> PageResult<(String, Option<String>)> {
     let mut saved = SavedDraft::from_fields(fields);
-    let wanted = fields.one("do");
+    let action = fields.one("do");
+
     let parts = &mut saved.draft.distributions;
-    let mut place = None;
-    if wanted == "add" && parts.len() < DISTRIBUTIONS_MAX {
-        place = Some(format!("d{}", parts.len()));
+    let mut anchor = None;
+    if action == "add" && parts.len() < DISTRIBUTIONS_MAX {
+        anchor = Some(format!("d{}", parts.len()));
         parts.push(DraftDistribution::default());
-    } else if let Some(number) = wanted.strip_prefix("remove-").and_then(|n| n.parse().ok())
+    } else if let Some(number) = action.strip_prefix("remove-").and_then(|n| n.parse().ok())
         && parts.len() > number
     {
         parts.remove(number);
         let previous = format!("d{}", usize::saturating_sub(number, 1));
-        place = Some(if parts.is_empty() { "where".to_owned() } else { previous });
+        anchor = Some(if parts.is_empty() { "where".to_owned() } else { previous });
     }
+
     let id = save_draft(app, signed, saved)?;
-    Ok((id.ok_or_else(|| gone(app, signed, ""))?, place))
+    Ok((id.ok_or_else(|| gone(app, signed, ""))?, anchor))
 }
 
 /// Saves the form as a draft, and redirects according to the button that was pressed.
@@ -260,6 +262,7 @@ pub(super) async fn check(app: App, Submitted { signed, fields }: Submitted) -> 
     let draft = saved.draft.clone();
     let validation = move || Ok((saved.outcome(&app.index, language)?, saved.files(&app.index)?));
     let (outcome, files) = run_blocking(validation).await?;
+
     Ok(fragment(match outcome {
         Outcome::Made(description, read_only) => findings::dataset(
             language,
@@ -284,6 +287,7 @@ pub(super) async fn preview(app: App, signed: SignedIn) -> PageResult {
     if saved.file.is_some() {
         return Box::pin(review::show(app, signed)).await;
     }
+
     let (description, read_only) = validate(&app, saved.clone(), &draft, language).await?;
     let own_files = app.publisher.own_files().clone();
     let make = move |index: &Index, ui: &AdminUi<'_>| -> Result<Html, ApiError> {

@@ -331,6 +331,7 @@ fn texts(fields: &Fields<'_>, shown: &FormView<'_>, language: Language, is_main:
         ["title", "description"].map(|name| format!("{name}_{}", language.tag()));
     let [title, description] = texts_of(draft, language);
     let [other_title, other_description] = texts_of(draft, language.other());
+
     let line = |name, text, hint, elsewhere: &str| Line {
         hint: is_main.then_some(hint),
         required: is_main && elsewhere.trim().is_empty(),
@@ -339,6 +340,7 @@ fn texts(fields: &Fields<'_>, shown: &FormView<'_>, language: Language, is_main:
     let mut description =
         line(&description_name, description, msg::DESCRIPTION_HINT, other_description);
     description.required &= shown.files.is_empty();
+
     html! {
         (fields.line(line(&title_name, title, msg::TITLE_HINT, other_title)))
         (fields.area(description, 4))
@@ -356,8 +358,10 @@ fn licence(fields: &Fields<'_>, saved: &SavedDraft) -> Html {
         ("", msg::NO_LICENCE, msg::LICENCE_HINT),
     ];
     let choices = explained.map(|(key, label, _)| (key, label, None));
+
     let is_unanswered = saved.of.is_none() && draft.licence.is_empty();
     let chosen = if is_unanswered { "unanswered" } else { &draft.licence };
+
     html! {
         (fields.radios("licence", general::LICENCE, None, chosen, &choices))
         div.other-licence {

@@ -173,11 +173,13 @@ impl SavedDraft {
         let mut saved = Self::blank(index, site)?;
         let draft = &mut saved.draft;
         let about = &file.read.contents.about;
+
         // The file takes the place of the empty distribution.
         draft.distributions.clear();
         if about.is_swedish {
             draft.languages = vec!["SWE".to_owned()];
         }
+
         let is_swedish = about.is_swedish || language == Language::Swedish;
         let title = if is_swedish { &mut draft.title_sv } else { &mut draft.title_en };
         title.clone_from(&about.title);
@@ -185,6 +187,7 @@ impl SavedDraft {
             draft.period_start = first.clone();
             draft.period_end = last.clone();
         }
+
         saved.file = Some(file);
         Ok(saved)
     }

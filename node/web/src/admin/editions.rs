@@ -52,6 +52,7 @@ pub(super) fn earlier(ui: &AdminUi<'_>, view: &DatasetView, file: &DataFile) -> 
     let distinct = file.editions.iter().filter(|edition| seen.insert(edition.file));
     let earlier: Vec<_> = distinct.skip(1).collect();
     let address = address(view, file);
+
     html! {
         @if !earlier.is_empty() { details {
             summary { (ui.text(EARLIER)) span.hidden { " " (file.name) } }

@@ -236,6 +236,7 @@ pub(super) async fn next_step(
     let id = target.pair().1.to_owned();
     let app = app.clone();
     let file = file.clone();
+
     run_blocking(move || {
         let about = &file.read.contents.about;
         if may_update

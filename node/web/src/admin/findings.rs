@@ -133,6 +133,7 @@ pub(super) fn remark(language: Language, found: &Finding, link: Option<Html>) ->
         if link.is_some() { ("", "") } else { (found.remedy.as_str(), plain.remedy) };
     let parts = [found.message.as_str(), remedy, found.why.as_str()];
     let has_details = parts != [plain.message, plain_remedy, plain.why];
+
     html! {
         strong { (sentence(plain.message)) }
         @if let Some(link) = link { " " (link) }

@@ -350,6 +350,7 @@ fn member(ui: &AdminUi<'_>, one: &MemberView, state: &State) -> Html {
     let is_member = matches!(one.standing, StandingView::Member | StandingView::Suspended);
     let typed = |action| state.typed(action, &id);
     let readmit = html! { (reason(ui, &format!("admit-{id}"), typed("admit"))) p { (button(ui, msg::ADMIT, &one.name, "button second")) } };
+
     html! {
         details open[one.agency.short() == state.opened] {
             summary {

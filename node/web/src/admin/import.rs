@@ -509,17 +509,20 @@ pub(super) async fn execute(app: App, Submitted { signed, fields }: Submitted) -
     let language = signed.language();
     let allow_shrink = fields.one("allow_shrink") == "yes";
     let adds_only = fields.one("keep") == "yes";
+
     let Some(shown) = staged(&app, &signed) else { return Err(gone(language)) };
     let Some(reading) = shown.reading.clone() else { return Err(gone(language)) };
     if shrinks(&shown.report) && !allow_shrink && !adds_only {
         return redirect(language, "/share/import/difference", [("fault", "shrink")], "");
     }
-    let again = dry_run(&app, &reading, language).await?;
-    if fingerprint(&again) != fingerprint(&shown.report) {
-        let moved = StagedImport { at: now(), report: again, ..shown };
+
+    let rerun = dry_run(&app, &reading, language).await?;
+    if fingerprint(&rerun) != fingerprint(&shown.report) {
+        let moved = StagedImport { at: now(), report: rerun, ..shown };
         app.with_workspace(&signed.key, |workspace| workspace.import = Some(moved));
         return redirect(language, "/share/import/difference", [("fault", "moved")], "");
     }
+
     // The import continues even if the client disconnects.
     let publisher = app.publisher.clone();
     let check = findings::options(language);
@@ -527,8 +530,9 @@ pub(super) async fn execute(app: App, Submitted { signed, fields }: Submitted) -
     let import =
         async move { publisher.import_read_with(reading, &request, UploadPolicy::Keep).await };
     let report = app.clear_unread_links(run_to_completion(import).await?);
-    let over = StagedImport { at: now(), reading: None, report, ..shown };
-    app.with_workspace(&signed.key, |workspace| workspace.import = Some(over));
+
+    let finished = StagedImport { at: now(), reading: None, report, ..shown };
+    app.with_workspace(&signed.key, |workspace| workspace.import = Some(finished));
     redirect(language, "/share/import/report", [], "")
 }
 

@@ -275,6 +275,7 @@ async fn change(app: App, Submitted { signed, fields }: Submitted) -> PageResult
     let jobs = app.jobs()?;
     let id = fields.one("id").to_owned();
     let typed = typed(&fields);
+
     let mut change = JobChange::default();
     change.is_paused = fields.one("paused").parse().ok();
     if change.is_paused.is_none() {
@@ -284,6 +285,7 @@ async fn change(app: App, Submitted { signed, fields }: Submitted) -> PageResult
         change.query = Some(query.unwrap_or_default());
         change.at = Some(at.unwrap_or_default());
     }
+
     let changed =
         run_blocking(move || Ok((jobs.change(&id, change), jobs.get(&id)?, jobs.log(&id)?)));
     match changed.await? {

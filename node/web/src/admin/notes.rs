@@ -59,6 +59,7 @@ async fn publish(app: App, signed: SignedIn, fields: Fields) -> PageResult {
     let new = new_note(&fields, language);
     let is_meant = fields.one("anyway") == "yes" || new.kind == NoteKind::Answer;
     let was_warned = fields.one("warned") == "yes";
+
     let publisher = app.publisher.clone();
     let done = run_to_completion(async move {
         let impact = publisher.publish_note(new.clone(), true).await?;
@@ -69,7 +70,8 @@ async fn publish(app: App, signed: SignedIn, fields: Fields) -> PageResult {
         }
         Ok((publisher.publish_note(new, false).await?, true))
     });
-    let (known, why) = match done.await {
+
+    let (known, rejection) = match done.await {
         Ok((report, true)) => {
             // An answer is shown below its question.
             let shown: EntityId = fields.one("answers").parse().unwrap_or(report.id);
@@ -79,8 +81,10 @@ async fn publish(app: App, signed: SignedIn, fields: Fields) -> PageResult {
         Err(error) if error.status().is_client_error() => (None, Some(error)),
         Err(error) => return Err(error.into()),
     };
-    let shown = signed
-        .show(app, move |index, ui| note_form(index, ui, &fields, known.as_ref(), why.as_ref()));
+
+    let shown = signed.show(app, move |index, ui| {
+        note_form(index, ui, &fields, known.as_ref(), rejection.as_ref())
+    });
     Ok(shown.await)
 }
 
@@ -92,26 +96,28 @@ fn new_note(fields: &Fields, language: Language) -> NewNote {
     let in_language = |name| {
         vec![Text { text: fields.one(name).to_owned(), language: Some(language.tag().to_owned()) }]
     };
-    let some = |name| Some(fields.one(name).to_owned()).filter(|text| !text.trim().is_empty());
-    let answers = some("answers");
+    let non_empty = |name| Some(fields.one(name).to_owned()).filter(|text| !text.trim().is_empty());
+
+    let answers = non_empty("answers");
     let kind = match &answers {
         Some(_) => NoteKind::Answer,
         None => kind_of(fields),
     };
     let state = state_of(fields);
-    let address = some("page").map(|address| address_meant(&address));
+    let address = non_empty("page").map(|address| address_meant(&address));
     let (page, code_repository) =
         if kind == NoteKind::Tool { (None, address) } else { (address, None) };
+
     NewNote {
         title: in_language("title"),
         text: in_language("text"),
-        about: answers.or_else(|| some("about")).into_iter().collect(),
-        creator: some("creator"),
+        about: answers.or_else(|| non_empty("about")).into_iter().collect(),
+        creator: non_empty("creator"),
         page: page.into_iter().collect(),
         code_repository,
-        cost: some("cost"),
+        cost: non_empty("cost"),
         state,
-        dataset: some("dataset").into_iter().collect(),
+        dataset: non_empty("dataset").into_iter().collect(),
         ..NewNote::new(kind)
     }
 }

@@ -118,17 +118,19 @@ fn questions(app: &App, ui: &AdminUi<'_>) -> Vec<Html> {
     let messages = messages.iter().map(|message| {
         (QUESTION, &*message.letter.title, ui.path_with(notes::PATH, [("id", &*message.id)]))
     });
+
     // While the index is unavailable, that is among the problems.
     let wanted =
         NotesRequest::newest(&[NoteKind::Question], 1).about([profile_iri(&app.index.own())]);
     let asked = app.index.notes(&wanted.unanswered()).map_or_default(|list| list.notes);
-    let asked = asked.iter().map(|one| {
+    let asked = asked.iter().map(|question| {
         (
             PUBLIC_QUESTION,
-            ui.frame.title(&one.note.title).0,
-            ui.path_with("/share/note", [("answers", &*one.id.to_string())]),
+            ui.frame.title(&question.note.title).0,
+            ui.path_with("/share/note", [("answers", &*question.id.to_string())]),
         )
     });
+
     let row = |(tag, title, href): (Words, &str, String)| {
         let title = shorten_trimmed(title, TITLE_CHARS_MAX);
         html! { li {

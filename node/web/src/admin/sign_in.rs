@@ -95,6 +95,7 @@ async fn sign_in(
     if app.sessions.check_rate_limit(Attempt::Token, place.client, now()).is_err() {
         return Ok(page_to(app, request, place, Some(Notice::too_many()), to).await);
     }
+
     let token = hash(fields.one("token"));
     let Some(holder) = app.access.holder(&token) else {
         app.sessions.record_failure(Attempt::Token, place.client, now());
@@ -102,6 +103,7 @@ async fn sign_in(
         let notice = Notice::new(StatusCode::FORBIDDEN, msg::WRONG_TOKEN, msg::WRONG_TOKEN_TEXT);
         return Ok(page_to(app, request, place, Some(notice), to).await);
     };
+
     let session = begin_session(&app, &request, place, Credential::Token(token))?;
     app.access.record_sign_in(&holder.name, &Method::POST, PATH, StatusCode::SEE_OTHER);
     Ok(with_cookie(Redirect::to(&destination(&to, language)).into_response(), &session))

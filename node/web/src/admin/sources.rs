@@ -64,6 +64,7 @@ pub(super) async fn list(app: App, signed: SignedIn) -> Response {
             });
         }
     }
+
     let done = signed.param("done");
     let fault = signed.param("fault");
     let typed = app.with_workspace(&signed.key, |workspace| workspace.typed.clone());

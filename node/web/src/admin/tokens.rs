@@ -64,6 +64,7 @@ pub(super) async fn page(app: App, signed: SignedIn) -> Response {
     let after = signed.param("after").parse().ok();
     let has_ended = signed.param("done") == "ended";
     let made = app.with_workspace(&signed.key, |workspace| workspace.made.take()).flatten();
+
     let reader = Box::new(app.clone());
     let who = signed.who.clone();
     let make = move |_: &_, ui: &AdminUi<'_>| {

@@ -230,6 +230,7 @@ pub(super) async fn restore(app: App, Submitted { signed, fields }: Submitted) -
     let id = fields.one("id").to_owned();
     let anyway = fields.one("anyway") == "yes";
     let request = RecoverRequest { dataset: None, name: None, anyway, language };
+
     let entry = id.clone();
     let outcome = run_to_completion(async move {
         match app.publisher.recover_trashed(&entry, request.clone()).await {
@@ -247,6 +248,7 @@ pub(super) async fn restore(app: App, Submitted { signed, fields }: Submitted) -
             Err(error) => Err(ApiError::from(error)),
         }
     });
+
     match outcome.await? {
         done @ ("restored" | "all-restored") => redirect(language, PATH, [("done", done)], ""),
         done => redirect(language, PATH, [("done", done), ("id", &id)], &format!("file-{id}")),

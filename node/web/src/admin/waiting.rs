@@ -347,6 +347,7 @@ impl WaitingFile {
         let original = named.or(only);
         let headers =
             if schema.columns.is_empty() { None } else { original.map(|table| &table.columns) };
+
         let stated = SourceTable::from_schema(schema).columns;
         for (place, header) in headers.into_iter().flatten().enumerate() {
             if !stated.contains(header) {
@@ -355,10 +356,13 @@ impl WaitingFile {
                 schema.columns.insert(place.min(schema.columns.len()), column);
             }
         }
+
         if is_whole {
             schema.warnings.clear();
             let mut redacted = self.schemas.iter();
-            if redacted.any(|it| it.source == schema.source && it.dialect == schema.dialect) {
+            if redacted
+                .any(|table| table.source == schema.source && table.dialect == schema.dialect)
+            {
                 schema.dialect = Dialect::default();
             }
             if let Some(original) = original {
@@ -422,11 +426,13 @@ impl WaitingFile {
             Placement::Adds(_) => with_same_columns(&self.listed(), &files),
             _ => None,
         };
+
         if let Origin::Upload { about, dataset, .. } = &mut self.origin {
             *dataset = Some(target);
             about.schema_from = schema_from;
         }
         self.placement = placement;
+
         let mut options = self.options(self.corrections.clone(), Language::English);
         options.name = self.name_among(app, target, &files);
         self.unconverted_name = None;
@@ -538,6 +544,7 @@ impl WaitingFile {
         let options = EditionOptions::new(dataset, self.name(), Submitter::Person, language);
         let is_from_job = self.job().is_some();
         let redaction = self.redaction.clone();
+
         EditionOptions {
             media_type,
             file,

@@ -222,13 +222,15 @@ impl Chart<'_> {
         let last = |series: &Series<'_>| series.values.iter().rev().copied().flatten().next();
         let ends = self.series.iter().enumerate();
         let mut ends: Vec<(usize, f64)> =
-            ends.filter_map(|(index, one)| Some((index, ticks.height(last(one)?)))).collect();
+            ends.filter_map(|(index, line)| Some((index, ticks.height(last(line)?)))).collect();
         ends.sort_by(|(_, one), (_, other)| one.total_cmp(other));
+
         let mut free = f64::NEG_INFINITY;
         for (_, height) in &mut ends {
             *height = height.max(free);
             free = *height + NAME_HEIGHT;
         }
+
         let mut free = HEIGHT;
         for (_, height) in ends.iter_mut().rev() {
             *height = height.min(free);
@@ -248,6 +250,7 @@ impl Chart<'_> {
         let highest = (0..places).map(top).fold(0.0, f64::max);
         let lowest = (0..places).filter_map(|place| value(2, place)).fold(0.0, f64::max);
         let ticks = Ticks::around(-lowest, highest, true);
+
         let drawn = (0..self.series.len()).map(|series| {
             let mut path = String::new();
             for place in 0..places {
@@ -256,13 +259,14 @@ impl Chart<'_> {
                 let to = if series == 2 { -value } else { from + value };
                 let x = WIDTH * (part(place, places) + 0.12 * part(1, places));
                 let y = ticks.height(from);
-                let wide = WIDTH * 0.76 * part(1, places);
-                let high = ticks.height(to) - y;
-                write!(path, "M{x:.0} {y:.0}v{high:.0}h{wide:.0}v{:.0}z", -high).ok();
+                let width = WIDTH * 0.76 * part(1, places);
+                let height = ticks.height(to) - y;
+                write!(path, "M{x:.0} {y:.0}v{height:.0}h{width:.0}v{:.0}z", -height).ok();
             }
             Paths { line: path, dots: String::new() }
         });
         let drawn: Vec<Paths> = drawn.collect();
+
         self.figure("columns", &ticks, &drawn, &[], &html! {}, |place| {
             part(place, places) + part(1, places) / 2.0
         })

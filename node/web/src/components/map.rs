@@ -124,11 +124,13 @@ pub(crate) fn around(frame: &Frame, geometries: &[String]) -> Option<Html> {
         degree(bounds.east),
         frame.text(msg::EAST),
     );
+
     let area =
         Area::around([(bounds.west, bounds.south), (bounds.east, bounds.north)].map(project))?;
     let view = View::fitting(area, AREA_MAP_SIZE, 40.0, AREA_ZOOM_MAX);
     let mut labels = Labels::new(view.size);
     basemap::add_names(&view, &mut labels, 8);
+
     Some(html! {
         div.map-area {
             svg.map role="img" aria-label=(text) width=(view.size.0) height=(view.size.1) {

@@ -47,6 +47,7 @@ impl Failure {
         let is_removed = matches!(cause, Some(Cause::Withdrawn { .. } | Cause::Hidden { .. }));
         let offers_search = matches!(self.error.kind, Kind::NotFound | Kind::Gone);
         let searched = withdrawn.and_then(|entry| entry.title.as_deref()).unwrap_or_default();
+
         let main = html! {
             div.wide.narrow.failure {
                 h1 { (self.text(text.title)) }

@@ -342,6 +342,7 @@ fn list_item(index: &Index, frame: &Frame, id: EntityId) -> Result<Html, IndexEr
         }
         entry => entry?,
     };
+
     let kind = if entry.record.kind() == RecordKind::Note { "note" } else { "dataset" };
     let titles = Resource::of(&entry.description).title;
     let (title, lang) = frame.title(&titles);

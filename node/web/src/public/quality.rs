@@ -219,6 +219,7 @@ fn trend(frame: &Frame, days: &[HistoryPoint], today: Day) -> Html {
     let language = frame.language;
     let trend = Trend::from_history(days, today);
     let [first, .., last] = trend.rows.as_slice() else { return html! {} };
+
     let description = chart::from_to(
         (&first.begin.long(language), decimal(language, first.state.points)),
         (&last.begin.long(language), decimal(language, last.state.points)),
@@ -232,6 +233,7 @@ fn trend(frame: &Frame, days: &[HistoryPoint], today: Day) -> Html {
         language,
         series: vec![Series { label: frame.text(QUALITY), values }],
     };
+
     html! {
         h2 { (words("Över tid", "Over time").text(language)) }
         (chart.lines())

@@ -530,12 +530,14 @@ fn excerpt(text: &str, highlighter: &mut Highlighter) -> Html {
     let first = highlighter.marks(&flat).first().map_or(0, |mark| mark.start);
     let before = flat.get(..first).unwrap_or_default();
     let lead = before.char_indices().rev().nth(LEAD_CHARS_MAX).map_or(0, |(at, _)| at);
+
     // If the match is within the first lines, the excerpt starts at the beginning.
     let begin = if before.chars().count() < EXCERPT_CHARS_MAX - LEAD_CHARS_MAX {
         0
     } else {
         before.get(lead..).and_then(|rest| rest.find(' ')).map_or(lead, |space| lead + space + 1)
     };
+
     let rest = flat.get(begin..).unwrap_or_default();
     let (shown, is_cut) = match rest.char_indices().nth(EXCERPT_CHARS_MAX) {
         None => (rest, false),
@@ -544,6 +546,7 @@ fn excerpt(text: &str, highlighter: &mut Highlighter) -> Html {
             (cut.rsplit_once(' ').map_or(cut, |(words, _)| words), true)
         }
     };
+
     html! {
         @if begin > 0 { "… " }
         (marked(shown, highlighter))

@@ -92,6 +92,7 @@ impl Layout<'_> {
         let specification = self.specification;
         let title = &specification.title;
         let description = specification.description.as_deref();
+
         let main = html! {
             div.wide.sheet.specification {
                 p.by {
@@ -113,6 +114,7 @@ impl Layout<'_> {
                 }
             }
         };
+
         let frame =
             frame.with_preview(description.unwrap_or_default(), &self.tab.path(specification));
         frame.around(&format!("{title} – {}", frame.text(self.tab.name())), &html! {}, &main)

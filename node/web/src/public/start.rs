@@ -88,6 +88,7 @@ fn heading(frame: &Frame, front: &StartPage) -> String {
     if others == 0 || !is_default {
         return name;
     }
+
     let count = frame.language.number(others);
     match (front.own > 0, others) {
         (true, 1) => format!("{name} {}", frame.text(msg::AND_ONE_OTHER)),

@@ -170,6 +170,7 @@ pub(crate) fn body(frame: &Frame, sheet: &TableView, contents: &Contents) -> Htm
         @if let Ok(listing) = &contents.listing { (cells::second_sort(frame, sheet, listing)) }
         @if let Ok(request) = sheet.request() { (super::sql::edit_link(frame, sheet, &request)) }
     };
+
     let needs_more = picture.has_failed(sheet) || contents.listing.is_err();
     let others = html! {
         (filters::form(frame, sheet, &contents.choices))
@@ -177,6 +178,7 @@ pub(crate) fn body(frame: &Frame, sheet: &TableView, contents: &Contents) -> Htm
         (actions::folded("extras", frame.text(crate::i18n::picture::MORE), needs_more, &more))
     };
     let controls = html! { (picture.actions(frame, sheet, &others)) (filters::search(frame, sheet, picture.has_places)) };
+
     html! {
         div #result {
             @if let Some(snapshots) = &sheet.snapshots { (snapshots.form(frame, sheet, &format!("{}#result", sheet.path()))) }

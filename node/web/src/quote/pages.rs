@@ -207,11 +207,13 @@ impl Quoted {
             own => own.to_owned(),
         };
         let link = frame.absolute(&with_title(link, own_title));
+
         let code = html! {
             iframe src=[link] title=(title) width="100%" height=(self.height()?) style="border:0" loading="lazy" {}
             script src=[frame.absolute("/embed.js")] async {}
         };
         let code = code.into_string();
+
         Ok(html! {
             div.field {
                 label for=(id) { (frame.text(label)) }

@@ -39,17 +39,21 @@ fn render(svg: &str) -> Option<Bytes> {
     if svg.len() > SVG_BYTES_MAX {
         return None;
     }
+
     // This runs in the node's own process, so text from files is kept away from the complex parts of
     // text shaping: Latin, Greek, Cyrillic and symbols remain.
-    let is_simple = |it: char| matches!(it, '\0'..='\u{2ff}' | '\u{370}'..='\u{482}' | '\u{1e00}'..='\u{200a}' | '\u{2010}'..='\u{2027}' | '\u{202f}'..='\u{205e}' | '\u{2070}'..='\u{20bf}' | '\u{2100}'..='\u{27bf}');
-    let svg = svg.replace(|it| !is_simple(it), "\u{fffd}");
+    let is_simple = |c: char| matches!(c, '\0'..='\u{2ff}' | '\u{370}'..='\u{482}' | '\u{1e00}'..='\u{200a}' | '\u{2010}'..='\u{2027}' | '\u{202f}'..='\u{205e}' | '\u{2070}'..='\u{20bf}' | '\u{2100}'..='\u{27bf}');
+    let svg = svg.replace(|c| !is_simple(c), "\u{fffd}");
+
     let tree = Tree::from_str(
         &svg,
         &Options::default(),
         &Resolvers { font: &*FONTS, ..Resolvers::default() },
     )
     .ok()?;
-    let size = tree.size().to_int_size().scale_by(SCALE).filter(|it| it.height() <= HEIGHT_MAX)?;
+    let size =
+        tree.size().to_int_size().scale_by(SCALE).filter(|scaled| scaled.height() <= HEIGHT_MAX)?;
+
     let mut pixels = Pixmap::new(size.width(), size.height())?;
     pixels.data_mut().fill(u8::MAX);
     resvg::render(&tree, Transform::from_scale(SCALE, SCALE), &mut pixels.as_mut());

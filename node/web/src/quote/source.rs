@@ -58,11 +58,8 @@ impl Source {
         let outline = sheet.table.outline();
         let mut source = Self::default();
         let rows = app.tables.source("", &sheet.table)?.rows;
-        source.datasets = rows
-            .editions
-            .into_iter()
-            .map(|edition| (edition.origin.publisher, edition.origin.dataset))
-            .collect();
+        let origins = rows.editions.into_iter().map(|edition| edition.origin);
+        source.datasets = origins.map(|origin| (origin.publisher, origin.dataset)).collect();
         if source.datasets.contains_key(sheet.given(PUBLISHER)) {
             source.datasets.retain(|name, _| name == sheet.given(PUBLISHER));
         }
@@ -88,17 +85,11 @@ impl Source {
                 source.heading = cut(&combined.specification.title);
                 source.citation = format!("{publishers}. {}{dated}. {page}", source.heading);
                 source.warnings = gaps(frame, combined);
-                warnings.extend(
-                    combined
-                        .warnings
-                        .iter()
-                        .filter(|warning| warning.is(WarningCode::NoLicence))
-                        .cloned(),
-                );
-                (
-                    dated,
-                    rows.licences.iter().map(|licence| licence_label(licence, language)).collect(),
-                )
+                let stated = combined.warnings.iter();
+                warnings
+                    .extend(stated.filter(|warning| warning.is(WarningCode::NoLicence)).cloned());
+                let licences = rows.licences.iter().map(|licence| licence_label(licence, language));
+                (dated, licences.collect())
             }
             Origin::Sql(_) => return Err(page_not_found()),
         };
@@ -147,21 +138,27 @@ impl Source {
         let language = frame.language;
         let view = app.index.dataset(&DatasetName::Id(shared.dataset()))?;
         let edition = &shared.edition;
-        let file =
-            view.files.iter().find(|it| it.name == shared.name).ok_or_else(page_not_found)?;
+        let file = view
+            .files
+            .iter()
+            .find(|listed| listed.name == shared.name)
+            .ok_or_else(page_not_found)?;
+
         let mut title = cut(frame.title(&view.summary.title).0);
         // The dataset's title would present one month as the whole year.
         if app.index.file_groups(&view)?.is_one_of_several(&file.name) {
             title = format!("{title} ({})", file.name);
         }
-        let table = outline
-            .title()
-            .filter(|it| *it != title && (edition.tables.len() > 1 || *it != outline.source()));
-        self.heading = table.map_or_else(|| title.clone(), |it| format!("{title}: {}", cut(it)));
+        let table = outline.title().filter(|table_title| {
+            *table_title != title && (edition.tables.len() > 1 || *table_title != outline.source())
+        });
+        self.heading = table
+            .map_or_else(|| title.clone(), |table_title| format!("{title}: {}", cut(table_title)));
+
         self.id = view.summary.id.to_string();
         self.citation = citation_text(&view, &file.name, edition.issued_at, &self.link, language);
-        let parts = edition.tables.get(index).and_then(|it| extract(frame, it));
-        self.warnings.extend(parts.map(|it| format!("{}: {it}.", frame.text(links::PART))));
+        let parts = edition.tables.get(index).and_then(|listed| extract(frame, listed));
+        self.warnings.extend(parts.map(|part| format!("{}: {part}.", frame.text(links::PART))));
         Ok(credit(frame, &view, publishers, edition.issued_at))
     }
 

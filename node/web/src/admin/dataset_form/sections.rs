@@ -27,12 +27,14 @@ pub(super) fn about(fields: &Fields<'_>, draft: &Draft) -> Html {
         |code: &str| code != "OP_DATPRO" || draft.themes.iter().any(|chosen| chosen == code);
     let themes = vocabulary::THEMES.iter().filter(|theme| is_offered(theme.code));
     let themes: Vec<_> = themes.copied().collect();
+
     let own = fields.language;
     let other = fields.language.other();
     let keywords = |language| match language {
         Language::Swedish => Line::new("keywords_sv", msg::KEYWORDS_SV, &draft.keywords_sv),
         Language::English => Line::new("keywords_en", msg::KEYWORDS_EN, &draft.keywords_en),
     };
+
     html! {
         fieldset.field aria-describedby="themes-hint" {
             legend { (fields.text(general::THEMES)) }
@@ -119,11 +121,13 @@ pub(super) fn publisher(fields: &Fields<'_>, draft: &Draft, is_new: bool, is_fix
     if is_fixed && let Some(kept) = kept {
         return fields.unchanged("publisher_name", general::PUBLISHER, kept);
     }
+
     let tag = fields.language.tag();
     let none = [("", fields.text(msg::NOT_STATED))];
-    let all = vocabulary::PUBLISHER_TYPES.iter().map(|one| (one.code, one.label(tag)));
+    let all = vocabulary::PUBLISHER_TYPES.iter().map(|kind| (kind.code, kind.label(tag)));
     let kinds: Vec<_> = none.into_iter().chain(all).collect();
     let name = Line::new("publisher_name", msg::PUBLISHER_NAME, &draft.publisher_name);
+
     html! {
         p.hint { (fields.text(if is_new { msg::ISSUER_HINT } else { msg::ISSUER_EDIT_HINT })) }
         (fields.line(Line { required: is_new, ..name.autocomplete("organization") }))

@@ -96,6 +96,7 @@ fn item(ui: &AdminUi<'_>, problem: &NodeProblem) -> Html {
     let control = control(ui, problem);
     let folded = [(&cause, &problem.cause), (&remedy, &problem.remedy)];
     let folded: Vec<_> = folded.into_iter().filter(|(shown, whole)| shown != whole).collect();
+
     html! {
         li.urgent[is_urgent] {
             div {

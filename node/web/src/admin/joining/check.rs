@@ -56,6 +56,7 @@ pub(super) async fn run(app: &App, file: &WaitingFile, specification: &Specifica
         })?;
         reports.into_iter().next().map(Arc::new).ok_or(())
     };
+
     let task = spawn(async move { slot.get_or_try_init(|| conform).await.cloned() });
     match tokio::time::timeout(WAIT_MAX, task).await {
         Ok(Ok(Ok(report))) => Check::Done(report),

@@ -37,6 +37,7 @@ impl Choices {
         let mut chosen = BTreeMap::new();
         let mut taken = BTreeSet::new();
         let mut kept = Vec::new();
+
         for (place, term) in definition.columns.iter().enumerate() {
             let before = current.column(&term.name);
             let column = fields.sent(&field(place)).map_or(before, |index| {
@@ -49,6 +50,7 @@ impl Choices {
                 None => {}
             }
         }
+
         // A new choice takes its column from the list that had it before.
         let kept = kept.into_iter().filter(|(_, column)| !taken.contains(column));
         chosen.extend(kept.map(|(term, column)| (term.name.clone(), column.to_owned())));
@@ -109,10 +111,12 @@ pub(super) fn lists(ui: &AdminUi<'_>, definition: &Definition, table: &TableSche
     let (matched, mut absent): (Vec<_>, Vec<_>) =
         terms.partition(|(_, term)| mapping.column(&term.name).is_some());
     absent.sort_by_key(|(_, term)| !term.is_required);
+
     let offered = OPTIONS_MAX / definition.columns.len().max(1);
     let lists = |terms: &[(usize, &Term)]| {
         html! { @for (place, term) in terms { (list(ui, (*place, *term), table, &mapping, offered)) } }
     };
+
     html! {
         @if table.columns.len() > offered { p.warning role="note" { (ui.text(msg::NOT_ALL_OFFERED)) } }
         @if absent.is_empty() { p.good { "✓ " (ui.text(msg::ALL_MATCHED)) } }

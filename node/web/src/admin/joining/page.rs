@@ -49,19 +49,22 @@ pub(in crate::admin) async fn show(app: App, signed: SignedIn) -> PageResult {
     let draft = signed.param("draft");
     let language = signed.language();
     let target = Chosen::from_fields(&dataset, &draft);
+
     let file = review::find(&app, &signed, target).ok_or_else(|| gone(language))?;
     if !is_mappable(&file) {
         return back(language, target);
     }
+
     let specification = app.specification(&signed.param("specification")).await?;
     let stated = stated(&app, &signed, target).await?;
     let view = MappingView {
         check: check::run(&app, &file, &specification).await,
-        is_stated: stated.iter().any(|one| one.id == specification.id),
+        is_stated: stated.iter().any(|known| known.id == specification.id),
         similar: similar_files(&app, &dataset, &file).await?.len(),
         file,
         specification,
     };
+
     let done = signed.param("done");
     let make = move |_: &_, ui: &AdminUi<'_>| {
         Ok(page(ui, Chosen::from_fields(&dataset, &draft), &view, &done))
@@ -207,6 +210,7 @@ pub(in crate::admin) async fn change(app: App, submitted: Submitted) -> PageResu
     let dataset = fields.one("dataset");
     let target = Chosen::from_fields(dataset, fields.one("draft"));
     let pairs = [target.pair(), ("specification", fields.one("specification"))];
+
     match fields.one("do") {
         "begin" => {
             let id = own_dataset(&app, dataset, language).await?;
@@ -264,13 +268,17 @@ pub(in crate::admin) async fn save(app: App, submitted: Submitted) -> PageResult
     let language = signed.language();
     let dataset = fields.one("dataset");
     let target = Chosen::Dataset(dataset);
+
     let id = own_dataset(&app, dataset, language).await?;
     let mapped = Box::pin(Mapped::read(&app, &submitted, target)).await?;
     if !mapped.file.is_shared_as_shown() {
         return back(language, target);
     }
+
     let mut others = similar_files(&app, dataset, &mapped.file).await?;
-    others.retain(|_| fields.one("similar") == "yes");
+    if fields.one("similar") != "yes" {
+        others.clear();
+    }
     let iris = Vec::from_iter(lacking_iri(&app, signed, target, &mapped.specification).await?);
     let publishing = app.clone();
     // The mapping comes first, so that the combined table never has the file without it.
@@ -279,6 +287,7 @@ pub(in crate::admin) async fn save(app: App, submitted: Submitted) -> PageResult
         publishing.publisher.join(id, iris).await
     };
     run_to_completion(work).await?;
+
     app.with_workspace(&signed.key, |workspace| workspace.end_review(dataset));
     redirect(language, files::PATH, [target.pair(), ("done", "joined")], "")
 }

@@ -58,6 +58,7 @@ pub(super) fn section(form: &Form<'_>) -> Html {
     let title = read.chart_title.as_deref().unwrap_or_default();
     let is_open = form.view.panel == Some(Panel::Chart);
     let candidates = candidates(form);
+
     html! {
         div #chart tabindex="-1" {
             h2 { (form.text(general::CHART)) }

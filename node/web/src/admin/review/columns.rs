@@ -255,6 +255,7 @@ pub(super) fn controls(form: &Form<'_>, place: usize) -> Option<Controls> {
     let label = |words| format!("{}: {name}", form.text(words));
     let unit = shortened(shown.schema.unit.as_deref().unwrap_or_default());
     let more = html! { (form.text(msg::MORE)) span.hidden { " " (name) } };
+
     Some(Controls {
         name: html! {
             input name=(field) value=(form.typed(&field, &name)) aria-label=(label(msg::NAME))

@@ -174,9 +174,12 @@ fn with_settings(file: &WaitingFile, stated: &TableSchema) -> Option<Vec<TableSc
     let index = file.schemas.iter().position(|schema| schema.source == stated.source)?;
     let before = file.editable_schema(index)?;
     let header = |column: &ColumnSchema| column.header.clone().unwrap_or(column.name.clone());
+
     let mut schema = before.clone();
     for column in &mut schema.columns {
-        if let Some(settings) = stated.columns.iter().find(|it| header(it) == header(column)) {
+        if let Some(settings) =
+            stated.columns.iter().find(|candidate| header(candidate) == header(column))
+        {
             column.clone_from(settings);
         }
     }
@@ -185,6 +188,7 @@ fn with_settings(file: &WaitingFile, stated: &TableSchema) -> Option<Vec<TableSc
     if schema == before {
         return None;
     }
+
     schema.status = Status::Confirmed;
     let mut schemas = file.with_main(file.editable_schema(0)?);
     *schemas.get_mut(index)? = schema;

@@ -185,6 +185,7 @@ fn rows(form: &Form<'_>, dialect: &Dialect) -> Html {
     let Some(table) = table else { return html! {} };
     let head = table.outline().head();
     let chosen = RowChoices::from_dialect(dialect, head);
+
     let text = |number: Option<usize>| number.map_or_default(|it| it.to_string());
     let list = |name, label, value, none: Words, prefix: Words| {
         let row = |row: &HeadRow| (row.number.to_string(), row_label(form.text(prefix), row));
@@ -192,6 +193,7 @@ fn rows(form: &Form<'_>, dialect: &Dialect) -> Html {
         let choices: Vec<_> = [none].into_iter().chain(head.iter().map(row)).collect();
         form.select(Line::new(name, label, &text(value)), &choices)
     };
+
     let last = table.last_row().unwrap_or_default();
     let last: Vec<String> = last.iter().take(LAST_ROW_CELLS).map(|cell| cut(cell)).collect();
     let footer = text(chosen.footer);
@@ -219,11 +221,13 @@ fn set_rows(schema: &mut TableSchema, read: &Dialect, table: Option<&TableFile>,
     if fields.sent("header").is_none() || chosen == before {
         return;
     }
+
     if (RowChoices { footer: before.footer, first: before.first, ..chosen }) == before {
         infer_texts_again(schema);
     } else {
         *schema = layout_only(&schema.source, schema.dialect.clone());
     }
+
     let dialect = &mut schema.dialect;
     let is_same_header = (chosen.header, chosen.header_end) == (before.header, before.header_end);
     let same = if is_same_header { read.header_rows.clone() } else { None };

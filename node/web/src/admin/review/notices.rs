@@ -92,12 +92,14 @@ pub(super) fn warnings(form: &Form<'_>) -> Html {
     let contents = &form.file.read.contents;
     let signed = form.schema().map(|schema| schema.warnings.as_slice());
     let warnings = form.table.map(|table| table.outline().warnings()).or(signed);
+
     let others =
         form.sheets.iter().enumerate().filter(|(position, _)| *position != form.view.sheet);
     let misfits = others.filter_map(|(position, sheet)| {
         let schema = form.file.schemas.get(sheet.table?).filter(|schema| is_misfit(schema))?;
         Some((position, sheet, schema))
     });
+
     html! {
         @if let Some(refusal) = contents.refusal.as_ref() && !form.file.is_unredactable() {
             (reading::no_table(frame, refusal))

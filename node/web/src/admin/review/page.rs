@@ -145,6 +145,7 @@ fn update(
         updating::job_notice(app.jobs().ok().as_ref(), file, view.summary.id, &name)
     });
     let others = index.comparable_files(view.summary.id, &file.listed())?;
+
     let above = html! {
         div.placement {
             p { strong lang=[lang] { (title) } }

@@ -168,6 +168,7 @@ pub(super) fn offer(form: &Form<'_>) -> Html {
     let choice = |action, label, hint| {
         html! { div { (form.button(action, label)) p.hint { (form.text(hint)) } } }
     };
+
     html! {
         @if form.is_editable() { div.offer #persons {
             input type="hidden" name=(HAS_OFFER) value="yes";
@@ -205,11 +206,13 @@ pub(super) fn panel(form: &Form<'_>) -> Html {
         (suffix.to_owned(), in_language(&Rule::comparison_words(comparison), form.ui.language()))
     });
     let first = names.first().map_or("", String::as_str);
+
     let effects = [
         ("mask", msg::MASK_ROWS, Some(msg::MASK_ROWS_HINT)),
         ("drop", msg::DROP_ROWS, Some(msg::DROP_ROWS_HINT)),
     ];
     let has_offer_above = has_identity_numbers(file) || file.is_unredactable();
+
     form.panel(form.text(msg::FILTER), "show", &html! {
         div.pair {
             (form.select(Line::new("column", msg::COLUMN, form.typed("column", first)), &columns))

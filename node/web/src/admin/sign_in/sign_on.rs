@@ -48,12 +48,14 @@ pub(super) async fn begin(app: App, place: ClientInfo, request: PageRequest) -> 
     if to.len() > DESTINATION_BYTES_MAX {
         to = destination("", language);
     }
+
     // An existing secret is kept, so that a sign-in in another tab stays valid.
     let name = cookie_name(&app, place);
     let known = cookie(&request.headers, &name)
         .filter(|value| value.len() == 64 && value.bytes().all(|byte| byte.is_ascii_hexdigit()));
     let browser =
         known.map_or_else(Secret::new, |value| Ok(Secret::of(value))).map_err(no_randomness)?;
+
     match provider.begin(browser.reveal(), &to, now()).await {
         Ok(url) => {
             let value = browser.reveal();

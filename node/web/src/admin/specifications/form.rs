@@ -59,6 +59,7 @@ fn own_tables(index: &Index, ui: &AdminUi<'_>) -> Result<Vec<(String, String)>, 
         Err(IndexError::NoAgency(_)) => return Ok(Vec::new()),
         found => found?.datasets,
     };
+
     let mut tables = Vec::new();
     for dataset in found {
         let title = ui.language().choose_text(&dataset.title).map_or("", |(title, _)| title);
@@ -68,6 +69,7 @@ fn own_tables(index: &Index, ui: &AdminUi<'_>) -> Result<Vec<(String, String)>, 
             tables.push((format!("{}:{}", dataset.id, file.name), label));
         }
     }
+
     tables.sort_by(|one, other| one.1.cmp(&other.1));
     Ok(tables)
 }

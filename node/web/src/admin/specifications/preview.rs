@@ -141,16 +141,21 @@ fn differences(ui: &AdminUi<'_>, old: &Specification, staged: &StagedSpecificati
         let terms = definition.columns.iter().filter(|term| is_listed(term));
         terms.map(|term| term.name.clone()).collect::<Vec<_>>()
     };
+
     let before = |term: &Term| old.definition.term(&term.name);
     let kept: Vec<String> = staged.typed_iris().map(|iri| iri_key(&address_meant(iri))).collect();
     let lost = old.iris.iter().filter(|iri| *iri != old.entity_iri());
     let lists: [(Words, Vec<String>); 4] = [
         (general::NEW_COLUMNS, names(new, &|term| before(term).is_none())),
         (msg::REMOVED_COLUMNS, names(&old.definition, &|term| new.term(&term.name).is_none())),
-        (msg::CHANGED_COLUMNS, names(new, &|term| before(term).is_some_and(|it| it != term))),
+        (
+            msg::CHANGED_COLUMNS,
+            names(new, &|term| before(term).is_some_and(|old_term| old_term != term)),
+        ),
         (msg::LOST_ADDRESSES, lost.filter(|iri| !kept.contains(&iri_key(iri))).cloned().collect()),
     ];
     let lost_aliases = alias_count(&old.definition).saturating_sub(alias_count(new));
+
     html! {
         p { (ui.text(msg::REPLACES_TEXT)) }
         @if *new == *old.definition { p { (ui.text(msg::SAME_COLUMNS)) } }
@@ -173,11 +178,13 @@ pub(super) async fn publish(app: App, Submitted { signed, fields }: Submitted) -
         Some(draft) if staged.fingerprint() == fields.one("shown") => draft,
         _ => return redirect(language, PATH, [("done", "look-again")], ""),
     };
+
     let publisher = app.publisher.clone();
     let added =
         run_to_completion(async move { publisher.add_specification(draft, language).await })
             .await?;
     app.with_workspace(&signed.key, |workspace| workspace.specification = None);
+
     let id = added.id.to_string();
     signed.about.set_target(&id);
     let done = if added.change.is_some() { "published" } else { "unchanged" };

@@ -128,6 +128,7 @@ fn tile_images(view: &View, tiles: &Tiles) -> Html {
         let index = |at: f64| whole((at * count).floor().clamp(0.0, count - 1.0));
         index(from)..=index(to)
     };
+
     let Area { least, greatest } = view.area();
     // The tiles overlap a little, or rounding would leave seams.
     let side = whole(TILE_PIXELS * (view.zoom - f64::from(level)).exp2() * UNITS) + 1;

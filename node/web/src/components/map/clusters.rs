@@ -51,6 +51,7 @@ pub(super) fn bulk(points: &[Point]) -> Option<Area> {
     if points.len() < 4 {
         return None;
     }
+
     let sample = points.iter().step_by(points.len().div_ceil(BULK_SAMPLE)).copied();
     let (mut xs, mut ys): (Vec<f64>, Vec<f64>) = sample.unzip();
     let middle = |values: &mut [f64]| {
@@ -60,6 +61,7 @@ pub(super) fn bulk(points: &[Point]) -> Option<Area> {
     };
     let (left, right) = middle(&mut xs)?;
     let (top, bottom) = middle(&mut ys)?;
+
     // The bulk grows until it meets a gap of half its size, so Sweden's sparse north is part of it.
     let reach = |area: Area| area.widened(area.side() / 2.0 + BULK_MARGIN);
     let mut bulk = reach(Area { least: (left, top), greatest: (right, bottom) });
@@ -69,6 +71,7 @@ pub(super) fn bulk(points: &[Point]) -> Option<Area> {
             break;
         }
     }
+
     let strays = points.iter().filter(|point| !bulk.contains(**point)).count();
     (1..=(points.len() / 10).max(1)).contains(&strays).then_some(bulk)
 }

@@ -236,7 +236,7 @@ impl MapData {
 
 /// Returns the view of all places, and that of their bulk.
 fn fit(spots: &[Point], shapes: &[Shape], [one, few, many]: [f64; 3]) -> Option<(View, View)> {
-    let areas = || spots.iter().copied().map(Area::at).chain(shapes.iter().map(|it| it.area));
+    let areas = || spots.iter().copied().map(Area::at).chain(shapes.iter().map(|shape| shape.area));
     let view = |bulk: Option<Area>| {
         let inside = || areas().filter(|area| bulk.is_none_or(|bulk| bulk.meets(*area)));
         let zoom_max = match inside().count() {
@@ -247,6 +247,7 @@ fn fit(spots: &[Point], shapes: &[Shape], [one, few, many]: [f64; 3]) -> Option<
         };
         Some(View::fitting(inside().reduce(Area::and)?, SIZE, MARGIN, zoom_max))
     };
+
     let whole = view(None)?;
     let centres: Vec<Point> = areas().map(Area::centre).collect();
     // Strays are left out only if that enlarges the map by two fifths.

@@ -101,12 +101,14 @@ impl Labels {
             Style::Town => return,
             Style::Region => (&[(0.0, 0.0), (0.0, -1.0), (0.0, 1.0)], 10.0),
         };
+
         let half = (width(&text, style) / 2.0, LINE_HEIGHT / 2.0);
         let area = |side: &(f64, f64)| {
             let x = at.0 + side.0 * (gap + half.0);
             let y = at.1 + side.1 * (gap + half.1);
             Area { least: (x - half.0, y - half.1), greatest: (x + half.0, y + half.1) }
         };
+
         if let Some(side) = sides.iter().find(|side| self.is_free(area(side))) {
             // Place names keep some distance, so that they spread over the map.
             self.taken.push(area(side).widened(if style == Style::Row { 0.5 } else { 3.0 }));

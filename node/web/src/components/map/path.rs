@@ -53,6 +53,7 @@ impl Path {
             )
         };
         let mut lines: Vec<_> = visible.map(in_pixels).collect();
+
         let mut tolerance = 1.0;
         thin(&mut lines, tolerance);
         let count = lines.len();
@@ -60,6 +61,7 @@ impl Path {
             tolerance *= 1.3;
             thin(&mut lines, tolerance);
         }
+
         let mut data = String::new();
         for (line, is_ring) in &lines {
             write_line(&mut data, line, *is_ring);

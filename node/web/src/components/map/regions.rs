@@ -47,11 +47,13 @@ pub(crate) fn are_municipalities<'a>(
     let count = labels.len();
     let heading = heading.to_lowercase();
     let sample: Vec<_> = labels.step_by(count.div_ceil(SAMPLE).max(1)).collect();
-    let found = sample.iter().filter(|it| municipalities::of_label(it).is_some()).count();
+    let found = sample.iter().filter(|label| municipalities::of_label(label).is_some()).count();
+
     let is_stated = heading.contains("kommun") || heading.contains("municip");
-    let has_codes = sample
-        .iter()
-        .all(|it| it.starts_with(|first: char| first.is_ascii_digit()) && it.contains(' '));
+    let has_codes = sample.iter().all(|label| {
+        label.starts_with(|first: char| first.is_ascii_digit()) && label.contains(' ')
+    });
+
     found > 1
         && if is_stated || has_codes {
             found * 2 >= sample.len()

@@ -189,8 +189,9 @@ impl Caption {
             Some(Step::Year) => Some(msg::BY_YEAR),
             _ => None,
         };
+
         let along = period
-            .map(|it| self.text(it).to_owned())
+            .map(|words| self.text(words).to_owned())
             .or_else(|| Some(format!("{} {}", self.text(msg::BY), heading(&chart.along)?)));
         let by = chart
             .by
@@ -207,12 +208,14 @@ impl Caption {
         };
         let unit = self.chart.unit.as_ref().map(|unit| format!("({})", name(unit)));
         let unit = unit.filter(|unit| !measure.contains(unit));
+
         let operation = match self.chart.operation {
             Operation::Sum => Some(self.text(msg::SUM_OF)),
             Operation::Mean => Some(self.text(msg::MEAN_OF)),
             Operation::Median => Some(self.text(msg::MEDIAN_OF)),
             _ => None,
         };
+
         let measure = name(if measure == dela_tables::UNNAMED_MEASURE {
             self.text(msg::VALUE)
         } else {

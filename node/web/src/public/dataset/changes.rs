@@ -41,6 +41,7 @@ pub(crate) fn page(frame: &Frame, view: &DatasetView, compared: &Compared) -> Ht
     let download = |edition: &Edition| {
         format!("{dataset}/file/{}?edition={}", url::segment(name), edition.file)
     };
+
     let main = html! {
         div.wide.sheet {
             p.by { a href=(frame.path(&dataset)) lang=[lang] { (title) } }

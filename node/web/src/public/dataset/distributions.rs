@@ -88,17 +88,22 @@ fn in_order<'v>(frame: &Frame, view: &'v DatasetView) -> Vec<&'v Distribution> {
 pub(super) fn code(frame: &Frame, view: &DatasetView) -> Html {
     let resource = &view.resource;
     let origins = Origins::of(view);
-    let format = resource.conforms_to.iter().map(|one| vocabulary::format(one).key);
+    let format = resource.conforms_to.iter().map(|standard| vocabulary::format(standard).key);
     let format = format.into_iter().find(|key| !key.is_empty() && key != vocabulary::OTHER);
     let of_endpoint =
         |url: &String| (url.clone(), examples(frame, url, format.as_deref().unwrap_or("API")));
-    let of_distribution = |one: &Distribution| {
-        let formats = formats(one);
+
+    let of_distribution = |entry: &Distribution| {
+        let formats = formats(entry);
         let format = formats.first().map_or("", |format| &format.key);
-        let address =
-            address(one).filter(|to| !one.download_url.is_empty() || !leads_to_page(to, format))?;
-        Some((name(frame, one), examples_of(frame, address, format, origins.of_distribution(one))))
+        let address = address(entry)
+            .filter(|link| !entry.download_url.is_empty() || !leads_to_page(link, format))?;
+        Some((
+            name(frame, entry),
+            examples_of(frame, address, format, origins.of_distribution(entry)),
+        ))
     };
+
     let distributions = in_order(frame, view).into_iter().take(SHOWN).filter_map(of_distribution);
     let all = resource.endpoint_url.iter().map(of_endpoint).chain(distributions);
     html! { @for (name, samples) in all.filter(|(_, samples)| !samples.is_empty()) { h3 { (name) } (samples) } }
@@ -150,18 +155,20 @@ fn endpoints(frame: &Frame, view: &DatasetView) -> Html {
 /// Returns a button for the dataset's landing page, if no distribution or endpoint offers the data.
 fn landing_page(frame: &Frame, view: &DatasetView) -> Option<Html> {
     let resource = &view.resource;
-    let is_taken = |one: &Distribution| {
-        let mut addresses = one.download_url.iter().chain(&one.access_url);
-        !is_metadata(one) && addresses.any(|to| url::followable(to).is_some())
+    let is_taken = |entry: &Distribution| {
+        let mut addresses = entry.download_url.iter().chain(&entry.access_url);
+        !is_metadata(entry) && addresses.any(|to| url::followable(to).is_some())
     };
     if resource.distribution.iter().any(is_taken) || !resource.endpoint_url.is_empty() {
         return None;
     }
+
     // Some publishers list a page for each language.
     let segment = format!("/{}/", frame.language.tag());
     let pages = resource.landing_page.iter().filter_map(|page| url::followable(page));
     let address = pages.min_by_key(|page| !page.contains(&segment))?;
-    let mut places = resource.distribution.iter().flat_map(|one| &one.access_url);
+
+    let mut places = resource.distribution.iter().flat_map(|entry| &entry.access_url);
     let is_table = places.any(|to| vocabulary::service(to) == Some(Service::PxWeb));
     let name = if is_table { msg::OPEN_TABLE } else { msg::OPEN_PAGE };
     Some(html! {
@@ -178,7 +185,8 @@ fn site(language: Language, view: &DatasetView, address: &str) -> String {
     let host = host(address);
     let is_here = |own: &str| domain(own) == domain(host);
     let publisher = resource.publisher.iter().find(|publisher| !publisher.name.is_empty());
-    let homepages = publisher.iter().flat_map(|one| &one.homepage);
+    let homepages = publisher.iter().flat_map(|agent| &agent.homepage);
+
     // The contact belongs to the describing agency, which may not be the publisher.
     let is_passed_on = !view.summary.publisher.is_empty();
     let contacts = resource.contact_point.iter();
@@ -186,6 +194,7 @@ fn site(language: Language, view: &DatasetView, address: &str) -> String {
         contacts.flat_map(|contact| &contact.email).filter_map(|email| email.split_once('@'));
     let is_own = homepages.map(|page| self::host(page)).any(is_here)
         || (!is_passed_on && emails.map(|(_, host)| host).any(is_here));
+
     if !is_own {
         return host.to_owned();
     }

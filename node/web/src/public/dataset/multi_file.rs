@@ -109,6 +109,7 @@ fn figures(
     let Ok(table) = OpenTable::of_files(merged.clone()) else {
         return Ok((Html::default(), merged.warnings.clone()));
     };
+
     let chart = if table.rows() <= CHARTED_ROWS_MAX { merged.default_chart()? } else { None };
     let loaded = table.is_small().then(|| table.preview()).transpose()?;
     let glance = Glance {
@@ -118,6 +119,7 @@ fn figures(
         chart,
         table: loaded.as_ref(),
     };
+
     let has_map = loaded.is_some() && table.locator()?.is_some();
     let figures = html! {
         @if let Some(latest) = table.snapshot_periods()?.last() && has_map {

@@ -22,6 +22,7 @@ pub(crate) fn beginning(text: &str, bytes_max: usize) -> Html {
         };
         parts.iter().map(size).sum()
     };
+
     let fitting = read.blocks.iter().take_while(|block| {
         let fits = bytes < bytes_max;
         bytes += match block {
@@ -31,6 +32,7 @@ pub(crate) fn beginning(text: &str, bytes_max: usize) -> Html {
         fits
     });
     let fitting = fitting.count();
+
     let is_cut = fitting < read.blocks.len();
     read.blocks.truncate(fitting);
     html! {

@@ -137,6 +137,7 @@ fn included(frame: &Frame, source: &CombinedTable, after: usize) -> Html {
         let pairs = [("lang", frame.language.tag()), ("after", &after.to_string())];
         format!("{}#included", url::with_query(&Tab::Coverage.path(&source.specification), pairs))
     };
+
     html! {
         @if !datasets.is_empty() {
             section #included {
@@ -205,17 +206,27 @@ fn findings(frame: &Frame, files: &[IncludedFile]) -> Vec<String> {
     let reports = || files.iter().map(|file| &file.report);
     let located = || reports().filter_map(|report| report.coordinates.as_ref());
     let absent = reports().map(|report| report.missing_required.len() as u64).max();
+
     let counts = [
-        (reports().map(|it| it.deviating_rows).sum(), [msg::ONE_DEVIATES, msg::DEVIATE]),
+        (reports().map(|report| report.deviating_rows).sum(), [msg::ONE_DEVIATES, msg::DEVIATE]),
         (absent.unwrap_or(0), [msg::ONE_REQUIRED_ABSENT, msg::REQUIRED_ABSENT]),
-        (files.iter().map(|it| it.duplicates).sum(), [msg::ONE_DUPLICATE, msg::SOME_DUPLICATES]),
-        (located().map(|it| it.swapped).sum(), [msg::ONE_TURNED, msg::TURNED]),
         (
-            located().map(|it| it.unsupported + it.implausible + it.missing).sum(),
+            files.iter().map(|file| file.duplicates).sum(),
+            [msg::ONE_DUPLICATE, msg::SOME_DUPLICATES],
+        ),
+        (located().map(|summary| summary.swapped).sum(), [msg::ONE_TURNED, msg::TURNED]),
+        (
+            located()
+                .map(|summary| summary.unsupported + summary.implausible + summary.missing)
+                .sum(),
             [msg::ONE_UNPLACED, msg::UNPLACED],
         ),
-        (reports().map(|it| it.warnings.len() as u64).sum(), [msg::ONE_WARNING, msg::WARNINGS]),
+        (
+            reports().map(|report| report.warnings.len() as u64).sum(),
+            [msg::ONE_WARNING, msg::WARNINGS],
+        ),
     ];
+
     let found = counts.into_iter().filter(|(count, _)| *count > 0);
     found.map(|(count, noun)| frame.counted(count, noun)).collect()
 }

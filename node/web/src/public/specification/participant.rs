@@ -179,17 +179,22 @@ fn mapping(frame: &Frame, definition: &Definition, file: &IncludedFile) -> Html 
     let mapping = &file.report.mapping;
     let required = &file.report.missing_required;
     let title = |name: &String| column_title(definition, name).to_owned();
-    let renamed = mapping.matched.iter().filter(|it| it.by != MatchedBy::Name);
-    let renamed = renamed.filter(|it| it.column != title(&it.term));
+    let renamed = mapping.matched.iter().filter(|pair| pair.by != MatchedBy::Name);
+    let renamed = renamed.filter(|pair| pair.column != title(&pair.term));
+
     let lists: [(Words, Vec<String>); 4] = [
         (msg::REQUIRED_MISSING, required.iter().map(title).collect()),
         (
             msg::OPTIONAL_MISSING,
-            mapping.absent.iter().filter(|it| !required.contains(it)).map(title).collect(),
+            mapping.absent.iter().filter(|term| !required.contains(term)).map(title).collect(),
         ),
         (msg::UNMATCHED, mapping.unmatched.clone()),
-        (msg::RENAMED, renamed.map(|it| format!("{} → {}", it.column, title(&it.term))).collect()),
+        (
+            msg::RENAMED,
+            renamed.map(|pair| format!("{} → {}", pair.column, title(&pair.term))).collect(),
+        ),
     ];
+
     html! {
         @for (name, list) in lists.iter().filter(|(_, list)| !list.is_empty()) {
             (frame.fact(*name, listed(frame, list.iter().map(String::as_str), LISTED_MAX)))

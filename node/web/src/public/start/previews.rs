@@ -306,6 +306,7 @@ impl Candidate<'_> {
         let day = Day::of(edition.issued_at);
         let file = (!is_part).then_some(("_file", name.as_str()));
         let table = url::with_query(&format!("{page}/table"), file);
+
         html! {
             h3 { a href=(frame.path(&page)) lang=[lang] { (cut(title)) } }
             p.by {

@@ -83,6 +83,7 @@ fn over<'a>(
     let values = series.first().map_or(&[][..], |series| &series.values);
     let known = trend.rows.iter().zip(values).filter_map(|(row, value)| Some((row, (*value)?)));
     let known: Vec<(&Row, f64)> = known.collect();
+
     let description = match (known.first(), known.last()) {
         (Some((first, from)), Some((last, to))) => chart::from_to(
             (&first.begin.long(language), decimal(language, *from)),
@@ -110,6 +111,7 @@ fn churn(frame: &Frame, trend: &Trend, marks: &[Mark]) -> Html {
         label: frame.text(name),
         values: trend.values(|row| count(row).map(drawn)),
     });
+
     let chart = Chart {
         id: "churn",
         title: frame.text(msg::CHART_CHURN),

@@ -56,7 +56,9 @@ impl Picture {
         let place = self.state.parameter();
         let keeps_place = view == View::Map && without != map::PARAMETER;
         let place = if keeps_place { place.as_deref() } else { None };
-        let added = [(VIEW, view.word())].into_iter().chain(place.map(|it| (map::PARAMETER, it)));
+        let added =
+            [(VIEW, view.word())].into_iter().chain(place.map(|value| (map::PARAMETER, value)));
+
         Some(sheet.link_to(
             &format!("{}/{form}", sheet.quote_path()?),
             frame,

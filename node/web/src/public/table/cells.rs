@@ -127,11 +127,13 @@ pub(super) fn second_sort(frame: &Frame, sheet: &TableView, listing: &Listing) -
     let others = listing.fields.iter().filter(|field| field.key() != first);
     let others = others.map(|field| (field.key().to_owned(), column_name(sheet, field)));
     let keys: Vec<_> = [option("", groups::NOTHING_MORE)].into_iter().chain(others).collect();
+
     let second = listing.request.then_sort.first();
-    let chosen = second.and_then(|(key, _)| keys.iter().find(|(one, _)| one == key));
+    let chosen = second.and_then(|(key, _)| keys.iter().find(|(offered, _)| offered == key));
     let orders = [option("", words::ASCENDING), option("desc", words::DESCENDING)];
     let order = orders.get(usize::from(second.is_some_and(|(_, descends)| *descends)));
     let kept = sheet.non_empty_pairs().chain(sheet.chart.pairs());
+
     html! {
         details.change open[second.is_some()] {
             summary { (frame.text(groups::THEN_SORT)) }
@@ -194,6 +196,7 @@ fn heading(frame: &Frame, sheet: &TableView, listing: &Listing, field: &Field) -
     let descends = listing.descends(field);
     let will_descend = descends.map_or(field.aggregate().is_some(), |descends| !descends);
     let sort = (if will_descend { "_sort_desc" } else { "_sort" }, field.key());
+
     // A chart that the reader has picked follows the sorted column too.
     let is_drawn = field.role() == Role::Measure
         && !listing.request.is_grouped()
@@ -201,10 +204,13 @@ fn heading(frame: &Frame, sheet: &TableView, listing: &Listing, field: &Field) -
     let added = [sort].into_iter().chain(is_drawn.then_some(("_measure", field.key())));
     let link =
         sheet.link(frame, |name, _| !(is_sort(name) || is_drawn && name == "_measure"), added);
+
     let period =
-        aggregate::group_of(&sheet.table, &listing.request, field).and_then(|it| it.period);
+        aggregate::group_of(&sheet.table, &listing.request, field).and_then(|group| group.period);
     let name = column_name(sheet, field);
-    let note = period.map(|it| frame.text(aggregate::period_name(it))).or(field.column().unit());
+    let note =
+        period.map(|length| frame.text(aggregate::period_name(length))).or(field.column().unit());
+
     let link = html! {
         // The browser scrolls a wide table sideways to the heading with this id.
         a id=[descends.map(|_| "sorted")] href={ (link) "#sorted" } {
@@ -214,6 +220,7 @@ fn heading(frame: &Frame, sheet: &TableView, listing: &Listing, field: &Field) -
             }
         }
     };
+
     let flow = Flow::of_kind(kind_name(field.column().kind()));
     Column::new(link, flow).with_note(note).sorted(descends)
 }

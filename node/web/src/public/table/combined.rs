@@ -146,8 +146,11 @@ impl Origin {
             end += file.report.rows;
             place < end
         });
+
         let marks = format!("; {};", cell(columns::DEVIATIONS));
-        let is_marked = |it: &&Deviation| marks.contains(&format!("; {}: {};", it.column, it.code));
+        let is_marked = |deviation: &&Deviation| {
+            marks.contains(&format!("; {}: {};", deviation.column, deviation.code))
+        };
         let reported = file.into_iter().flat_map(|file| &file.report.deviations);
         Self {
             file: file.cloned(),

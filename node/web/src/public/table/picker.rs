@@ -34,34 +34,37 @@ impl Picker {
         keys: impl Iterator<Item = &'a str>,
         chart: Option<&Chart>,
     ) -> Result<Option<Self>, QueryError> {
-        let has_names = |it: &&Field| {
-            (it.role() == Role::Category || it.column().kind() == Kind::Text)
-                && (2..=VALUES_MAX).contains(&it.distinct())
+        let has_names = |field: &&Field| {
+            (field.role() == Role::Category || field.column().kind() == Kind::Text)
+                && (2..=VALUES_MAX).contains(&field.distinct())
         };
         let found = keys.filter_map(|key| sheet.table.field(key)).find(has_names);
         let Some(field) = found else { return Ok(None) };
         if sheet.quote_path().is_none() {
             return Ok(None);
         }
+
         let mut values = sheet.table.values(field.key(), VALUES_MAX)?;
-        values.retain(|it| !it.trim().is_empty());
+        values.retain(|value| !value.trim().is_empty());
         let fits = values.iter().map(String::len).sum::<usize>() <= BYTES_MAX;
         let (has_lines, chart) =
-            chart.map_or_default(|it| (it.step.is_some(), parameters(sheet, it, field)));
+            chart.map_or_default(|drawn| (drawn.step.is_some(), parameters(sheet, drawn, field)));
         Ok(fits.then(|| Self { field: field.clone(), values, chart, has_lines }))
     }
 
     pub(super) fn form(&self, frame: &Frame, sheet: &TableView) -> Html {
-        let one = equal_to(&self.field);
-        let several = format!("{}__in", self.field.key());
-        let list = sheet.given(&several);
+        let equal_key = equal_to(&self.field);
+        let list_key = format!("{}__in", self.field.key());
+        let list = sheet.given(&list_key);
         let chosen: Vec<&str> = list
             .split(if list.contains(BETWEEN) { BETWEEN } else { ',' })
-            .chain([sheet.given(&one)])
+            .chain([sheet.given(&equal_key)])
             .collect();
+
         let kept = sheet.non_empty_pairs().chain(sheet.chart.pairs()).filter(|(name, _)| {
-            *name != one && *name != several && self.chart.iter().all(|it| it.0 != *name)
+            *name != equal_key && *name != list_key && self.chart.iter().all(|it| it.0 != *name)
         });
+
         html! {
             details.picker name="actions" {
                 summary { (frame.text(msg::SELECT)) " " (sheet.title(&self.field)) }
@@ -88,6 +91,7 @@ fn parameters(sheet: &TableView, chart: &Chart, picked: &Field) -> Vec<(String, 
         Operation::Median => Some("median"),
         _ => None,
     };
+
     let choices = [
         ("_along", Some(&*chart.along)),
         ("_measure", chart.measure.as_deref().or(Some("-"))),
@@ -96,19 +100,17 @@ fn parameters(sheet: &TableView, chart: &Chart, picked: &Field) -> Vec<(String, 
     ];
     let choices =
         choices.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?.to_owned())));
+
     // Totals and latest periods are found again, but the publisher's values are not.
     let dela_tables::schema::ChartChoice::Chosen(spec) = &sheet.table.schema().chart else {
         return choices.collect();
     };
+
     let fixed =
         chart.only.iter().filter(|(key, _)| key != picked.key() && spec.only.contains_key(key));
-    choices
-        .chain(
-            fixed.filter_map(|(key, value)| {
-                Some((equal_to(sheet.table.field(key)?), value.clone()))
-            }),
-        )
-        .collect()
+    let fixed =
+        fixed.filter_map(|(key, value)| Some((equal_to(sheet.table.field(key)?), value.clone())));
+    choices.chain(fixed).collect()
 }
 
 /// A submitted list.

@@ -330,16 +330,19 @@ impl Picture {
         let wish = sheet.chart.wish();
         let measure = sheet.table.field(name).filter(|field| field.role() == Role::Measure);
         let Some(key) =
-            measure.map(Field::key).filter(|key| wish.measure.is_none_or(|it| it == *key))
+            measure.map(Field::key).filter(|key| wish.measure.is_none_or(|wished| wished == *key))
         else {
             return Ok(());
         };
+
         let shown = self.chart.as_ref();
-        if shown.is_some_and(|it| {
-            it.measure.as_deref() == Some(key) && (it.step.is_some() || *descends)
-        }) {
+        let is_already_drawn = shown.is_some_and(|chart| {
+            chart.measure.as_deref() == Some(key) && (chart.step.is_some() || *descends)
+        });
+        if is_already_drawn {
             return Ok(());
         }
+
         let bars = shown.filter(|chart| chart.step.is_none()).map(|chart| chart.along.as_str());
         let ranking = Wish { measure: Some(key), along: wish.along.or(bars), ..wish };
         if let Some(chart) = sheet.table.sorted_chart(rows, &ranking, *descends)? {

@@ -359,6 +359,7 @@ impl TableView {
         let kept =
             self.non_empty_pairs().chain(self.chart.pairs().filter(|(name, _)| is_own(name)));
         let kept = kept.filter(|(name, value)| *name != "_after" && is_kept(name, value));
+
         let identity = self.identity();
         let mut pairs = vec![("lang", frame.language.tag())];
         pairs.extend(identity.iter().map(|(name, value)| (name.as_str(), value.as_str())));

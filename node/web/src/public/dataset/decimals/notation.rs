@@ -51,25 +51,28 @@ pub(crate) fn localised(language: Language, number: &str, groups_thousands: bool
 impl<'a> Number<'a> {
     /// Returns `None` if the text is not one number with this decimal mark.
     pub(super) fn parse(text: &'a str, mark: char) -> Option<Self> {
-        let is_numeric = |it: char| it.is_ascii_digit() || it == '.' || it == ',';
+        let is_numeric = |c: char| c.is_ascii_digit() || c == '.' || c == ',';
         let text = text.trim();
         let (prefix, rest) = text.split_at_checked(text.find(is_numeric)?)?;
-        let run = rest.split(|it| !is_numeric(it) && !GROUP_MARKS.contains(&it)).next()?;
-        let end = run.rfind(|it: char| it.is_ascii_digit())? + 1;
+        let run = rest.split(|c| !is_numeric(c) && !GROUP_MARKS.contains(&c)).next()?;
+        let end = run.rfind(|c: char| c.is_ascii_digit())? + 1;
         let (number, suffix) = rest.split_at_checked(end)?;
+
         let (whole, decimals) =
             number.split_once(mark).map_or((number, None), |(a, b)| (a, Some(b)));
-        let groups: Vec<&str> = whole.split(|it: char| !it.is_ascii_digit()).collect();
+        let groups: Vec<&str> = whole.split(|c: char| !c.is_ascii_digit()).collect();
         let (first, others) = groups.split_first()?;
         let is_grouped = !others.is_empty();
         let has_thousands = (1..=3).contains(&first.len())
             && !first.starts_with('0')
             && others.iter().all(|group| group.len() == 3);
+
         // A bound such as `<5` is not a value, and a date or a range has several numbers.
-        let is_one = !prefix.contains(['<', '>', '≤', '≥'])
+        let is_single_value = !prefix.contains(['<', '>', '≤', '≥'])
             && !suffix.starts_with([':', '/'])
-            && !suffix.strip_prefix(MINUS_SIGNS).is_some_and(|it| it.starts_with(is_numeric));
-        let is_valid = is_one && (!is_grouped || has_thousands) && decimals.is_none_or(is_digits);
+            && !suffix.strip_prefix(MINUS_SIGNS).is_some_and(|after| after.starts_with(is_numeric));
+        let is_valid =
+            is_single_value && (!is_grouped || has_thousands) && decimals.is_none_or(is_digits);
         is_valid.then(|| Self {
             prefix,
             whole: groups.concat(),
