@@ -60,7 +60,7 @@ impl Reader<'_> {
     fn refill(&mut self, (values, bytes): (u32, u32)) -> io::Result<bool> {
         let count = self.buffer.len();
         if self.next >= count.div_ceil(2) && self.first + count < self.cells.len() {
-            self.first = self.first + self.next;
+            self.first += self.next;
             self.next = 0;
             self.buffer = self.cells.run(self.first..self.first.saturating_add(values), bytes);
             if self.buffer.ends.is_empty() {

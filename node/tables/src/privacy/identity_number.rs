@@ -265,7 +265,7 @@ impl Written {
         if spelling == Spelling::Twelve && value % 100 == 1 {
             let is_vat = ends_with_country(before);
             if is_vat || !has_century(value) {
-                value = value / 100;
+                value /= 100;
                 count = 10;
                 spelling = if is_vat && !is_ambiguous { Spelling::Distinctive } else { spelling };
                 is_ambiguous = spelling != Spelling::Distinctive;

@@ -72,7 +72,7 @@ impl Lines {
 
             start = next;
             if is_line_end {
-                row = row + 1;
+                row += 1;
                 index = 0;
                 is_quoted = false;
             } else {

@@ -38,8 +38,8 @@ impl ResultBuilder {
 
     /// Adds the next cell of a column. Numbers have a decimal point, and `NULL` is empty.
     pub fn add(&mut self, column: usize, text: &str) -> Result<(), SqlError> {
-        self.cells = self.cells + 1;
-        self.bytes = self.bytes + text.len();
+        self.cells += 1;
+        self.bytes += text.len();
         if self.cells > CELLS_MAX || self.bytes > TEXT_BYTES_MAX {
             let size = TEXT_BYTES_MAX >> 20;
             return Err(SqlError::new(

@@ -280,7 +280,7 @@ fn sum_row(codes: &Codes, amounts: &[Amount]) -> Option<u32> {
             let mut count: usize = 0;
             for amount in codes.iter().filter_map(|code| amounts.get(code as usize)) {
                 all = all.wrapping_add(*amount);
-                count = count + usize::from(*amount != 0);
+                count += usize::from(*amount != 0);
             }
             let size = own.unsigned_abs();
             let error = all.wrapping_sub(*own).abs_diff(*own);

@@ -201,7 +201,7 @@ impl<'t> Scan<'t> {
                     break;
                 }
                 end = end.max(range.end);
-                count = count + 1;
+                count += 1;
             }
             let bytes = self.read(base + start..base + end, &mut buffer);
             let within = |at: u64| usize::try_from(at.checked_sub(start)?).ok();
@@ -331,7 +331,7 @@ impl<'s> Cells<'s> {
             for end in ends {
                 longest = longest.max(end - start);
                 start = end;
-                first = first + 1;
+                first += 1;
             }
         }
     }

@@ -131,7 +131,7 @@ impl<'t, 'p> Selection<'t, 'p> {
                 && !planner
                     .detector
                     .as_ref()
-                    .is_some_and(|other| other.finds_any(by.cells, &self.rows))
+                    .is_some_and(|detector| detector.finds_any(by.cells, &self.rows))
         };
         let joins_others = planner.how == How::Count
             || (planner.how == How::Sum && self.by.is_some_and(is_addable));

@@ -65,7 +65,7 @@ impl FloatSum {
         let (large, small) =
             if self.sum.abs() >= term.abs() { (self.sum, term) } else { (term, self.sum) };
         self.sum = sum;
-        self.error = self.error + (large - sum + small);
+        self.error += large - sum + small;
     }
 
     fn value(self) -> f64 {

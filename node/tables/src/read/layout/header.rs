@@ -313,7 +313,7 @@ fn last_header_row(rows: &[Row<'_>], first: usize) -> (usize, bool) {
         if !next.has_only_names(&profile) || !(is_needed || is_likely) {
             break;
         }
-        last = last + 1;
+        last += 1;
         is_plain = is_plain && is_needed;
     }
     (last, is_plain)

@@ -225,7 +225,7 @@ impl<'a> StringReader<'a> {
             if !rest.is_empty() {
                 return Some(rest);
             }
-            self.piece = self.piece + 1;
+            self.piece += 1;
             self.at = 0;
         }
     }

@@ -132,7 +132,7 @@ pub(super) fn write<W: Write + Send>(
 
     for (number, page) in pages.iter().enumerate() {
         let (mut bytes, codes) = page.levels()?;
-        rows = rows + page.rows;
+        rows += page.rows;
         nulls = nulls + page.rows - codes.len();
         let indexed =
             dictionary.as_ref().and_then(|(values, all)| Some((values, all.get(number)?)));
