@@ -362,8 +362,7 @@ async fn a_dataset_is_filled_in_previewed_published_and_found() {
     assert!(preview.contains("av 405 poäng"), "{preview}");
     assert!(!preview.contains("Måste rättas"), "{preview}");
 
-    let (_, rest) = preview.split_once("name=\"draft\" value=\"").unwrap();
-    let draft = rest.split('"').next().unwrap().to_owned();
+    let draft = hidden_field(&preview, "draft");
     let found: SearchPage = get(&node, "/api/v1/datasets?q=cyklar").await.json();
     assert_eq!(found.total, 0, "a preview publishes nothing");
 
@@ -432,12 +431,8 @@ async fn a_dataset_from_elsewhere_is_changed_without_losing_anything() {
     let page = browser.get(&format!("/share/dataset?of={id}&lang=sv")).await.text();
     assert!(page.contains("value=\"Badplatser &lt;/script&gt;"), "{page}");
 
-    let value = |name: &str| {
-        let (_, rest) = page.split_once(&format!("name=\"{name}\" value=\"")).unwrap();
-        rest.split('"').next().unwrap().to_owned()
-    };
-    let of = value("of");
-    let record = value("record");
+    let of = hidden_field(&page, "of");
+    let record = hidden_field(&page, "record");
     let fields = [
         ("of", of.as_str()),
         ("record", record.as_str()),
@@ -449,8 +444,7 @@ async fn a_dataset_from_elsewhere_is_changed_without_losing_anything() {
 
     let sent = browser.post("/share/dataset?lang=sv", &fields).await;
     let preview = browser.follow(&sent).await.text();
-    let (_, rest) = preview.split_once("name=\"draft\" value=\"").unwrap();
-    let draft = rest.split('"').next().unwrap().to_owned();
+    let draft = hidden_field(&preview, "draft");
     let done = browser.post("/share/dataset/publish", &[("draft", &draft)]).await;
     assert_eq!(done.status, StatusCode::SEE_OTHER, "{}", done.text());
 
@@ -594,8 +588,7 @@ async fn the_form_writes_the_language_of_its_page_and_proposes_the_licence_used_
     let standard = preview.find("#conforms_to");
     assert!(format.is_some() && format < standard, "{preview}");
 
-    let (_, rest) = preview.split_once("name=\"draft\" value=\"").unwrap();
-    let draft = rest.split('"').next().unwrap().to_owned();
+    let draft = hidden_field(&preview, "draft");
     browser.post("/share/dataset/publish", &[("draft", &draft)]).await;
     let id = id_of(&node, "bicycles").await;
     let turtle = get(&node, &format!("/dataset/{id}.ttl")).await.text();

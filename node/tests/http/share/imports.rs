@@ -5,6 +5,7 @@ use dela_protocol::api::SearchPage;
 
 use super::Browser;
 use crate::http::fixture::{OWN, empty_node, node};
+use crate::http::harvest::dataset;
 use crate::http::site::Site;
 use crate::http::{get, id_of, write};
 
@@ -39,11 +40,6 @@ async fn a_shrinking_catalogue_needs_confirmation_and_a_changed_one_is_previewed
     let node = empty_node();
     let browser = Browser::sign_in(&node).await;
     let secret = browser.secret().await;
-    let dataset = |n: u32| {
-        format!(
-            "<urn:x:{n}> a <http://www.w3.org/ns/dcat#Dataset> ; <http://purl.org/dc/terms/title> \"Nummer {n}\"@sv .\n"
-        )
-    };
 
     let many: String = (0..10).map(dataset).collect();
     browser.follow(&browser.upload(&secret, "m.ttl", &many).await).await;
@@ -118,12 +114,6 @@ async fn sources_are_managed_on_the_page() {
 async fn a_url_is_compared_and_a_source_is_harvested_and_its_shrinking_confirmed() {
     let node = empty_node();
     let site = Site::start();
-    let dataset = |n: u32| {
-        format!(
-            "<urn:x:{n}> a <http://www.w3.org/ns/dcat#Dataset> ; \
-             <http://purl.org/dc/terms/title> \"Nummer {n}\"@sv .\n"
-        )
-    };
     let serve =
         |count| site.serve("/dcat", "text/turtle", (0..count).map(dataset).collect::<String>());
     serve(10);
@@ -173,12 +163,6 @@ async fn a_source_is_removed_with_the_datasets_that_no_other_source_has() {
     let node = empty_node();
     let site = Site::start();
     let browser = Browser::sign_in(&node).await;
-    let dataset = |number: u32| {
-        format!(
-            "<urn:x:{number}> a <http://www.w3.org/ns/dcat#Dataset> ; \
-             <http://purl.org/dc/terms/title> \"Nummer {number}\"@sv .\n"
-        )
-    };
     for (path, numbers) in [("/a", [1, 2]), ("/b", [2, 3])] {
         site.serve(path, "text/turtle", numbers.map(dataset).concat());
         let address = site.address(path);
