@@ -86,6 +86,7 @@ impl DriverStatus {
         if self.is_held_for_twin() {
             return Some(HELD_FOR_TWIN.to_owned());
         }
+
         let recovery = self.recovery?;
         Some(match recovery.state {
             GateState::Open => return None,

@@ -17,7 +17,7 @@ use dela_store::StoreError;
 use super::Driver;
 
 /// How long the records are still requested. Every connected peer is tried several times by then.
-const REQUEST_TIMEOUT: Duration = Duration::from_secs(20);
+const STALL_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The most records that an erasure drops for one dataset: its list, and the schemas of each file.
 const DROPPED_PER_DATASET_MAX: u64 = 1 + DATASET_FILES_MAX as u64;
@@ -29,8 +29,7 @@ impl Driver {
             self.recovery_stalled_since = None;
             return Ok(());
         };
-        if self.recovery_stalled_since.get_or_insert_with(Instant::now).elapsed() < REQUEST_TIMEOUT
-        {
+        if self.recovery_stalled_since.get_or_insert_with(Instant::now).elapsed() < STALL_TIMEOUT {
             return Ok(());
         }
         self.recovery_stalled_since = None;

@@ -181,6 +181,7 @@ impl StartupPublication {
                 withdrawals.push(Statement::withdraw(&statement.iri, ""));
             }
         }
+
         if withdrawals.is_empty() {
             return Ok(Vec::new());
         }

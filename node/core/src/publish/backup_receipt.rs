@@ -89,6 +89,7 @@ impl BackupReceipt {
         let federation = home.map(|home| home.federation.id());
         let key = agency.current().key.to_string();
         let before = Self::read(folder);
+
         let mut receipt = Self {
             made_at,
             key,
@@ -98,6 +99,7 @@ impl BackupReceipt {
             kept: Vec::new(),
             ahead: Vec::new(),
         };
+
         if let Some(before) = before {
             let times = [before.made_at].into_iter().chain(before.earlier);
             receipt.earlier = times.take(EARLIER_MAX).collect();

@@ -85,6 +85,7 @@ pub async fn add_job(
             (None, Some(known)) => known,
             (None, None) => editor.add_unnamed_table()?,
         };
+
         editor.add_pattern(table, &pattern)?;
         editor.change_periods(table, &change)
     })
@@ -102,14 +103,14 @@ pub async fn table_of_job(
         let files = this.own_files.signed(&dataset)?;
         let key = DatasetKey { agency: this.index.own(), dataset };
         let groups = this.index.groups_among(key, &files)?;
+
         let has_job_files = |table: &&StatedTable| {
             let matching = Pattern::new(&pattern).ok();
-            let mut own = files
-                .iter()
-                .map(|file| &file.name)
-                .filter(|name| matching.as_ref().is_some_and(|it| it.matches_with(name, MATCHING)));
+            let mut own = files.iter().map(|file| &file.name).filter(|name| {
+                matching.as_ref().is_some_and(|glob| glob.matches_with(name, MATCHING))
+            });
             table.patterns.contains(&pattern)
-                || own.any(|name| groups.table(&table.name).is_some_and(|it| it.has(name)))
+                || own.any(|name| groups.table(&table.name).is_some_and(|group| group.has(name)))
         };
         Ok(groups.grouping().tables.iter().find(has_job_files).map(|table| table.name.clone()))
     };
@@ -128,6 +129,7 @@ async fn sign(
     let locked = publisher.lock_for_publishing().await?;
     locked.refuse_restricted(None, dataset).await?;
     let editions = locked.editions(dataset).await?;
+
     let planned = locked.blocking(move |publisher| {
         let mut editor = Editor::new(&publisher.review, &editions)?;
         edit(&mut editor)?;
@@ -451,6 +453,7 @@ impl<'a> Editor<'a> {
             (None, [only]) => self.index_of(only),
             (None, _) => None,
         };
+
         found.ok_or_else(|| match names.join(", ") {
             names if names.is_empty() => {
                 refused("the dataset has no multi-file table", "add files to one first")
@@ -474,6 +477,7 @@ impl<'a> Editor<'a> {
             };
             patterns.remove(index);
         }
+
         for entry in &change.add {
             self.add(table, entry)?;
         }
@@ -580,16 +584,10 @@ impl<'a> Editor<'a> {
             let Some(edition) = file.newest() else { continue };
             let schema =
                 edition_schema(index, named, &file.name, &edition.file)?.unwrap_or_default();
-            names.extend(
-                schema.tables.into_iter().flat_map(|table| table.columns).map(|column| column.name),
-            );
-            names.extend(
-                edition
-                    .tables
-                    .iter()
-                    .flat_map(|table| &table.columns)
-                    .map(|column| column.name.clone()),
-            );
+            let in_schemas = schema.tables.into_iter().flat_map(|table| table.columns);
+            names.extend(in_schemas.map(|column| column.name));
+            let in_outlines = edition.tables.iter().flat_map(|table| &table.columns);
+            names.extend(in_outlines.map(|column| column.name.clone()));
         }
         Ok(names)
     }

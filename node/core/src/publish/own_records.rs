@@ -51,10 +51,12 @@ pub fn export(
     let head = || reader.catalogue(&own).and_then(|catalogue| catalogue.head.clone());
     let had_peers = reader.catalogues().iter().any(|catalogue| catalogue.id() != own);
     let label = serde_json::to_vec(&BackupMetadata { federation: Some(federation), had_peers })?;
+
     for _ in 0..EXPORT_TRIES_MAX {
         // Bytes of an earlier try may remain after the last frame, where they are never read.
         out.rewind()?;
         write_frame(&mut out, format::LABEL, &label)?;
+
         let before = head();
         if let Some(head) = &before {
             write_frame(&mut out, format::HEAD, head.bytes())?;
@@ -157,6 +159,7 @@ impl BackupRecords {
         if self.label.federation != earlier.label.federation {
             return 0;
         }
+
         let floor = self.head.as_ref().map_or(0, |head| head.commitment().floor);
         let positions: BTreeMap<_, _> =
             self.records.iter().map(|record| (record.entity(), record.position())).collect();
@@ -165,6 +168,7 @@ impl BackupRecords {
             // Files without a list are in the trash, and old withdrawals are pruned.
             None => record.kind() != RecordKind::Editions && record.position().seq > floor,
         };
+
         let kinds = [RecordKind::Dataset, RecordKind::Note, RecordKind::Editions];
         earlier
             .records
@@ -243,8 +247,8 @@ impl Restored {
     /// Loads the records into the store unchanged, if they are whole and valid here and the
     /// store has nothing of the agency. Otherwise `statements` signs them again.
     pub fn load(&self, store: &mut SledStore) -> Result<(), StoreError> {
-        let held = store.reader().catalogue(&self.agency.id());
-        let is_empty = held.is_none_or(|catalogue| {
+        let stored = store.reader().catalogue(&self.agency.id());
+        let is_empty = stored.is_none_or(|catalogue| {
             catalogue.cursor == Position::START && catalogue.claimed.is_none()
         });
         let is_valid = |head: &&Head| head.key_index() == self.agency.key_index();
@@ -254,12 +258,14 @@ impl Restored {
         if !(is_empty && self.is_signed_here() && catalogue.fulfils(head)) {
             return Ok(());
         }
+
         // Positions after the head may have been used since the backup, so a new epoch begins.
         let mark = store.high_water()?;
         let used = mark.reserved.max(head.position());
         let epoch = used.epoch.saturating_add(1);
         let seq = used.seq.saturating_add(EPOCH_GAP);
         store.set_high_water(HighWater { reserved: Position { epoch, seq }, ..mark })?;
+
         catalogue.advance(head.position(), true);
         catalogue.head = Some(head.clone());
         let put =

@@ -51,6 +51,7 @@ impl Publisher {
         let Some(record) = record.filter(|record| dataset_kind(record.kind()).is_some()) else {
             return Ok(Vec::new());
         };
+
         let files = self.index.public_files(&record.agency(), id)?;
         let mut versions = vec![dataset_version(&record.id(), &files)];
         let own_version = match file {

@@ -211,6 +211,7 @@ impl Publisher {
             Some(file) => Some(self.plan_read(None, file, options.language).await?),
             None => None,
         };
+
         let options = WriteOptions { check: options, strict, ..WriteOptions::default() };
         let written = self.write_entry(EntryChange::Fields(fields), options, plan);
         Ok(Box::pin(written).await?.report.base)

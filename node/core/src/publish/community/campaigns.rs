@@ -33,6 +33,7 @@ impl Publisher {
             summary.specification = specification.to_string();
             Ok((statement, summary))
         });
+
         let (statement, summary) = prepared.await?;
         locked.send(vec![statement]).await?;
         Ok(summary)

@@ -200,6 +200,7 @@ impl Inbox {
             atomic_file::replace_private(&key_file, &key)?;
             key
         };
+
         let mut letters = BTreeMap::new();
         for entry in fs::read_dir(&folder)? {
             let path = entry?.path();
@@ -207,6 +208,7 @@ impl Inbox {
                 letters.extend(FILE.load(&path).map(|letter| (letter.id.clone(), letter)));
             }
         }
+
         let forms_shown = AtomicU64::new(0);
         let letters = Mutex::new(letters);
         let clock = SteadyClock::of(atomic_file::folder_of(&folder));
@@ -321,15 +323,24 @@ impl Inbox {
         if !matches!(&outcome, Outcome::PassedOver(answer) if !answer.is_empty()) {
             text.clear();
         }
-        let (creator, page) = Default::default();
+
         let settled = Received {
             id: id.to_owned(),
             at: self.inner.clock.bounds(now).latest,
-            letter: Submission { kind, title, text, creator, page, about, language },
+            letter: Submission {
+                kind,
+                title,
+                text,
+                creator: String::new(),
+                page: String::new(),
+                about,
+                language,
+            },
             earlier_answer,
             outcome: Some(outcome),
             from: Origin::default(),
         };
+
         self.write(&settled)?;
         *received = settled;
         Ok(())
@@ -383,20 +394,22 @@ impl Inbox {
         now: Timestamp,
     ) -> io::Result<()> {
         let time = self.inner.clock.bounds(now);
-        let is_old = |one: &&Received| {
-            let kept = if one.outcome.is_none() { PENDING_KEPT_FOR } else { HANDLED_KEPT_FOR };
-            time.earliest.since(one.at) > kept
+        let is_old = |letter: &&Received| {
+            let kept = if letter.outcome.is_none() { PENDING_KEPT_FOR } else { HANDLED_KEPT_FOR };
+            time.earliest.since(letter.at) > kept
         };
         let mut old: BTreeSet<_> =
-            letters.values().filter(is_old).map(|one| one.id.clone()).collect();
+            letters.values().filter(is_old).map(|letter| letter.id.clone()).collect();
+
         let mut answered: Vec<_> = letters
             .values()
-            .filter(|one| one.outcome.is_some())
-            .map(|one| (one.at, &one.id))
+            .filter(|letter| letter.outcome.is_some())
+            .map(|letter| (letter.at, &letter.id))
             .collect();
         answered.sort_unstable();
         let too_many = answered.len().saturating_sub(HANDLED_MAX);
         old.extend(answered.iter().take(too_many).map(|(_, id)| (*id).clone()));
+
         // One file that cannot be deleted must not keep the others.
         let results: Vec<_> = old.iter().map(|id| self.remove(letters, id)).collect();
         results.into_iter().collect()

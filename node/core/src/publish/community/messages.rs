@@ -99,6 +99,7 @@ impl PublicMessage {
         };
         let (report, description) = plan_note(note, index)?;
         let mut statements = vec![Statement::describe(RecordKind::Note, &description)];
+
         if self.letter.kind != NoteKind::Use && (!self.answer.is_empty() || self.state.is_some()) {
             let answer = NewNote {
                 text: self.in_language(&self.answer),
@@ -138,6 +139,7 @@ impl Publisher {
         if !message.is_confirmed && !message.personal_data().is_empty() {
             return Ok(None);
         }
+
         let locked = self.lock_for_publishing().await?;
         let found = inbox.find(&id);
         let is_handled =
@@ -147,6 +149,7 @@ impl Publisher {
                 refused("the message has already been handled", "open the inbox again").into()
             );
         }
+
         let (note, statements) = self.blocking(move |this| Ok(message.statements(this))).await??;
         locked.send(statements).await?;
         self.blocking(move |_| Ok(inbox.settle(&id, Outcome::Published(note), now())?)).await?;

@@ -88,16 +88,16 @@ impl Publisher {
             Ok(this.index.note(&DatasetName::Id(id))?)
         };
         let view = self.blocking(find).await?;
+
         let own = self.index.own();
         if view.summary.agency != own {
             return Err(PublishError::NotOwn(id));
         }
+
         let notes =
             view.answers.iter().filter(|answer| answer.agency == own).chain([&view.summary]);
-        locked
-            .send(notes.map(|one| Statement::withdraw(&one.note.iri, "")).collect())
-            .await
-            .map(drop)
+        let withdrawals = notes.map(|summary| Statement::withdraw(&summary.note.iri, "")).collect();
+        locked.send(withdrawals).await.map(drop)
     }
 }
 

@@ -119,6 +119,7 @@ impl Publisher {
         let record = self.blocking(move |this| Ok(this.index.reader().newest_of(&own, &id)?));
         let body = record.await?.and_then(|record| record.specification());
         let body = body.ok_or(PublishError::NotOwn(id))?;
+
         let iri = body.iri(&own);
         let published = locked.send(vec![Statement::withdraw(&iri, reason)]).await?;
         Ok(PublishReport {

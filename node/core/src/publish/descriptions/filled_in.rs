@@ -203,6 +203,7 @@ impl Publisher {
             }
             Ok(statements)
         };
+
         let statements = self.blocking(find).await?;
         if !statements.is_empty() {
             locked.send(statements).await?;

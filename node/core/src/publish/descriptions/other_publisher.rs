@@ -76,6 +76,7 @@ fn publisher_name(details: &NewDatasetDetails) -> Result<Option<String>, Publish
     {
         return Ok(None);
     }
+
     let words: Vec<&str> =
         details.publisher.iter().flat_map(|name| name.split_whitespace()).collect();
     let name = words.join(" ");

@@ -171,6 +171,7 @@ impl Withdrawals {
             if waiting.len() >= POSTPONED_MAX {
                 return Err(PostponeError::TooMany);
             }
+
             waiting.push(Postponed {
                 id,
                 title: title.chars().take(TITLE_CHARS_MAX).collect(),
@@ -255,6 +256,7 @@ impl Withdrawals {
             }
             withdrawals.save(&waiting)
         });
+
         if let Ok(Err(error)) = written.await {
             tracing::error!(%error, "could not save the result of a withdrawal");
         }

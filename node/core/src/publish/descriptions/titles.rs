@@ -48,6 +48,7 @@ impl Word {
 pub(super) fn next_title(title: &str, of_files: &str) -> String {
     let kinds: Vec<Word> = title.split(' ').map(Word::of).collect();
     let names_year = of_files.split(' ').any(|word| Word::of(word) == Word::Year);
+
     let mut follows_period = false;
     let mut kept = Vec::new();
     for (place, word) in title.split(' ').enumerate() {
@@ -67,6 +68,7 @@ pub(super) fn next_title(title: &str, of_files: &str) -> String {
         }
         follows_period = is_period;
     }
+
     let has_same_subject = kept.is_empty() || lasting_words(title) == lasting_words(of_files);
     if has_same_subject && !of_files.is_empty() { of_files.to_owned() } else { kept.join(" ") }
 }

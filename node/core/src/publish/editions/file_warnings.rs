@@ -251,7 +251,7 @@ pub(crate) fn earlier_findings(
     edition: &FileId,
     language: Language,
 ) -> Finding {
-    let remedy = finding(
+    let warning = finding(
         "earlier-edition-has-findings",
         name,
         localised(
@@ -267,5 +267,5 @@ pub(crate) fn earlier_findings(
         language,
     );
     let command = format!("dela put --remove NAME --edition {edition} --dataset {dataset}");
-    Finding { remedy: format!("{}: {command}", remedy.remedy), ..remedy }
+    Finding { remedy: format!("{}: {command}", warning.remedy), ..warning }
 }

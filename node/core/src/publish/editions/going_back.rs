@@ -71,16 +71,13 @@ impl Publisher {
             && request.edition.is_some()
             && !report.is_pending
         {
-            Box::pin(self.restore_name(dataset, &request.name, language)).await.map_err(
-                |error| {
-                    refused(
-                        format!(
-                            "the edition was deleted, but the file still has its name: {error}"
-                        ),
-                        "upload the earlier file again under its own name",
-                    )
-                },
-            )?;
+            let restored = Box::pin(self.restore_name(dataset, &request.name, language)).await;
+            restored.map_err(|error| {
+                refused(
+                    format!("the edition was deleted, but the file still has its name: {error}"),
+                    "upload the earlier file again under its own name",
+                )
+            })?;
         }
         Ok(report)
     }

@@ -52,10 +52,9 @@ impl OwnFiles {
     /// Returns the number of held editions, and the size of those that are stored.
     fn held_totals(&self) -> io::Result<(usize, u64)> {
         let per_dataset = self.states.collect(|_, summary| [summary.held])?;
-        Ok((
-            per_dataset.iter().map(|(count, _)| count).sum(),
-            per_dataset.iter().map(|(_, bytes)| bytes).sum(),
-        ))
+        let count = per_dataset.iter().map(|(count, _)| count).sum();
+        let bytes = per_dataset.iter().map(|(_, bytes)| bytes).sum();
+        Ok((count, bytes))
     }
 
     /// Fails unless a closed period of this size can be held. Its successor must wait until it can.

@@ -152,11 +152,9 @@ fn with_settings(
         let is_named = |name: &str| is_same_column(name, &heading, headings);
         let position = unused
             .iter()
-            .position(|candidate| column_key(header(candidate)) == column_key(&heading));
-        let position =
-            position.or_else(|| unused.iter().position(|candidate| is_named(&candidate.name)));
-        let position =
-            position.or_else(|| unused.iter().position(|candidate| is_named(header(candidate))));
+            .position(|other| column_key(header(other)) == column_key(&heading))
+            .or_else(|| unused.iter().position(|other| is_named(&other.name)))
+            .or_else(|| unused.iter().position(|other| is_named(header(other))));
         let Some(position) = position else { continue };
         let stated = unused.remove(position);
 

@@ -81,12 +81,15 @@ impl Publisher {
         if self.is_link_paused(dataset, name) {
             return Err(PublishError::NoFile(name.to_owned()).into());
         }
+
         match self.linked_file(dataset, name, Some(plan.file.edition.file)).await?.owner {
             FileOwner::Upload => return Err(PublishError::OtherFile.into()),
             FileOwner::Nobody if was_shared => return Err(PublishError::OtherFile.into()),
             FileOwner::Nobody | FileOwner::Link => {}
         }
-        Ok(Box::pin(locked.commit(None, dataset, plan)).await?.0.is_new)
+
+        let (report, _) = Box::pin(locked.commit(None, dataset, plan)).await?;
+        Ok(report.is_new)
     }
 
     /// Returns how many bytes a file takes on the disk, with all its editions. Reads the disk.

@@ -250,6 +250,7 @@ impl Publisher {
             }
             (None, None) => None,
         };
+
         let mut schemas = confirmed.unwrap_or_default();
         match (schemas.first_mut(), options.declared.clone()) {
             (Some(main), Some(declared)) => follow_source(main, declared),

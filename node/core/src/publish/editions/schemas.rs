@@ -87,12 +87,15 @@ pub(crate) fn removals(
         let after = Some(statement).filter(|statement| statement.kind == RecordKind::Editions);
         let after = after.and_then(|statement| Editions::decode(&statement.body).ok());
         let after = after.map_or_else(Vec::new, |editions| editions.files);
+
         for before in publisher.index.recorded_files(&dataset)? {
             let iri = FileSchemas::iri(&dataset, &before.name);
             let now = after.iter().find(|file| file.name == before.name);
-            let is_restated = |one: &Statement| one.kind == FileSchemas::KIND && one.iri == iri;
+            let is_restated =
+                |other: &Statement| other.kind == FileSchemas::KIND && other.iri == iri;
             let keeps_all = |now: &DataFile| {
-                let is_kept = |old: &Edition| now.editions.iter().any(|it| it.file == old.file);
+                let is_kept =
+                    |old: &Edition| now.editions.iter().any(|edition| edition.file == old.file);
                 before.editions.iter().all(is_kept)
             };
             if !now.is_some_and(keeps_all) && !statements.iter().any(is_restated) {

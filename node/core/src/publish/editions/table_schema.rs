@@ -83,18 +83,16 @@ impl Parts {
         let in_files = || {
             self.files.iter().enumerate().find_map(|(place, (_, schemas))| {
                 included_sheets(&self.layout, place).find_map(|(index, sheet)| {
-                    let own = schemas
-                        .get(index)?
-                        .columns
-                        .iter()
-                        .find(|candidate| header(candidate) == name)?;
+                    let schema = schemas.get(index)?;
+                    let own = schema.columns.iter().find(|column| header(column) == name)?;
                     let (in_table, _) = sheet.names().find(|(_, in_file)| *in_file == own.name)?;
                     terms.iter().find(|term| term.name == in_table)
                 })
             })
         };
+
         let spelt_otherwise =
-            || terms.iter().find(|candidate| column_key(&candidate.name) == column_key(name));
+            || terms.iter().find(|term| column_key(&term.name) == column_key(name));
         terms.iter().find(|term| term.name == name).or_else(in_files).or_else(spelt_otherwise)
     }
 }

@@ -32,21 +32,25 @@ impl Publisher {
             if stated.copy.is_none() {
                 return Ok(false);
             }
+
             let is_pending = self.index.is_pending(&copy.named.agency, stated)?;
             let hashes = copy.hashes();
             let signed = self.index.reader().removals().of(&stated.other);
             let id = stated.other_entry();
             let original = Entry::read(&self.index, stated.other, &stated.iri)?;
             let current = original.as_ref().map_or_default(Entry::hashes);
+
             // After its consent, the former publisher empties its trash, which is a removal too.
-            let is_removed = signed.iter().flat_map(|set| set.removals()).any(|it| {
-                it.dataset == id
-                    && hashes.contains(&it.file)
-                    && !current.contains(&it.file)
-                    && (is_pending || it.is_personal_data)
+            let is_removed = signed.iter().flat_map(|set| set.removals()).any(|removal| {
+                removal.dataset == id
+                    && hashes.contains(&removal.file)
+                    && !current.contains(&removal.file)
+                    && (is_pending || removal.is_personal_data)
             });
+
             let is_closed = !is_served(&self.index, &stated.other)
-                || original.is_none_or(|it| is_restricted(&it.description) && !hashes.is_empty());
+                || original
+                    .is_none_or(|entry| is_restricted(&entry.description) && !hashes.is_empty());
             Ok(is_removed || (is_pending && is_closed))
         })
     }

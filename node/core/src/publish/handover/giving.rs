@@ -42,6 +42,7 @@ impl Publisher {
                 "ask the council to readmit the agency first",
             ));
         }
+
         let mut report = HandoverReport::default();
         let mut statements = Vec::new();
         for iri in self.selected(request, &own)? {

@@ -121,6 +121,7 @@ impl<'a> Transfer<'a> {
             }
             return Ok(true);
         };
+
         match self.stated {
             Some((read, published)) if published == digest(&[read.as_bytes(), &copy.encode()]) => {
                 Ok(read != version)

@@ -53,6 +53,7 @@ impl Publisher {
                 Ok((former, this.selected(&request, &former)?))
             })
             .await?;
+
         let taking = Taking { former, cache, anyway, dry_run };
         let mut report = HandoverReport::default();
         for iri in iris {
@@ -126,6 +127,7 @@ impl Publisher {
         let own = self.index.own();
         let id = EntityId::of(&own, &report.iri);
         let former = taking.former;
+
         let locked = self.lock_for_publishing().await?;
         let orphan = self.blocking(move |this| {
             let stated = this.index.copy_statement(&own, &id)?.filter(|it| it.other == former);
@@ -135,6 +137,7 @@ impl Publisher {
                     || Entry::read(&this.index, former, &stated.iri)?.is_none());
             Ok(if is_orphan { Entry::read(&this.index, own, &stated.iri)? } else { None })
         });
+
         let Some(copy) = orphan.await? else { return Ok(false) };
         copy.describe_in(report);
         report.warnings.push(
@@ -163,6 +166,7 @@ impl Publisher {
                 Ok((original.or(own), result))
             })
             .await?;
+
         if let Some(entry) = &shown {
             entry.describe_in(report);
         }
@@ -398,6 +402,7 @@ fn tasks_left(entry: &Entry, files: &[ReadFile]) -> Vec<String> {
         .flat_map(|it| &it.editions)
         .filter_map(|(_, json)| dela_files::EditionSchema::decode(json))
         .any(|schema| dela_tables::redaction::is_redacted(&schema.tables));
+
     let tasks = [
         (
             has(term::DCAT_CONTACT_POINT),

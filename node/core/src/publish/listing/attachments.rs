@@ -213,10 +213,12 @@ impl Publisher {
         if plan.options.submitter.is_unattended() || !self.needs_attachment(&dataset)? {
             return Ok(None);
         }
+
         let mut attachment = self.attached_to(dataset, &plan.joining.iris)?;
         if attachment.specifications.is_empty() && !self.is_listed(&dataset)? {
             return Ok(None);
         }
+
         if let Some(table) = plan.file.schemas().first() {
             attachment.columns.retain(|(heading, _)| !has_column(table, heading));
             let mapped = table
@@ -226,6 +228,7 @@ impl Publisher {
             attachment.columns.extend(mapped);
             attachment.columns.sort();
         }
+
         let is_changed = attachment != self.index.own_attachment(dataset)?;
         is_changed.then(|| checked(&attachment)).transpose()
     }

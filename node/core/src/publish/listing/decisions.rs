@@ -42,6 +42,7 @@ fn only_one<'a>(
     for (name, publisher) in found {
         by_key.entry(&publisher.top().1.key).or_insert((name, publisher));
     }
+
     if by_key.len() > 1 {
         let names: Vec<&str> = by_key.values().take(NAMED_MAX).map(|(name, _)| *name).collect();
         return Err(refused(
@@ -226,7 +227,7 @@ impl Publisher {
         let marks = self.index.own_marks()?;
         let mut changes = MarkChanges::default();
         for MemberDecision { member, .. } in
-            marks.decisions.members.iter().filter(|one| one.is_same)
+            marks.decisions.members.iter().filter(|decision| decision.is_same)
         {
             for claim in self.index.claims((&self.index.own(), &marks), member)?.iter() {
                 if claim.publisher.decision(member) == Some(true)
@@ -303,19 +304,23 @@ impl Publisher {
         let find = move |this: &Self| {
             let mut entries = Vec::new();
             for entry in this.entries_named(&name)? {
-                entries.extend((!this.guards_links(&entry)?).then_some(entry));
+                if !this.guards_links(&entry)? {
+                    entries.push(entry);
+                }
             }
+
             let mut report = OrganisationReport::default();
             let statements = this.withdrawals(entries.iter(), &mut report)?;
             for (lister, marks) in this.index.listers()? {
                 let is_other = lister != this.index.own() && !this.index.has_left(&lister);
-                if is_other && marks.entries().any(|(_, one)| one.top().0 == name) {
+                if is_other && marks.entries().any(|(_, publisher)| publisher.top().0 == name) {
                     report.also_listed_by.push(this.index.profile(&lister)?.name);
                 }
             }
             report.organisation = name;
             Ok((statements, report))
         };
+
         let (statements, report) = self.blocking(find).await?;
         locked.send_if_any(statements, MarkChanges::default()).await?;
         Ok(report)

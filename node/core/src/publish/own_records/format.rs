@@ -52,6 +52,7 @@ pub(super) fn read_frame(input: &mut impl Read) -> io::Result<Option<(u8, Vec<u8
         input.read_exact(&mut content)?;
         Ok::<_, io::Error>(Some((tag, content)))
     };
+
     match read() {
         Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Ok(None),
         frame => frame,

@@ -266,11 +266,15 @@ impl Publisher {
         let _lock = self.lock().await;
         let PlannedRules { before, after: rules, .. } = self.planned_rules(&options).await?;
         let EditionOptions { name, dry_run, .. } = options;
+
         self.blocking(move |this| {
             if this.own_files.signed(&dataset)?.iter().any(|file| file.name == name) {
                 return Err(refused(format!("\"{name}\" was shared meanwhile"), "repeat the request"));
             }
-            if !is_meant && before.are_unset() && this.own_files.state(dataset)?.hold_named(&name).is_none() {
+            if !is_meant
+                && before.are_unset()
+                && this.own_files.state(dataset)?.hold_named(&name).is_none()
+            {
                 return Err(refused(
                     format!("the dataset has no file \"{name}\""),
                     "check the name; for a file that is not shared yet, add --future (?future=true)",

@@ -167,6 +167,7 @@ impl Publisher {
                 self.blocking(move |this| this.redactor.rules_of_closed(dataset, own, source));
             rules.start_from(&base.await?, options)?;
         }
+
         let signed = HoldDetails::of(hold)?.schemas.unwrap_or_default();
         let mut schemas = options.file.schemas.clone().unwrap_or_else(|| signed.clone());
         for (schema, signed) in schemas.iter_mut().zip(&signed) {
@@ -289,6 +290,7 @@ impl Publisher {
             let file = Box::pin(self.read_declared(received, options)).await?;
             return Ok(ReadFile { rules: Box::new(rules), ..file });
         }
+
         let mut task = Task::default();
         task.schemas = match &options.file.schemas {
             Some(schemas) => schemas.clone(),

@@ -475,6 +475,7 @@ pub(crate) fn closed_period(file: &str, period: Option<DayRange>, shares_rows: b
     } else {
         ("", "")
     };
+
     let concern = Concern::new(
         ConcernKind::SharpChange,
         format!(

@@ -128,6 +128,7 @@ impl ContentKind {
         let names = tags.filter_map(|tag| tag.split([' ', '\t', '\r', '\n', '/', '>']).next());
         let names: Vec<&str> = names.filter_map(|name| name.rsplit(':').next()).take(8).collect();
         let root = names.first().copied().unwrap_or_default();
+
         if ["<!doctype html", "<html"].iter().any(|tag| beginning.contains(tag))
             || PAGE_TAGS.contains(&root)
         {

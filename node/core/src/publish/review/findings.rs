@@ -167,11 +167,13 @@ impl Submission<'_> {
         if self.file.lacks_total {
             found.push(Doubt::UnlikeSeries.because(concerns::missing_total()));
         }
+
         found.extend(if history.is_next_file {
             let others: Vec<_> = history.series.iter().map(|other| &other.contract).collect();
             let mut deviations = contract.check_next_file(self.profile, &others);
             // The first days of a period have few rows.
-            deviations.retain(|it| !(history.dating.is_running && it.rule == Rule::Rows));
+            deviations
+                .retain(|deviation| !(history.dating.is_running && deviation.rule == Rule::Rows));
             self.deviations(deviations, Doubt::UnlikeSeries, history)
         } else {
             self.deviations(contract.check(self.profile), Doubt::Change, history)

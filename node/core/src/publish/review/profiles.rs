@@ -78,10 +78,12 @@ fn measure(
         columns += next.fields().len();
         tables.push(next);
     }
+
     let file = StoredFile::open(path, &edition.file)?;
     let piece = edition.bytes.saturating_sub(ENDING_BYTES as u64) / PIECE_BYTES;
     let mut ending = [file.piece(piece)?, file.piece(piece + 1)?].concat();
     ending.drain(..ending.len().saturating_sub(ENDING_BYTES));
+
     let day = (edition.issued_at.as_millis() / DAY_MILLIS).cast_signed();
     Profile::measure(&tables, &contents.findings, &ending, day).map_err(io::Error::other)
 }

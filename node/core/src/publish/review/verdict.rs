@@ -179,6 +179,7 @@ impl EditionPlan {
         let Some(shown) = &self.options.accepted else { return false };
         let was_shown = |new: &Concern| shown.iter().any(|old| old.includes(new));
         let listed = self.all_concerns();
+
         self.shown_findings().any(|Finding { doubt, concern }| {
             let is_harmless = matches!(
                 doubt,

@@ -250,6 +250,7 @@ impl OwnFiles {
             if state.0.proposal().is_some() {
                 continue;
             }
+
             for path in list_folder(&folder)? {
                 let hash = parse_name::<FileId>(&path);
                 let is_kept = hash.is_some_and(|hash| state.keeps(hash, &Place::Held));

@@ -22,20 +22,24 @@ impl Publisher {
     /// Signs the counts of a completed month, unless they are empty or already signed, and
     /// withdraws the expired ones.
     pub(crate) async fn put_counts(&self, counts: Counts) -> Result<(), PublishError> {
-        let nothing = counts.datasets.is_empty() && counts.searches.is_empty();
-        if nothing && counts.others == Uses::default() {
+        let has_no_entries = counts.datasets.is_empty() && counts.searches.is_empty();
+        if has_no_entries && counts.others == Uses::default() {
             return Ok(());
         }
+
         let locked = self.lock_for_publishing().await?;
         let statements = self.blocking(move |this| {
             let is_published = |month: &str| {
                 let entity = EntityId::of(&this.index.own(), &Counts::iri(month));
                 let newest = this.index.reader().newest(&entity)?;
-                Ok::<_, PublishError>(newest.is_some_and(|one| one.kind() == RecordKind::Counts))
+                Ok::<_, PublishError>(
+                    newest.is_some_and(|record| record.kind() == RecordKind::Counts),
+                )
             };
             if is_published(&counts.month)? {
                 return Ok(Vec::new());
             }
+
             let mut statements = vec![counts.statement()];
             for month in older(&counts.month) {
                 if is_published(&month)? {
@@ -44,6 +48,7 @@ impl Publisher {
             }
             Ok(statements)
         });
+
         let statements = statements.await?;
         if !statements.is_empty() {
             locked.send(statements).await?;

@@ -103,10 +103,12 @@ impl EditionFiles {
         if is_own && repair().await? {
             return Ok(self.publisher.files().clone());
         }
+
         let fetched = match &self.cache {
             Some(cache) => cache.fetch(*named, name, edition).await.map(|()| cache.files()),
             None => Err(CacheError::Nowhere(0)),
         };
+
         // Also after a failure: the background recovery may have moved the file out of the cache.
         if is_own && repair().await? {
             // The background recovery may find nothing left to repair, and so not remove this copy.
@@ -115,6 +117,7 @@ impl EditionFiles {
             }
             return Ok(self.publisher.files().clone());
         }
+
         match fetched {
             Ok(cached) => Ok(cached.clone()),
             Err(CacheError::Nowhere(_)) if is_own => Err(EditionError::Lost),
@@ -161,6 +164,7 @@ impl EditionFiles {
             Some(files) => files,
             None => Box::pin(self.obtain(shared)).await?,
         };
+
         let stored = files.clone();
         let file = shared.edition.file;
         let key = how.key();

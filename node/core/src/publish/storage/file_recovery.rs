@@ -221,6 +221,7 @@ impl Publisher {
             let summary = |live: &DriverStatus| (known.lacks_a_peer_of(live), live.last_change);
             let news = live.wait_for(is_news).await.map(|live| summary(&live));
             let Ok((false, last)) = news else { return };
+
             let since = known.last_change;
             let has_offer = self.blocking(move |this| {
                 let changes =
@@ -229,6 +230,7 @@ impl Publisher {
                     changes.iter().any(|change| change.entity == Offer::entity(&change.agency));
                 Ok(has_offer || changes.len() >= CHANGES_MAX)
             });
+
             let has_offer = has_offer.await.unwrap_or(false);
             // The downloader learns of an offer about this much later.
             sleep(SETTLE).await;

@@ -44,10 +44,12 @@ impl Publisher {
         });
         // A concurrent repair may have taken the cached copy.
         let Some(received) = found.await? else { return self.is_intact(hash).await };
+
         let named = DatasetRef { agency: self.index.own(), dataset };
         let how = instructions(&self.index, named, name, edition)?;
         let read = self.read_stored(received, name, edition.media_type.clone(), &how).await?;
         let ReadFile { received, tables, .. } = read;
+
         let is_stored = self.store_repaired(dataset, received, tables).await?;
         if is_stored {
             tracing::debug!(%dataset, name, edition = %hash, "repaired a shared file");
@@ -128,6 +130,7 @@ impl Publisher {
         if !(is_public && hashes(&own_files.signed(&dataset)?).contains(&received.file)) {
             return Ok(false);
         }
+
         files.keep(received, tables)?;
         // A publication that a crash has interrupted may yet be repeated.
         if !own_files.is_proposing(dataset) {
@@ -135,6 +138,7 @@ impl Publisher {
             own_files.drop_recovered(dataset)?;
             own_files.finish(&[dataset])?;
         }
+
         // A disk that corrupts every write must cause a backoff, not a loop of repairs.
         if files.condition(&received.file) != Condition::Intact {
             let error = io::Error::other("the repaired file cannot be read back");
@@ -173,6 +177,7 @@ impl PublishGuard {
         if !is_plain_upload {
             return Ok(None);
         }
+
         let name = plan.file.name.clone();
         let hash = plan.file.edition.file;
         self.blocking(move |this| {
@@ -196,6 +201,7 @@ impl PublishGuard {
         let name = plan.file.name.clone();
         let mut more = UploadNotices::default();
         more.warnings.push(file_warnings::only_repaired(&name, plan.options.language));
+
         if !plan.options.dry_run {
             let publisher = &self.publisher;
             let named = DatasetRef { agency: publisher.index.own(), dataset };

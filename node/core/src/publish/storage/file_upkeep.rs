@@ -58,6 +58,7 @@ impl Publisher {
                 Err(error) if error.is_not_ready() => UPKEEP_RETRY,
                 done => reporter.record(done).unwrap_or(UPKEEP_EVERY),
             };
+
             let changed = live.wait_for(|live| live.is_whole() != was_whole);
             tokio::select! {
                 is_running = async { changed.await.is_ok() } => if !is_running { return },
@@ -74,9 +75,11 @@ impl Publisher {
             let _lock = self.lock().await;
             return blocking(move || own_files.secure_restricted().map(drop)).await;
         }
+
         let locked = self.lock_for_publishing().await?;
         let (updated, restricted) =
             blocking(move || Ok((own_files.update_all(), own_files.secure_restricted()))).await?;
+
         let withdrawals: Vec<_> = restricted?.iter().map(withdraw_editions).collect();
         locked.retract_withdrawn_lists().await?;
         if !withdrawals.is_empty() {

@@ -31,12 +31,8 @@ impl Publisher {
         self.blocking(move |this| {
             let mut warnings = Vec::new();
             for dataset in datasets {
-                let mut names: Vec<String> = this
-                    .own_files
-                    .missing_editions(&dataset)?
-                    .into_iter()
-                    .map(|(name, _)| name)
-                    .collect();
+                let missing = this.own_files.missing_editions(&dataset)?;
+                let mut names: Vec<String> = missing.into_iter().map(|(name, _)| name).collect();
                 names.dedup();
                 if !names.is_empty() {
                     warnings.push(file_warnings::not_trashed(dataset, &names, language));

@@ -56,6 +56,7 @@ fn without(
     let is_link = |property: &str, object: &Object| {
         property == term::DCTERMS_CONFORMS_TO && object.text().is_some_and(&is_claimed)
     };
+
     let mut seen = BTreeSet::new();
     let mut kept = Vec::new();
     let mut pending = vec![Node::Iri(description.iri().to_owned())];

@@ -76,6 +76,7 @@ impl Publisher {
         if links.is_empty() {
             return Ok(());
         }
+
         let file =
             |link: &PausedLink| (link.dataset, self.name_of_link_file(link.dataset, &link.name));
         let files: Vec<_> = links.iter().map(file).collect();
@@ -85,6 +86,7 @@ impl Publisher {
             }
         })?;
         self.save_removals().await?;
+
         let state = self.index.links().clone();
         let links = links.to_vec();
         blocking(move || {

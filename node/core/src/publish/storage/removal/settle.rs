@@ -37,6 +37,7 @@ impl Publisher {
         let reporter = SETTLING.reporter();
         let mut seen = None;
         let mut retry_at = None::<Instant>;
+
         loop {
             let revision = self.index.reader().removals().revision_of(&self.index.own());
             let may_publish = live.borrow().is_whole();

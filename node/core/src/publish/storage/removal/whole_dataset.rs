@@ -59,6 +59,7 @@ impl OwnFiles {
                 None => {}
             }
         }
+
         if retractions.is_empty() && self.own_removals().is_none() {
             return Ok(());
         }

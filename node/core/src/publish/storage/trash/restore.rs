@@ -137,6 +137,7 @@ impl Publisher {
         if let Some(named) = request.dataset.clone() {
             return Ok((self.own_dataset(named).await?, None));
         }
+
         let origin = trashed.origin.as_ref().ok_or(TrashError::UnknownOrigin)?;
         let dataset = origin.dataset;
         match self.blocking(move |this| Ok(this.own_files.standing(&dataset)?)).await? {
