@@ -211,17 +211,17 @@ impl Note {
 
         let motivations = values(term::OA_MOTIVATED_BY);
         let has_motivation =
-            |kind: &NoteKind| motivations.iter().any(|said| said == kind.motivation());
+            |kind: &NoteKind| motivations.iter().any(|iri| iri == kind.motivation());
         let states = values(term::ADMS_STATUS);
 
         let result = description.objects(&entity, term::SCHEMA_RESULT).first();
         let benefit = result.and_then(Object::as_node).map(|node| {
-            let said = |predicate| all(&node, predicate).into_iter().next();
+            let first_value = |predicate| all(&node, predicate).into_iter().next();
             Benefit {
-                value: said(term::SCHEMA_VALUE).unwrap_or_default(),
-                unit: said(term::SCHEMA_UNIT_TEXT).unwrap_or_default(),
-                period: said(term::SCHEMA_TEMPORAL_COVERAGE),
-                measured: said(term::SCHEMA_MEASUREMENT_TECHNIQUE),
+                value: first_value(term::SCHEMA_VALUE).unwrap_or_default(),
+                unit: first_value(term::SCHEMA_UNIT_TEXT).unwrap_or_default(),
+                period: first_value(term::SCHEMA_TEMPORAL_COVERAGE),
+                measured: first_value(term::SCHEMA_MEASUREMENT_TECHNIQUE),
             }
         });
 
@@ -237,7 +237,7 @@ impl Note {
             cost: first(term::SCHEMA_ESTIMATED_COST),
             state: RequestState::ALL
                 .into_iter()
-                .find(|state| states.iter().any(|said| said == state.iri())),
+                .find(|state| states.iter().any(|iri| iri == state.iri())),
             dataset: values(term::OA_HAS_BODY),
             code_repository: first(term::SCHEMA_CODE_REPOSITORY),
             license: first(term::DCTERMS_LICENSE),
@@ -296,8 +296,9 @@ impl Note {
             }
         }
 
-        let said = [(term::DC_CREATOR, &self.creator), (term::SCHEMA_ESTIMATED_COST, &self.cost)];
-        for (predicate, value) in said {
+        let literals =
+            [(term::DC_CREATOR, &self.creator), (term::SCHEMA_ESTIMATED_COST, &self.cost)];
+        for (predicate, value) in literals {
             if let Some(value) = value {
                 add(&entity, predicate, Object::plain(value));
             }

@@ -189,8 +189,14 @@ struct RecordParts {
     /// Computed lazily, because serving, verifying and searching do not need it.
     id: OnceLock<RecordId>,
     signature: [u8; 64],
-    /// The payload with the body's length in place of the body, which is its last field.
-    payload: Payload<usize>,
+    agency: AgencyId,
+    entity: EntityId,
+    position: Position,
+    key_index: u32,
+    kind: RecordKind,
+    issued_at: Timestamp,
+    /// The length of the body, which is the payload's last field.
+    body_bytes: usize,
     payload_bytes: usize,
 }
 
@@ -244,8 +250,17 @@ impl Record {
     /// Decodes a record without checking that its position is in its key's range.
     fn read(bytes: Vec<u8>) -> Result<Self, RecordError> {
         let (signed, signature) = cose::open_in_place(&bytes, RECORD_BYTES_MAX)?;
-        let Payload::<&Bytes>(version, agency, entity, epoch, seq, key, kind, at, body) =
-            codec::decode(signed, RECORD_BYTES_MAX)?;
+        let Payload::<&Bytes>(
+            version,
+            agency,
+            entity,
+            epoch,
+            seq,
+            key_index,
+            kind,
+            issued_at,
+            body,
+        ) = codec::decode(signed, RECORD_BYTES_MAX)?;
         if version != VERSION {
             return Err(CodecError::Invalid("a record of another version").into());
         }
@@ -253,11 +268,21 @@ impl Record {
             // A scan from the start position would never return it.
             return Err(CodecError::Invalid("a record before the first position").into());
         }
-        let id = OnceLock::new();
-
-        let payload = Payload(version, agency, entity, epoch, seq, key, kind, at, body.len());
+        let body_bytes = body.len();
         let payload_bytes = signed.len();
-        Ok(Self(Arc::new(RecordParts { bytes, id, signature, payload, payload_bytes })))
+        Ok(Self(Arc::new(RecordParts {
+            bytes,
+            id: OnceLock::new(),
+            signature,
+            agency,
+            entity,
+            position: Position { epoch, seq },
+            key_index,
+            kind: RecordKind::from_number(kind),
+            issued_at,
+            body_bytes,
+            payload_bytes,
+        })))
     }
 
     /// Returns the last `length` bytes of the payload.
@@ -280,7 +305,7 @@ impl Record {
         cose::verify(key, Domain::Record, federation, payload, &self.0.signature)?;
 
         if let Some(iri) = self.iri()?
-            && EntityId::of(&self.agency(), &iri) != self.entity()
+            && !self.is_about(&iri)
         {
             return Err(RecordError::OtherEntity);
         }
@@ -305,37 +330,37 @@ impl Record {
 
     /// Returns the agency that signed it.
     pub fn agency(&self) -> AgencyId {
-        self.0.payload.1
+        self.0.agency
     }
 
     /// Returns the entity that it describes.
     pub fn entity(&self) -> EntityId {
-        self.0.payload.2
+        self.0.entity
     }
 
     /// Returns its position in the agency's sequence.
     pub fn position(&self) -> Position {
-        Position { epoch: self.0.payload.3, seq: self.0.payload.4 }
+        self.0.position
     }
 
     /// Returns the index of the key that signed it.
     pub fn key_index(&self) -> u32 {
-        self.0.payload.5
+        self.0.key_index
     }
 
     /// Returns its kind.
     pub fn kind(&self) -> RecordKind {
-        RecordKind::from_number(self.0.payload.6)
+        self.0.kind
     }
 
     /// Returns the signing time, according to the agency.
     pub fn issued_at(&self) -> Timestamp {
-        self.0.payload.7
+        self.0.issued_at
     }
 
     /// Returns the body, whose meaning depends on the kind.
     pub fn body(&self) -> &[u8] {
-        self.end_of_payload(self.0.payload.8)
+        self.end_of_payload(self.0.body_bytes)
     }
 
     /// Decodes its description. Returns `None` for withdrawals, editions, counts and later kinds,
@@ -401,7 +426,7 @@ impl Record {
     /// Returns its replica offer, if the body is a valid one for the record's entity.
     pub fn offer(&self) -> Option<Offer> {
         let is_offer = self.kind() == Offer::KIND && self.entity() == Offer::entity(&self.agency());
-        is_offer.then(|| Offer::decode(self.body()).ok()).flatten()
+        if is_offer { Offer::decode(self.body()).ok() } else { None }
     }
 
     /// Returns its specification, if the body is a valid one for the record's entity.
@@ -409,10 +434,10 @@ impl Record {
         if self.kind() != SpecificationBody::KIND {
             return None;
         }
-        let body = self.body();
-        let agency = self.agency();
-        let decoded = SpecificationBody::decode(body).ok();
-        decoded.filter(|it| EntityId::of(&agency, &it.iri(&agency)) == self.entity())
+
+        let specification = SpecificationBody::decode(self.body()).ok()?;
+        let iri = specification.iri(&self.agency());
+        self.is_about(&iri).then_some(specification)
     }
 
     /// Returns its table schemas, if the body is a valid list of them for the record's entity.
@@ -420,11 +445,15 @@ impl Record {
         if self.kind() != FileSchemas::KIND {
             return None;
         }
-        let body = self.body();
-        FileSchemas::decode(body).ok().filter(|schemas| {
-            let iri = FileSchemas::iri(&schemas.dataset, &schemas.name);
-            EntityId::of(&self.agency(), &iri) == self.entity()
-        })
+
+        let schemas = FileSchemas::decode(self.body()).ok()?;
+        let iri = FileSchemas::iri(&schemas.dataset, &schemas.name);
+        self.is_about(&iri).then_some(schemas)
+    }
+
+    /// Returns whether `iri` identifies the record's entity.
+    fn is_about(&self, iri: &str) -> bool {
+        EntityId::of(&self.agency(), iri) == self.entity()
     }
 }
 

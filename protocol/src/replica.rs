@@ -464,20 +464,7 @@ impl<S: Store> Replica<S> {
                 }
 
                 let known = catalogues.get(&id);
-                let head = known.and_then(|catalogue| catalogue.head.as_ref());
-                let held = head.map_or(Position::START, Head::position);
-                let HighWater { reserved, published } = store.high_water()?;
-                if held > published {
-                    // The mark was lost, or a crash prevented its last update.
-                    let cursor = known.map_or(held, |catalogue| catalogue.cursor);
-                    let reserved = reserved.max(held).max(cursor);
-                    store.set_high_water(HighWater { reserved, published: held })?;
-                }
-
-                let is_claimed = known.is_some_and(|catalogue| catalogue.claimed.is_some());
-                let is_unfinished = published > reserved;
-                let is_behind = held < published || is_claimed || is_unfinished;
-                let gate = if is_behind { Gate::recovering() } else { Gate::open() };
+                let gate = Self::initial_gate(&mut store, known)?;
                 Some(Own::new(signer, gate, known))
             }
         };
@@ -526,6 +513,27 @@ impl<S: Store> Replica<S> {
         Ok(replica)
     }
 
+    /// Returns the gate with which our own agency starts, and raises a high-water mark that is behind
+    /// the held head.
+    fn initial_gate(store: &mut S, catalogue: Option<&Catalogue>) -> Result<Gate, S::Error> {
+        let head = catalogue.and_then(|catalogue| catalogue.head.as_ref());
+        let held = head.map_or(Position::START, Head::position);
+        let HighWater { reserved, published } = store.high_water()?;
+
+        if held > published {
+            // The mark was lost, or a crash prevented its last update.
+            let cursor = catalogue.map_or(held, |catalogue| catalogue.cursor);
+            let reserved = reserved.max(held).max(cursor);
+            store.set_high_water(HighWater { reserved, published: held })?;
+        }
+
+        let is_claimed = catalogue.is_some_and(|catalogue| catalogue.claimed.is_some());
+        // A recovery leaves the marks in this order until it ends. See `mark_recovered_head`.
+        let is_recovery_unfinished = published > reserved;
+        let is_behind = held < published || is_claimed || is_recovery_unfinished;
+        Ok(if is_behind { Gate::recovering() } else { Gate::open() })
+    }
+
     /// Continues what the last run left unfinished: a change of our own key, or a fork.
     fn resume_own(&mut self, is_rekeyed: bool) -> Result<(), S::Error> {
         if let Some(fork) = self.own_catalogue().and_then(Catalogue::open_fork).cloned() {
@@ -547,9 +555,8 @@ impl<S: Store> Replica<S> {
         self.compensate_for_sleep();
         let cost = self.pending_cost(&input);
 
-        match self.admit(input) {
-            None => {}
-            Some(input) => self.dispatch(input)?,
+        if let Some(input) = self.admit(input) {
+            self.dispatch(input)?;
         }
 
         self.apply_pins()?;
@@ -644,8 +651,9 @@ impl<S: Store> Replica<S> {
     /// Returns the time since the newest known head of an agency was signed.
     #[doc(hidden)]
     pub fn head_age(&self, agency: &AgencyId, now: Timestamp) -> Option<core::time::Duration> {
-        let held = self.catalogues.get(agency)?;
-        Some(now.since(held.claimed.as_ref().or(held.head.as_ref())?.commitment().issued_at))
+        let catalogue = self.catalogues.get(agency)?;
+        let newest = catalogue.claimed.as_ref().or(catalogue.head.as_ref())?;
+        Some(now.since(newest.commitment().issued_at))
     }
 
     /// Returns the agency this replica publishes for.
@@ -686,16 +694,17 @@ impl<S: Store> Replica<S> {
             let mut peer = self.random_peer();
             if self.peers.len() == crate::hubs::HUBS_PER_LEAF {
                 // A leaf alternates, because chance could pick a withholding hub many times.
-                peer = self.peers.iter().min_by_key(|(_, it)| it.last_round).map(|(id, _)| *id);
+                let least_recent = self.peers.iter().min_by_key(|(_, state)| state.last_round);
+                peer = least_recent.map(|(id, _)| *id);
             }
             if let Some(peer) = peer {
                 self.begin_round(peer);
             }
         }
 
-        let due = |peer: &Peer| peer.round_at.is_some_and(|at| at <= self.now);
+        let is_due = |peer: &Peer| peer.round_at.is_some_and(|at| at <= self.now);
         let due: Vec<NodeId> =
-            self.peers.iter().filter(|(_, peer)| due(peer)).map(|(id, _)| *id).collect();
+            self.peers.iter().filter(|(_, peer)| is_due(peer)).map(|(id, _)| *id).collect();
         for peer in due {
             self.begin_round(peer);
         }
@@ -738,12 +747,13 @@ impl<S: Store> Replica<S> {
         let catalogue = batch.catalogue.clone();
         let agency = catalogue.id();
         let records = batch.remove.len() + batch.put.len();
-        let completed = catalogue.head.as_ref().map(Head::rank)
-            != self.catalogues.get(&agency).and_then(|held| held.head.as_ref()).map(Head::rank);
+        let previous_head = self.catalogues.get(&agency).and_then(|held| held.head.as_ref());
+        let has_new_head = catalogue.head.as_ref().map(Head::rank) != previous_head.map(Head::rank);
         let position = catalogue.head.as_ref().map_or(Position::START, Head::position);
 
         self.accounts.note_received(from, batch.put.len());
-        self.note_commit(&catalogue, batch.put.len().min(batch.remove.len()), completed);
+        let replaced_records = batch.put.len().min(batch.remove.len());
+        self.note_commit(&catalogue, replaced_records, has_new_head);
         self.salvage(&batch)?;
         self.store.commit(batch)?;
 
@@ -754,7 +764,7 @@ impl<S: Store> Replica<S> {
         if records > 0 {
             self.outputs.push(Output::Event(Event::Changed { agency, records, from }));
         }
-        if completed {
+        if has_new_head {
             let held = self.catalogues.get(&agency).and_then(|held| held.head.clone());
             self.former.entry(agency).or_default().extend(held);
             self.trim_former_heads(agency);
@@ -776,9 +786,9 @@ impl<S: Store> Replica<S> {
     fn blame(&mut self, peer: NodeId, reason: impl Into<String>) {
         self.fetches.abandon(peer, self.now);
         let reason = reason.into();
-        let is_last = self.accounts.strike(peer, &reason, self.now);
+        let is_banned = self.accounts.strike(peer, &reason, self.now);
         self.outputs.push(Output::Event(Event::Blamed { peer, reason }));
-        if is_last {
+        if is_banned {
             self.outputs.push(Output::Event(Event::CutOff { peer }));
         }
     }

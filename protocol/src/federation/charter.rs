@@ -277,14 +277,14 @@ fn check(statement: &CharterStatement) -> Result<(), CharterError> {
     let CharterStatement { name, purpose, seats, thresholds, founders, .. } = statement;
     let texts = || seats.iter().map(|seat| &seat.name).chain([name, purpose]);
     let count = seats.len();
-    let within = |threshold: u16| (1..=count).contains(&usize::from(threshold));
-    let twice = |at: usize, seat: &Seat| {
+    let is_reachable = |threshold: u16| (1..=count).contains(&usize::from(threshold));
+    let is_repeated = |at: usize, seat: &Seat| {
         seats.iter().skip(at + 1).any(|other| other.key == seat.key || other.agency == seat.agency)
     };
     let is_first = statement.number == 1;
-    let founds = |seat: &Seat| {
-        let by = founders.iter().find(|card| card.id() == seat.agency);
-        by.is_some_and(|card| card.statement().council_key == seat.key)
+    let is_founder = |seat: &Seat| {
+        let founder = founders.iter().find(|card| card.id() == seat.agency);
+        founder.is_some_and(|card| card.statement().council_key == seat.key)
     };
 
     let reason = if name.trim().is_empty() {
@@ -295,9 +295,10 @@ fn check(statement: &CharterStatement) -> Result<(), CharterError> {
         "has control characters in a name or purpose"
     } else if seats.is_empty() {
         "has no council"
-    } else if seats.iter().enumerate().any(|(at, seat)| twice(at, seat)) {
+    } else if seats.iter().enumerate().any(|(at, seat)| is_repeated(at, seat)) {
         "gives two seats to one key or one agency"
-    } else if ![thresholds.admit, thresholds.revoke, thresholds.amend].into_iter().all(within) {
+    } else if ![thresholds.admit, thresholds.revoke, thresholds.amend].into_iter().all(is_reachable)
+    {
         "has a threshold that its council cannot reach"
     } else if usize::from(thresholds.amend) * 2 <= count {
         "could be amended in two ways at once: it takes more than half of the council"
@@ -307,7 +308,7 @@ fn check(statement: &CharterStatement) -> Result<(), CharterError> {
         "is not the first and names none before it, or the other way round"
     } else if is_first && (!statement.carried.is_empty() || founders.is_empty()) {
         "is the first, and names no founders, or decisions before it"
-    } else if is_first && !seats.iter().all(founds) {
+    } else if is_first && !seats.iter().all(is_founder) {
         "seats somebody on the council who is no founder, or with another key"
     } else if !is_first && !founders.is_empty() {
         "names founders and is not the first"

@@ -90,20 +90,18 @@ impl<S: Store> Replica<S> {
             return self.reject(from, "two heads that do not contradict each other");
         };
 
-        let known = self.catalogues.get(&fork.agency());
-        if known.and_then(|known| known.fork.as_ref()).is_some_and(|known| *known == fork) {
+        let catalogue = self.catalogues.get(&fork.agency());
+        let known_fork = catalogue.and_then(|catalogue| catalogue.fork.as_ref());
+        if known_fork == Some(&fork) {
             return Verdict::Ignore;
         }
 
         let epoch = fork.position().epoch;
-        let known = known.and_then(|known| known.fork.as_ref());
-        let is_news = known.is_none_or(|known| known.position().epoch < epoch);
+        let is_new_epoch = known_fork.is_none_or(|known| known.position().epoch < epoch);
         // Only a proof that the agency really signed is charged to its budget.
-        let is_signed = || {
-            let known = self.catalogues.get(&fork.agency());
-            known.is_some_and(|known| fork.verify(&known.agency, &self.federation).is_ok())
-        };
-        if is_news && is_signed() && !self.spend_head(fork.agency()) {
+        let is_signed =
+            || catalogue.is_some_and(|held| fork.verify(&held.agency, &self.federation).is_ok());
+        if is_new_epoch && is_signed() && !self.spend_head(fork.agency()) {
             return Verdict::Ignore;
         }
 
@@ -117,7 +115,7 @@ impl<S: Store> Replica<S> {
 
         // Receiving the two heads may already have recorded the fork.
         self.record_fork(fork);
-        if is_news { Verdict::Accept } else { Verdict::Ignore }
+        if is_new_epoch { Verdict::Accept } else { Verdict::Ignore }
     }
 
     fn is_claimed(&self, head: &Head) -> bool {
@@ -140,11 +138,11 @@ impl<S: Store> Replica<S> {
     ) -> Result<(), S::Error> {
         let agency = head.agency();
         let Some(catalogue) = self.catalogues.get(&agency) else { return Ok(()) };
-        let follows = match &catalogue.head {
+        let follows_held_head = match &catalogue.head {
             Some(held) => held.id() == head.commitment().previous && catalogue.fulfils(held),
             None => catalogue.live_count == 0 && catalogue.withdrawal_count == 0,
         };
-        if !follows {
+        if !follows_held_head {
             return Ok(());
         }
 

@@ -94,7 +94,8 @@ impl<S: Store> Replica<S> {
             let expected = self.own.iter().flat_map(|own| &own.gate.expected);
             self.catalogues.agencies().chain(expected).copied().collect()
         } else {
-            let members = self.council.members().filter(|(_, it)| it.standing == Standing::Member);
+            let members =
+                self.council.members().filter(|(_, member)| member.standing == Standing::Member);
             members.map(|(agency, _)| *agency).collect()
         };
         others.retain(|agency| self.own_agency() != Some(*agency) && !self.is_blocked(agency));

@@ -62,7 +62,10 @@ impl<S: Store> Replica<S> {
 
     /// Returns the pending applications, each with the time it was first received.
     pub fn applications(&self) -> impl Iterator<Item = (&Card, Timestamp)> {
-        self.applicants.applications.values().map(|it| (&it.card, it.since))
+        self.applicants
+            .applications
+            .values()
+            .map(|application| (&application.card, application.since))
     }
 
     /// Adds the applications that the driver has stored, unless they have been admitted since.
@@ -95,7 +98,7 @@ impl<S: Store> Replica<S> {
     }
 
     pub(super) fn knows_later_acts(&self, peer: &NodeId) -> bool {
-        self.peers.get(peer).is_some_and(|it| it.knows_later_acts)
+        self.peers.get(peer).is_some_and(|state| state.knows_later_acts)
     }
 
     /// Returns the applications to reconcile with a peer: all, if both nodes belong to members.
@@ -108,13 +111,13 @@ impl<S: Store> Replica<S> {
     pub(super) fn shared_keys(&self, peer: &NodeId) -> Vec<ActKey> {
         let mut keys =
             if self.knows_later_acts(peer) { self.council.all_keys() } else { self.council.keys() };
-        keys.extend(self.shared_with(peer).map(|it| it.key));
+        keys.extend(self.shared_with(peer).map(|application| application.key));
         keys
     }
 
     /// Returns the digest of those keys, which without applications is the council's.
     pub(super) fn shared_digest(&self, peer: &NodeId) -> Digest {
-        let keys: Vec<ActKey> = self.shared_with(peer).map(|it| it.key).collect();
+        let keys: Vec<ActKey> = self.shared_with(peer).map(|application| application.key).collect();
         let acts = if self.knows_later_acts(peer) {
             self.council.digest()
         } else {
@@ -131,15 +134,22 @@ impl<S: Store> Replica<S> {
         peer: &NodeId,
         wanted: &BTreeSet<&ActKey>,
     ) -> Vec<Vec<u8>> {
-        let named = self.shared_with(peer).filter(|it| wanted.contains(&it.key));
-        named.map(|it| [&[kind::APPLICATION], it.card.bytes()].concat()).collect()
+        let requested =
+            self.shared_with(peer).filter(|application| wanted.contains(&application.key));
+        requested
+            .map(|application| [&[kind::APPLICATION], application.card.bytes()].concat())
+            .collect()
     }
 
     /// Records the applications among a member's acts, and returns whether any is new.
     pub(super) fn take_applications(&mut self, peer: NodeId, acts: &[Vec<u8>]) -> bool {
+        if !self.is_member(&peer) {
+            return false;
+        }
+
         let cards = acts.iter().filter_map(|act| act.strip_prefix(&[kind::APPLICATION]));
         let mut is_new = false;
-        for card in cards.take(if self.is_member(&peer) { APPLICATIONS_MAX } else { 0 }) {
+        for card in cards.take(APPLICATIONS_MAX) {
             match self.record_application(card.to_vec(), false) {
                 Ok(recorded) => is_new |= recorded,
                 Err(reason) => {
@@ -190,21 +200,23 @@ impl<S: Store> Replica<S> {
         let agency = card.id();
         let held = &mut self.applicants.applications;
         let known = held.get(&agency);
-        let new = Application::new(card, known.map_or(self.now, |it| it.since));
-        let is_known = known.is_some_and(|it| it.rank() >= new.rank());
-        let is_early = !is_fresh && new.rank().0 > self.now.after(CLOCK_SKEW_MAX);
-        if self.council.is_open() || is_known || is_early || self.council.member(&agency).is_some()
-        {
+        let new = Application::new(card, known.map_or(self.now, |known| known.since));
+        let is_known = known.is_some_and(|known| known.rank() >= new.rank());
+        let is_postdated =
+            !is_fresh && new.card.statement().issued_at > self.now.after(CLOCK_SKEW_MAX);
+        let is_listed = self.council.member(&agency).is_some();
+        if self.council.is_open() || is_known || is_postdated || is_listed {
             return Ok(false);
         }
 
         if known.is_none() && held.len() >= APPLICATIONS_MAX {
             let evicted = if is_fresh {
-                held.values().min_by_key(|it| it.since)
+                held.values().min_by_key(|application| application.since)
             } else {
-                held.values().min_by_key(|it| it.rank()).filter(|it| it.rank() < new.rank())
+                let oldest = held.values().min_by_key(|application| application.rank());
+                oldest.filter(|oldest| oldest.rank() < new.rank())
             };
-            let Some(evicted) = evicted.map(|it| it.card.id()) else { return Ok(false) };
+            let Some(evicted) = evicted.map(|evicted| evicted.card.id()) else { return Ok(false) };
             held.remove(&evicted);
         }
 
@@ -217,8 +229,8 @@ impl<S: Store> Replica<S> {
     /// Sends our application to a peer, if our agency is not yet a member.
     pub(super) fn send_application(&mut self, peer: NodeId) {
         let Some(card) = &self.applicants.card else { return };
-        if self.council.is_open() || self.peers.get(&peer).is_none_or(|peer| peer.greeted.is_none())
-        {
+        let is_greeted = self.peers.get(&peer).is_some_and(|state| state.greeted.is_some());
+        if self.council.is_open() || !is_greeted {
             return;
         }
         let question = Question::Apply { card: card.bytes().to_vec() };

@@ -32,7 +32,7 @@ pub(super) struct Digests {
 impl Catalogues {
     /// Creates the collection from the catalogues in the store.
     pub(super) fn from_stored(catalogues: Vec<Catalogue>) -> Self {
-        let known = catalogues.into_iter().map(|one| (one.id(), one)).collect();
+        let known = catalogues.into_iter().map(|catalogue| (catalogue.id(), catalogue)).collect();
         Self { known, ..Self::default() }
     }
 

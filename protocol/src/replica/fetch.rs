@@ -80,17 +80,20 @@ impl Fetch {
 
     /// Drops `peer` as a source until it advertises a head again. Returns whether it was in use.
     fn forget(&mut self, peer: NodeId) -> bool {
-        let repaired = self.repair.take_if(|repair| repair.peer == peer).is_some();
+        let was_repairing = self.repair.take_if(|repair| repair.peer == peer).is_some();
         let before = self.sources.len();
         self.sources.retain(|source| *source != peer);
-        repaired || self.sources.len() < before
+        was_repairing || self.sources.len() < before
     }
 
     /// Lets a peer replace the source that failed last in a full list, and be tried soon.
     fn replace_source(&mut self, peer: NodeId) {
-        let is_origin = self.origin == Some(peer);
         let spare = self.sources.iter().rposition(|source| self.origin != Some(*source));
-        if let Some(spare) = spare.filter(|at| is_origin || self.waits > 0 && *at > self.untried) {
+        let Some(spare) = spare else { return };
+
+        let is_origin = self.origin == Some(peer);
+        let has_spare_failed = self.waits > 0 && spare > self.untried;
+        if is_origin || has_spare_failed {
             self.sources.remove(spare);
             // The first source may have a request in flight.
             self.untried = (self.untried + 1).min(spare);
@@ -98,26 +101,31 @@ impl Fetch {
         }
     }
 
+    /// Moves on to the next source, after an exponential backoff.
     fn wait(&mut self, now: Timestamp) {
         if !self.sources.is_empty() {
             self.sources.rotate_left(1);
         }
         self.untried = self.untried.saturating_sub(1);
 
-        let doubled = |first: Duration, times: u32, most: Duration| {
-            first.saturating_mul(1_u32.checked_shl(times).unwrap_or(u32::MAX)).min(most)
+        let doubled = |initial: Duration, times: u32, max: Duration| {
+            initial.saturating_mul(1_u32.checked_shl(times).unwrap_or(u32::MAX)).min(max)
         };
         let wait = match self.waits.checked_sub(WAITS_UNTIL_WITHHELD) {
             None => doubled(WAIT_MIN, self.waits, WAIT_MAX),
-            Some(more) => doubled(WAIT_MAX, more + 1, WITHHELD_WAIT_MAX),
+            Some(withheld_waits) => doubled(WAIT_MAX, withheld_waits + 1, WITHHELD_WAIT_MAX),
         };
 
         // Most of a hub's sources are leaves that know only the head, so all are tried in one backoff.
         let sources = if self.is_withheld() { 1 } else { self.sources.len().max(1) };
         let sources = u32::try_from(sources).unwrap_or(u32::MAX);
         self.retry_at = now.after(wait / sources);
+
         self.tried = (self.tried + 1) % sources;
-        self.waits = (self.waits + u32::from(self.tried == 0)).min(2 * WAITS_UNTIL_WITHHELD);
+        let has_tried_all = self.tried == 0;
+        if has_tried_all {
+            self.waits = (self.waits + 1).min(2 * WAITS_UNTIL_WITHHELD);
+        }
     }
 
     /// Returns whether no source has delivered anything for minutes.
@@ -190,11 +198,14 @@ impl Fetches {
     /// limited because each keeps its positions in memory until it ends, and a peer can be slow.
     pub(super) fn may_start_repair(&self, peer: NodeId, head: &Head) -> bool {
         let repairs = || self.all.values().filter_map(|fetch| fetch.repair.as_ref());
-        let of_peer = repairs().filter(|repair| repair.peer == peer).count();
+        if repairs().next().is_none() {
+            return true;
+        }
+
+        let peer_repairs = repairs().filter(|repair| repair.peer == peer).count();
         let positions: u64 = repairs().map(Repair::positions).sum();
-        let is_first = repairs().next().is_none();
         let has_room = positions.saturating_add(positions_of(head)) <= REPAIR_POSITIONS_MAX;
-        is_first || (has_room && of_peer < REPAIRS_PER_PEER_MAX && repairs().count() < REPAIRS_MAX)
+        has_room && peer_repairs < REPAIRS_PER_PEER_MAX && repairs().count() < REPAIRS_MAX
     }
 
     /// Delays a fetch because of a local limit, without counting it against the sources.
@@ -237,13 +248,13 @@ impl Fetches {
     /// Removes a misbehaving peer from all fetches. A fetch without sources picks a random peer,
     /// possibly the same one, so it backs off first.
     pub(super) fn abandon(&mut self, peer: NodeId, now: Timestamp) {
-        let mut alone = Vec::new();
+        let mut without_sources = Vec::new();
         for (agency, fetch) in &mut self.all {
             if fetch.forget(peer) && fetch.sources.is_empty() {
-                alone.push(*agency);
+                without_sources.push(*agency);
             }
         }
-        for agency in alone {
+        for agency in without_sources {
             self.change(&agency, |fetch| fetch.wait(now));
         }
     }
@@ -280,8 +291,8 @@ impl Fetches {
 impl<S: Store> Replica<S> {
     /// Records `peer` as a source of records that we may lack for `agency`.
     pub(super) fn add_source(&mut self, agency: AgencyId, peer: NodeId) {
-        let claimed = self.catalogues.get(&agency).is_some_and(|held| held.claimed.is_some());
-        if !claimed || self.is_blocked(&agency) {
+        let is_claimed = self.catalogues.get(&agency).is_some_and(|held| held.claimed.is_some());
+        if !is_claimed || self.is_blocked(&agency) {
             return;
         }
 
@@ -337,15 +348,17 @@ impl<S: Store> Replica<S> {
                 return;
             }
             let Some(agency) = self.fetches.next_due(self.now) else { return };
-            let at = self.may_fetch_at(&agency);
-            if at <= self.now {
+            let allowed_at = self.may_fetch_at(&agency);
+            if allowed_at <= self.now {
                 self.advance_fetch(agency);
                 continue;
             }
 
             self.fetches.change(&agency, |fetch| {
-                fetch.is_parked = at == NEVER;
-                fetch.retry_at = if at == NEVER { fetch.retry_at } else { at };
+                fetch.is_parked = allowed_at == NEVER;
+                if !fetch.is_parked {
+                    fetch.retry_at = allowed_at;
+                }
             });
         }
         self.fetches.has_more = true;
@@ -364,12 +377,12 @@ impl<S: Store> Replica<S> {
         let has_room = |peer: &NodeId| {
             self.peers.get(peer).is_some_and(|peer| peer.in_flight < REQUESTS_PER_PEER_MAX)
         };
-        let (peer, part, request) = match &fetch.repair {
+        let (peer, step, request) = match &fetch.repair {
             // Invalid records must be discarded first, or finding them would take a full fetch.
             Some(_) if !catalogue.is_checked() => return,
             Some(repair) if has_room(&repair.peer) => {
-                let (part, request) = repair.request(agency);
-                (repair.peer, part, request)
+                let (step, request) = repair.request(agency);
+                (repair.peer, step, request)
             }
             Some(_) => return,
             None => match fetch.sources.iter().copied().find(has_room) {
@@ -381,7 +394,7 @@ impl<S: Store> Replica<S> {
             },
         };
 
-        let id = self.send_request(peer, Purpose::Catalogue(agency, part), request);
+        let id = self.send_request(peer, Purpose::Catalogue(agency, step), request);
         self.fetches.change(&agency, |fetch| fetch.in_flight = Some(id));
     }
 
@@ -400,8 +413,8 @@ impl<S: Store> Replica<S> {
         }
 
         let more = page.more;
-        let read = self.read_page(peer, (agency, after), page);
-        let Some((head, records)) = self.usable_response(peer, agency, read)? else {
+        let decoded = self.read_page(peer, (agency, after), page);
+        let Some((head, records)) = self.usable_response(peer, agency, decoded)? else {
             return Ok(());
         };
 
@@ -417,27 +430,26 @@ impl<S: Store> Replica<S> {
         if !records.is_empty() {
             self.fetches.change(&agency, Fetch::progressed);
         }
-        let last = records.last().map_or(held.cursor, Record::position);
+        let last_position = records.last().map_or(held.cursor, Record::position);
         let SiftedRecords { good, bad } = self.sift(&held, records)?;
 
-        let head = (!more).then_some(&head);
-        if let Some(head) = head
+        // Only the last page can complete the head.
+        let target_head = (!more).then_some(&head);
+        if let Some(head) = target_head
             && !bad.is_empty()
         {
             // The head may commit to records with invalid signatures.
             let bad = bad.into_iter().map(|record| (record, Standing::Quarantined));
             let mut all: Vec<(Record, Standing)> = good.iter().cloned().chain(bad).collect();
             all.sort_by_key(|(record, _)| record.position());
-            let (mut batch, is_whole) = self.prepare_batch(&held, all, last, Some(head))?;
-            if is_whole {
-                Self::adopt_head(&mut batch.catalogue, head);
-                self.commit(batch, Some(peer))?;
-                self.on_complete(agency);
-                return Ok(());
+            let (batch, is_complete) = self.prepare_batch(&held, all, last_position, Some(head))?;
+            if is_complete {
+                return self.commit_complete(peer, batch, head);
             }
         }
 
-        let (mut batch, is_whole) = self.prepare_batch(&held, good, last, head)?;
+        let (mut batch, is_complete) =
+            self.prepare_batch(&held, good, last_position, target_head)?;
         let Catalogue { live_count, withdrawal_count, .. } = batch.catalogue;
         if live_count.saturating_add(withdrawal_count) > RECORDS_PER_AGENCY_MAX {
             // The peer gets no strike, because the agency signed all these records.
@@ -445,18 +457,29 @@ impl<S: Store> Replica<S> {
             return Ok(());
         }
 
-        let Some(head) = head else { return self.commit(batch, Some(peer)) };
-        if is_whole {
-            Self::adopt_head(&mut batch.catalogue, head);
-            self.commit(batch, Some(peer))?;
-            self.on_complete(agency);
-            return Ok(());
+        let Some(head) = target_head else { return self.commit(batch, Some(peer)) };
+        if is_complete {
+            return self.commit_complete(peer, batch, head);
         }
 
         // Keep the received records during the repair.
         batch.catalogue.advance(head.position(), true);
         self.commit(batch, Some(peer))?;
         self.begin_repair(peer, agency, head.clone());
+        Ok(())
+    }
+
+    /// Commits the batch that completes `head`, and ends the fetch unless a newer head is claimed.
+    fn commit_complete(
+        &mut self,
+        peer: NodeId,
+        mut batch: Batch,
+        head: &Head,
+    ) -> Result<(), S::Error> {
+        let agency = batch.catalogue.id();
+        Self::adopt_head(&mut batch.catalogue, head);
+        self.commit(batch, Some(peer))?;
+        self.on_complete(agency);
         Ok(())
     }
 
@@ -494,9 +517,9 @@ impl<S: Store> Replica<S> {
         }
         let is_checked = put.iter().all(|(_, standing)| *standing != Standing::Unverified);
         catalogue.advance(last, is_checked);
-        let is_whole =
+        let is_complete =
             head.is_some_and(|head| catalogue.completes(head) || self.has(Sabotage::SkipDigest));
-        Ok((Batch { remove, put, ..Batch::of(catalogue, self.now) }, is_whole))
+        Ok((Batch { remove, put, ..Batch::of(catalogue, self.now) }, is_complete))
     }
 
     /// Decodes the page that follows `after`. Its head may complete the catalogue and so move the
@@ -566,7 +589,8 @@ impl<S: Store> Replica<S> {
         }
 
         let floor = head.map_or(0, |head| head.commitment().floor);
-        if floor > catalogue.head.as_ref().map_or(0, |head| head.commitment().floor) {
+        let held_floor = catalogue.head.as_ref().map_or(0, |head| head.commitment().floor);
+        if floor > held_floor {
             positions.extend(self.store.withdrawals_through(&agency, floor)?);
         }
 

@@ -330,16 +330,16 @@ impl<S: Store> Replica<S> {
     /// Handles a peer's heads for our own agency.
     pub(super) fn on_own_head(&mut self, peer: NodeId, heads: Vec<AgencyHead>) {
         let own = self.own_agency();
-        let foreign = |one: &AgencyHead| {
-            Head::decode(one.head.clone()).map_or(true, |head| Some(head.agency()) != own)
+        let is_foreign = |entry: &AgencyHead| {
+            Head::decode(entry.head.clone()).map_or(true, |head| Some(head.agency()) != own)
         };
-        if heads.iter().any(foreign) {
+        if heads.iter().any(is_foreign) {
             self.blame(peer, "another agency's head than the one asked for");
             return;
         }
 
-        let is_sound = self.on_heads(peer, heads).is_some();
-        if is_sound {
+        let are_valid = self.on_heads(peer, heads).is_some();
+        if are_valid {
             self.note_answer(peer);
         }
 
@@ -375,8 +375,9 @@ impl<S: Store> Replica<S> {
         let held = self.own_catalogue().and_then(|own| own.head.as_ref()).map(Head::rank);
         let Some(Own { gate, .. }) = &mut self.own else { return };
 
-        let is_new = Some(offer.rank()) > held && gate.offered.get(&peer) < Some(&offer.position());
-        if is_new && !gate.is_open() && gate.offers < OFFERS_MAX {
+        let is_beyond_held = Some(offer.rank()) > held;
+        let is_beyond_last_offer = gate.offered.get(&peer) < Some(&offer.position());
+        if is_beyond_held && is_beyond_last_offer && !gate.is_open() && gate.offers < OFFERS_MAX {
             gate.offered.insert(peer, offer.position());
             gate.offers += 1;
             gate.progressed = Some(now);
@@ -442,13 +443,15 @@ impl<S: Store> Replica<S> {
             batch.put.iter().map(|(record, _)| (record.entity(), record)).collect();
         for position in &batch.remove {
             let Some(record) = self.store.record(&agency, *position)? else { continue };
-            if put.get(&record.entity()).is_some_and(|put| !order.is_later(&record, put)) {
+            let replacement = put.get(&record.entity());
+            if replacement.is_some_and(|replacement| !order.is_later(&record, replacement)) {
                 continue;
             }
             // A peer sent this record, and a higher head lacks it, so it may be a thief's.
             if record.key_index() < own.signer.key_index && *position > own.stored_through {
                 continue;
             }
+
             own.gate.salvaged_bytes += record.bytes().len();
             if own.gate.salvaged_bytes > SALVAGE_BYTES_MAX {
                 continue;
@@ -464,10 +467,10 @@ impl<S: Store> Replica<S> {
         if gate.is_open() {
             return None;
         }
-        let later = |at: Timestamp, wait| Some(at.after(wait)).filter(|at| *at > self.now);
-        let settled = gate.first_answer.and_then(|at| later(at, RECOVERY_SETTLE));
-        let given_up = gate.last_progress().and_then(|at| later(at, RECOVERY_PATIENCE));
-        [gate.retry_at, settled, given_up].into_iter().flatten().min()
+        let deadline = |at: Timestamp, wait| Some(at.after(wait)).filter(|at| *at > self.now);
+        let settled_at = gate.first_answer.and_then(|at| deadline(at, RECOVERY_SETTLE));
+        let timeout_at = gate.last_progress().and_then(|at| deadline(at, RECOVERY_PATIENCE));
+        [gate.retry_at, settled_at, timeout_at].into_iter().flatten().min()
     }
 
     /// Opens the gate once enough peers have responded and all obtainable records have arrived.
@@ -477,6 +480,7 @@ impl<S: Store> Replica<S> {
         if self.is_paused() {
             return Ok(());
         }
+
         let Some(own) = self.own.as_ref() else { return Ok(()) };
         let gate = &own.gate;
         let agency = own.signer.agency();
@@ -488,16 +492,18 @@ impl<S: Store> Replica<S> {
             }
             return Ok(());
         }
-        let Some(first) = gate.first_answer else { return Ok(()) };
+
+        let Some(first_answer_at) = gate.first_answer else { return Ok(()) };
         if !self.has_enough_answers() {
             return Ok(());
         }
 
-        let is_settled =
-            gate.answered.len() >= RECOVERY_ANSWERS || first.after(RECOVERY_SETTLE) <= self.now;
+        let is_settled = gate.answered.len() >= RECOVERY_ANSWERS
+            || first_answer_at.after(RECOVERY_SETTLE) <= self.now;
         if gate.state == GateState::Confirming {
             let all_answered = self.peers.keys().all(|peer| gate.answered.contains(peer));
-            let is_waiting = !gate.awaited.is_empty() && self.now < first.after(RECOVERY_PATIENCE);
+            let is_waiting =
+                !gate.awaited.is_empty() && self.now < first_answer_at.after(RECOVERY_PATIENCE);
             if (is_settled || all_answered) && !is_waiting {
                 let forked = gate.forked;
                 self.replace_gate(Gate { forked, ..Gate::open() });
@@ -521,8 +527,8 @@ impl<S: Store> Replica<S> {
 
         let Some(head) = &catalogue.head else {
             // The peers have been restored too. They would also show nothing to a non-member.
-            let is_backup_all = own.gate.has_backup && self.belongs();
-            if is_backup_all && catalogue.claimed.is_none() && !own.rescue.has_records() {
+            let may_rely_on_backup = own.gate.has_backup && self.belongs();
+            if may_rely_on_backup && catalogue.claimed.is_none() && !own.rescue.has_records() {
                 let is_settled = has_waited(own.gate.first_answer, RECOVERY_SETTLE);
                 return Ok(is_settled && catalogue.bytes == 0 && !self.is_rescuing());
             }
@@ -530,11 +536,11 @@ impl<S: Store> Replica<S> {
             return Ok(catalogue.bytes == 0 && own.rescue.has_records() && has_timed_out);
         };
 
-        let is_all = catalogue.claimed.is_none()
+        let has_all_records = catalogue.claimed.is_none()
             && catalogue.is_checked()
             && head.position() >= self.store.high_water()?.published
             && self.missed_retirement().is_none();
-        Ok(catalogue.fulfils(head) && (is_all || has_timed_out))
+        Ok(catalogue.fulfils(head) && (has_all_records || has_timed_out))
     }
 
     /// Raises the published mark to a head that recovery has fetched. The mark is then beyond what was
@@ -561,9 +567,9 @@ impl<S: Store> Replica<S> {
         }
 
         let gate = self.replace_gate(Gate::open());
-        let held = self.catalogues.get(&agency).and_then(|catalogue| catalogue.head.as_ref());
-        let is_doubtful = held.is_some_and(|head| self.is_doubtful(head));
-        let held = held.map_or(Position::START, Head::position);
+        let head = self.catalogues.get(&agency).and_then(|catalogue| catalogue.head.as_ref());
+        let is_doubtful = head.is_some_and(|head| self.is_doubtful(head));
+        let held = head.map_or(Position::START, Head::position);
         if let Some(own) = &mut self.own {
             let has_fetched = own.rescue.resume_at(held);
             own.has_doubtful_records |= has_fetched && is_doubtful;
@@ -627,9 +633,9 @@ impl<S: Store> Replica<S> {
     ) -> Result<(), S::Error> {
         let mark = self.store.high_water()?;
         let cursor = self.catalogues.get(&agency).map_or(Position::START, |held| held.cursor);
-        let all = [mark.reserved, mark.published, cursor, newest];
-        let epoch = all.iter().map(|at| at.epoch).max().unwrap_or(0).saturating_add(1);
-        let seq = all.iter().map(|at| at.seq).max().unwrap_or(0).saturating_add(EPOCH_GAP);
+        let positions = [mark.reserved, mark.published, cursor, newest];
+        let epoch = positions.iter().map(|at| at.epoch).max().unwrap_or(0).saturating_add(1);
+        let seq = positions.iter().map(|at| at.seq).max().unwrap_or(0).saturating_add(EPOCH_GAP);
         self.store.set_high_water(HighWater { reserved: Position { epoch, seq }, ..mark })
     }
 }

@@ -131,17 +131,17 @@ impl<S: Store> Replica<S> {
     ) -> Result<(), String> {
         let known = self.catalogues.get(&head.agency()).map(|held| held.agency.statements());
         // A new agency's statements are verified later anyway.
-        let is_other = known.is_some_and(|known| !known.starts_with(statements));
-        if channel == Channel::Gossip && is_other {
+        let has_unknown_statements = known.is_some_and(|known| !known.starts_with(statements));
+        if channel == Channel::Gossip && has_unknown_statements {
             match Agency::open(statements.to_vec()) {
                 Ok(_) | Err(AgencyError::UnknownStatement) => {}
                 Err(error) => return Err(error.to_string()),
             }
         }
 
-        let is_whole =
+        let names_signing_key =
             usize::try_from(head.key_index()).is_ok_and(|index| index < statements.len());
-        if channel == Channel::Gossip && !is_whole {
+        if channel == Channel::Gossip && !names_signing_key {
             return Err("a head without the statement that names its key".to_owned());
         }
         Ok(())
@@ -153,8 +153,8 @@ impl<S: Store> Replica<S> {
     /// one is a thief's. So is one from after the key's retirement.
     fn accepts_former_key(&self, head: &Head, channel: Channel) -> bool {
         let own = self.own.as_ref().filter(|own| own.signer.agency() == head.agency());
-        let is_asked_for = channel == Channel::Answer && own.is_some_and(|own| !own.gate.is_open());
-        (is_asked_for && !self.is_void_head(head)) || self.has(Sabotage::AcceptOldKeys)
+        let is_requested = channel == Channel::Answer && own.is_some_and(|own| !own.gate.is_open());
+        (is_requested && !self.is_void_head(head)) || self.has(Sabotage::AcceptOldKeys)
     }
 
     /// Processes a head from a peer, and registers its agency if that is new.
@@ -234,8 +234,8 @@ impl<S: Store> Replica<S> {
 
         let is_timely = head.commitment().issued_at <= self.now.after(CLOCK_SKEW_MAX);
         // Only the agency's current key may sign heads.
-        let is_by_key = head.key_index() == catalogue.agency.key_index();
-        Ok(is_timely && (is_by_key || self.accepts_former_key(head, channel)))
+        let is_by_current_key = head.key_index() == catalogue.agency.key_index();
+        Ok(is_timely && (is_by_current_key || self.accepts_former_key(head, channel)))
     }
 
     /// Compares a valid head with the known ones. Follows it if it is newer, and records a fork if
@@ -247,8 +247,8 @@ impl<S: Store> Replica<S> {
         let known = former.chain(&catalogue.head).chain(&catalogue.claimed);
         let fork = known.filter_map(|known| Fork::between(known, &head)).next_back();
 
-        let best = catalogue.head.iter().chain(&catalogue.claimed).map(Head::rank).max();
-        let is_newer = best.is_none_or(|best| head.rank() > best);
+        let newest_rank = catalogue.head.iter().chain(&catalogue.claimed).map(Head::rank).max();
+        let is_newer = newest_rank.is_none_or(|newest_rank| head.rank() > newest_rank);
         let is_newer = is_newer || self.has(Sabotage::AcceptOlderHeads);
         if is_newer {
             self.follow_head(from, head);
@@ -310,15 +310,15 @@ impl<S: Store> Replica<S> {
             self.remove_after(*agency, head.position())?;
 
             let Some(mut catalogue) = self.catalogues.get(agency).cloned() else { continue };
-            let is_whole = catalogue.completes(&head);
-            if is_whole {
+            let is_complete = catalogue.completes(&head);
+            if is_complete {
                 Self::adopt_head(&mut catalogue, &head);
             } else {
                 catalogue.cursor = Position::START;
                 catalogue.checked = Position::START;
             }
             self.commit(Batch::of(catalogue, self.now), None)?;
-            if is_whole {
+            if is_complete {
                 self.finish_fetch(*agency);
             }
         }
@@ -408,7 +408,9 @@ impl<S: Store> Replica<S> {
         *self.catalogues.digests().known.get_or_init(|| {
             let counted = self.catalogues.iter().filter(|held| self.is_compared(&held.id()));
             let mut heads = Vec::new();
-            counted.for_each(|held| heads.append(&mut self.digest_input(held)));
+            for catalogue in counted {
+                heads.append(&mut self.digest_input(catalogue));
+            }
             Digest::from_bytes(hash("dela 2 heads known", &[&heads]))
         })
     }

@@ -90,17 +90,18 @@ impl<S: Store> Replica<S> {
     /// Returns whether a peer belongs to a member. In an open federation, every peer does.
     #[doc(hidden)]
     pub fn is_member(&self, peer: &NodeId) -> bool {
-        let of = self.peers.get(peer).and_then(|peer| peer.agency);
+        let peer_agency = self.peers.get(peer).and_then(|peer| peer.agency);
         let is_full = |agency| {
             self.council.admittance(&agency) == Admittance::Full && !self.is_blocked(&agency)
         };
-        self.council.is_open() || of.is_some_and(is_full)
+        self.council.is_open() || peer_agency.is_some_and(is_full)
     }
 
     /// Returns whether a peer may read the federation's records and files.
     pub fn may_read(&self, peer: &NodeId) -> bool {
-        let of = self.peers.get(peer).and_then(|peer| peer.agency);
-        self.council.may_read(of.as_ref()) && !of.is_some_and(|agency| self.is_blocked(&agency))
+        let peer_agency = self.peers.get(peer).and_then(|peer| peer.agency);
+        self.council.may_read(peer_agency.as_ref())
+            && !peer_agency.is_some_and(|agency| self.is_blocked(&agency))
     }
 
     /// Adds council acts that were signed on this node. Returns the number of new acts, and the
@@ -123,11 +124,12 @@ impl<S: Store> Replica<S> {
 
     /// Stores council acts, and applies their decisions to the stored data.
     fn store_acts(&mut self, acts: &[Vec<u8>]) -> Result<StoredActs, S::Error> {
-        let is_out = |council: &Federation, agency: &AgencyId| {
+        let is_excluded = |council: &Federation, agency: &AgencyId| {
             council.admittance(agency) != Admittance::Full
         };
         let members = self.council.members().map(|(agency, _)| *agency);
-        let expelled: Vec<AgencyId> = members.filter(|it| is_out(&self.council, it)).collect();
+        let expelled: Vec<AgencyId> =
+            members.filter(|agency| is_excluded(&self.council, agency)).collect();
 
         let (new, refused) = self.council.take_encoded(acts);
         if !new.is_empty() {
@@ -136,10 +138,12 @@ impl<S: Store> Replica<S> {
             self.outputs.push(Output::Event(Event::Decided { acts: new.len() }));
         }
 
-        if expelled.iter().any(|agency| !is_out(&self.council, agency)) {
+        let is_any_readmitted = expelled.iter().any(|agency| !is_excluded(&self.council, agency));
+        if is_any_readmitted {
             // A key that was replaced in the meantime can be accepted now.
             let unproven = self.peers.iter().filter(|(_, peer)| peer.agency.is_none());
-            for peer in unproven.map(|(id, _)| *id).collect::<Vec<_>>() {
+            let unproven: Vec<NodeId> = unproven.map(|(id, _)| *id).collect();
+            for peer in unproven {
                 self.greet_again(peer);
                 self.begin_round(peer);
             }
@@ -242,8 +246,8 @@ impl<S: Store> Replica<S> {
             if held.claimed.is_none() {
                 return Ok(());
             }
-            return self
-                .commit(Batch::of(Catalogue { claimed: None, ..held.clone() }, self.now), None);
+            let catalogue = Catalogue { claimed: None, ..held.clone() };
+            return self.commit(Batch::of(catalogue, self.now), None);
         }
 
         // Records without a head were hidden, and are quarantined.
@@ -276,10 +280,10 @@ impl<S: Store> Replica<S> {
         self.cancel_verification(agency);
 
         let positions = self.store.positions(&agency)?;
-        for part in positions.chunks(PURGED_AT_ONCE_MAX) {
+        for chunk in positions.chunks(PURGED_AT_ONCE_MAX) {
             let Some(held) = self.catalogues.get(&agency) else { return Ok(()) };
             let mut batch = Batch::of(held.clone(), self.now);
-            for position in part {
+            for position in chunk {
                 if let Some(record) = self.store.record(&agency, *position)? {
                     batch.remove.push(*position);
                     batch.put.push((record, Standing::Quarantined));
@@ -327,15 +331,15 @@ impl<S: Store> Replica<S> {
         self.cancel_verification(agency);
         let mut positions = self.store.positions(&agency)?;
         positions.retain(|position| *position >= from);
-        for part in positions.chunks(PURGED_AT_ONCE_MAX) {
+        for chunk in positions.chunks(PURGED_AT_ONCE_MAX) {
             let Some(held) = self.catalogues.get(&agency) else { return Ok(()) };
             let mut catalogue = held.clone();
-            for position in part {
+            for position in chunk {
                 if let Some(record) = self.store.record(&agency, *position)? {
                     catalogue.remove(&record);
                 }
             }
-            let remove = part.to_vec();
+            let remove = chunk.to_vec();
             self.commit(Batch { remove, ..Batch::of(catalogue, self.now) }, None)?;
         }
         if let Some(catalogue) = self.catalogues.change(&agency) {
@@ -415,12 +419,12 @@ impl<S: Store> Replica<S> {
 
         // An open gate means that any earlier loss has been accepted.
         let is_open = gate.is_some_and(Gate::is_open);
-        let is_whole = match &held.head {
+        let is_complete = match &held.head {
             Some(head) => held.fulfils(head) && (is_open || head.position() >= published),
             None => is_open || published == Position::START,
         };
         // A thief's newer head must not block the change, but a possible loss of data does.
-        if !is_whole || !gate.is_some_and(Gate::was_open) {
+        if !is_complete || !gate.is_some_and(Gate::was_open) {
             return Err(ChangeKeyError::Recovering);
         }
 
@@ -476,9 +480,9 @@ impl<S: Store> Replica<S> {
 
     /// Records the agency that a peer's hello proves it belongs to.
     fn on_introduction(&mut self, peer: NodeId, theirs: Introduction) -> Result<(), String> {
-        let of = self.certifying_agency(peer, theirs)?;
+        let peer_agency = self.certifying_agency(peer, theirs)?;
         if let Some(state) = self.peers.get_mut(&peer) {
-            state.agency = of;
+            state.agency = peer_agency;
         }
         Ok(())
     }
@@ -607,7 +611,7 @@ impl<S: Store> Replica<S> {
     #[doc(hidden)]
     pub fn has_current_acts(&self) -> bool {
         let is_listed =
-            |peer: &Peer| peer.agency.is_some_and(|it| self.council.member(&it).is_some());
+            |peer: &Peer| peer.agency.is_some_and(|agency| self.council.member(&agency).is_some());
         self.peers.values().any(|peer| peer.are_acts_known && is_listed(peer))
     }
 

@@ -221,6 +221,13 @@ impl Account {
         }
         Ok(())
     }
+
+    fn admits_response(&self, now: Timestamp) -> Result<(), Budget> {
+        if self.checks.level(now) == 0 {
+            return Err(Budget::Checks);
+        }
+        Ok(())
+    }
 }
 
 /// The accounts of all peers.
@@ -334,6 +341,13 @@ impl PeerBudgets {
     }
 }
 
+/// Why a peer's input is not admitted.
+#[derive(Debug, Clone, Copy)]
+enum Refusal {
+    Banned,
+    OverBudget(Budget),
+}
+
 /// The signature checks to charge for a message if it yields nothing new.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct PendingCost {
@@ -374,20 +388,17 @@ impl<S: Store> Replica<S> {
             }
             Input::Announced { from, bytes, .. } => {
                 self.accounts.totals.announcements += 1;
-                (*from, self.budget(from, |it| it.admits_announcement(count(bytes.len()), now)))
+                let length = count(bytes.len());
+                (*from, self.check_budget(from, |account| account.admits_announcement(length, now)))
             }
             Input::Requested { from, .. } => {
                 self.accounts.totals.requests += 1;
-                (*from, self.budget(from, |it| it.admits_request(now)))
+                (*from, self.check_budget(from, |account| account.admits_request(now)))
             }
             Input::Answered { id, .. } => {
                 let Some((from, _)) = self.pending.get(id) else { return Some(input) };
                 let from = *from;
-                let open = |it: &mut Account| match it.checks.level(now) {
-                    0 => Err(Budget::Checks),
-                    _ => Ok(()),
-                };
-                (from, self.budget(&from, open))
+                (from, self.check_budget(&from, |account| account.admits_response(now)))
             }
             Input::Failed { .. }
             | Input::Misbehaved { .. }
@@ -397,28 +408,28 @@ impl<S: Store> Replica<S> {
 
         match admitted {
             Ok(()) => Some(input),
-            Err(budget) => self.refuse(peer, budget, input),
+            Err(refusal) => self.refuse(peer, refusal, input),
         }
     }
 
-    fn budget(
+    fn check_budget(
         &mut self,
         peer: &NodeId,
         admits: impl FnOnce(&mut Account) -> Result<(), Budget>,
-    ) -> Result<(), Option<Budget>> {
+    ) -> Result<(), Refusal> {
         // A disconnected peer may have no account. Its last messages can arrive late, and there are
         // few of them.
         let Some(account) = self.accounts.by_peer.get_mut(peer) else { return Ok(()) };
         if account.is_cut_off(self.now) {
-            return Err(None);
+            return Err(Refusal::Banned);
         }
-        admits(account).map_err(Some)
+        admits(account).map_err(Refusal::OverBudget)
     }
 
-    /// Disposes of an input that was not admitted. `budget` is `None` if the peer is banned.
-    fn refuse(&mut self, peer: NodeId, budget: Option<Budget>, input: Input) -> Option<Input> {
+    /// Disposes of an input that was not admitted.
+    fn refuse(&mut self, peer: NodeId, refusal: Refusal, input: Input) -> Option<Input> {
         let now = self.now;
-        if let Some(budget) = budget {
+        if let Refusal::OverBudget(budget) = refusal {
             self.accounts.totals.throttled = self.accounts.totals.throttled.saturating_add(1);
             let account = self.accounts.by_peer.get_mut(&peer);
             if account.is_some_and(|account| account.throttle(now)) {
@@ -487,9 +498,9 @@ const RUNS_PER_UNIT: usize = 3;
 
 /// Returns the units of work that a response took. The bytes of records are charged separately.
 fn work(request: &Request, response: &Response) -> u64 {
-    let asked = match request {
+    let request_units = match request {
         Request::Records { positions, .. } => {
-            let runs = positions.chunk_by(|one, next| one.next() == *next).count();
+            let runs = positions.chunk_by(|position, next| position.next() == *next).count();
             positions.len() / LOOKUPS_PER_UNIT + runs / RUNS_PER_UNIT
         }
         Request::Heads { agencies } => agencies.len() / HEADS_PER_UNIT,
@@ -504,7 +515,7 @@ fn work(request: &Request, response: &Response) -> u64 {
         | Request::Map { .. } => 0,
     };
 
-    let answered = match response {
+    let response_units = match response {
         Response::Summaries(summaries) => summaries.len() / HEADS_PER_UNIT,
         Response::Map { positions, .. } => positions.len() / POSITIONS_PER_UNIT,
         // Computing the buckets scans every agency.
@@ -518,7 +529,7 @@ fn work(request: &Request, response: &Response) -> u64 {
         | Response::NotReady
         | Response::Records { .. } => 0,
     };
-    count(1 + asked + answered)
+    count(1 + request_units + response_units)
 }
 
 /// Returns the maximum number of signature checks that a response can cause.
@@ -526,7 +537,7 @@ fn checks(response: &Response) -> usize {
     match response {
         Response::Page(page) => 1 + page.records.len(),
         Response::Records { records, .. } => 1 + records.len(),
-        Response::Heads(heads) => heads.iter().map(|one| 1 + signatures(&one.statements)).sum(),
+        Response::Heads(heads) => heads.iter().map(|entry| 1 + signatures(&entry.statements)).sum(),
         Response::Map { .. } => 1,
         Response::Membership(Answer::Acts(acts)) => acts.len().max(signatures(acts)),
         Response::Membership(Answer::Hello(theirs)) => 1 + signatures(&theirs.statements),
@@ -540,7 +551,7 @@ fn checks(response: &Response) -> usize {
 
 /// Returns an upper bound on the signatures in these objects. One recovery statement can have many.
 fn signatures(signed: &[Vec<u8>]) -> usize {
-    signed.iter().map(|one| one.len().div_ceil(SIGNED_BYTES_MIN)).sum()
+    signed.iter().map(|object| object.len().div_ceil(SIGNED_BYTES_MIN)).sum()
 }
 
 fn count(count: usize) -> u64 {

@@ -115,8 +115,8 @@ impl<S: Store> Replica<S> {
             Admittance::Pinned(head) => Some(head.clone()),
             Admittance::Hidden | Admittance::None => None,
         };
-        let signed = |head: &Head| head.verify(&held.agency, &self.federation).is_ok();
-        let newest = newest.filter(signed);
+        let is_authentic = |head: &Head| head.verify(&held.agency, &self.federation).is_ok();
+        let newest = newest.filter(is_authentic);
 
         self.fetches.remove(&agency);
         let is_done = held.head.is_none() && held.claimed == newest && held.bytes == 0;

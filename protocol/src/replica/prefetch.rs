@@ -44,23 +44,23 @@ impl<S: Store> Replica<S> {
         let head = held.head.as_ref()?;
         let agency = held.id();
         let after = head.position();
-        let goes_on = head.key_index() == key_index
+        let is_slightly_ahead = head.key_index() == key_index
             && after.epoch == until.epoch
             && (2..=PROMISED_POSITIONS_MAX).contains(&until.seq.saturating_sub(after.seq));
 
         let is_wanted = !self.is_short_of_room
             && !self.is_blocked(&agency)
             && self.own_agency() != Some(agency);
-        (goes_on && is_wanted).then_some(Prefetch { agency, after, until })
+        (is_slightly_ahead && is_wanted).then_some(Prefetch { agency, after, until })
     }
 
     /// Sends a peer's pending prefetch requests, up to the concurrency limits. If none of its
     /// prefetches is in flight to free a slot, requests the heads of the rest instead.
     pub(super) fn send_prefetches(&mut self, peer: NodeId) {
         loop {
-            let asked = || {
-                self.pending.values().filter_map(|(to, asked)| {
-                    if let Purpose::Prefetch(prefetch) = asked {
+            let in_flight = || {
+                self.pending.values().filter_map(|(to, purpose)| {
+                    if let Purpose::Prefetch(prefetch) = purpose {
                         Some((*to, *prefetch))
                     } else {
                         None
@@ -69,8 +69,8 @@ impl<S: Store> Replica<S> {
             };
 
             let Some(state) = self.peers.get_mut(&peer) else { return };
-            if state.in_flight >= REQUESTS_PER_PEER_MAX || asked().count() >= PULLS_MAX {
-                if !state.prefetches.is_empty() && asked().all(|(to, _)| to != peer) {
+            if state.in_flight >= REQUESTS_PER_PEER_MAX || in_flight().count() >= PULLS_MAX {
+                if !state.prefetches.is_empty() && in_flight().all(|(to, _)| to != peer) {
                     self.fall_back_to_heads(peer, None);
                 }
                 return;
@@ -79,9 +79,10 @@ impl<S: Store> Replica<S> {
             let Some(prefetch) = state.prefetches.pop() else { return };
             let Prefetch { agency, after, until } = prefetch;
             let held = self.catalogues.get(&agency).filter(|held| held.claimed.is_none());
-            let held = held.map(|held| held.cursor);
-            let coming = asked().find(|(_, other)| other.agency == agency);
-            match coming.map(|(_, other)| other.until).or(held) {
+            let cursor = held.map(|held| held.cursor);
+            let requested = in_flight().find(|(_, other)| other.agency == agency);
+            let requested_until = requested.map(|(_, other)| other.until);
+            match requested_until.or(cursor) {
                 Some(known) if known >= until => {
                     // Do not fetch the same records from every peer. The other peer may be lying,
                     // so compare with this one again soon, and then request its heads regardless.
@@ -109,8 +110,9 @@ impl<S: Store> Replica<S> {
         page: Page,
     ) -> Result<(), S::Error> {
         let was_fetching = self.fetches.get(&agency).is_some();
-        let held = |replica: &Self| Some(replica.catalogues.get(&agency)?.head.as_ref()?.id());
-        let held_before = held(self);
+        let held_head_id =
+            |replica: &Self| Some(replica.catalogues.get(&agency)?.head.as_ref()?.id());
+        let held_before = held_head_id(self);
         let head = match self.read_head(peer, agency, page.head.clone()) {
             Ok(head) => head,
             Err(reason) => {
@@ -124,7 +126,7 @@ impl<S: Store> Replica<S> {
             if self.may_fetch_at(&agency) <= self.now {
                 self.on_page(peer, (agency, after), page)?;
             }
-        } else if held(self) != held_before {
+        } else if held_head_id(self) != held_before {
             // The head needed no records, so there is no fetch whose end would pass it on.
             self.begin_rounds();
         }
@@ -143,7 +145,7 @@ impl<S: Store> Replica<S> {
         let prefetches = state.prefetches.drain(..).map(|prefetch| prefetch.agency);
         state.wanted.extend(prefetches.chain(agency));
         // If a request for heads is in flight, the rest are requested after its response.
-        if !self.pending.values().any(|asked| *asked == (peer, Purpose::Heads)) {
+        if !self.pending.values().any(|request| *request == (peer, Purpose::Heads)) {
             self.request_heads(peer);
         }
     }

@@ -192,37 +192,38 @@ impl<S: Store> Replica<S> {
         agency: &AgencyId,
         statements: Vec<Statement>,
     ) -> Result<ChangedStatements, PublishError<S::Error>> {
-        let mut last = BTreeMap::new();
+        let mut last_by_entity = BTreeMap::new();
         for (order, statement) in statements.into_iter().enumerate() {
             if statement.body.len() + ENVELOPE_BYTES_MAX > RECORD_BYTES_MAX {
                 let bytes = statement.body.len();
                 return Err(PublishError::TooLarge { iri: statement.iri, bytes });
             }
-            last.insert(statement.entity(agency), (order, statement));
+            last_by_entity.insert(statement.entity(agency), (order, statement));
         }
 
-        let mut news = Vec::new();
+        let mut changed = Vec::new();
         let mut replaced = Vec::new();
-        for (entity, (order, statement)) in last {
+        for (entity, (order, statement)) in last_by_entity {
             let held = match self.store.position(agency, &entity)? {
                 Some(position) => self.store.record(agency, position)?,
                 None => None,
             };
-            let withdraws = statement.kind == RecordKind::Withdrawal;
-            match held {
-                Some(held)
-                    if held.kind() == statement.kind
-                        && (withdraws || held.body() == statement.body) => {}
-                None if withdraws => {}
-                held => {
-                    replaced.extend(held);
-                    news.push((order, statement));
+            let is_withdrawal = statement.kind == RecordKind::Withdrawal;
+            let is_unchanged = match &held {
+                Some(held) => {
+                    held.kind() == statement.kind
+                        && (is_withdrawal || held.body() == statement.body)
                 }
+                None => is_withdrawal,
+            };
+            if !is_unchanged {
+                replaced.extend(held);
+                changed.push((order, statement));
             }
         }
 
-        news.sort_by_key(|(order, _)| *order);
-        Ok((news.into_iter().map(|(_, statement)| statement).collect(), replaced))
+        changed.sort_by_key(|(order, _)| *order);
+        Ok((changed.into_iter().map(|(_, statement)| statement).collect(), replaced))
     }
 
     /// Signs the statements and a head, then commits, flushes and announces them. `catalogue` must
@@ -240,16 +241,18 @@ impl<S: Store> Replica<S> {
 
         let mark = self.store.high_water()?;
         let mut position = mark.reserved.max(mark.published).max(catalogue.cursor);
+        // The head takes the position after its records.
         let count = u64::try_from(statements.len()).unwrap_or(u64::MAX).saturating_add(1);
-        let last = Position { epoch: position.epoch, seq: position.seq.saturating_add(count) };
-        if !last.is_within_key(signer.key_index) {
+        let head_position =
+            Position { epoch: position.epoch, seq: position.seq.saturating_add(count) };
+        if !head_position.is_within_key(signer.key_index) {
             if let Some(own) = &mut self.own {
                 own.is_key_used_up = true;
             }
             return Err(PublishError::KeyUsedUp);
         }
         if !self.has(Sabotage::ForgetPositions) {
-            self.store.set_high_water(HighWater { reserved: last, ..mark })?;
+            self.store.set_high_water(HighWater { reserved: head_position, ..mark })?;
         }
 
         let mut records = Vec::with_capacity(statements.len());
@@ -262,7 +265,7 @@ impl<S: Store> Replica<S> {
 
         let previous = catalogue.head.as_ref();
         let commitment = Commitment {
-            position: last,
+            position: head_position,
             floor: floor.max(previous.map_or(0, |head| head.commitment().floor)),
             live_count: catalogue.live_count,
             withdrawal_count: catalogue.withdrawal_count,
@@ -288,19 +291,21 @@ impl<S: Store> Replica<S> {
         if !self.has(Sabotage::SkipFlush) {
             self.store.flush()?;
         }
-        self.store.set_high_water(HighWater { reserved: last, published: last })?;
+        self.store
+            .set_high_water(HighWater { reserved: head_position, published: head_position })?;
 
-        let before = self.catalogues.committed(catalogue).and_then(|before| before.head);
-        self.former.entry(agency).or_default().extend(before);
+        let superseded =
+            self.catalogues.committed(catalogue).and_then(|superseded| superseded.head);
+        self.former.entry(agency).or_default().extend(superseded);
         self.trim_former_heads(agency);
 
         if changed > 0 {
             let event = Event::Changed { agency, records: changed, from: None };
             self.outputs.push(Output::Event(event));
         }
-        self.outputs.push(Output::Event(Event::Completed { agency, position: last }));
+        self.outputs.push(Output::Event(Event::Completed { agency, position: head_position }));
         self.outputs.push(Output::Announce(announcement));
-        Ok(last)
+        Ok(head_position)
     }
 }
 
@@ -312,10 +317,10 @@ fn announcement(catalogue: &Catalogue, head: &Head, records: &[Record]) -> Vec<u
         records: Vec::new(),
     };
 
-    let total: usize = records.iter().map(|record| record.bytes().len() + 8).sum();
-    let without = announcement.encode();
-    if without.len() + total > ANNOUNCEMENT_BYTES_MAX {
-        return without;
+    let record_bytes: usize = records.iter().map(|record| record.bytes().len() + 8).sum();
+    let without_records = announcement.encode();
+    if without_records.len() + record_bytes > ANNOUNCEMENT_BYTES_MAX {
+        return without_records;
     }
     announcement.records = records.iter().map(|record| record.bytes().to_vec()).collect();
     announcement.encode()

@@ -155,14 +155,12 @@ impl<S: Store> Replica<S> {
             return true;
         }
         let Some(catalogue) = self.catalogues.get(&agency) else { return true };
-        let is_over = self.over_quota(catalogue).is_some();
+        let is_over_quota = self.over_quota(catalogue).is_some();
         let usage = self.quotas.usage(agency, now);
-        let may_pass = !is_over && usage.passed.take(1, now);
-        usage.throttled_since = match usage.throttled_since {
-            _ if may_pass => None,
-            since => since.or(Some(now)),
-        };
-        may_pass
+        let may_forward = !is_over_quota && usage.passed.take(1, now);
+        usage.throttled_since =
+            if may_forward { None } else { usage.throttled_since.or(Some(now)) };
+        may_forward
     }
 
     /// Charges a commit to its agency's budgets.

@@ -65,6 +65,13 @@ pub(super) enum Step {
     Records,
 }
 
+/// The request that a peer's summary of one agency calls for.
+#[derive(Debug, Clone, Copy)]
+enum FollowUp {
+    RequestHeads,
+    Prefetch(Prefetch),
+}
+
 impl<S: Store> Replica<S> {
     pub(super) fn connected(&mut self, peer: NodeId) {
         self.peers.entry(peer).or_default();
@@ -108,10 +115,10 @@ impl<S: Store> Replica<S> {
         self.send_request(peer, Purpose::Status, Request::Status { root });
     }
 
-    pub(super) fn send_request(&mut self, to: NodeId, asked: Purpose, request: Request) -> u64 {
+    pub(super) fn send_request(&mut self, to: NodeId, purpose: Purpose, request: Request) -> u64 {
         self.next_request += 1;
         let id = self.next_request;
-        self.pending.insert(id, (to, asked));
+        self.pending.insert(id, (to, purpose));
         if let Some(peer) = self.peers.get_mut(&to) {
             peer.in_flight += 1;
         }
@@ -126,23 +133,23 @@ impl<S: Store> Replica<S> {
     }
 
     fn settled(&mut self, id: u64) -> Option<(NodeId, Purpose)> {
-        let (peer, asked) = self.pending.remove(&id)?;
+        let (peer, purpose) = self.pending.remove(&id)?;
         if let Some(state) = self.peers.get_mut(&peer) {
             state.in_flight = state.in_flight.saturating_sub(1);
         }
-        if let Purpose::Catalogue(agency, _) = &asked {
+        if let Purpose::Catalogue(agency, _) = &purpose {
             self.fetches.settled(agency, id);
         }
-        Some((peer, asked))
+        Some((peer, purpose))
     }
 
     pub(super) fn on_failure(&mut self, id: u64, malformed: bool) {
-        let Some((peer, asked)) = self.settled(id) else { return };
+        let Some((peer, purpose)) = self.settled(id) else { return };
         if malformed {
             self.blame(peer, "an answer that cannot be read");
         }
 
-        match asked {
+        match purpose {
             Purpose::Catalogue(agency, _) => self.back_off(agency),
             Purpose::OwnHead => self.on_own_head_failed(peer),
             Purpose::Membership => self.greet_again(peer),
@@ -184,19 +191,19 @@ impl<S: Store> Replica<S> {
 
     pub(super) fn on_response(&mut self, id: u64, response: Response) -> Result<(), S::Error> {
         let is_outdated = self.is_for_ended_repair(id);
-        let Some((peer, asked)) = self.settled(id) else { return Ok(()) };
+        let Some((peer, purpose)) = self.settled(id) else { return Ok(()) };
         if is_outdated {
             return Ok(());
         }
 
-        match (asked, response) {
+        match (purpose, response) {
             (Purpose::Status, Response::Same) => {
                 let event = Event::Reconciled { peer, same: true, knows_own: true };
                 self.outputs.push(Output::Event(event));
             }
             (Purpose::Status, Response::Buckets(theirs)) => self.compare_buckets(peer, &theirs),
             (Purpose::Status | Purpose::Summaries, Response::Summaries(theirs)) => {
-                let has_bucket = asked == Purpose::Summaries
+                let has_bucket = purpose == Purpose::Summaries
                     && self.peers.get(&peer).is_some_and(|state| state.has_own_bucket);
                 let knows_own = has_bucket || self.has_newest_own(&theirs);
                 let event = Event::Reconciled { peer, same: false, knows_own };
@@ -227,8 +234,8 @@ impl<S: Store> Replica<S> {
             (Purpose::Rescue { after, shown }, Response::Page(page)) => {
                 self.on_rescued_page(peer, (after, shown), page);
             }
-            (asked, Response::NotReady | Response::Membership(Answer::Denied)) => {
-                self.on_declined(peer, asked);
+            (purpose, Response::NotReady | Response::Membership(Answer::Denied)) => {
+                self.on_declined(peer, purpose);
             }
             _ => self.blame(peer, "an answer to another question"),
         }
@@ -237,8 +244,8 @@ impl<S: Store> Replica<S> {
 
     /// Handles a peer that declined a request, because we exceeded its budget, it lacks the data,
     /// or it does not consider us a member.
-    fn on_declined(&mut self, peer: NodeId, asked: Purpose) {
-        match asked {
+    fn on_declined(&mut self, peer: NodeId, purpose: Purpose) {
+        match purpose {
             Purpose::Catalogue(agency, _) => self.back_off(agency),
             Purpose::OwnHead => self.on_own_head_failed(peer),
             Purpose::Membership => self.greet_again(peer),
@@ -291,24 +298,30 @@ impl<S: Store> Replica<S> {
             return false;
         }
 
-        let mut steps = Vec::new();
+        let mut replacements = Vec::new();
         for (index, catalogue) in held.iter().enumerate() {
             if !matches!(self.admittance(&catalogue.id()), Admittance::Full) {
                 continue;
             }
+            // Each former head is paired with the head that replaced it, newest first.
             let former = self.former.get(&catalogue.id()).into_iter().flatten().rev();
-            let replaced = former.clone().zip(catalogue.head.iter().chain(former));
-            let replaced = replaced.take(BUCKET_STEPS_BACK_MAX);
-            steps.extend(replaced.map(|(head, by)| (by.commitment().issued_at, index, head)));
+            let successors = catalogue.head.iter().chain(former.clone());
+            for (head, successor) in former.zip(successors).take(BUCKET_STEPS_BACK_MAX) {
+                replacements.push((successor.commitment().issued_at, index, head));
+            }
         }
 
-        steps.sort_by_key(|(at, ..)| core::cmp::Reverse(*at));
-        steps.into_iter().take(BUCKET_STEPS_BACK_MAX).any(|(_, index, head)| {
+        // Undo the latest replacements one by one, and compare the digest after each.
+        replacements.sort_by_key(|(replaced_at, ..)| core::cmp::Reverse(*replaced_at));
+        for (_, index, head) in replacements.into_iter().take(BUCKET_STEPS_BACK_MAX) {
             if let Some(known) = heads.get_mut(index) {
                 *known = encode_heads(&head.agency(), [Some(head), None, None]);
             }
-            digest(&heads) == theirs
-        })
+            if digest(&heads) == theirs {
+                return true;
+            }
+        }
+        false
     }
 
     /// Returns whether these summaries include our own agency's newest head.
@@ -321,13 +334,13 @@ impl<S: Store> Replica<S> {
     /// Returns the digest of each bucket of known heads. A bucket is the first byte of an agency's
     /// id.
     pub(super) fn buckets(&self) -> Vec<[u8; 8]> {
-        let of = |held: &Vec<&Catalogue>| {
+        let bucket_digest = |held: &Vec<&Catalogue>| {
             digest(&held.iter().map(|held| self.digest_input(held)).collect::<Vec<_>>())
         };
         self.catalogues
             .digests()
             .buckets
-            .get_or_init(|| self.by_bucket().iter().map(of).collect())
+            .get_or_init(|| self.by_bucket().iter().map(bucket_digest).collect())
             .clone()
     }
 
@@ -347,70 +360,19 @@ impl<S: Store> Replica<S> {
     fn compare_summaries(&mut self, peer: NodeId, theirs: &[Summary]) {
         let mut wanted = Vec::new();
         let mut prefetches = Vec::new();
-        for shown @ Summary(agency, key_index, epoch, seq, id) in theirs {
-            self.rescue(peer, shown);
-            let position = Position { epoch: *epoch, seq: *seq };
-            self.await_if_newer_own(peer, agency, position);
-
-            let known = self.catalogues.get(agency);
-            let is_it = |head: &Head| first_eight(head.id().as_bytes()) == **id;
-            let is_admitted =
-                matches!(self.admittance(agency), Admittance::Full | Admittance::Pinned(_));
-            if !is_admitted && !self.has(Sabotage::AdmitByRound) {
-                continue;
-            }
-
-            let Some(known) = known else {
-                if self.may_introduce_agency(&peer) {
-                    wanted.push(*agency);
-                } else {
-                    self.count_turned_away();
-                }
-                continue;
-            };
-            if known.claimed.as_ref().is_some_and(is_it) {
-                self.add_source(*agency, peer);
-                continue;
-            }
-
-            if let Admittance::Pinned(pin) = self.admittance(agency)
-                && !self.has(Sabotage::IgnorePin)
-            {
-                // Only the pinned head is wanted, however the heads rank.
-                let is_here =
-                    [&known.head, &known.claimed].into_iter().flatten().any(|it| it == pin);
-                if is_it(pin) && !is_here {
-                    wanted.push(*agency);
-                }
-                continue;
-            }
-
-            let former = self.former.get(agency).into_iter().flatten();
-            let newest = known.head.iter().chain(&known.claimed).map(Head::rank).max();
-            // A head with a lower key index may belong to a chain that overrules ours.
-            let is_earlier = |newest: Rank| {
-                newest.key_index == *key_index && newest.position.epoch > position.epoch
-            };
-            if newest.is_some_and(is_earlier) {
-                continue;
-            }
-
-            let forked = known.open_fork().into_iter().flat_map(Fork::heads);
-            if !former.chain(&known.head).chain(forked).any(is_it) {
-                match self.plan_prefetch(known, *key_index, position) {
-                    Some(prefetch) => prefetches.push(prefetch),
-                    None => wanted.push(*agency),
-                }
+        for shown @ Summary(agency, ..) in theirs {
+            match self.compare_summary(peer, shown) {
+                Some(FollowUp::RequestHeads) => wanted.push(*agency),
+                Some(FollowUp::Prefetch(prefetch)) => prefetches.push(prefetch),
+                None => {}
             }
         }
 
         let Some(state) = self.peers.get_mut(&peer) else { return };
         // Two summaries for one agency indicate a fork, and a page would not include its proof.
         let has_fork = !theirs.is_sorted_by(|one, next| one.0 < next.0);
-        if core::mem::take(&mut state.requests_heads_next)
-            || has_fork
-            || prefetches.len() > PROMISES_PER_ROUND_MAX
-        {
+        let skips_prefetches = core::mem::take(&mut state.requests_heads_next);
+        if skips_prefetches || has_fork || prefetches.len() > PROMISES_PER_ROUND_MAX {
             wanted.extend(prefetches.drain(..).map(|prefetch| prefetch.agency));
         }
 
@@ -418,6 +380,58 @@ impl<S: Store> Replica<S> {
         state.prefetches = prefetches;
         self.request_heads(peer);
         self.send_prefetches(peer);
+    }
+
+    /// Processes one of a peer's summaries, and returns the request that it calls for, if any.
+    fn compare_summary(&mut self, peer: NodeId, shown: &Summary) -> Option<FollowUp> {
+        let Summary(agency, key_index, epoch, seq, id) = shown;
+        let position = Position { epoch: *epoch, seq: *seq };
+        self.rescue(peer, shown);
+        self.await_if_newer_own(peer, agency, position);
+
+        let is_admitted =
+            matches!(self.admittance(agency), Admittance::Full | Admittance::Pinned(_));
+        if !is_admitted && !self.has(Sabotage::AdmitByRound) {
+            return None;
+        }
+        let Some(known) = self.catalogues.get(agency) else {
+            if self.may_introduce_agency(&peer) {
+                return Some(FollowUp::RequestHeads);
+            }
+            self.count_turned_away();
+            return None;
+        };
+
+        let is_shown = |head: &Head| first_eight(head.id().as_bytes()) == **id;
+        if known.claimed.as_ref().is_some_and(is_shown) {
+            self.add_source(*agency, peer);
+            return None;
+        }
+
+        if let Admittance::Pinned(pin) = self.admittance(agency)
+            && !self.has(Sabotage::IgnorePin)
+        {
+            // Only the pinned head is wanted, however the heads rank.
+            let has_pin = known.head.iter().chain(&known.claimed).any(|head| head == pin);
+            return (is_shown(pin) && !has_pin).then_some(FollowUp::RequestHeads);
+        }
+
+        let newest = known.head.iter().chain(&known.claimed).map(Head::rank).max();
+        // A head with a lower key index may belong to a chain that overrules ours.
+        let is_in_later_epoch =
+            |newest: Rank| newest.key_index == *key_index && newest.position.epoch > position.epoch;
+        if newest.is_some_and(is_in_later_epoch) {
+            return None;
+        }
+
+        let former = self.former.get(agency).into_iter().flatten();
+        let forked = known.open_fork().into_iter().flat_map(Fork::heads);
+        if former.chain(&known.head).chain(forked).any(is_shown) {
+            return None;
+        }
+
+        let prefetch = self.plan_prefetch(known, *key_index, position);
+        Some(prefetch.map_or(FollowUp::RequestHeads, FollowUp::Prefetch))
     }
 
     pub(super) fn request_heads(&mut self, peer: NodeId) {
@@ -436,40 +450,40 @@ impl<S: Store> Replica<S> {
         heads: Vec<AgencyHead>,
     ) -> Option<BTreeSet<AgencyId>> {
         let mut answered = BTreeSet::new();
-        let mut before: Option<Head> = None;
+        let mut previous: Option<Head> = None;
         let mut has_missed_heartbeat = false;
         for AgencyHead { statements, head } in heads {
-            let shown = Head::decode(head).map_err(|error| error.to_string()).and_then(|head| {
+            let received = Head::decode(head).map_err(|error| error.to_string()).and_then(|head| {
                 let judgement =
                     self.receive_head(peer, Channel::Answer, statements, head.clone())?;
-                let agency = head.agency();
-                // A peer's first head of an agency is the one whose records it holds.
-                if !answered.contains(&agency) {
-                    self.note_offer(peer, &head);
-                }
-                if judgement != Judgement::Undecided {
-                    // Neither head of a fork need be the newest.
-                    if let Some(fork) = before.iter().find_map(|other| Fork::between(other, &head))
-                    {
-                        self.record_fork(fork);
-                    }
-                    before = Some(head);
-                }
-                Ok((agency, judgement))
+                Ok((head, judgement))
             });
-            match shown {
-                Ok((agency, Judgement::Newer)) => {
-                    answered.insert(agency);
-                    has_missed_heartbeat |= self.is_complete(&agency);
-                    self.mark_found_by_round(agency);
-                }
-                Ok((agency, Judgement::Known | Judgement::Undecided)) => {
-                    answered.insert(agency);
-                }
+            let (head, judgement) = match received {
+                Ok(received) => received,
                 Err(reason) => {
                     self.blame(peer, reason);
                     return None;
                 }
+            };
+
+            // A peer's first head of an agency is the one whose records it holds.
+            let agency = head.agency();
+            let is_first_head = answered.insert(agency);
+            if is_first_head {
+                self.note_offer(peer, &head);
+            }
+
+            if judgement != Judgement::Undecided {
+                // Neither head of a fork need be the newest.
+                if let Some(fork) = previous.as_ref().and_then(|other| Fork::between(other, &head))
+                {
+                    self.record_fork(fork);
+                }
+                previous = Some(head);
+            }
+            if judgement == Judgement::Newer {
+                has_missed_heartbeat |= self.is_complete(&agency);
+                self.mark_found_by_round(agency);
             }
         }
 

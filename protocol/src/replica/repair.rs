@@ -27,7 +27,7 @@ pub(super) struct Repair {
     /// The positions in that head's set, as received so far.
     map: BTreeSet<Position>,
     /// Whether all positions have been received.
-    map_is_whole: bool,
+    is_map_complete: bool,
     /// Positions that have yet to be fetched.
     wanted: BTreeSet<Position>,
     /// Received records that are not stored, each with the result of verifying it.
@@ -44,7 +44,7 @@ impl Repair {
     }
 
     pub(super) fn request(&self, agency: AgencyId) -> (Step, Request) {
-        if !self.map_is_whole {
+        if !self.is_map_complete {
             let after = self.map.last().copied().unwrap_or(Position::START);
             return (Step::Map, Request::Map { agency, after });
         }
@@ -71,7 +71,7 @@ impl<S: Store> Replica<S> {
                 peer,
                 head,
                 map: BTreeSet::new(),
-                map_is_whole: false,
+                is_map_complete: false,
                 wanted: BTreeSet::new(),
                 found: Vec::new(),
                 compares_all: false,
@@ -91,20 +91,18 @@ impl<S: Store> Replica<S> {
         let Some(head) = self.usable_response(peer, agency, read)? else { return Ok(()) };
         let Some(repair) = self.repair(&agency) else { return Ok(()) };
 
-        let is_first = repair.map.is_empty();
-        if head.rank() < repair.head.rank() || (!is_first && head != repair.head) {
+        let is_first_page = repair.map.is_empty();
+        if head.rank() < repair.head.rank() || (!is_first_page && head != repair.head) {
             // The set has changed since the first page of the map.
             self.back_off(agency);
             return Ok(());
         }
 
-        let is_ahead = repair.map.last() < positions.first() || positions.is_empty();
+        let is_in_order = repair.map.last() < positions.first() || positions.is_empty();
+        let makes_no_progress = more && positions.is_empty();
+        let is_beyond_head = positions.last().is_some_and(|last| *last >= head.position());
         let count = u64::try_from(repair.map.len() + positions.len()).unwrap_or(u64::MAX);
-        if !is_ahead
-            || (more && positions.is_empty())
-            || positions.last().is_some_and(|last| *last >= head.position())
-            || count > positions_of(&head)
-        {
+        if !is_in_order || makes_no_progress || is_beyond_head || count > positions_of(&head) {
             self.blame(peer, "positions that are not those of the set its agency signed");
             return Ok(());
         }
@@ -115,7 +113,7 @@ impl<S: Store> Replica<S> {
             return Ok(());
         }
 
-        repair.map_is_whole = true;
+        repair.is_map_complete = true;
         let held: BTreeSet<Position> = self.store.positions(&agency)?.into_iter().collect();
         let Some(repair) = self.repair(&agency) else { return Ok(()) };
         repair.wanted = repair.map.difference(&held).copied().collect();
@@ -159,8 +157,8 @@ impl<S: Store> Replica<S> {
                 return Ok(());
             }
             if held.is_none_or(|held| held.id() != record.id()) {
-                let holds = self.is_authentic(&record);
-                let standing = if holds { Standing::Verified } else { Standing::Quarantined };
+                let is_valid = self.is_authentic(&record);
+                let standing = if is_valid { Standing::Verified } else { Standing::Quarantined };
                 if let Some(repair) = self.repair(&agency) {
                     repair.found.push((record, standing));
                 }
@@ -238,9 +236,8 @@ impl<S: Store> Replica<S> {
 
         let mut remove = BTreeSet::new();
         for position in self.store.positions(&agency)? {
-            if (!map.contains(&position) || replaced.contains(&position))
-                && let Some(record) = self.store.record(&agency, position)?
-            {
+            let is_obsolete = !map.contains(&position) || replaced.contains(&position);
+            if is_obsolete && let Some(record) = self.store.record(&agency, position)? {
                 catalogue.remove(&record);
                 remove.insert(position);
             }

@@ -79,7 +79,9 @@ impl<S: Store> Replica<S> {
 
     fn rescuing_peers(&self) -> impl Iterator<Item = NodeId> {
         let requests = self.pending.values();
-        requests.filter(|(_, asked)| matches!(asked, Purpose::Rescue { .. })).map(|(peer, _)| *peer)
+        requests
+            .filter(|(_, purpose)| matches!(purpose, Purpose::Rescue { .. }))
+            .map(|(peer, _)| *peer)
     }
 
     pub(super) fn own_catalogue(&self) -> Option<&Catalogue> {
@@ -101,8 +103,8 @@ impl<S: Store> Replica<S> {
         let Some(after) = self.rescue_start(shown) else { return };
 
         let is_new = self.peers.get(&peer).is_some_and(|state| state.rescued < shown);
-        let is_asked = self.rescuing_peers().any(|asked| asked == peer);
-        if is_new && !is_asked && self.rescuing_peers().count() < RESCUES_MAX {
+        let is_in_flight = self.rescuing_peers().any(|other| other == peer);
+        if is_new && !is_in_flight && self.rescuing_peers().count() < RESCUES_MAX {
             let request = Request::Since { agency: *agency, after };
             self.send_request(peer, Purpose::Rescue { after, shown }, request);
         }
@@ -117,12 +119,14 @@ impl<S: Store> Replica<S> {
         if own.signer.agency() != agency || own.signer.key_index != one.key_index() {
             return;
         }
-        let is_parent =
-            |head: &&Head| [one, other].iter().all(|it| it.commitment().previous == head.id());
+        let is_parent = |head: &&Head| {
+            [one, other].iter().all(|child| child.commitment().previous == head.id())
+        };
         let parent = self.former.get(&agency).into_iter().flatten().find(is_parent);
         let epoch_start = Position { epoch: fork.position().epoch, seq: 0 };
         let after = parent.map_or(epoch_start, Head::position);
-        own.rescue.forked_after = Some(own.rescue.forked_after.map_or(after, |it| it.min(after)));
+        let earliest = own.rescue.forked_after.map_or(after, |known| known.min(after));
+        own.rescue.forked_after = Some(earliest);
 
         for state in self.peers.values_mut() {
             state.rescued = ShownHead::default();
@@ -144,7 +148,9 @@ impl<S: Store> Replica<S> {
         let mut former = self.former.get(&head.agency()).into_iter().flatten().rev();
         while first_eight(head.id().as_bytes()) != id {
             let previous = head.commitment().previous;
-            let Some(parent) = former.find(|it| it.id() == previous) else { return false };
+            let Some(parent) = former.find(|ancestor| ancestor.id() == previous) else {
+                return false;
+            };
             head = parent;
         }
         true

@@ -73,8 +73,11 @@ impl<S: Store> Replica<S> {
             .flat_map(|held| {
                 let (complete, claimed) = self.counted_heads(held);
                 let newest = claimed.or(complete);
-                let lost = self.open_fork(held).map(Fork::loser);
-                newest.into_iter().chain(lost).map(|head| reconcile::summary(&held.id(), head))
+                let losing_head = self.open_fork(held).map(Fork::loser);
+                newest
+                    .into_iter()
+                    .chain(losing_head)
+                    .map(|head| reconcile::summary(&held.id(), head))
             })
             .collect()
     }
@@ -93,6 +96,7 @@ impl<S: Store> Replica<S> {
             let mut heads: Vec<&Head> =
                 known.chain(fork.into_iter().flat_map(Fork::heads)).collect();
             heads.dedup();
+            // Only an agency's first head carries its key statements.
             let mut statements = catalogue.agency.statements().to_vec();
             heads.into_iter().map(move |head| AgencyHead {
                 statements: core::mem::take(&mut statements),
@@ -100,13 +104,13 @@ impl<S: Store> Replica<S> {
             })
         });
 
-        let length = |one: &AgencyHead| {
-            one.head.len()
-                + one.statements.iter().map(|statement| statement.len() + 8).sum::<usize>()
+        let length = |entry: &AgencyHead| {
+            entry.head.len()
+                + entry.statements.iter().map(|statement| statement.len() + 8).sum::<usize>()
         };
         heads
-            .take_while(|one| {
-                bytes += length(one) + 16;
+            .take_while(|entry| {
+                bytes += length(entry) + 16;
                 bytes <= PAGE_BYTES
             })
             .collect()

@@ -55,8 +55,10 @@ impl<S: Store> Replica<S> {
     /// Hands unverified records to the driver, in order and in one batch at a time for each agency.
     pub(super) fn schedule_verification(&mut self) -> Result<(), S::Error> {
         while self.checking.len() < CHECKS_MAX {
-            let being = |agency: &AgencyId| self.checking.values().any(|job| job.agency == *agency);
-            let Some(agency) = self.to_check.iter().find(|agency| !being(agency)).copied() else {
+            let is_in_progress =
+                |agency: &AgencyId| self.checking.values().any(|job| job.agency == *agency);
+            let Some(agency) = self.to_check.iter().find(|agency| !is_in_progress(agency)).copied()
+            else {
                 return Ok(());
             };
             let Some(catalogue) = self.catalogues.get(&agency) else {
@@ -109,7 +111,7 @@ impl<S: Store> Replica<S> {
         }
 
         let mut catalogue = held.clone();
-        let is_whole = catalogue.head.as_ref().is_some_and(|head| catalogue.fulfils(head));
+        let is_complete = catalogue.head.as_ref().is_some_and(|head| catalogue.fulfils(head));
         let mut batch = Batch::of(catalogue.clone(), self.now);
         let mut refused = 0;
 
@@ -125,7 +127,7 @@ impl<S: Store> Replica<S> {
                 continue; // Superseded meanwhile.
             }
             refused += 1;
-            if is_whole {
+            if is_complete {
                 batch.judged.push((record, Standing::Quarantined));
             } else {
                 catalogue.remove(&record);
@@ -133,10 +135,10 @@ impl<S: Store> Replica<S> {
             }
         }
 
-        let records = batch.judged.len();
+        let quarantined = if is_complete { refused } else { 0 };
+        let records = batch.judged.len().saturating_sub(quarantined);
         batch.catalogue = catalogue;
         self.commit(batch, None)?;
-        let records = records.saturating_sub(if is_whole { refused } else { 0 });
         self.outputs.push(Output::Event(Event::Verified { agency, records, refused }));
         Ok(())
     }

@@ -106,12 +106,12 @@ impl Simulation {
         if known != record.id() && !self.register.forked.contains(&record.agency()) {
             // Any responding peer with data from that epoch would have made it start the next.
             let could_know = self.nodes.get(author).is_none_or(|node| {
-                let back = &node.comeback;
-                let told = |peer: &usize| {
-                    let knew = back.knew.get(peer);
+                let comeback = &node.comeback;
+                let knew_epoch = |peer: &usize| {
+                    let knew = comeback.knew.get(peer);
                     knew.is_some_and(|knew| knew.epoch >= record.position().epoch)
                 };
-                !back.is_forgetful || back.answered.iter().any(told)
+                !comeback.is_forgetful || comeback.answered.iter().any(knew_epoch)
             });
             if could_know {
                 return Err(self.broken(

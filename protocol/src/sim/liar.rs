@@ -162,11 +162,11 @@ impl Simulation {
             let victim = self.nodes.get(below(&mut self.liars.chance, self.honest))?;
             let Liars { chance, loot, federation } = &mut self.liars;
             let forger = Forger { node, victim, federation, now: self.now, ages: self.ages };
-            let Some(told) = tamper(lie, chance, loot, &forger, question, response) else {
+            let Some(tampered) = tamper(lie, chance, loot, &forger, question, response) else {
                 continue;
             };
             self.count_lie(from, to, lie);
-            return match told {
+            return match tampered {
                 TamperedResponse::Response(response) => Some((response.encode(), Duration::ZERO)),
                 TamperedResponse::Bytes(bytes) => Some((bytes, Duration::ZERO)),
                 TamperedResponse::Late(late) => Some((truth.0, late)),

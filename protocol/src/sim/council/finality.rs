@@ -69,15 +69,20 @@ impl Simulation {
             let is_reversed = match (&old.statement().decision, &new.statement().decision) {
                 (_, Suspend { .. }) => together == 0,
                 (_, Revoke { .. }) => together != alone,
-                (Admit { generation, card }, Admit { generation: of, card: theirs }) => {
-                    generation == of && old.id() > new.id() && !card.has_same_details(theirs)
+                (
+                    Admit { generation, card },
+                    Admit { generation: new_generation, card: theirs },
+                ) => {
+                    generation == new_generation
+                        && old.id() > new.id()
+                        && !card.has_same_details(theirs)
                 }
                 (_, Admit { .. }) => together != alone && !self.node(0).is_new_card(new),
                 (
                     Quota { generation, serial, records_max, .. },
-                    Quota { generation: of, serial: next, records_max: theirs, .. },
+                    Quota { generation: new_generation, serial: next, records_max: theirs, .. },
                 ) => {
-                    generation == of
+                    generation == new_generation
                         && records_max != theirs
                         && (serial, records_max) > (next, theirs)
                 }

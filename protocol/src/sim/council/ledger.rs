@@ -319,18 +319,22 @@ pub(super) fn expected(
 
     for motion in about {
         match &motion.statement().decision {
-            Decision::Suspend { generation: of, .. } if *of >= generation => {
-                ending = ending.max((*of, 1));
+            Decision::Suspend { generation: decided_in, .. } if *decided_in >= generation => {
+                ending = ending.max((*decided_in, 1));
             }
-            Decision::Revoke { generation: of, disposition, .. } if *of >= generation => {
+            Decision::Revoke { generation: decided_in, disposition, .. }
+                if *decided_in >= generation =>
+            {
                 let harshness = match disposition {
                     Disposition::Keep => 3,
                     Disposition::Hide => 4,
                     Disposition::Purge => 5,
                 };
-                ending = ending.max((*of, harshness));
+                ending = ending.max((*decided_in, harshness));
             }
-            Decision::Quota { generation: of, serial, records_max, .. } if *of == generation => {
+            Decision::Quota { generation: decided_in, serial, records_max, .. }
+                if *decided_in == generation =>
+            {
                 quota = quota.max(Some((*serial, *records_max)));
             }
             Decision::Admit { .. }

@@ -344,31 +344,31 @@ impl Simulation {
         let mut seats = council.statement().seats.clone();
         let at = self.index(seats.len());
         let seat = seats.get(at)?.clone();
-        let bad = seats.iter().position(|seat| self.is_dishonest(&seat.key));
+        let dishonest_seat = seats.iter().position(|seat| self.is_dishonest(&seat.key));
         let kind = self.below(4);
-        let somebody = self.index(NODES);
+        let candidate = self.index(NODES);
 
-        match (kind, bad) {
+        match (kind, dishonest_seat) {
             (0, _) => {
                 let person = self.people.iter().find(|person| person.owns(&seat.key))?;
                 *seats.get_mut(at)? = person.rotated(&seat.key)?;
             }
-            (1, Some(bad)) => {
-                let new = self.people.get(somebody).map(|person| person.seat(0))?;
+            (1, Some(dishonest_seat)) => {
+                let new = self.people.get(candidate).map(|person| person.seat(0))?;
                 if seats.iter().any(|seat| seat.agency == new.agency) {
-                    seats.remove(bad);
+                    seats.remove(dishonest_seat);
                 } else {
-                    *seats.get_mut(bad)? = new;
+                    *seats.get_mut(dishonest_seat)? = new;
                 }
             }
             (2, _) => {
-                let new = self.people.get(somebody).map(|person| person.seat(0))?;
+                let new = self.people.get(candidate).map(|person| person.seat(0))?;
                 if seats.len() < 7 && seats.iter().all(|seat| seat.agency != new.agency) {
                     seats.push(new);
                 }
             }
-            (1 | 3, _) if self.lasting.is_some() && somebody.is_multiple_of(2) => {
-                let new = self.people.get(somebody).map(|person| person.seat(0))?;
+            (1 | 3, _) if self.lasting.is_some() && candidate.is_multiple_of(2) => {
+                let new = self.people.get(candidate).map(|person| person.seat(0))?;
                 if seats.iter().all(|seat| seat.agency != new.agency) {
                     *seats.get_mut(at)? = new;
                 }
