@@ -234,6 +234,7 @@ impl AttackLoop {
         let mut peer = None;
         let mut waiting = 0_usize;
         let mut forger = Forger::new(self.victim.federation, self.chance.number());
+
         while !self.stop.load(Ordering::Relaxed) {
             let (time_limit, connected) = match peer {
                 Some(_) => (CONNECTION_TIME, true),
@@ -242,6 +243,7 @@ impl AttackLoop {
             if begun.elapsed() > time_limit {
                 break;
             }
+
             tokio::select! {
                 biased;
                 event = swarm.select_next_some() => match event {

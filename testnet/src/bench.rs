@@ -335,6 +335,7 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
         python: arguments.python.clone(),
         program: node_program(arguments)?,
     };
+
     let mut table = Table {
         version: env!("CARGO_PKG_VERSION"),
         cores: std::thread::available_parallelism().map_or(1, usize::from),
@@ -344,6 +345,7 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
     if !table.optimised && !quick {
         progress("warning: this build is not optimised, so the results are not meaningful");
     }
+
     let is_chosen = |measurement: &Measurement| {
         let is_named = arguments.only.is_empty() || arguments.only.contains(measurement);
         // `--skip tables` leaves out all benchmarks that need DuckDB.
@@ -355,11 +357,13 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
     if Measurement::value_variants().iter().any(|one| one.needs_duckdb() && is_chosen(one)) {
         tables::check_duckdb(&settings)?;
     }
+
     for measurement in Measurement::value_variants().iter().copied().filter(is_chosen) {
         progress(&format!("{} ...", measurement.name()));
         let rows = measurement.take(&settings).with_context(|| measurement.name())?;
         table.rows.extend(rows);
     }
+
     if arguments.json {
         crate::print(&serde_json::to_string(&table)?);
     } else {

@@ -93,11 +93,13 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
         }
         return Ok(());
     }
+
     let settings = Settings {
         program: arguments.program()?,
         patience: Duration::from_secs(arguments.timeout),
     };
     prepare_machine(&sequences, arguments.has_private_mounts)?;
+
     let queue = Mutex::new(sequences.iter());
     let next = || queue.lock().unwrap_or_else(PoisonError::into_inner).next();
     let tally = Mutex::new(Tally::default());
@@ -115,11 +117,13 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
             });
         }
     });
+
     let Tally { operations, failures } = tally.into_inner().unwrap_or_else(PoisonError::into_inner);
     print("\noperation            times");
     for kind in Kind::all() {
         print(&format!("{kind:20} {:5}", operations.get(&kind).unwrap_or(&0)));
     }
+
     let total = sequences.len();
     ensure!(failures.is_empty(), "{} of {total} failed: {}", failures.len(), failures.join(", "));
     let networks = sequences.iter().filter(|(_, run)| run.topology == Topology::Network).count();

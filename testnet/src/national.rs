@@ -47,16 +47,19 @@ pub fn found(
         new.cards.push(cluster.member(index)?.client.card(true)?.value.card);
     }
     cluster.member(0)?.client.found(&new)?;
+
     let has_charter = |cluster: &mut Cluster, index| {
         cluster.wait_for_council(index, "the new charter", |report| {
             report.charter.is_some() && report.federation.name == new.name
         })
     };
     has_charter(cluster, 0)?;
+
     let invitation = cluster.member(0)?.client.invitation()?.value.invitation;
     for index in 1..founders {
         cluster.member(index)?.client.join(&invitation)?;
     }
+
     let vote = NewVote { motion: "charter".to_owned(), is_for: true, anyway: false };
     for index in 1..founders {
         has_charter(cluster, index)?;
@@ -65,6 +68,7 @@ pub fn found(
     for index in 0..founders {
         cluster.wait_for_council(index, "the founding", |report| report.is_founded)?;
     }
+
     Ok(cluster.member(0)?.client.invitation()?.value.invitation)
 }
 

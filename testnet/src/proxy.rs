@@ -127,6 +127,7 @@ fn read_chunks(
     // On some systems, an accepted connection inherits the listener's non-blocking mode.
     let ready =
         from.set_nonblocking(false).and_then(|()| from.set_read_timeout(Some(READ_TIMEOUT)));
+
     let mut last_due = Instant::now();
     while ready.is_ok() && !shared.ended.load(Ordering::Relaxed) {
         let read = match from.read(&mut buffer) {
@@ -137,10 +138,12 @@ fn read_chunks(
             }
             Err(_) => break,
         };
+
         if shared.weather.cut_one_in > 0 && chance.below(shared.weather.cut_one_in) == 0 {
             shared.cuts.fetch_add(1, Ordering::Relaxed);
             break;
         }
+
         let (least, most) = shared.weather.delay;
         last_due = last_due.max(Instant::now() + chance.time(least, most));
         let chunk = buffer.get(..read).unwrap_or_default().to_vec();
@@ -149,6 +152,7 @@ fn read_chunks(
         }
         shared.bytes.fetch_add(u64::try_from(read).unwrap_or(0), Ordering::Relaxed);
     }
+
     from.shutdown(Shutdown::Both).ok();
 }
 

@@ -75,6 +75,7 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
         crate::print(&result);
         return Ok(());
     }
+
     let questions = arguments.file.as_ref().map(|file| {
         std::fs::read_to_string(file).with_context(|| format!("could not read {}", file.display()))
     });
@@ -85,6 +86,7 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
         }
         None => ask_made_up(&std::env::current_exe()?, questions.as_deref())?,
     };
+
     for (question, found) in &scores.missed {
         crate::print(question);
         if arguments.missed {
@@ -93,6 +95,7 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
             }
         }
     }
+
     let Scores { questions, plain, .. } = scores;
     crate::print(&format!(
         "answered within their ranks: {} of {} questions, {} of {} keyword queries",
@@ -161,6 +164,7 @@ fn score_questions(client: &Client, questions: &str) -> anyhow::Result<Scores> {
         if line.starts_with('#') || line.trim().is_empty() {
             continue;
         }
+
         let cells: Vec<&str> = line.split('\t').map(str::trim).collect();
         let [question, answer, ref more @ ..] = cells[..] else {
             anyhow::bail!("line {number} has no tab before the expected title");
@@ -169,6 +173,7 @@ fn score_questions(client: &Client, questions: &str) -> anyhow::Result<Scores> {
         let rank = rank.transpose().with_context(|| format!("invalid rank on line {number}"))?;
         let answer =
             Regex::new(answer).with_context(|| format!("invalid pattern on line {number}"))?;
+
         let query = SearchQuery {
             words: question.to_owned(),
             limit: Some(HITS_EXAMINED),
@@ -177,6 +182,7 @@ fn score_questions(client: &Client, questions: &str) -> anyhow::Result<Scores> {
         let page = client.search(&query)?;
         let found = page.value.datasets;
         let values = values(&page.json);
+
         let has_value = |hit: &DatasetSummary, value: &str| {
             let id = hit.id.to_string();
             values.iter().any(|found| found["dataset"] == id && found["value"] == value)
@@ -185,6 +191,7 @@ fn score_questions(client: &Client, questions: &str) -> anyhow::Result<Scores> {
             hit.title.iter().any(|title| answer.is_match(&title.text))
                 && more.get(1).is_none_or(|value| has_value(hit, value))
         });
+
         let score = if is_plain { &mut scores.plain } else { &mut scores.questions };
         score.asked += 1;
         if is_answered {
@@ -208,6 +215,7 @@ fn catalogue() -> anyhow::Result<String> {
         let cells: Vec<&str> = line.split('\t').collect();
         ensure!(cells.len() == 6, "dataset {number} has {} columns instead of 6", cells.len());
         let [agency, swedish, english, description, keywords, theme] = cells[..] else { continue };
+
         writeln!(turtle, "<https://data.norrvik.example/{number}> a dcat:Dataset ;")?;
         let texts = [
             ("dcterms:title", swedish, "sv"),
@@ -221,6 +229,7 @@ fn catalogue() -> anyhow::Result<String> {
                 writeln!(turtle, "    {property} {text}@{language} ;")?;
             }
         }
+
         let agency = serde_json::to_string(agency)?;
         writeln!(turtle, "    dcterms:publisher [ a foaf:Agent ; foaf:name {agency} ] ;")?;
         let theme = format!("http://publications.europa.eu/resource/authority/data-theme/{theme}");

@@ -234,6 +234,7 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
         }
         return Ok(());
     }
+
     let options = Options {
         program: std::env::current_exe()?,
         rounds: arguments.rounds,
@@ -243,6 +244,7 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
         data: arguments.data.clone(),
         inside: arguments.inside,
     };
+
     let all = || names().map(|name| name.get_name().to_owned()).collect();
     let mut failed = Vec::new();
     for name in arguments.name.clone().map_or_else(all, |name| vec![name]) {
@@ -254,6 +256,7 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
         print_result(&name, &report, &outcome, arguments.json)?;
         failed.extend(outcome.is_err().then_some(name));
     }
+
     if failed.is_empty() { Ok(()) } else { bail!("these scenarios failed: {}", failed.join(", ")) }
 }
 

@@ -125,10 +125,12 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
     if arguments.files {
         return files::run(arguments);
     }
+
     let faults = arguments.faults.faults();
     if let Some(seed) = arguments.seed {
         return replay(seed, arguments.simulation(seed, &faults), arguments.quiet);
     }
+
     let begun = Instant::now();
     let summary = Mutex::new(Summary::default());
     arguments.for_each_seed(|seed| {
@@ -141,6 +143,7 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
         let mut summary = summary.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
         summary.add(&simulation, result);
     })?;
+
     let summary = summary.into_inner().unwrap_or_else(std::sync::PoisonError::into_inner);
     summary.print(begun.elapsed());
     match summary.broken.values().sum::<u64>() {
@@ -205,6 +208,7 @@ fn run_councils(arguments: &Arguments) -> anyhow::Result<()> {
             ("the rules of release 0.2.0", council::Simulation::new(seed)),
         ]
     };
+
     if let Some(seed) = arguments.seed {
         for (rules, simulation) in runs(seed) {
             let mut simulation = if arguments.quiet { simulation } else { simulation.traced() };
@@ -217,6 +221,7 @@ fn run_councils(arguments: &Arguments) -> anyhow::Result<()> {
         }
         return Ok(());
     }
+
     let tally = Mutex::new(council::Tally::default());
     let broken = AtomicU64::new(0);
     arguments.for_each_seed(|seed| {
@@ -230,6 +235,7 @@ fn run_councils(arguments: &Arguments) -> anyhow::Result<()> {
             crate::print(&failure.to_string());
         }
     })?;
+
     let tally = tally.into_inner().unwrap_or_else(std::sync::PoisonError::into_inner);
     if !arguments.quiet {
         for deed in council::Deed::ALL {
@@ -237,6 +243,7 @@ fn run_councils(arguments: &Arguments) -> anyhow::Result<()> {
             crate::print(&format!("{:<36} {count:>12}", deed.to_string()));
         }
     }
+
     match broken.into_inner() {
         0 => crate::print(&format!("{} seeds from {} pass", arguments.seeds, arguments.from)),
         broken => bail!("{broken} of {} councils violated an invariant", arguments.seeds),
@@ -313,6 +320,7 @@ impl Summary {
         let broken = |violation| self.broken.get(&violation).copied().unwrap_or(0);
         let tally = &self.tally;
         let seeds = self.broken.values().sum::<u64>() + u64::try_from(healed.len()).unwrap_or(0);
+
         let mut rows: Vec<(String, String)> = [
             ("seeds", seeds.to_string()),
             ("messages", self.messages.to_string()),
@@ -344,6 +352,7 @@ impl Summary {
         ]
         .map(|(name, value)| (name.to_owned(), value))
         .to_vec();
+
         let count = |count: Option<&u64>| count.copied().unwrap_or(0).to_string();
         for fault in Fault::ALL {
             rows.push((format!("fault: {fault}"), count(tally.faults.get(fault))));
@@ -356,6 +365,7 @@ impl Summary {
                 rows.push((format!("council: {turn}"), count(tally.turns.get(turn))));
             }
         }
+
         for (name, value) in rows {
             crate::print(&format!("{name:<36} {value:>12}"));
         }

@@ -50,6 +50,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     };
     let Scale { agencies, records_per_agency, changes } = scale;
     let total = agencies * records_per_agency;
+
     progress(&format!("{NAME}: signing {total} records of {agencies} agencies ..."));
     let mut base = MemoryStore::default();
     for agency in 0..agencies {
@@ -58,6 +59,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
             .map(|seq| short(&publisher, Position { epoch: 0, seq }, seq, "Luftkvalitet"));
         fill(&mut base, &publisher, records)?;
     }
+
     let mut rows = Vec::new();
     for changed in [changes / 5, changes] {
         let mut found = Vec::new();
@@ -65,12 +67,14 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
             let mut dice = Dice::numbered(u64::try_from(repeat)? + changed);
             found.push(run_once(&base, scale, changed, &mut dice)?);
         }
+
         let values = found.iter().map(|traffic| figure(traffic.overhead())).collect();
         let what = format!(
             "overhead of {changes} changes in {changed} of {agencies} agencies, {total} records"
         );
         let row = Row::new(NAME, what, Unit::Bytes, values).at_most(15.0 * 1024.0);
         rows.push(row.note(found.first().map_or(String::new(), describe_traffic)));
+
         let heads = found.iter().filter_map(|traffic| traffic.overheads.get(HEADS).copied());
         let what = format!("share of that overhead taken by the {changed} signed heads");
         rows.push(Row::new(NAME, what, Unit::Bytes, heads.map(figure).collect()));
@@ -134,6 +138,7 @@ fn change(
     while u64::try_from(numbers.len())? < count.min(scale.records_per_agency) {
         numbers.insert(1 + dice.below(scale.records_per_agency));
     }
+
     let mut position = catalogue.cursor;
     let mut remove = Vec::new();
     let mut put = Vec::new();
@@ -143,6 +148,7 @@ fn change(
         position = position.next();
         put.push(short(&publisher, position, number, "Luftkvalitet, rättad"));
     }
+
     let after = publisher.batch(catalogue, &remove, &put).catalogue;
     let announcement = Announcement {
         statements: publisher.agency.statements().to_vec(),

@@ -33,11 +33,13 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     let mut bundled = Vec::new();
     let mut signed = Vec::new();
     let mut count = 0;
+
     for _ in 0..settings.repeats {
         let folder = tempfile::tempdir()?;
         let dir = folder.path().join("store");
         let mark = folder.path().join("high-water");
         let mut store = SledStore::open(&dir, &mark, federation())?.store;
+
         count = 0;
         let mut bytes = 0;
         for agency in 0.. {
@@ -55,6 +57,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
         }
         store.flush()?;
         drop(store);
+
         on_disk.push(figure(bytes_in(&dir)?) / figure(count));
         storage::compact(&dir)?;
         compacted.push(figure(bytes_in(&dir)?) / figure(count));
@@ -63,6 +66,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
         bundled.push(figure(values) / figure(count));
         signed.push(figure(bytes) / figure(count));
     }
+
     let note = format!("{count} records, {source}");
     let ratios = on_disk.iter().zip(&bundled).map(|(store, bundled)| store / bundled).collect();
     Ok(vec![

@@ -183,6 +183,7 @@ impl<N: Store, F: Store> Pair<N, F> {
             Side::Far => self.far.handle(input, self.now)?,
         };
         self.handled(side, watch);
+
         let other = if side == Side::Near { Side::Far } else { Side::Near };
         for output in outputs {
             match output {

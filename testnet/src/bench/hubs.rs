@@ -50,15 +50,18 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
         Unit::Seconds,
         cpu_seconds(&processes(&large)[..1]),
     )];
+
     large.admit()?;
     rows.push(row(
         format!("first start to one root, {count} nodes"),
         Unit::Seconds,
         begun.elapsed().as_secs_f64(),
     ));
+
     if !settings.quick {
         fill(&mut large)?;
     }
+
     let found = (0..settings.repeats)
         .map(|it| Ok(large.propagate(count - 1, &format!("prov{it}"))?.as_secs_f64()));
     let found = found.collect::<anyhow::Result<_>>()?;
@@ -66,6 +69,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
         Row::new(NAME, "a leaf's publication is found at all nodes", Unit::Seconds, found)
             .at_most(5.0),
     );
+
     if !settings.quick {
         let nodes = (large.hubs + 1).max(10);
         let mut small = National::apply(
@@ -98,12 +102,14 @@ fn idle(large: &mut National, small: &mut National, window: Duration) -> anyhow:
     let all = processes(large);
     let hubs = large.hubs;
     let cpu = || [&all[..hubs], &all[hubs..]].map(|group| cpu_seconds(group) / figure(group.len()));
+
     let mut sockets = Sockets::open()?;
     let cpu_before = cpu();
     sockets.watch(window)?;
     let share_of_core =
         [0, 1].map(|it| 100.0 * (cpu()[it] - cpu_before[it]) / window.as_secs_f64());
     let per_day = 86_400.0 / window.as_secs_f64() / 1e6;
+
     let resident = |index| Ok(memory::resident(&large.cluster, index)?.total);
     let resident: Vec<f64> = (0..all.len()).map(resident).collect::<anyhow::Result<_>>()?;
     let leaves = all.len() - hubs;
@@ -125,6 +131,7 @@ fn idle(large: &mut National, small: &mut National, window: Duration) -> anyhow:
             all[..hubs].iter().map(|it| sockets.bytes_of(*it) * per_day).collect(),
         ),
     ];
+
     let mut medians = Vec::new();
     for nodes in [large, small] {
         let members = nodes.cluster.members.len();
@@ -135,12 +142,14 @@ fn idle(large: &mut National, small: &mut National, window: Duration) -> anyhow:
         burst.watch(Duration::from_secs(3))?;
         let heartbeat =
             quantile(&mut leaves.iter().map(|it| burst.bytes_of(*it)).collect::<Vec<_>>(), 500);
+
         // A publisher probes each holder every hour, over a new connection unless it is its hub.
         let probes = 24.0 * figure(hubs - 2) * sockets.visit_bytes(&leaves)?;
         let daily = (figure(members) * (heartbeat + RENEWAL_BYTES) + probes + AUDIT_BYTES) / 1e6;
         let mut totals: Vec<f64> =
             leaves.iter().map(|it| sockets.bytes_of(*it) * per_day + daily).collect();
         medians.push(quantile(&mut totals, 500));
+
         let what = format!("traffic of an idle leaf per day, {members} members");
         rows.push(
             Row::new(NAME, what, Unit::Megabytes, totals)
@@ -148,6 +157,7 @@ fn idle(large: &mut National, small: &mut National, window: Duration) -> anyhow:
                 .note(format!("{daily:.1} MB of it is computed, for audits and heartbeats")),
         );
     }
+
     rows.push(
         row("that traffic, large / small federation", Unit::Ratio, medians[0] / medians[1])
             .at_most(1.5),

@@ -53,6 +53,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     for _ in 0..settings.repeats {
         took.push(run_once(settings, &bytes)?);
     }
+
     let by = |value: Duration, parsing: Duration| value.as_secs_f64() / parsing.as_secs_f64();
     let busy = |value: fn(&ImportTimes) -> Option<Duration>| {
         let of = |one| Some(by(value(one)?, one.parsing_busy?));
@@ -61,12 +62,14 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     let milliseconds = |value: fn(&ImportTimes) -> Duration| {
         took.iter().map(|one| value(one).as_secs_f64() * 1_000.0).collect::<Vec<f64>>()
     };
+
     let whole = took.iter().map(|one| by(one.whole, one.parsing)).collect();
     let mut rows = vec![
         Row::new(NAME, "import time over HTTP / parsing time", Unit::Ratio, whole)
             .at_most(3.0)
             .note(source),
     ];
+
     let least =
         took.iter().map(|one| by(one.parsing + one.signing + one.storing, one.parsing)).collect();
     rows.push(Row::new(
@@ -75,6 +78,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
         Unit::Ratio,
         least,
     ));
+
     let of_processor = [
         ("import CPU time over HTTP / parsing CPU time", busy(|one| one.whole_busy)),
         (
@@ -84,6 +88,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     ];
     let known = of_processor.into_iter().filter(|(_, values)| !values.is_empty());
     rows.extend(known.map(|(what, values)| Row::new(NAME, what, Unit::Ratio, values)));
+
     rows.push(Row::new(
         NAME,
         "import time over HTTP",

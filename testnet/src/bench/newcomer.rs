@@ -71,11 +71,13 @@ fn of(
     member.federation = Some(FEDERATION.to_owned());
     progress(&format!("{NAME}: storing {datasets} datasets ..."));
     fill_store(member, datasets)?;
+
     cluster.start_all()?;
     cluster.wait_longer_for(0, patience, "everything to be searchable", |status| {
         status.search_behind == 0 && status.datasets >= datasets
     })?;
     cpu_time_when_idle(cluster.member(0)?.process_id().context("the node is not running")?);
+
     let mut arrivals = Vec::new();
     let mut took = Vec::new();
     for repeat in 0..repeats {
@@ -84,6 +86,7 @@ fn of(
         took.push((arrival.busy, parts.floor()?));
         arrivals.push(arrival);
     }
+
     let row = |what: &str, unit, of: fn(&SyncResult) -> f64| {
         let what = format!("{what}, {records} records");
         Row::new(NAME, what, unit, arrivals.iter().map(of).collect())
@@ -99,6 +102,7 @@ fn of(
         row("search p99 over HTTP", Unit::Milliseconds, |one| one.query),
         row("repeated empty search, median", Unit::Milliseconds, |one| one.browsing),
     ]);
+
     let mut times: Vec<f64> = arrivals.iter().map(|one| one.searchable).collect();
     Ok((rows, quantile(&mut times, 500) / figure(records)))
 }
@@ -114,6 +118,7 @@ fn sync_new_node(
     let newcomer = cluster.member(index)?;
     newcomer.federation = Some(FEDERATION.to_owned());
     let folder = newcomer.data.clone();
+
     let begun = Instant::now();
     cluster.launch(index)?;
     cluster.wait_longer_for(index, patience, "everything to be stored", |status| {
@@ -124,9 +129,11 @@ fn sync_new_node(
         status.search_behind == 0 && status.datasets >= datasets
     })?;
     let searchable = begun.elapsed().as_secs_f64();
+
     let process = cluster.member(index)?.process_id().context("the node is not running")?;
     let cores = of_process(process).unwrap_or_default().as_secs_f64() / searchable;
     let busy = cpu_time_when_idle(process);
+
     let client = cluster.member(index)?.client.clone();
     let timed = |words: String| {
         let begun = Instant::now();
@@ -136,6 +143,7 @@ fn sync_new_node(
     let queries = search::queries(settings, datasets).into_iter();
     let mut times = queries.map(|query| timed(query.words)).collect::<Result<Vec<_>, _>>()?;
     let mut without_words = (0..9).map(|_| timed(String::new())).collect::<Result<Vec<_>, _>>()?;
+
     let arrival = SyncResult {
         stored,
         searchable,
@@ -147,6 +155,7 @@ fn sync_new_node(
         query: quantile(&mut times, 990),
         browsing: quantile(&mut without_words, 500),
     };
+
     cluster.member(index)?.kill()?;
     cluster.members.pop();
     std::fs::remove_dir_all(&folder)?;

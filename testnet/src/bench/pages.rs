@@ -98,6 +98,7 @@ pub(super) fn time_pages(
         changed: Vec::new(),
     };
     let mut pages: Vec<_> = paths.into_iter().map(page).collect();
+
     let requests = if settings.quick { 1 } else { REQUESTS };
     let changes = if settings.quick { 1 } else { CHANGES };
     let mut published = 0;
@@ -147,6 +148,7 @@ pub(super) fn fill_store(member: &Member, datasets: u64) -> anyhow::Result<Examp
     let dir = member.data.join("store");
     let mark = member.data.join("high-water");
     let mut store = SledStore::open(&dir, &mark, federation())?.store;
+
     let largest = (datasets / 5).max(1);
     let others = (AGENCIES - 1).min(datasets - largest).max(1);
     let mut first = 0;
@@ -156,6 +158,7 @@ pub(super) fn fill_store(member: &Member, datasets: u64) -> anyhow::Result<Examp
             // The remaining datasets are divided among the remaining agencies.
             _ => (datasets - first) / (others - agency + 1),
         };
+
         let publisher = Publisher::numbered(agency);
         let statements = core::iter::once(profile(
             &publisher,
@@ -169,6 +172,7 @@ pub(super) fn fill_store(member: &Member, datasets: u64) -> anyhow::Result<Examp
         first += count;
     }
     store.flush()?;
+
     let publisher = Publisher::numbered(0);
     let resource = Resource::of(&written::dataset(0));
     Ok(ExampleIds {
@@ -182,6 +186,7 @@ pub(super) fn fill_store(member: &Member, datasets: u64) -> anyhow::Result<Examp
 fn write_history(member: &Member, agency: &str) -> anyhow::Result<()> {
     let now = SystemTime::now().duration_since(UNIX_EPOCH)?;
     let today = Day::of(Timestamp::from_millis(u64::try_from(now.as_millis())?));
+
     let mut lines = String::new();
     for (count, days) in (0..HISTORY_DAYS).rev().enumerate() {
         let count = u64::try_from(count)?;
@@ -200,6 +205,7 @@ fn write_history(member: &Member, agency: &str) -> anyhow::Result<()> {
             changed: Some(count * 7 % 400),
             withdrawn: Some(count % 9),
         };
+
         for agency in [None, Some(agency)] {
             let mut line = serde_json::to_value(&point)?;
             if let Some(agency) = agency {
@@ -208,6 +214,7 @@ fn write_history(member: &Member, agency: &str) -> anyhow::Result<()> {
             writeln!(lines, "{line}")?;
         }
     }
+
     std::fs::write(member.data.join(dela_node::folder::HISTORY), lines)?;
     Ok(())
 }

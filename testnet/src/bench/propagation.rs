@@ -189,6 +189,7 @@ impl Figures {
                     mesh.spread(node, bytes.clone()).await?;
                 }
             }
+
             let bytes = sequence.next()?;
             for (mesh, times) in &mut turns {
                 let spread = mesh.spread(node, bytes.clone()).await?;
@@ -197,6 +198,7 @@ impl Figures {
             // The meshes take turns to go first.
             turns.rotate_left(1);
         }
+
         for (figures, times) in self.0.iter_mut().zip(&mut times) {
             figures.push(quantile(times, 990));
         }

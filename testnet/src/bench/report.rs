@@ -93,15 +93,18 @@ fn check(model: &Model, report: &NetworkReport, first: usize, last: usize) -> an
             None,
         )
     };
+
     // The node's own agency is new, and has no data.
     let own = usize::from(last == NOW);
     let all = members(last).count() + own;
     let new = members(last).filter(|it| it.joined >= first).count() + own;
+
     let [sections @ .., improved, participants] = &*report.sections else {
         bail!("sections are missing")
     };
     let with_rows = [count("follows", 1).0];
     ensure!(participants.figures.iter().map(|it| it.value).eq(with_rows), "{participants:?}");
+
     let figures: Vec<_> = sections.iter().flat_map(|it| &it.figures).collect();
     ensure!(figures.len() == 29 && report.new_members.len() == new, "{report:?}");
     for figure in figures {
@@ -121,6 +124,7 @@ fn check(model: &Model, report: &NetworkReport, first: usize, last: usize) -> an
             "{figure:?} is not {expected:?}"
         );
     }
+
     let end = report.months.last().context("there are no months")?;
     let expected = ["datasets", "open", "machine_readable", "scheduled", "fresh"]
         .map(|it| count(it, u32::MAX).0);
@@ -128,6 +132,7 @@ fn check(model: &Model, report: &NetworkReport, first: usize, last: usize) -> an
         [end.datasets, end.open, end.machine_readable, end.scheduled, end.fresh] == expected,
         "{end:?}"
     );
+
     let mut gains: Vec<_> = compared()
         .map(|it| (Some(i64::from(gain(it, "open_and_machine_readable", u32::MAX))), &it.name))
         .collect();

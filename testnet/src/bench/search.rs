@@ -50,6 +50,7 @@ fn of(settings: &Settings, records: usize) -> anyhow::Result<Vec<Row>> {
     }
     writer.commit(records_end)?;
     drop(writer);
+
     let bare = Bare::of(&search)?;
     let mut rows = Vec::new();
     for (matching, mode) in [(Matching::All, "all"), (Matching::Most, "most")] {
@@ -60,6 +61,7 @@ fn of(settings: &Settings, records: usize) -> anyhow::Result<Vec<Row>> {
         let how = format!("match={mode}, {records} records");
         rows.extend(compare(settings, (&search, &bare), &queries, " ", &how)?);
     }
+
     let how = format!("questions of ten words, {records} records");
     rows.extend(compare(
         settings,
@@ -83,6 +85,7 @@ fn compare(
     let mut ratios = Vec::new();
     let mut ours = Vec::new();
     let mut theirs = Vec::new();
+
     // The first pass only warms the caches.
     for repeat in 0..=settings.repeats {
         let mut our_times = Vec::new();
@@ -101,6 +104,7 @@ fn compare(
             theirs.push(pair.1);
         }
     }
+
     let row = |what: &str, unit, values| Row::new(NAME, format!("{what}, {how}"), unit, values);
     Ok(vec![
         row("p99 / tantivy's p99", Unit::Ratio, ratios).at_most(1.5),

@@ -138,6 +138,7 @@ impl Table {
                 met.to_owned(),
             ]
         }));
+
         let mut text = aligned(&cells);
         let noted = self.rows.iter().filter(|row| !row.note.is_empty());
         for (index, row) in noted.enumerate() {

@@ -124,6 +124,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
             }
         }
     }
+
     let mut rows = Vec::new();
     for (index, (task, target)) in TASKS.into_iter().enumerate() {
         let [small, large] = times.each_ref().map(|repeats| {
@@ -140,6 +141,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
                 row("DuckDB's CPU time", Unit::Milliseconds, |it| it.duckdb),
             ]);
         }
+
         let growth = large.iter().zip(&small).map(|(large, small)| large.dela / small.dela);
         let what = format!("{task}: cost of ten times the rows");
         rows.push(Row::new(NAME, what, Unit::Ratio, growth.collect()).at_most(SCALED_COST_MAX));
@@ -220,6 +222,7 @@ impl Run {
         let path = self.node.scratch("ledger.parquet");
         let mut download = self.client.download(&self.dataset, "_format=parquet")?;
         let bytes = figure(io::copy(&mut download, &mut File::create(&path)?)?);
+
         let source = format!("read_parquet({})", literal(&path));
         let mut time = |kind: fn(&str, u64) -> Query| -> anyhow::Result<f64> {
             let mut run = |number| {
@@ -230,12 +233,14 @@ impl Run {
             Ok(total / figure(PARQUET_QUERIES))
         };
         let timed = [(page, time(sorted_page)?), (sum, time(grouped_sum)?)];
+
         let mut rows = Vec::new();
         for ((task, _), (times, on_parquet)) in TASKS.into_iter().zip(timed) {
             let what = format!("{task}, {} rows: CPU time / DuckDB's on Parquet", self.rows);
             let note = format!("DuckDB {} takes {on_parquet:.1} ms", self.duckdb.version());
             rows.push(Row::new(NAME, what, Unit::Ratio, vec![times.dela / on_parquet]).note(note));
         }
+
         let stored = figure(self.stored_bytes);
         let what = format!("stored table, {} rows: size / Parquet's", self.rows);
         rows.push(Row::new(NAME, what, Unit::Ratio, vec![stored / bytes]).note(format!(

@@ -33,6 +33,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     let cluster = Cluster::start(&settings.program, sample::agencies(2), None)?;
     let [one, other] = &cluster.members[..] else { bail!("the cluster must have two nodes") };
     let count = if settings.quick { 2 } else { DATASETS };
+
     let mut medians = Vec::new();
     let mut slowest = Vec::new();
     let mut durable = Vec::new();
@@ -53,6 +54,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
         medians.push(quantile(&mut times, 500));
         slowest.push(quantile(&mut times, 1_000));
     }
+
     Ok(vec![
         Row::new(
             NAME,

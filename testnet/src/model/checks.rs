@@ -27,6 +27,7 @@ struct Check<'a> {
 pub(super) fn settle(system: &System, model: &mut Model) -> anyhow::Result<()> {
     model.spread();
     follow_restored_jobs(system, model)?;
+
     let running = (0..model.nodes.len()).filter(|node| model.nodes[*node].is_running());
     let checks: Vec<Check<'_>> = running.map(|node| Check { system, model, node }).collect();
     let stages = [

@@ -290,9 +290,11 @@ impl Model {
             Kind::EnableToken => node.set_token_enabled(true),
             _ => {}
         }
+
         if operation.kind.restarts() {
             self.nodes[index].process = Process::Started;
         }
+
         // Records of others that were not flushed may be lost.
         let loses_writes = operation.kind == Kind::Kill
             || (operation.kind == Kind::Stop && self.nodes[index].disk == Disk::Full);
@@ -544,6 +546,7 @@ impl Model {
         let is_alone = self.is_alone(index);
         let node = &mut self.nodes[index];
         let Some((catalogue, local)) = node.backup.clone() else { return };
+
         node.local = local;
         node.set_token_enabled(false);
         node.local.may_need_review = true;
@@ -552,6 +555,7 @@ impl Model {
         if node.store == Store::Separate {
             node.store = Store::Ordinary;
         }
+
         if is_alone {
             node.catalogue = catalogue;
             if node.local.source.is_some() {
@@ -565,6 +569,7 @@ impl Model {
             }
             return;
         }
+
         node.local.job = node.local.job.map(|_| Job::Doubtful);
         self.is_fetching_back =
             !kept_editions(&node.catalogue).is_subset(&kept_editions(&catalogue));

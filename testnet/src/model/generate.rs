@@ -20,6 +20,7 @@ pub fn generate(seed: u64, length: usize, topology: Option<Topology>, kinds: &[K
     let topology = topology.unwrap_or(drawn);
     let mut model = Model::new(topology);
     let kinds = draw_kinds(&mut chance, kinds);
+
     // Most operations concern one agency's first file, so that they affect each other.
     let favourite = chance.index(model.nodes.len());
     let mut operations: Vec<Operation> = Vec::new();
@@ -28,6 +29,7 @@ pub fn generate(seed: u64, length: usize, topology: Option<Topology>, kinds: &[K
         model.apply(first);
         operations.push(first);
     }
+
     while operations.len() < length {
         let mut lots = Vec::new();
         for kind in &kinds {
@@ -40,6 +42,7 @@ pub fn generate(seed: u64, length: usize, topology: Option<Topology>, kinds: &[K
                 lots.extend(std::iter::repeat_n(*operation, weight(*kind, &operations)));
             }
         }
+
         let Some(operation) = lots.get(chance.index(lots.len())) else { break };
         model.apply(*operation);
         operations.push(*operation);

@@ -77,6 +77,7 @@ impl Model {
         let is_ready = self.is_calm() && is_whole && is_sound;
         let has_begun = !involved.is_empty();
         let is_new = !involved.contains(&node);
+
         Some(match kind {
             Kind::List => {
                 is_ready && node != OWNER && is_new && !self.owner_publishes() && !is_file_removed
@@ -135,6 +136,7 @@ impl Model {
             }
             _ => return,
         }
+
         listing.involved.insert(node);
         // An earlier backup would have other sources.
         self.nodes[node].backup = None;

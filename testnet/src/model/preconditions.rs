@@ -20,11 +20,13 @@ impl Model {
         if let Some(is_allowed) = self.allows_listing(operation) {
             return is_allowed;
         }
+
         let is_usable = node.is_running() && node.standing != Standing::Revoked;
         let is_ample = node.disk == Disk::Ample;
         let is_idle = is_usable && is_ample;
         let dataset = &node.catalogue.datasets[operation.dataset];
         let file = &dataset.files[operation.file];
+
         match operation.kind {
             Kind::Settle => true,
             Kind::Start => !node.is_running(),
@@ -154,6 +156,7 @@ impl Model {
         let is_job_behind = is_job_file && matches!(node.local.job, Some(Job::Behind { .. }));
         let is_job_busy = is_job_behind || (is_job_file && node.local.held.is_some());
         let has_source = node.local.source == Some(Source::Intact);
+
         match operation.kind {
             Kind::Publish => dataset.access == Access::Unpublished,
             Kind::Edit | Kind::Restrict => is_public,

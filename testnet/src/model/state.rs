@@ -344,6 +344,7 @@ impl Model {
             if self.nodes[node].is_running() && self.can_confirm(node) {
                 self.nodes[node].process = Process::Confirmed;
             }
+
             for publisher in 0..self.nodes.len() {
                 let mut agency = self.nodes[publisher].clone();
                 agency.current_at.insert(publisher);
@@ -353,6 +354,7 @@ impl Model {
                 {
                     agency.current_at.insert(node);
                 }
+
                 for secret in agency.catalogue.secrets.values_mut() {
                     // Only the new list of editions ends a superseded one.
                     let has_heard = if secret.reason == Reason::Superseded {

@@ -117,6 +117,7 @@ impl System {
             let folder = format!("{node}/data");
             samples.push(Sample { name: agency.to_owned(), folder, catalogue: None, files: &[] });
         }
+
         let mut cluster = Cluster::prepare(&settings.program, samples, Some(folder.path()))?;
         for (member, node) in cluster.members.iter_mut().zip(NODES) {
             let exports = folder.path().join(format!("{node}-exports"));
@@ -133,6 +134,7 @@ impl System {
                 format!("jobs.folders.exports = '{}'", exports.display()),
             ];
         }
+
         let apis = cluster.members.iter().zip(NODES);
         let mut system = Self {
             apis: apis.map(|(member, node)| Api::new(node, member, settings.patience)).collect(),

@@ -71,11 +71,13 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
         let fault = *FAULTS.get(churn.chance.index(FAULTS.len())).context("no fault was chosen")?;
         churn.act(round, fault, report)?;
     }
+
     churn.revive(report)?;
     report.say("stopped injecting faults and publishing; waiting for the nodes to converge");
     let ChurnRun { mut cluster, disk, publishing, mut ledger, done, ended_full, .. } = churn;
     let (broken_off, refused) = publishing.setbacks();
     ledger.remember(publishing.stop()?);
+
     let healing = Instant::now();
     cluster.agree_within(HEALED_WITHIN, u64::try_from(ledger.promises())?)?;
     report.measure_time("equal", healing.elapsed());
@@ -83,6 +85,7 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     for member in &mut cluster.members {
         member.stop()?;
     }
+
     report.measure("full_disk", if disk.is_some() { "tmpfs" } else { "skipped" });
     drop(disk);
     for (fault, count) in FAULTS.iter().zip(done) {
@@ -146,6 +149,7 @@ impl ChurnRun {
         };
         let name = self.cluster.member(victim)?.sample.name.clone();
         report.say(format_args!("round {round}: {fault:?} {name}"));
+
         let long = self.chance.time(FAULT_DURATION.0, FAULT_DURATION.1);
         match fault {
             Fault::Kill => {
@@ -165,6 +169,7 @@ impl ChurnRun {
             Fault::Wipe => self.wipe(victim)?,
             Fault::Fill => self.fill(long, report)?,
         }
+
         self.cluster.wait_for(victim, "a node to respond again", |_| true)?;
         if let Some(count) = self.done.get_mut(fault as usize) {
             *count += 1;

@@ -180,6 +180,7 @@ fn send(
         let other =
             originals.get(chance.index(originals.len())).context("there are no documents")?;
         let bytes = mutate(&original.bytes, &other.bytes, &mut Chance::new(seed));
+
         let mut body = bytes.as_slice();
         let upload = Upload {
             bytes: u64::try_from(bytes.len())?,
@@ -195,6 +196,7 @@ fn send(
             let options = ImportOptions { dry_run: true, ..ImportOptions::default() };
             client.import(upload, options).map(drop)
         };
+
         match answer.as_ref().map_err(dela_cli::ClientError::status) {
             Ok(()) => sent.taken += 1,
             Err(Some(429 | 503)) => sent.busy += 1,
@@ -223,6 +225,7 @@ fn mutate(original: &[u8], other: &[u8], chance: &mut Chance) -> Vec<u8> {
         let longest = if chance.below(4) == 0 { bytes.len() } else { 200 };
         let to = from + chance.index((bytes.len() - from).min(longest));
         let part = bytes.get(from..to).unwrap_or_default().to_vec();
+
         match chance.below(6) {
             0 => drop(bytes.drain(from..to)),
             1 => bytes.truncate(to),

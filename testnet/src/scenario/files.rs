@@ -45,6 +45,7 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     let owner = cluster.member(0)?.client.clone();
     let dataset = publish(&owner, 1, PATIENCE)?.first().context("no dataset was published")?.entity;
     cluster.agree_within(HEALED_WITHIN, 1)?;
+
     let mut sharing = FileWorkload {
         owner,
         reader: cluster.member(1)?.client.clone(),
@@ -54,6 +55,7 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     };
     report
         .say(format_args!("2 nodes are running; {rounds} rounds of kill -9 during file transfers"));
+
     for round in 1..=rounds {
         let victim = chance.index(2);
         let choices = Chance::new(chance.number());
@@ -68,6 +70,7 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
         cluster.agree_within(HEALED_WITHIN, 1)?;
         sharing.check_state(&cluster).with_context(|| format!("round {round}"))?;
     }
+
     let shared = sharing.files()?;
     for file in &shared {
         sharing.owner.take_back(&sharing.dataset, &file.name)?;
@@ -77,6 +80,7 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     cluster.restart(1)?;
     check_folder(&cluster, 0, "files", Some(&BTreeSet::new()))?;
     check_folder(&cluster, 1, "copies", Some(&BTreeSet::new()))?;
+
     report.measure("rounds", rounds);
     report.measure("answers", sharing.answers);
     report.measure("files_lost", 0);

@@ -67,11 +67,13 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
         federation: status.federation.id,
         agency: status.agency,
     };
+
     let Some((idle, _)) = cluster.member(0)?.memory() else {
         return Ok(Outcome::Skipped("this system does not report process memory".to_owned()));
     };
     report.measure("memory_idle_bytes", idle);
     report.measure("memory_bound_bytes", MEMORY_MAX);
+
     let mut ledger = Ledger::default();
     let mut seen_strikes = 0;
     let mut chance = options.chance();
@@ -82,6 +84,7 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
         let published = publish_for(&cluster, time);
         let done = attacker.stop()?;
         let observed = watch.stop()?;
+
         cluster.wait_for(0, "the victim to respond", |_| true)?;
         let (promises, delays) = published.with_context(|| format!("during the {name} attack"))?;
         ledger.remember(promises);
@@ -94,6 +97,7 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
             observed.memory
         );
     }
+
     report.say("the attacks have ended; waiting for the nodes to converge");
     let healing = Instant::now();
     cluster.agree_within(HEALED_WITHIN, u64::try_from(ledger.promises())?)?;
@@ -102,10 +106,12 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
         let promises: Vec<_> = ledger.promised();
         ledger.look_up(&member.client, &promises)?;
     }
+
     let agencies = cluster.member(0)?.client.status()?.value.agencies;
     // The attack would prove nothing if the victim had stopped listening.
     ensure!(agencies > AGENCIES_MIN, "the victim accepted only {agencies} agencies");
     report.measure("agencies_taken", agencies);
+
     let (_, most) = cluster.member(0)?.memory().context("the victim is not running")?;
     report.measure("memory_most_bytes", most);
     report.measure("acknowledged", ledger.promises());

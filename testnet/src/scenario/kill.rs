@@ -45,6 +45,7 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
         cluster.members.iter().take(PUBLISHERS).map(|member| member.client.clone()).collect();
     report
         .say(format_args!("3 nodes are running, 2 of them publishing; {rounds} rounds of kill -9"));
+
     let publishing = Publishing::start(&clients, PUBLISHERS_EACH);
     let mut ledger = Ledger::default();
     let mut unchecked: Vec<Vec<Acknowledged>> = vec![Vec::new(); PUBLISHERS];
@@ -58,6 +59,7 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
                 unchecked.push(one);
             }
         }
+
         // The restarted node's own store must already have everything that it acknowledged.
         if let (Some(client), Some(promised)) = (clients.get(victim), unchecked.get_mut(victim)) {
             ledger.look_up(client, &core::mem::take(promised))?;
@@ -65,6 +67,7 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
         for member in &cluster.members {
             ledger.note_heads(&member.client)?;
         }
+
         if round % PROGRESS_EVERY == 0 {
             report.say(format_args!(
                 "round {round}: {} publications acknowledged",
@@ -72,6 +75,7 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
             ));
         }
     }
+
     let (broken_off, refused) = publishing.setbacks();
     ledger.remember(publishing.stop()?);
     report.say("stopped killing and publishing; waiting for the nodes to converge");
@@ -79,6 +83,7 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     let promises = u64::try_from(ledger.promises())?;
     cluster.agree_within(HEALED_WITHIN, promises)?;
     report.measure_time("healed", healing.elapsed());
+
     let datasets = ledger.audit(&cluster)?;
     report.measure("rounds", rounds);
     report.measure("acknowledged", promises);

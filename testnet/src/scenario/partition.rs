@@ -54,10 +54,12 @@ fn enter(options: &Options, report: &mut Report) -> anyhow::Result<Outcome> {
     if let Some(data) = &options.data {
         command.arg("--data").arg(data);
     }
+
     let mut inside = command.stdin(Stdio::null()).stdout(Stdio::piped()).spawn()?;
     let mut line = String::new();
     inside.stdout.take().context("the child process has no stdout")?.read_to_string(&mut line)?;
     inside.wait()?;
+
     let result: serde_json::Value =
         serde_json::from_str(&line).context("the child process printed invalid JSON")?;
     if let Some(measured) = result.get("measured").and_then(serde_json::Value::as_object) {
@@ -65,6 +67,7 @@ fn enter(options: &Options, report: &mut Report) -> anyhow::Result<Outcome> {
             report.measure(name, value.clone());
         }
     }
+
     let reason =
         result.get("reason").and_then(serde_json::Value::as_str).unwrap_or("no reason given");
     match result.get("outcome").and_then(serde_json::Value::as_str) {
@@ -81,6 +84,7 @@ fn play_inside(options: &Options, report: &mut Report) -> anyhow::Result<Outcome
             return Ok(Outcome::Skipped(format!("could not create a bridged network: {why:#}")));
         }
     };
+
     let folder = options.folder("partition");
     let agencies = sample::agencies(NODES);
     let mut cluster = Cluster::prepare(&options.program, agencies, folder.as_deref())?;
@@ -93,11 +97,13 @@ fn play_inside(options: &Options, report: &mut Report) -> anyhow::Result<Outcome
     for member in &mut cluster.members {
         member.peers = listen.iter().filter(|peer| **peer != member.p2p).cloned().collect();
     }
+
     cluster.start_all()?;
     for index in 0..NODES {
         cluster.wait_for_peers(index)?;
     }
     report.say(format_args!("{NODES} nodes are connected, each in its own network namespace"));
+
     let rounds = options.rounds.unwrap_or(ROUNDS);
     let mut ledger = Ledger::default();
     let mut healed = Vec::new();
@@ -107,6 +113,7 @@ fn play_inside(options: &Options, report: &mut Report) -> anyhow::Result<Outcome
         report.say(format_args!("round {round}: partitioning the network for {} s", cut.as_secs()));
         healed.push(split(&mut cluster, &network, &mut ledger, cut)?);
     }
+
     let datasets = ledger.audit(&cluster)?;
     report.measure("rounds", rounds);
     report.measure("acknowledged", ledger.promises());

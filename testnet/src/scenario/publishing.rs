@@ -123,6 +123,7 @@ fn publish_on(
     else {
         bail!("a publisher has no client")
     };
+
     while !stop.load(Ordering::Relaxed) {
         // Increment before checking the flag, because `hold` sets the flag and then waits for the
         // count to reach zero.
@@ -132,6 +133,7 @@ fn publish_on(
             sleep(RETRY);
             continue;
         }
+
         let dataset = dataset("");
         while !stop.load(Ordering::Relaxed) {
             match client.publish(&dataset, PublishOptions::default()) {

@@ -110,6 +110,7 @@ fn write_dataset(
          {other}. De samlas in en gång om året, granskas mot föregående år och rättas vid behov. "
     )
     .repeat(1 + number % 4);
+
     write!(
         xml,
         r#"<dcat:Dataset rdf:about="{site}/dataset/{number}">
@@ -126,6 +127,7 @@ fn write_dataset(
 "#,
         number % 500
     )?;
+
     // One dataset in fourteen has no distribution, and the others have one or two.
     let parts = if number % 14 == 9 { 0 } else { 1 + usize::from(number % 5 < 3) };
     for part in 0..parts {

@@ -73,11 +73,13 @@ async fn run(
             }
             event = swarm.select_next_some() => event,
         };
+
         let SwarmEvent::Behaviour(event) = event else { continue };
         let gossipsub::Event::Message { message, message_id: id, propagation_source: from } = event
         else {
             continue;
         };
+
         if checks == Checks::Signatures {
             verify_twice(&key, &message.data);
             let gossip = swarm.behaviour_mut();
@@ -117,6 +119,7 @@ fn behaviour(
     if checks == Checks::Signatures {
         config.validate_messages();
     }
+
     let config = config
         .validation_mode(gossipsub::ValidationMode::Anonymous)
         .message_id_fn(|message| {
@@ -136,6 +139,7 @@ fn behaviour(
         .max_publish_messages(5_000)
         .idontwant_message_size_threshold(16_000)
         .build()?;
+
     let mut gossip = gossipsub::Behaviour::new(gossipsub::MessageAuthenticity::Anonymous, config)?;
     gossip.subscribe(&IdentTopic::new(TOPIC))?;
     Ok(gossip)

@@ -31,10 +31,12 @@ pub(super) async fn start(nodes: usize, links: &[(usize, usize)]) -> anyhow::Res
         places.push(listening(&mut network).await);
         networks.push(network);
     }
+
     for (node, other) in links {
         let place = places.get(*other).context("the mesh has no such node")?;
         networks.get_mut(*node).context("the mesh has no such node")?.dial(place)?;
     }
+
     let (arrivals_sender, received) = mpsc::unbounded_channel();
     let mut mesh = Mesh { announcers: Vec::new(), received, tasks: Vec::new() };
     for (seed, network) in (0..).zip(networks) {
@@ -78,6 +80,7 @@ async fn validate_and_forward(
             }
             event = network.next() => event,
         };
+
         // Only gossip is handled. Announcements missed while the mesh forms are not fetched, so a
         // catalogue changes only through announcements.
         let NetworkEvent::Announced { from, token, bytes } = event else { continue };

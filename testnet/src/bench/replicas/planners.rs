@@ -274,6 +274,7 @@ impl Federation {
             }
             return;
         };
+
         match event {
             Event::Wake if member.wake_at == Some(now) => member.wake_at = None,
             // An earlier event has replaced this one.
@@ -307,6 +308,7 @@ impl Federation {
                 }
             }
         }
+
         self.step(agency);
     }
 
@@ -314,6 +316,7 @@ impl Federation {
     fn step(&mut self, agency: AgencyId) {
         let now = self.now;
         let Some(member) = self.members.get_mut(&agency) else { return };
+
         let mut events = Vec::new();
         for action in member.planner.step(now, |_| true) {
             match action {
@@ -335,11 +338,13 @@ impl Federation {
                 Action::Reassign { .. } => {}
             }
         }
+
         let wake = member.planner.next_wake().map(|at| at.max(now.after(Duration::from_millis(1))));
         if let Some(at) = wake.filter(|at| member.wake_at.is_none_or(|queued| *at < queued)) {
             member.wake_at = Some(at);
             events.push((at, agency, Event::Wake));
         }
+
         for (at, agency, event) in events {
             self.schedule(at, agency, event);
         }

@@ -60,6 +60,7 @@ async fn mean_cost(probes: u8) -> anyhow::Result<Cost> {
             break port_of(&address).context("the address has no port")?;
         }
     };
+
     let weather = Weather { delay: (Duration::ZERO, Duration::ZERO), cut_one_in: 0 };
     let target = SocketAddr::from((Ipv4Addr::LOCALHOST, port));
     let proxy = Proxy::start(target, weather, Chance::new(1))?;
@@ -68,6 +69,7 @@ async fn mean_cost(probes: u8) -> anyhow::Result<Cost> {
             holder.next().await;
         }
     });
+
     let mut cpu = Duration::ZERO;
     for number in 1..=probes {
         let mut auditor = Network::start(config(number))?;
@@ -78,6 +80,7 @@ async fn mean_cost(probes: u8) -> anyhow::Result<Cost> {
         cpu += watch.stop().1;
     }
     answering.abort();
+
     let (_, _, bytes) = proxy.counts();
     // Each byte is sent by one node and received by the other.
     let bytes = 2.0 * figure(bytes);

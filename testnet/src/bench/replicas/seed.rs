@@ -50,6 +50,7 @@ pub(super) fn publish(data: &Path, datasets: Range<usize>) -> anyhow::Result<Vec
     let identity = Identity::open(data, true, None, now())?;
     let files = &Files::own(data)?;
     let agency = identity.agency.id();
+
     let mut statements = Vec::new();
     let mut published = Vec::new();
     thread::scope(|scope| {
@@ -74,6 +75,7 @@ pub(super) fn publish(data: &Path, datasets: Range<usize>) -> anyhow::Result<Vec
         }
         anyhow::Ok(())
     })?;
+
     let membership = Home::of(data)?.context("the node has no federation")?.federation;
     let high_water = data.join(folder::HIGH_WATER);
     let store = SledStore::open(&data.join(folder::STORE), &high_water, membership.id())?.store;

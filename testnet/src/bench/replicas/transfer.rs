@@ -83,6 +83,7 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
         let pair = Pair { cluster, content: &mut content, datasets: 0, is_quick: settings.quick };
         repeats.push(pair.measure()?);
     }
+
     let row = |what: &str, unit, of: fn(&Repeat) -> f64| {
         let what = format!("{what}, {} MB", bytes / 1_000_000);
         Row::new(NAME, what, unit, repeats.iter().map(of).collect())

@@ -114,6 +114,7 @@ impl Model {
         let mut months: Vec<_> =
             days.take(NOW + 1).map(|it| format!("{:.7}", it.to_string())).collect();
         months.reverse();
+
         let mut agencies = Vec::new();
         let mut next = 0;
         for (number, municipality) in municipalities::all().iter().take(count).enumerate() {
@@ -130,6 +131,7 @@ impl Model {
                 entries: Vec::new(),
                 statements,
             };
+
             // The sizes range from none to twice the mean.
             for place in 0..datasets.div_ceil(count) * ((number + 1) % 5) / 2 {
                 let (statement, figures) = dataset(next, place == 0 && number % 7 != 1, today)?;
@@ -142,6 +144,7 @@ impl Model {
             agency.add_notes(number)?;
             agencies.push(agency);
         }
+
         let author = agencies.first_mut().context("there are no municipalities")?;
         let mut body = SpecificationBody::default();
         body.title = LEDGER.title.to_owned();
@@ -153,10 +156,12 @@ impl Model {
             .encode();
         let statement = body.statement(&author.publisher.id());
         let specification = statement.entity(&author.publisher.id());
+
         let mut campaign =
             CampaignBody::new(specification, body.title, format!("{}-03-31", today.year() + 1));
         campaign.is_municipal = true;
         author.statements.extend([statement, campaign.statement()]);
+
         for agency in &mut agencies {
             agency.add_history(&months, specification);
         }
@@ -198,6 +203,7 @@ fn dataset(
     };
     let iri = |text: &str| Object::Iri(text.to_owned());
     let every = |step| number.is_multiple_of(step);
+
     add(&own, term::RDF_TYPE, iri("http://www.w3.org/ns/dcat#Dataset"), &["datasets"]);
     add(&own, term::DCTERMS_TITLE, Object::in_language(format!("Mätning {number}"), "sv"), &[]);
     if !every(17) {
@@ -211,6 +217,7 @@ fn dataset(
     if follows {
         add(&own, term::DCTERMS_CONFORMS_TO, iri(LEDGER.iri), &["follows"]);
     }
+
     // A dataset that follows the specification shares a CSV file.
     if follows || !every(11) {
         add(&own, term::DCAT_DISTRIBUTION, iri(&file), &[]);
@@ -232,6 +239,7 @@ fn dataset(
             add(&file, term::DCTERMS_LICENSE, iri("https://data.example/terms"), &["licensed"]);
         }
     }
+
     if !every(4) {
         add(
             &own,
@@ -247,10 +255,12 @@ fn dataset(
             counted.as_slice(),
         );
     }
+
     if let Some((name, code)) = CATEGORIES.get(number % 23) {
         add(&own, CATEGORY, iri(&format!("http://data.europa.eu/bna/{code}")), &[name]);
         add(&own, LEGISLATION, iri(REGULATION), &["high_value"]);
     }
+
     if figures.contains(&"open") && figures.contains(&"machine_readable") {
         figures.push("open_and_machine_readable");
     }

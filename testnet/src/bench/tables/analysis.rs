@@ -71,12 +71,14 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
             ] {
                 tasks.entry(task).or_insert((target, Vec::new())).1.push(times);
             }
+
             let [file, stored] = [run.csv_bytes, run.stored_bytes].map(|bytes| figure(bytes) / 1e6);
             memory.push(peak / file);
             note = format!(
                 "{peak:.0} MB for a file of {file:.0} MB, whose stored table has {stored:.0} MB"
             );
         }
+
         for (task, (target, times)) in tasks {
             let what = format!("{task}, {shape}: CPU time / DuckDB's");
             let ratios = times.iter().map(|it| it.dela / it.duckdb);
@@ -88,6 +90,7 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
                     .note(note.unwrap_or_default()),
             );
         }
+
         rows.push(
             Row::new(
                 NAME,
@@ -144,6 +147,7 @@ impl Run {
             self.add_table("suppliers", "orgnr;bransch", &suppliers.collect::<Vec<_>>())?,
         ]
         .join("&");
+
         let mut all = Vec::new();
         for sql in QUESTIONS.lines().filter(|line| !line.starts_with("--")) {
             let mut duckdb = 0.0;
@@ -160,6 +164,7 @@ impl Run {
                 );
                 Ok(())
             })?;
+
             let times = Times { dela: cost.milliseconds, duckdb: duckdb / figure(cost.calls) };
             progress(&format!(
                 "{NAME}: {:.0} ms against {:.0} ms for {sql:.60}",
@@ -167,6 +172,7 @@ impl Run {
             ));
             all.push(times);
         }
+
         let mean = |time: fn(&Times) -> f64| {
             (all.iter().map(|it| time(it).ln()).sum::<f64>() / figure(all.len() as u64)).exp()
         };

@@ -24,6 +24,7 @@ pub(super) fn write(path: &Path, rows: u64, seed: u64) -> io::Result<()> {
     let mut chance = Chance::new(seed);
     let mut file = BufWriter::with_capacity(1 << 20, File::create(path)?);
     let buyer = organisation_number(299_999_999);
+
     writeln!(file, "{HEADER}")?;
     for row in 0..rows {
         // Squaring a uniform number favours the first suppliers.
@@ -67,6 +68,7 @@ pub(super) fn write_varied(path: &Path, rows: u64, seed: u64) -> io::Result<()> 
     snöröjning möbler el värme telefoni frakt läromedel tolk drivmedel larm tvätt kopiering för till \
     avser enligt order förskolan biblioteket äldreboendet idrottshallen stadshuset hemtjänsten parken";
     let words = WORDS.split(' ').collect::<Vec<_>>();
+
     let mut chance = Chance::new(seed);
     let mut file = BufWriter::with_capacity(1 << 20, File::create(path)?);
     writeln!(file, "{HEADER}")?;

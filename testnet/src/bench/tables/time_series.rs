@@ -95,6 +95,7 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
             run.query(page_of_one_day)?,
         ]);
     }
+
     let tasks = [
         ("reading the CSV file", 2.0),
         ("sum by day", 1.0),

@@ -118,6 +118,7 @@ fn load(node: &Node, datasets: &[String], rows: u64) -> anyhow::Result<(Response
     let visited = &AtomicBool::new(false);
     let mut clients = (1..=usize::from(u8::MAX)).map(|number| node.client(number));
     let searcher = node.client(0);
+
     thread::scope(|scope| {
         let searching = scope.spawn(move || search(&searcher, visited));
         let mut visitors = Vec::new();
@@ -130,12 +131,14 @@ fn load(node: &Node, datasets: &[String], rows: u64) -> anyhow::Result<(Response
                 queries.into_iter().try_for_each(|query| download(&client, dataset, query, rows))
             }));
         }
+
         // Errors are returned only after every thread has been signalled to stop.
         let downloads: Vec<_> = downloaders.into_iter().map(join).collect();
         downloaded.store(true, Ordering::Relaxed);
         let visits: Vec<_> = visitors.into_iter().map(join).collect();
         visited.store(true, Ordering::Relaxed);
         let searches = join(searching)?;
+
         downloads.into_iter().collect::<anyhow::Result<()>>()?;
         let mut queries = Responses::default();
         for responses in visits {

@@ -106,6 +106,7 @@ impl Check<'_> {
         if !self.model.nodes[self.node].is_in_federation() {
             return Ok(());
         }
+
         let specification = &self.system.specification;
         let rows = format!("/api/v1/specifications/{specification}/rows");
         let sql = "SELECT+sum(amount)+FROM+grants";
@@ -113,8 +114,10 @@ impl Check<'_> {
             let Some(table) = self.whole_answer(&format!("{rows}?_limit=1000"))? else {
                 return Ok(());
             };
+
             let shown = markers(table["rows"].to_string().as_bytes());
             self.compare_editions(&shown)?;
+
             if self.model.is_calm() && !shown.is_empty() {
                 let path = &figure_paths(&format!("/specification/{specification}"), "")[0];
                 let drawn = markers(&self.system.apis[self.node].get(path)?.body);
@@ -128,6 +131,7 @@ impl Check<'_> {
                     },
                 )?;
             }
+
             let expected: usize = shown.iter().map(|id| self.model.editions[*id].sum()).sum();
             for (path, pointer) in [
                 (format!("{rows}?amount__sum"), "/rows/0/amount__sum"),

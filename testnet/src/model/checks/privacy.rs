@@ -94,6 +94,7 @@ impl Check<'_> {
                 format!("/api/v1/datasets/{id}/rows?_file=*"),
                 format!("/dataset/{id}/embed?name__groupby&amount__sum"),
             ]);
+
             let files =
                 &self.model.nodes[edition.publisher].catalogue.datasets[edition.dataset].files;
             for name in [&edition.name, &files[edition.file].name] {
@@ -124,9 +125,11 @@ impl Check<'_> {
             let access = agency.catalogue.datasets[self.model.editions[*edition].dataset].access;
             *reason >= Reason::Removed && must_erase && (is_own || access != Access::HandedOver)
         });
+
         if removed.is_empty() {
             return Ok(());
         }
+
         let is_hindered = !self.has_space() || agency.store == Store::Separate;
         self.system.wait(|| {
             // A confirmation is read first, so that it cannot be newer than the folder's content.

@@ -72,6 +72,7 @@ fn restyle(
 ) -> io::Result<()> {
     let plain = fs::read_to_string(path)?;
     let style = number % 5;
+
     let mut header: Vec<String> = ledger::HEADER.split(';').map(str::to_owned).collect();
     for column in &mut header {
         *column = match (style, column.as_str()) {
@@ -81,6 +82,7 @@ fn restyle(
             _ => continue,
         };
     }
+
     let mut text = line(header, style, "Attest");
     for (row, plain) in (0_u64..).zip(plain.lines().skip(1)) {
         let mut cells: Vec<String> = plain.split(';').map(str::to_owned).collect();
@@ -89,6 +91,7 @@ fn restyle(
             *buyer = name(number);
             *voucher = format!("V{}", 10_000_000 + row * 1_000 + number);
         }
+
         visit(row, &mut cells)?;
         if let [_, _, _, _, _, _, _, amount, day, ..] = &mut cells[..] {
             match style {
@@ -99,6 +102,7 @@ fn restyle(
         }
         text.push_str(&line(cells, style, "ja"));
     }
+
     fs::write(path, text)
 }
 
