@@ -179,17 +179,21 @@ impl<'a> MarkFinder<'a> {
     }
 
     fn distributions(&self) -> Vec<&'a Subject> {
-        self.objects(term::DCAT_DISTRIBUTION).iter().filter_map(|it| self.subject(it)).collect()
+        self.objects(term::DCAT_DISTRIBUTION)
+            .iter()
+            .filter_map(|object| self.subject(object))
+            .collect()
     }
 
     /// Returns the catalogues and the series that the entry is part of.
     fn parents(&self) -> impl Iterator<Item = &'a str> + use<'a> {
         let subjects = self.description.subjects().iter();
-        let listing =
-            subjects.filter(|it| MEMBERSHIP.iter().any(|list| !it.objects(list).is_empty()));
-        let series = [term::DCAT_IN_SERIES, term::DCTERMS_IS_PART_OF].map(|it| self.objects(it));
+        let listing = subjects
+            .filter(|subject| MEMBERSHIP.iter().any(|list| !subject.objects(list).is_empty()));
+        let series =
+            [term::DCAT_IN_SERIES, term::DCTERMS_IS_PART_OF].map(|property| self.objects(property));
         let series = series.into_iter().flatten().filter_map(Object::text);
-        listing.filter_map(|it| it.name.iri()).chain(series)
+        listing.filter_map(|subject| subject.name.iri()).chain(series)
     }
 
     /// Returns the strictest mark of one resource, if it prevents fetching.
@@ -272,7 +276,7 @@ pub(crate) fn notice(description: &Description) -> Option<Notice> {
         return None;
     }
     let distributions = finder.distributions().into_iter();
-    let below = distributions.filter_map(|it| finder.hold(Some(it), ""));
+    let below = distributions.filter_map(|distribution| finder.hold(Some(distribution), ""));
     let unclear = own.into_iter().chain(below).find(|hold| !hold.is_explicit())?;
     let title = finder.objects(term::DCTERMS_TITLE).first().and_then(Object::text);
     Some(Notice::new(&UNCLEAR, title.unwrap_or(description.iri())).with(unclear.text))

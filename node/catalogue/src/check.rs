@@ -154,9 +154,9 @@ impl Validator<'_> {
             Test::PresentForHighValue => {
                 is_high_value(self.description, node) && !objects.iter().any(has_value)
             }
-            Test::Languages => {
-                objects.iter().any(|it| matches!(it, Object::Literal(_)) && tag_of(it).is_none())
-            }
+            Test::Languages => objects
+                .iter()
+                .any(|object| matches!(object, Object::Literal(_)) && tag_of(object).is_none()),
             Test::HasForm(form) => !objects.iter().all(|object| form.fits(object)),
             Test::AtMostOne => objects.len() > 1,
             Test::Named => node.iri().is_none(),

@@ -191,7 +191,7 @@ fn other_form(data: &[u8], form: Form) {
     for entry in &found.entries {
         entry.description.owned_triples().for_each(|triple| assert_valid(&triple));
     }
-    let second = imported(data, form).map(|it| it.entries);
+    let second = imported(data, form).map(|import| import.entries);
     assert!(second.as_ref() == Some(&found.entries), "other records the second time");
 }
 
@@ -201,7 +201,7 @@ fn entries(found: &Imported, data: &[u8]) {
         let bytes = entry.description.encode();
         assert_eq!(Description::decode(&bytes).as_ref(), Ok(&entry.description));
     }
-    let names: BTreeSet<&str> = found.entries.iter().map(|one| one.description.iri()).collect();
+    let names: BTreeSet<&str> = found.entries.iter().map(|entry| entry.description.iri()).collect();
     assert_eq!(names.len(), found.entries.len(), "two entries of one name");
     assert!(found.warnings.len() <= FINDINGS_MAX);
     assert!(check::check(found, data, CheckOptions::default()).len() <= FINDINGS_MAX);

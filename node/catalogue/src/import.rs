@@ -242,7 +242,10 @@ pub(crate) fn private_ids(
     annotations: &Annotations,
     agency: &AgencyId,
 ) -> impl Iterator<Item = EntityId> {
-    annotations.private.iter().map(|it| EntityId::of(agency, &identity::of_private(it, agency)))
+    annotations
+        .private
+        .iter()
+        .map(|entry| EntityId::of(agency, &identity::of_private(entry, agency)))
 }
 
 /// Splits a catalogue into entries. Those that cannot be records are left out, with their errors in

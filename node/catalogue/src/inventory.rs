@@ -164,7 +164,8 @@ pub fn export(dataset: &Description, language: Language) -> Vec<String> {
 pub fn to_csv(rows: &[Vec<String>], language: Language) -> String {
     let (delimiter, separator) =
         if language == Language::Swedish { (';', ";") } else { (',', ",") };
-    let header: Vec<String> = template(language).iter().map(|it| it.name.to_owned()).collect();
+    let header: Vec<String> =
+        template(language).iter().map(|column| column.name.to_owned()).collect();
     let mut csv = String::from('\u{feff}');
     for row in core::iter::once(&header).chain(rows) {
         let cells = row.iter().map(|cell| dela_tables::spreadsheet_field(cell, delimiter));
@@ -220,7 +221,8 @@ impl Merged {
             return Ok(());
         }
         let rules = [problems::MARKED.rule, problems::UNCLEAR.rule];
-        let held = account.report.warnings.iter().find(|it| rules.contains(&it.rule.as_str()));
+        let held =
+            account.report.warnings.iter().find(|warning| rules.contains(&warning.rule.as_str()));
         Err(sheet::no_rows(held.cloned()).into())
     }
 
@@ -235,7 +237,9 @@ impl Merged {
     fn distributions(&self) -> u64 {
         let of_dataset = |entry: &Entry| {
             let dataset = entry.description.subjects().first();
-            dataset.map_or(0, |it| it.objects(dela_protocol::dcat::term::DCAT_DISTRIBUTION).len())
+            dataset.map_or(0, |subject| {
+                subject.objects(dela_protocol::dcat::term::DCAT_DISTRIBUTION).len()
+            })
         };
         count(self.entries().map(of_dataset).sum())
     }

@@ -149,7 +149,9 @@ fn leads_to(distribution: &Distribution, address: &str, is_download: bool) -> Le
     // Other APIs can have the same route as PxWeb.
     let has_only_route = || {
         let lower = address.to_lowercase();
-        ![".px", "pxweb", "/doris/", "/table/", "/v2/tables/"].iter().any(|it| lower.contains(it))
+        ![".px", "pxweb", "/doris/", "/table/", "/v2/tables/"]
+            .iter()
+            .any(|marker| lower.contains(marker))
     };
     match vocabulary::service(address) {
         Some(Service::PxWeb) if is_download && states(&FILE_FORMATS) && has_only_route() => {

@@ -125,14 +125,14 @@ pub fn of_label(label: &str) -> Option<&'static Municipality> {
     let (code, name) = label.split_at(label.bytes().take_while(u8::is_ascii_digit).count());
     if name.is_empty() {
         // Spreadsheets drop the leading zero.
-        return all()
-            .iter()
-            .find(|one| one.code == code || one.code.strip_prefix('0') == Some(code));
+        return all().iter().find(|municipality| {
+            municipality.code == code || municipality.code.strip_prefix('0') == Some(code)
+        });
     }
-    let exact = all().iter().find(|one| one.name == name.trim_start());
-    exact
-        .or_else(|| of_publisher(name))
-        .filter(|one| code.is_empty() || one.code.ends_with(code) && code.len() > 2)
+    let exact = all().iter().find(|municipality| municipality.name == name.trim_start());
+    exact.or_else(|| of_publisher(name)).filter(|municipality| {
+        code.is_empty() || municipality.code.ends_with(code) && code.len() > 2
+    })
 }
 
 /// Finds the municipality at a longitude and latitude. Near a border it may be the neighbour.
@@ -143,10 +143,10 @@ pub fn at(position: (f64, f64)) -> Option<&'static Municipality> {
         (west - 3.0 * MARGIN_DEGREES..=east + 3.0 * MARGIN_DEGREES).contains(&x)
             && (south - MARGIN_DEGREES..=north + MARGIN_DEGREES).contains(&y)
     });
-    near.clone().find(|one| one.contains(position)).or_else(|| {
-        let distances = near.map(|one| (one.distance(position), one));
+    near.clone().find(|candidate| candidate.contains(position)).or_else(|| {
+        let distances = near.map(|candidate| (candidate.distance(position), candidate));
         let nearest = distances.min_by(|one, other| one.0.total_cmp(&other.0));
-        nearest.filter(|(distance, _)| *distance <= MARGIN_DEGREES).map(|(_, one)| one)
+        nearest.filter(|(distance, _)| *distance <= MARGIN_DEGREES).map(|(_, candidate)| candidate)
     })
 }
 
@@ -184,7 +184,8 @@ pub(crate) fn named(name: &str) -> Option<&'static Municipality> {
     let name = OTHER_NAMES.iter().find(|(other, _)| *other == name).map_or(name, |(_, own)| own);
     let names = [name, name.strip_suffix('s').unwrap_or(name)];
     // Habo and Håbo are different municipalities, so the exact spelling comes first.
-    let find = |form: usize| all().iter().find(|one| names.contains(&&*one.keys[form]));
+    let find =
+        |form: usize| all().iter().find(|municipality| names.contains(&&*municipality.keys[form]));
     find(0).or_else(|| find(1))
 }
 

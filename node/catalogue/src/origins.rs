@@ -58,10 +58,12 @@ pub fn find(entries: &[Statement], address: &str) -> Origins {
         *sizes.entry(iri).or_default() += 1;
     }
 
-    let catalogues = entries.iter().zip(&facts).filter(|(it, _)| it.kind == RecordKind::Catalogue);
+    let catalogues =
+        entries.iter().zip(&facts).filter(|(entry, _)| entry.kind == RecordKind::Catalogue);
     let catalogues: BTreeMap<&str, Option<&StatedPublisher>> = catalogues
         .map(|(entry, facts)| {
-            (entry.iri.as_str(), facts.publisher.as_ref().filter(|it| !it.party.name.is_empty()))
+            let publisher = facts.publisher.as_ref().filter(|stated| !stated.party.name.is_empty());
+            (entry.iri.as_str(), publisher)
         })
         .collect();
     let sole_owner =
@@ -117,7 +119,8 @@ fn origin(
     }
 
     let mut origin = Origin::default();
-    origin.owner = owner.map_or_else(|| Party::named(&host(address)), |it| it.party.clone());
+    origin.owner =
+        owner.map_or_else(|| Party::named(&host(address)), |stated| stated.party.clone());
     origin.email = publisher.email;
     origin.homepage = publisher.homepage;
     origin.publisher = publisher.party;
@@ -159,13 +162,13 @@ impl EntryFacts {
 
         let stated = description.entity_objects(term::DCTERMS_PUBLISHER).iter();
         let stated = stated.map(|object| StatedPublisher::read(&description, object));
-        let mut publisher = stated.min_by_key(|one| one.party.name.is_empty());
+        let mut publisher = stated.min_by_key(|publisher| publisher.party.name.is_empty());
         if entry.kind == RecordKind::Catalogue
             && let Some(publisher) = &mut publisher
             && publisher.email.is_none()
         {
             let contacts = Resource::of(&description).contact_point.into_iter();
-            publisher.email = contacts.flat_map(|contact| contact.email).find(|it| fits(it));
+            publisher.email = contacts.flat_map(|contact| contact.email).find(|email| fits(email));
         }
         Self { publisher, catalogues: catalogues.collect() }
     }
@@ -202,7 +205,8 @@ impl StatedPublisher {
             .chain(texts(term::DCTERMS_IDENTIFIER))
             .find_map(organisation_number);
 
-        let email = first(term::FOAF_MBOX).map(|it| it.trim_start_matches("mailto:").to_owned());
+        let email =
+            first(term::FOAF_MBOX).map(|address| address.trim_start_matches("mailto:").to_owned());
         Self { party, rivals: Vec::new(), email, homepage: first(term::FOAF_HOMEPAGE) }
     }
 }
@@ -216,7 +220,9 @@ fn different_bodies(names: &[Text]) -> Vec<String> {
     let mut bodies: Vec<(&Text, Organisation)> = Vec::new();
     for name in names.iter().take(NAMES_MAX) {
         let identity = Organisation::identify(&name.text, None, None);
-        let is_known = |it: &Organisation| it.area.as_ref().is_some_and(|area| area.code.is_some());
+        let is_known = |organisation: &Organisation| {
+            organisation.area.as_ref().is_some_and(|area| area.code.is_some())
+        };
         // The name of an unknown area may be spelt differently in another language.
         let differs = |(other_name, other): &(&Text, Organisation)| {
             let is_comparable =

@@ -128,8 +128,9 @@ fn extra_bits(description: &Description, resource: &Resource) -> u64 {
 fn has_mandatory_properties(resource: &Resource) -> bool {
     let names = resource.publisher.iter().map(|publisher| &publisher.name);
     let mut texts = [&resource.title, &resource.description].into_iter().chain(names);
-    texts.all(|translations| translations.iter().any(|one| !one.text.trim().is_empty()))
-        && resource.distribution.iter().all(|form| !form.access_url.is_empty())
+    let has_texts =
+        texts.all(|translations| translations.iter().any(|text| !text.text.trim().is_empty()));
+    has_texts && resource.distribution.iter().all(|form| !form.access_url.is_empty())
 }
 
 fn is_open(form: &Distribution) -> bool {

@@ -115,7 +115,7 @@ impl Account {
     }
 
     fn changes(&self, kind: ChangeKind) -> impl Iterator<Item = EntityId> {
-        self.report.changes.iter().filter(move |it| it.change == kind).map(|it| it.id)
+        self.report.changes.iter().filter(move |entry| entry.change == kind).map(|entry| entry.id)
     }
 
     /// Fails if an entry was left out because it cannot be a record.

@@ -123,7 +123,7 @@ fn linked_names(resource: &Resource, files: &[DataFile]) -> BTreeSet<String> {
 
 /// Returns the dataset's licence. If it has several, it is unknown which one applies to a file.
 fn only_licence(resource: &Resource) -> Option<&String> {
-    let stated = resource.distribution.iter().flat_map(|one| &one.license);
+    let stated = resource.distribution.iter().flat_map(|distribution| &distribution.license);
     let mut licences = resource.license.iter().chain(stated);
     licences.next().filter(|first| licences.all(|other| other == *first))
 }

@@ -153,7 +153,8 @@ pub fn moment(raw: &str) -> Option<Timestamp> {
 /// Returns the modification date that the agency states: the dataset's own, or else the latest of
 /// its distributions.
 pub fn changed(resource: &Resource) -> Option<&str> {
-    last([&resource.modified]).or_else(|| last(resource.distribution.iter().map(|it| &it.modified)))
+    last([&resource.modified])
+        .or_else(|| last(resource.distribution.iter().map(|distribution| &distribution.modified)))
 }
 
 /// Returns the release date that the agency states: the dataset's own, or else the latest of its

@@ -39,7 +39,8 @@ const LISTS: [&str; 2] = ["bureauCode", "programCode"];
 
 /// Writes the `data.json` of the agency named `agency`, to be served at the URL `address`.
 pub fn data_json(descriptions: &[Description], agency: &str, address: &str) -> Vec<u8> {
-    let data: Vec<&Description> = descriptions.iter().filter(|one| is_data(one)).collect();
+    let data: Vec<&Description> =
+        descriptions.iter().filter(|description| is_data(description)).collect();
     let identifiers = Identifiers::of(&data);
     // The datasets are appended to the text one at a time. Holding them all as JSON values would
     // take several times as much memory.
@@ -84,7 +85,8 @@ impl<'a> Identifiers<'a> {
             }
         }
         let is_only = |name: &&str| users.get(name).is_some_and(|users| users.len() == 1);
-        let named = data.iter().map(|one| (one.iri(), own(one).filter(is_only)));
+        let named =
+            data.iter().map(|description| (description.iri(), own(description).filter(is_only)));
         Self(named.map(|(iri, name)| (iri, name.unwrap_or(iri))).collect())
     }
 
@@ -200,7 +202,7 @@ impl Entity<'_> {
         fields.one("conformsTo", self.texts_of(term::DCTERMS_CONFORMS_TO).into_iter().next());
         fields.one("describedBy", self.texts_of(DESCRIBED_BY).into_iter().next());
         let subject = self.description.subject(&self.node);
-        for property in subject.map_or_default(|one| one.properties.as_slice()) {
+        for property in subject.map_or_default(|subject| subject.properties.as_slice()) {
             let Some(name) = property.predicate.strip_prefix(POD) else { continue };
             let mut values: Vec<Value> = property.objects.iter().filter_map(value).collect();
             if name == "accessLevel" || values.is_empty() {

@@ -22,14 +22,18 @@ pub fn taken_over(
     former: &Publisher,
     successor: &Publisher,
 ) -> Result<Description, DescriptionError> {
-    let named = merge::merge([original], |it, trees| portal::name_blanks(agency, it, trees));
-    let mut triples: Vec<Triple> =
-        named.triples().map(|it| (it.0.clone(), it.1.to_owned(), it.2.clone())).collect();
+    let named = merge::merge([original], |description, trees| {
+        portal::name_blanks(agency, description, trees)
+    });
+    let mut triples: Vec<Triple> = named
+        .triples()
+        .map(|(subject, predicate, object)| (subject.clone(), predicate.to_owned(), object.clone()))
+        .collect();
     let named = Description::new(original.iri(), triples.clone())?;
     let entry = Node::Iri(original.iri().to_owned());
 
     let publishers = named.entity_objects(term::DCTERMS_PUBLISHER);
-    if publishers.iter().all(|it| is_agency(&named, it, number, former)) {
+    if publishers.iter().all(|publisher| is_agency(&named, publisher, number, former)) {
         triples.retain(|(subject, predicate, _)| {
             *subject != entry || predicate != term::DCTERMS_PUBLISHER
         });

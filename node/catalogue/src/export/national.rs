@@ -73,18 +73,19 @@ impl<'a> Document<'a> {
         self.triples
             .iter()
             .skip(start)
-            .take_while(move |it| *it.0 == subject)
-            .map(|it| (&*it.1, &*it.2))
+            .take_while(move |triple| *triple.0 == subject)
+            .map(|triple| (&*triple.1, &*triple.2))
     }
 
     fn values(&self, subject: &str, predicate: &str) -> Vec<Object> {
-        self.about(subject).filter(|it| it.0 == predicate).map(|it| it.1.clone()).collect()
+        self.about(subject).filter(|pair| pair.0 == predicate).map(|pair| pair.1.clone()).collect()
     }
 
     fn instances(&self, class: &str) -> Vec<&str> {
-        let typed =
-            self.triples().filter(|it| it.1 == term::RDF_TYPE && it.2.text() == Some(class));
-        typed.filter_map(|it| it.0.iri()).collect()
+        let typed = self
+            .triples()
+            .filter(|triple| triple.1 == term::RDF_TYPE && triple.2.text() == Some(class));
+        typed.filter_map(|triple| triple.0.iri()).collect()
     }
 
     /// Adds triples, and sorts the document.
@@ -218,9 +219,10 @@ impl Export {
         let mut added = Document::default();
         let catalogues = document.instances(term::DCAT_CLASS_CATALOG);
         let contact = format!("urn:dela:{}:contact", self.agency.id);
-        let modified =
-            descriptions.iter().flat_map(|it| document.values(it.iri(), term::DCTERMS_MODIFIED));
-        let modified = modified.max_by_key(|it| it.text().and_then(vocabulary::moment));
+        let modified = descriptions
+            .iter()
+            .flat_map(|description| document.values(description.iri(), term::DCTERMS_MODIFIED));
+        let modified = modified.max_by_key(|date| date.text().and_then(vocabulary::moment));
         for entry in descriptions.iter().map(Description::iri).chain(catalogues.iter().copied()) {
             let is_catalogue = catalogues.contains(&entry);
             let is_own = document

@@ -71,8 +71,9 @@ pub(crate) fn yes_or_no(text: &str) -> Option<bool> {
 const SEPARATORS: [char; 4] = ['\n', ';', ',', '|'];
 
 fn begins_url(text: &str) -> bool {
-    let has =
-        |start: &str| text.get(..start.len()).is_some_and(|it| it.eq_ignore_ascii_case(start));
+    let has = |start: &str| {
+        text.get(..start.len()).is_some_and(|prefix| prefix.eq_ignore_ascii_case(start))
+    };
     ["http://", "https://", "ftp://", "www."].into_iter().any(has)
 }
 

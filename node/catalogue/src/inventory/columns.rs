@@ -203,7 +203,9 @@ static NAMES: LazyLock<HashMap<String, Heading>> = LazyLock::new(|| {
             }
         }
     }
-    for (key, others) in include_str!("columns.tsv").lines().filter_map(|it| it.split_once('\t')) {
+    for (key, others) in
+        include_str!("columns.tsv").lines().filter_map(|line| line.split_once('\t'))
+    {
         let Some(field) = Field::from_key(key) else { continue };
         for name in others.split(", ") {
             names.insert(fold(name), heading(field, name.starts_with('?')));

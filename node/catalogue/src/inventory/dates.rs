@@ -38,7 +38,8 @@ pub(super) fn parse(text: &str) -> Result<Object, CellFault> {
 fn month_named(name: &str) -> Option<u32> {
     let name = name.to_lowercase();
     let begins = |month: &str| {
-        name.len() > 2 && month.get(..name.len()).is_some_and(|it| it.eq_ignore_ascii_case(&name))
+        name.len() > 2
+            && month.get(..name.len()).is_some_and(|prefix| prefix.eq_ignore_ascii_case(&name))
     };
     let is_it = |month: &Words| begins(month.swedish) || begins(month.english);
     (1..).zip(&MONTHS).find(|(_, names)| is_it(names)).map(|(number, _)| number)

@@ -136,7 +136,7 @@ pub(super) fn key(field: Field, text: &str) -> Option<Object> {
 
 /// Returns the display text of the first value, or an empty string.
 pub(super) fn first(graph: &Graph, node: &Node, field: Field, language: Language) -> String {
-    shown(graph, node, field, language).into_iter().next().map_or_default(|(_, it)| it)
+    shown(graph, node, field, language).into_iter().next().map_or_default(|(_, text)| text)
 }
 
 /// Returns the cell that an export has for a field.
@@ -146,7 +146,7 @@ pub(super) fn exported(graph: &Graph, field: Field, language: Language) -> Strin
         graph.iri().to_owned()
     } else if distributions::FIELDS.contains(&field) {
         distributions::exported(graph, field)
-    } else if let Some(part) = [CONTACT, PERIOD].iter().find(|it| it.fields.contains(&field)) {
+    } else if let Some(part) = [CONTACT, PERIOD].iter().find(|part| part.fields.contains(&field)) {
         let parts = graph.parts(part.predicate);
         parts.first().map_or_default(|node| first(graph, node, field, language))
     } else if LISTS.contains(&field) {
@@ -175,7 +175,8 @@ impl<'a> Context<'a> {
         let mut shared = BTreeSet::new();
         let mut publishers = BTreeMap::new();
         for entry in &published.entries {
-            let parts = entry.description.subjects().iter().filter_map(|it| it.name.iri());
+            let parts =
+                entry.description.subjects().iter().filter_map(|subject| subject.name.iri());
             shared.extend(parts.filter(|iri| !seen.insert(*iri)));
             if let Some(Issuer::Known { name, iri, triples }) = Issuer::of(&entry.description) {
                 publishers.entry(name.to_lowercase()).or_insert((iri, triples));
@@ -294,8 +295,9 @@ impl Editor<'_> {
 impl<'a> Editor<'a> {
     /// Returns the text of a cell, unless the column is absent or the cell is as exported.
     pub(super) fn edited(&self, field: Field) -> Option<&'a str> {
-        let is_exported =
-            |text: &&str| LANGUAGES.iter().any(|it| exported(self.before, field, *it) == *text);
+        let is_exported = |text: &&str| {
+            LANGUAGES.iter().any(|language| exported(self.before, field, *language) == *text)
+        };
         self.row.text(field).filter(|text| *text != TOO_LONG && !is_exported(text))
     }
 

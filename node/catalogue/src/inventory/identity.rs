@@ -220,15 +220,15 @@ pub(super) fn assign<'a>(
 }
 
 fn texts<'a>(dataset: &'a Description, predicate: &str) -> impl Iterator<Item = &'a str> + use<'a> {
-    let objects = dataset.subjects().first().map(|it| it.objects(predicate));
+    let objects = dataset.subjects().first().map(|subject| subject.objects(predicate));
     objects.into_iter().flatten().filter_map(|object| object.text())
 }
 
 /// Returns whether a row leaves its dataset one of the titles that it is published with.
 fn keeps_title(row: &Row, dataset: &Description) -> bool {
-    let stated = [Field::Title, Field::TitleEn].map(|it| Some(key(it, row.value(it)?)));
+    let stated = [Field::Title, Field::TitleEn].map(|field| Some(key(field, row.value(field)?)));
     let mut titles = texts(dataset, term::DCTERMS_TITLE);
-    title(row).is_none() || titles.any(|it| stated.contains(&Some(key(Field::Title, it))))
+    title(row).is_none() || titles.any(|text| stated.contains(&Some(key(Field::Title, text))))
 }
 
 /// Reports each row that takes over the title of another published dataset. When rows are

@@ -109,7 +109,8 @@ impl Row {
     pub(super) fn all(
         descriptions: impl Iterator<Item = Option<Description>>,
     ) -> Result<Vec<Self>, ImportError> {
-        let rows: Option<Vec<Self>> = descriptions.map(|one| Self::read(&one?)).collect();
+        let rows: Option<Vec<Self>> =
+            descriptions.map(|description| Self::read(&description?)).collect();
         let mut rows = rows.filter(|rows| rows.len() <= super::ROWS_MAX).ok_or_else(|| {
             let message = "an inventory cannot be combined with other documents";
             ParseError::new(None, message, "put all rows in one sheet of one file")

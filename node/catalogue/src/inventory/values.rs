@@ -106,7 +106,8 @@ impl Vocabulary {
 
 /// Returns whether a text is the label of one of a field's concepts.
 pub(super) fn is_label(field: Field, text: &str) -> bool {
-    text.len() < LINE_CHARS_MAX && Vocabulary::of(field).is_some_and(|it| it.named(text).is_some())
+    text.len() < LINE_CHARS_MAX
+        && Vocabulary::of(field).is_some_and(|vocabulary| vocabulary.named(text).is_some())
 }
 
 /// Splits `CSV/JSON` and `CSV and JSON`, if each part is another known format.
@@ -141,7 +142,9 @@ pub(super) fn choices(field: Field, language: Language) -> Vec<String> {
     match (field, Vocabulary::of(field)) {
         (Field::Licence, _) => LICENCES_OFFERED.map(|key| vocabulary::licence(key).label).to_vec(),
         (Field::Format, _) => FORMATS.map(str::to_owned).to_vec(),
-        (_, Some(all)) => all.concepts.iter().map(|it| it.label(language.tag()).into()).collect(),
+        (_, Some(all)) => {
+            all.concepts.iter().map(|concept| concept.label(language.tag()).into()).collect()
+        }
         (_, None) => Vec::new(),
     }
 }

@@ -47,8 +47,8 @@ pub(super) fn read(vocabulary: &str) -> Vec<Concept> {
         let code = parts.next()?;
         let swedish = parts.next()?;
         let english = parts.next()?;
-        let other_code = parts.next().filter(|it| !it.is_empty());
-        let annex_section = parts.next().and_then(|it| it.parse().ok());
+        let other_code = parts.next().filter(|code| !code.is_empty());
+        let annex_section = parts.next().and_then(|section| section.parse().ok());
         is_of_it.then_some(Concept { code, swedish, english, other_code, annex_section })
     };
     lines.filter_map(concept).collect()
@@ -87,7 +87,7 @@ pub fn language(raw: &str) -> Option<&'static Concept> {
     let tag = last.split('-').next().unwrap_or(last);
     let is_tag = |short: &str| short.eq_ignore_ascii_case(tag);
     let mut known = LANGUAGES.iter();
-    known.find(|one| is_tag(one.code) || one.other_code.is_some_and(is_tag))
+    known.find(|concept| is_tag(concept.code) || concept.other_code.is_some_and(is_tag))
 }
 
 /// Returns the two-letter BCP 47 tag of the language with this IRI or code, if it has one.
@@ -220,8 +220,9 @@ mod tests {
         let lines = TABLE.lines().filter(|line| !line.starts_with('#')).count();
         assert_eq!(all.iter().map(|concepts| concepts.len()).sum::<usize>(), lines);
         for concepts in all {
-            let names =
-                concepts.iter().flat_map(|one| one.other_code.into_iter().chain([one.code]));
+            let names = concepts
+                .iter()
+                .flat_map(|concept| concept.other_code.into_iter().chain([concept.code]));
             let names: Vec<_> = names.collect();
             let once: std::collections::BTreeSet<_> = names.iter().collect();
             assert_eq!(once.len(), names.len(), "{names:?}");

@@ -86,7 +86,9 @@ impl List {
     fn read(key: &str) -> Self {
         let lines = include_str!("marks.tsv").lines().filter_map(|line| line.split_once('\t'));
         let phrases = lines.filter(|(name, _)| *name == key).flat_map(|(_, all)| all.split(", "));
-        Self(phrases.map(|it| Phrase { words: words(it), is_stem: it.ends_with('*') }).collect())
+        let phrases =
+            phrases.map(|phrase| Phrase { words: words(phrase), is_stem: phrase.ends_with('*') });
+        Self(phrases.collect())
     }
 
     /// Returns the words after the longest phrase that starts a text.
@@ -102,7 +104,7 @@ impl List {
     /// Returns whether a whole text is one of the phrases, with or without spaces.
     fn has(&self, text: &[String]) -> bool {
         let letters = || text.iter().flat_map(|word| word.bytes());
-        self.0.iter().any(|phrase| phrase.words.iter().flat_map(|it| it.bytes()).eq(letters()))
+        self.0.iter().any(|phrase| phrase.words.iter().flat_map(|word| word.bytes()).eq(letters()))
     }
 }
 
@@ -125,14 +127,16 @@ fn mentions(phrases: &List, text: &str) -> bool {
 }
 
 fn is_open(words: &[String]) -> bool {
-    OPEN.strip(words).is_some_and(|rest| rest.chunks(1).all(|it| AFTER_OPEN.strip(it).is_some()))
+    OPEN.strip(words)
+        .is_some_and(|rest| rest.chunks(1).all(|word| AFTER_OPEN.strip(word).is_some()))
 }
 
 /// Returns whether a value only names a licence, or links to terms of use.
 fn is_terms_of_use(text: &str) -> bool {
     let words = words(text);
     let is_address = text.contains("://") && !text.contains(' ');
-    let has = |parts: &[&str]| words.iter().any(|word| parts.iter().any(|it| word.contains(it)));
+    let has =
+        |parts: &[&str]| words.iter().any(|word| parts.iter().any(|part| word.contains(part)));
     let is_about_terms = has(&["licen", "lizenz", "creativecommons"])
         || (is_address && has(&["villkor", "terms"]))
         || !matches!(licence_name(text), LicenceName::Unknown);

@@ -184,7 +184,7 @@ impl Existing {
             return Err(EditError::Fields(faults));
         }
         let fits = |(subject, predicate, object): &&Triple| {
-            !self.read.overflow.iter().any(|one| one.has(subject, predicate, object))
+            !self.read.overflow.iter().any(|extra| extra.has(subject, predicate, object))
         };
         let removed: BTreeSet<&Triple> = self.written.difference(&written).filter(fits).collect();
         let added: BTreeSet<&Triple> = written.difference(&self.written).filter(fits).collect();
@@ -263,7 +263,8 @@ pub(crate) fn prune_unreachable(
     let entity = description.entity();
     let before = reachable(&entity, description.triples().map(|(s, _, o)| (s, o)));
     let now = reachable(&entity, all.iter().map(|(s, _, o)| (s, o)));
-    let apart: BTreeSet<&Node> = description.subjects().iter().map(|one| &one.name).collect();
+    let apart: BTreeSet<&Node> =
+        description.subjects().iter().map(|subject| &subject.name).collect();
     let is_reachable = |(subject, ..): &Triple| {
         now.contains(subject) || (apart.contains(subject) && !before.contains(subject))
     };

@@ -186,7 +186,7 @@ pub fn with_publisher(
             || (*subject == node && old.node.as_ref() == Some(&node))
     };
     let mut triples: BTreeSet<Triple> =
-        description.owned_triples().filter(|it| !is_replaced(it)).collect();
+        description.owned_triples().filter(|triple| !is_replaced(triple)).collect();
     let facts = old.edited(&typed, &description).into_iter();
     triples.extend(facts.map(|(predicate, object)| (node.clone(), predicate, object)));
     triples.insert((entity.clone(), term::DCTERMS_PUBLISHER.to_owned(), object_of(&node)));

@@ -121,7 +121,7 @@ pub(super) fn refuse_incomplete(
     address: &str,
     annotations: &Annotations,
 ) -> Result<(), HarvestError> {
-    let notice = annotations.notices().iter().find(|it| *it.kind == warnings::INCOMPLETE);
+    let notice = annotations.notices().iter().find(|notice| *notice.kind == warnings::INCOMPLETE);
     notice.map_or(Ok(()), |notice| {
         Err(HarvestError::Answer {
             address: address.to_owned(),

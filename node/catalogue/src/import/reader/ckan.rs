@@ -185,8 +185,9 @@ impl Reader {
     fn note_private(&mut self, fields: &Fields<'_>) {
         let own = fields.text("uri").filter(|uri| is_iri(uri)).map(str::to_owned);
         let iris = own.into_iter().chain(self.address(fields)).map(PrivateEntry::Iri);
-        let identifier = ["identifier", "guid", "id"].into_iter().find_map(|it| fields.text(it));
-        let identifier = identifier.map(|it| PrivateEntry::Identifier(it.to_owned()));
+        let identifier =
+            ["identifier", "guid", "id"].into_iter().find_map(|name| fields.text(name));
+        let identifier = identifier.map(|text| PrivateEntry::Identifier(text.to_owned()));
         self.map.builder.annotations.private.extend(iris.chain(identifier));
     }
 

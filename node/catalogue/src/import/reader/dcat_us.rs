@@ -108,7 +108,7 @@ fn datasets(file: &Value) -> Option<&[Value]> {
     let is_list = match (&file.kind, &list.kind) {
         (Kind::List(items), _) => items.is_empty() || items.iter().any(is_object),
         (_, Kind::List(_)) => true,
-        _ => file.get("dataset").is_some_and(|one| one.get("title").is_some()),
+        _ => file.get("dataset").is_some_and(|dataset| dataset.get("title").is_some()),
     };
     is_list.then(|| list.items())
 }
@@ -226,8 +226,10 @@ impl Reader {
             "publisher" => value
                 .items()
                 .iter()
-                .try_for_each(|it| self.publisher(node, term::DCTERMS_PUBLISHER, it, path)),
-            "contactPoint" => value.items().iter().try_for_each(|it| self.contact(node, it, path)),
+                .try_for_each(|item| self.publisher(node, term::DCTERMS_PUBLISHER, item, path)),
+            "contactPoint" => {
+                value.items().iter().try_for_each(|item| self.contact(node, item, path))
+            }
             _ => self.table(node, &RESOURCE, name, value, path),
         }
     }

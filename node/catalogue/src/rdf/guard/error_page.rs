@@ -71,7 +71,7 @@ fn head(text: &str) -> &str {
 
 /// Appends a server's message to ours, on one line and without control characters.
 fn quoting(ours: &str, theirs: &str) -> String {
-    let words = theirs.split(|one: char| one.is_whitespace() || one.is_control());
+    let words = theirs.split(|character: char| character.is_whitespace() || character.is_control());
     let words: Vec<&str> = words.filter(|word| !word.is_empty()).take(QUOTED_WORDS_MAX).collect();
     if words.is_empty() { ours.to_owned() } else { format!("{ours}: {}", words.join(" ")) }
 }

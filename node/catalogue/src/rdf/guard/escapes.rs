@@ -49,9 +49,9 @@ pub(super) fn around(text: &str, place: &Range<usize>) -> String {
     const CHARS_MAX: usize = 24;
     let before = text.get(..place.start).unwrap_or_default();
     let before: Vec<char> =
-        before.chars().rev().take_while(|one| *one != '"').take(CHARS_MAX).collect();
+        before.chars().rev().take_while(|character| *character != '"').take(CHARS_MAX).collect();
     let rest = text.get(place.start..).unwrap_or_default();
-    let rest = rest.chars().take_while(|one| *one != '"').take(CHARS_MAX);
+    let rest = rest.chars().take_while(|character| *character != '"').take(CHARS_MAX);
     before.into_iter().rev().chain(rest).collect()
 }
 

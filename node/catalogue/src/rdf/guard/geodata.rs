@@ -77,7 +77,9 @@ fn exception(reader: &mut Reader<&[u8]>) -> String {
             Ok(Event::CData(text)) => String::from_utf8_lossy(&text).into_owned(),
             Ok(Event::Start(tag) | Event::Empty(tag)) => {
                 let stated = tag.try_get_attribute("exceptionCode").ok().flatten();
-                code = code.or(stated.map(|it| String::from_utf8_lossy(&it.value).into_owned()));
+                let stated =
+                    stated.map(|attribute| String::from_utf8_lossy(&attribute.value).into_owned());
+                code = code.or(stated);
                 continue;
             }
             Ok(Event::Eof) | Err(_) => return code.unwrap_or_else(|| "no message".to_owned()),

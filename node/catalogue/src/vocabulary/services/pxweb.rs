@@ -100,7 +100,7 @@ impl<'a> PxWebRoute<'a> {
 
 /// Returns the URL at which the server of a table publishes its limits, in either version.
 pub fn pxweb_config_address(table: &str) -> String {
-    if let Some((root, _)) = table_of_version_2(table).and_then(|it| it.rsplit_once("/tables/")) {
+    if let Some((root, _)) = table_of_version_2(table).and_then(|url| url.rsplit_once("/tables/")) {
         return format!("{root}/config");
     }
     match PxWebRoute::of(table) {

@@ -76,7 +76,7 @@ pub(super) fn split_owners(address: &str) -> (String, Vec<String>) {
 pub(super) fn is_other_request(address: &str) -> bool {
     let whole = ["GetRecords", "GetCapabilities"];
     parameter(address, "request")
-        .is_some_and(|it| !whole.iter().any(|name| it.eq_ignore_ascii_case(name)))
+        .is_some_and(|value| !whole.iter().any(|name| value.eq_ignore_ascii_case(name)))
 }
 
 /// Returns whether a URL looks like that of a CSW endpoint.

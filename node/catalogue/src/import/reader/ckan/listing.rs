@@ -84,7 +84,8 @@ impl<'a> Listing<'a> {
 
     /// Refuses a file that has only organisations, groups or names.
     pub(super) fn refuse_without_packages(&self) -> Result<(), ParseError> {
-        if self.other.is_none() || self.packages.iter().any(|one| !one.members().is_empty()) {
+        if self.other.is_none() || self.packages.iter().any(|package| !package.members().is_empty())
+        {
             return Ok(());
         }
         Err(ParseError::new(

@@ -43,9 +43,11 @@ pub(super) fn rights(record: &Record<'_>, has_licence: bool) -> Option<Access> {
     let has_no_limitations = constraints
         .iter()
         .flat_map(|constraint| constraint.all("useLimitation|otherConstraints"))
-        .any(|it| linked_code(it, &[INSPIRE_LIST]).is_some_and(|code| code == "nolimitations"));
+        .any(|element| {
+            linked_code(element, &[INSPIRE_LIST]).is_some_and(|code| code == "nolimitations")
+        });
     let context = Context { record, has_no_limitations, has_licence };
-    let of_resource = constraints.iter().filter_map(|it| context.constraint(it)).max();
+    let of_resource = constraints.iter().filter_map(|element| context.constraint(element)).max();
     // An open record may describe closed data, so its own constraints can only restrict.
     constraints = record.root.all("metadataConstraints/*");
     let of_record = constraints.iter().flat_map(|it| codes(it)).filter(|it| *it != Access::Public);
@@ -56,7 +58,10 @@ pub(super) fn rights(record: &Record<'_>, has_licence: bool) -> Option<Access> {
 fn codes(constraint: &Element) -> impl Iterator<Item = Access> {
     let of_use = constraint.values_at("useConstraints").into_iter().filter_map(code);
     let of_access = constraint.values_at("accessConstraints|classification");
-    of_access.into_iter().filter_map(code).chain(of_use.filter(|it| *it >= Access::Restricted))
+    of_access
+        .into_iter()
+        .filter_map(code)
+        .chain(of_use.filter(|access| *access >= Access::Restricted))
 }
 
 fn code(code: &str) -> Option<Access> {
@@ -97,13 +102,13 @@ impl Context<'_> {
             has_other || constraint.value_at("accessConstraints|useConstraints").is_none();
         let statements =
             constraint.all("useLimitation|otherConstraints|userNote|handlingDescription");
-        let is_stated = |it: &&Element| it.value().or_else(|| it.anchor()).is_some();
+        let is_stated = |element: &&Element| element.value().or_else(|| element.anchor()).is_some();
         let is_unexplained =
             has_other && !self.has_no_limitations && !statements.iter().any(is_stated);
         let unexplained = is_unexplained.then(|| Access::Unclear("otherRestrictions".to_owned()));
-        let stated = statements
-            .into_iter()
-            .filter_map(|it| self.statement(it, is_about_access && it.name == "otherConstraints"));
+        let stated = statements.into_iter().filter_map(|element| {
+            self.statement(element, is_about_access && element.name == "otherConstraints")
+        });
         stated.chain(codes(constraint)).chain(unexplained).max()
     }
 

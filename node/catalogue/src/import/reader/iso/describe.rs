@@ -306,8 +306,9 @@ impl Describer<'_> {
         let mut periods = BTreeSet::new();
         for time in self.record.about.all("extent/*/temporalElement/*/extent/*") {
             let start =
-                time.value_at("beginPosition|begin|timePosition").and_then(|it| self.date(it));
-            let end = time.value_at("endPosition|end|timePosition").and_then(|it| self.date(it));
+                time.value_at("beginPosition|begin|timePosition").and_then(|text| self.date(text));
+            let end =
+                time.value_at("endPosition|end|timePosition").and_then(|text| self.date(text));
             if start.is_some() || end.is_some() {
                 periods.insert((start, end));
             }

@@ -34,8 +34,11 @@ impl Owners {
 
     /// Counts a record, given each owner's names in all languages. Returns whether it is wanted.
     pub(super) fn admit(&mut self, owners: &[Vec<&str>]) -> bool {
-        let distinct: BTreeMap<String, &str> =
-            owners.iter().filter_map(|names| names.first()).map(|it| (fold(it), *it)).collect();
+        let distinct: BTreeMap<String, &str> = owners
+            .iter()
+            .filter_map(|names| names.first())
+            .map(|name| (fold(name), *name))
+            .collect();
         for (folded, name) in distinct {
             self.seen.entry(folded).or_insert_with(|| (shorten(name.to_owned()), 0)).1 += 1;
         }

@@ -102,7 +102,7 @@ impl<'a> Record<'a> {
 
     /// Returns the text of a property, once in each language.
     pub(super) fn texts(&self, property: &Element) -> Vec<Text> {
-        let main = property.children.iter().map(|it| (it.text(), self.language.clone()));
+        let main = property.children.iter().map(|child| (child.text(), self.language.clone()));
         let translations = property.all("PT_FreeText/textGroup/*").into_iter().map(|it| {
             let locale = it.attribute("locale").unwrap_or_default().trim_start_matches('#');
             let stated = self.locales.get(locale).cloned();
@@ -153,9 +153,11 @@ impl<'a> Record<'a> {
     /// Returns the dates of the resource with this type, the earliest first.
     pub(super) fn dates(&self, kind: &str) -> BTreeSet<String> {
         let all = self.about.all("citation/*/date/*").into_iter();
-        all.filter(|it| it.value_at("dateType").is_some_and(|it| it.eq_ignore_ascii_case(kind)))
-            .filter_map(|it| date(it.value_at("date")?))
-            .collect()
+        all.filter(|element| {
+            element.value_at("dateType").is_some_and(|stated| stated.eq_ignore_ascii_case(kind))
+        })
+        .filter_map(|element| date(element.value_at("date")?))
+        .collect()
     }
 }
 

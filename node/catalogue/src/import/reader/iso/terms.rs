@@ -63,7 +63,7 @@ fn linked(target: &str) -> Option<String> {
 fn link_on_line(line: &str) -> Option<String> {
     const LABELS: [&str; 6] = ["", "se", "see", "licens", "licence", "license"]; // typos: svenska
     let (label, link) = line.split_at(line.find("http")?);
-    let is_mark = |it: char| it.is_whitespace() || "()<>\".,;:-".contains(it);
+    let is_mark = |character: char| character.is_whitespace() || "()<>\".,;:-".contains(character);
     let label = label.trim_matches(is_mark).to_lowercase();
     let link = link.trim_matches(is_mark);
     if link.contains(char::is_whitespace) {

@@ -56,7 +56,7 @@ impl Element {
         path.split('/').fold(vec![self], |parents, step| {
             let children = parents.into_iter().flat_map(|parent| &parent.children);
             children
-                .filter(|it| step == "*" || step.split('|').any(|name| name == it.name))
+                .filter(|child| step == "*" || step.split('|').any(|name| name == child.name))
                 .collect()
         })
     }
