@@ -414,7 +414,7 @@ mod tests {
         }
         assert_eq!(open.connections.len(), CONNECTIONS_PER_CLIENT_MAX);
         assert!(!busy.end.is_cancelled());
-        let ended = idle.iter().take_while(|one| one.end.is_cancelled()).count();
+        let ended = idle.iter().take_while(|connection| connection.end.is_cancelled()).count();
         assert_eq!(ended, 11, "the oldest gave way");
         // Other clients are unaffected, and are admitted however many there are.
         let other = activity("192.0.2.2");

@@ -435,7 +435,8 @@ impl From<PublishError> for ApiError {
             PublishError::Sensitive { findings, language, .. } => {
                 let hint = "nothing was shared; review `findings`, and repeat with --force \
                             (?anyway=true) to share the file regardless";
-                let findings = findings.iter().map(|one| sensitive(one, language)).collect();
+                let findings =
+                    findings.iter().map(|finding| sensitive(finding, language)).collect();
                 Self::new(Kind::Faulty, detail, hint).with_findings(findings)
             }
             PublishError::FileName(_) => Self::bad_request(
@@ -644,7 +645,10 @@ pub(crate) async fn explain(request: Request, next: Next) -> Response {
 
 /// Returns whether a response is a web page.
 pub(crate) fn is_html(response: &Response) -> bool {
-    response.headers().get(CONTENT_TYPE).is_some_and(|it| it.as_bytes().starts_with(b"text/html"))
+    response
+        .headers()
+        .get(CONTENT_TYPE)
+        .is_some_and(|value| value.as_bytes().starts_with(b"text/html"))
 }
 
 fn is_explained(response: &Response) -> bool {

@@ -72,7 +72,7 @@ async fn missing(
     let members = blocking(move || {
         let progress = app.index.campaign_progress(campaign)?;
         let missing: BTreeSet<_> =
-            progress.missing.iter().filter_map(|it| it.agency.clone()).collect();
+            progress.missing.iter().filter_map(|member| member.agency.clone()).collect();
         let mut members = app.index.member_contacts()?;
         members.retain(|member| missing.contains(&member.id.to_string()));
         Ok::<_, ApiError>(members)
@@ -84,7 +84,8 @@ fn table(members: &[MemberContact], language: Language) -> Table {
     let mut table = Table::for_spreadsheet(language, &COLUMNS);
     for member in members {
         // The hyphen keeps a spreadsheet from showing the number with an exponent.
-        let number = member.organisation_number.as_deref().and_then(|it| it.split_at_checked(6));
+        let number =
+            member.organisation_number.as_deref().and_then(|digits| digits.split_at_checked(6));
         let state = AGENCY_STATES.iter().find(|(_, state)| Some(*state) == member.state);
         table
             .row()

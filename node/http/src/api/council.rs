@@ -32,7 +32,8 @@ async fn recorded(council: Council, about: &About, voted: Voted) -> ApiResult<Vo
 
 fn with_warnings(council: &Council, base: Voted, mut more: MotionOutcomes) -> ApiResult<VotedBody> {
     if let Some(motion) = &base.motion {
-        more.warnings = council.consequences(motion)?.into_iter().map(|it| it.english).collect();
+        more.warnings =
+            council.consequences(motion)?.into_iter().map(|warning| warning.english).collect();
     }
     Ok(Json(Extended { base, more }))
 }

@@ -171,7 +171,8 @@ async fn list_held(app: App, mut parameters: Parameters) -> ApiResult<Json<Waiti
     parameters.finish()?;
     blocking(move || {
         let pending = app.publisher.review().pending_editions()?;
-        let editions = pending.iter().map(|one| WaitingEdition::new(&app.publisher, one, language));
+        let editions =
+            pending.iter().map(|edition| WaitingEdition::new(&app.publisher, edition, language));
         Ok::<_, ApiError>(Json(WaitingEditions { editions: editions.collect() }))
     })
     .await

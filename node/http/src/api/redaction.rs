@@ -242,7 +242,8 @@ impl RedactedFile {
     fn new(app: &App, dataset: EntityId, file: &ChangedFile, language: Language) -> Self {
         let (outcome, messages) = match &file.outcome {
             FileOutcome::Redacted(report) => {
-                let about_rules = report.more.warnings.iter().filter(|it| it.rule == "redaction");
+                let about_rules =
+                    report.more.warnings.iter().filter(|warning| warning.rule == "redaction");
                 let messages = about_rules.map(|warning| warning.message.clone()).collect();
                 (if report.is_new { "redacted" } else { "unchanged" }, messages)
             }

@@ -337,7 +337,8 @@ impl FilePreview {
     pub(crate) fn new(plan: EditionPlan, tables: TableNotices, language: Language) -> Self {
         let warnings = plan.warnings();
         let name = plan.file.name().to_owned();
-        let no_table = plan.file.contents.refusal.map(|it| in_language(&it.message, language));
+        let no_table =
+            plan.file.contents.refusal.map(|refusal| in_language(&refusal.message, language));
         Self { name, edition: plan.file.edition, no_table, warnings, tables }
     }
 }

@@ -162,7 +162,7 @@ async fn of_table(app: &App, from: SourceTable, language: Language) -> ApiResult
     let question = TableRequest { file: from.file, ..TableRequest::default() };
     let shared = app.edition(from.dataset.parse::<DatasetName>()?, &question).await?;
     let table = Box::pin(app.table(&shared, from.table.unwrap_or_default())).await?;
-    blocking_large(move || table.definition().map_err(|it| refused(&it, language))).await
+    blocking_large(move || table.definition().map_err(|error| refused(&error, language))).await
 }
 
 fn refused(refusal: &Refusal, language: Language) -> ApiError {

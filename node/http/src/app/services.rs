@@ -151,7 +151,7 @@ impl App {
         report.recipients = mailer.recipients();
         spawn_blocking(move || mailer.test())
             .await?
-            .map_err(|it| ApiError::new(Kind::BadSource, it, HINT))?;
+            .map_err(|error| ApiError::new(Kind::BadSource, error, HINT))?;
         Ok(report)
     }
 
@@ -163,7 +163,7 @@ impl App {
         }
         let list = self
             .links()?
-            .fetch_now(|of, url| Some(of) == dataset || name.is_none_or(|it| it == url));
+            .fetch_now(|of, url| Some(of) == dataset || name.is_none_or(|wanted| wanted == url));
         let hint = "`dela links` lists the links, and `dela links on` finds new ones";
         Some(list)
             .filter(|it| !it.links.is_empty())

@@ -108,8 +108,8 @@ impl<'a> Fields<'a> {
             return Ok(all);
         }
         let mut all = self.index.agency_entries()?;
-        all.extend(self.index.listed_owners(packages())?.into_iter().map(|(one, _)| one));
-        all.sort_by_key(|one| one.id);
+        all.extend(self.index.listed_owners(packages())?.into_iter().map(|(agency, _)| agency));
+        all.sort_by_key(|agency| agency.id);
         Ok(self.owners.get_or_init(|| all))
     }
 
@@ -128,7 +128,8 @@ impl<'a> Fields<'a> {
 
     /// Returns the condition for the agencies whose CKAN name has this prefix.
     fn agencies(&self, prefix: &str) -> Result<Condition, Failure> {
-        let fitting = self.owners()?.iter().filter(|one| one.package_name().starts_with(prefix));
+        let fitting =
+            self.owners()?.iter().filter(|agency| agency.package_name().starts_with(prefix));
         Ok(Condition::Any(fitting.map(Agency::condition).collect()))
     }
 
@@ -160,7 +161,7 @@ impl<'a> Fields<'a> {
                 Ok(Expression::Everything)
             }
             Expression::All(all) => {
-                let all = all.into_iter().map(|one| self.take_created(one, taken));
+                let all = all.into_iter().map(|clause| self.take_created(clause, taken));
                 Ok(Expression::All(all.collect::<Result<_, _>>()?))
             }
             other => Ok(other),
@@ -199,7 +200,7 @@ impl<'a> Fields<'a> {
             Expression::Term(Some(name), value) => self.term(name, value)?,
             Expression::Not(not) => Condition::Not(Box::new(self.of(not)?)),
             Expression::Any(any) => {
-                Condition::Any(any.iter().map(|one| self.of(one)).collect::<Result<_, _>>()?)
+                Condition::Any(any.iter().map(|clause| self.of(clause)).collect::<Result<_, _>>()?)
             }
             Expression::All(all) => self.all(all)?,
         })

@@ -47,7 +47,7 @@ impl From<EditionError> for ApiError {
                 Self::file_removed()
             }
             EditionError::Disk(error) => Self::internal(&error),
-            EditionError::NoTable(name, refusal) => no_table(&name, refusal.map(|it| *it)),
+            EditionError::NoTable(name, refusal) => no_table(&name, refusal.map(|boxed| *boxed)),
         }
     }
 }

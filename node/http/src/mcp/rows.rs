@@ -343,9 +343,11 @@ impl TableQuery {
 
     /// Rejects a group or aggregate that the API would read as a filter on a column of its name.
     fn check_names(&self, table: &OpenTable) -> Result<(), ToolError> {
-        let groups = self.group_by.iter().map(|one| format!("{}__groupby", one.column));
-        let aggregates =
-            self.aggregates.iter().map(|one| format!("{}__{}", one.column, one.function));
+        let groups = self.group_by.iter().map(|group| format!("{}__groupby", group.column));
+        let aggregates = self
+            .aggregates
+            .iter()
+            .map(|aggregate| format!("{}__{}", aggregate.column, aggregate.function));
         if groups.chain(aggregates).any(|name| table.field(&name).is_some()) {
             let message = "the table already has a column with the name of this group or aggregate";
             return Err(ToolError::invalid(message, "query that column, or download the file"));
@@ -383,7 +385,8 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
     let pins = json!({ "file": name, "edition": edition, "version": file.version() });
     let id = view.summary.id;
 
-    let cited = file.citation_parameters(parameters.iter().map(|(name, it)| (&**name, &**it)));
+    let cited =
+        file.citation_parameters(parameters.iter().map(|(name, value)| (&**name, &**value)));
     let is_cited = cited.is_some();
     let mut selector = location.with_index(cited.unwrap_or_else(|| file.pins()));
     selector.retain(|(name, _)| name != VERSION);

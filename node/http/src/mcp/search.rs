@@ -196,8 +196,10 @@ fn main_table(groups: &FileGroups<'_>) -> Option<Value> {
 /// Describes a dataset and its main table.
 fn hit(here: &PublicAddress, summary: &DatasetSummary, groups: &FileGroups<'_>) -> Value {
     let main_table = main_table(groups);
-    let others = groups.files().iter().filter(|it| groups.grouping().table_of(&it.name).is_none());
-    let sheets: usize = others.filter_map(DataFile::newest).map(|it| it.tables.len()).sum();
+    let others =
+        groups.files().iter().filter(|file| groups.grouping().table_of(&file.name).is_none());
+    let sheets: usize =
+        others.filter_map(DataFile::newest).map(|edition| edition.tables.len()).sum();
     let tables = groups.tables().count() + sheets;
     let facts = json!({
         "kind": summary.kind,

@@ -154,7 +154,7 @@ impl ServerHandler for Server {
         let tools = ListToolsResult::with_all_items(
             TOOLS
                 .iter()
-                .filter(|it| self.app.sql.check_available().is_ok() || it.name != sql::NAME)
+                .filter(|tool| self.app.sql.check_available().is_ok() || tool.name != sql::NAME)
                 .cloned()
                 .collect(),
         );

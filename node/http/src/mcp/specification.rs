@@ -222,7 +222,7 @@ pub(super) fn source(server: &Server, found: &CombinedTable) -> Value {
 
 /// Adds the notes on the table's coverage.
 pub(super) fn annotate(reply: Reply, found: &CombinedTable) -> Reply {
-    let lacks_licence = found.sources.iter().any(|it| it.participant.licences.is_empty());
+    let lacks_licence = found.sources.iter().any(|source| source.participant.licences.is_empty());
     reply
         .note_if(
             !found.gaps.is_empty(),

@@ -148,7 +148,7 @@ pub(crate) async fn authorise(
             method: parts.method.to_string(),
             path: path.clone(),
             about: Some(named.join(" ")),
-            dry_run: requirement.is_some_and(|one| one.has_dry_run && is_dry_run(&parts)),
+            dry_run: requirement.is_some_and(|required| required.has_dry_run && is_dry_run(&parts)),
             status: None,
         };
         audit_entry = Some(PendingAuditEntry::new(&app, &about, deed));

@@ -20,8 +20,9 @@ pub(crate) fn omit_long_links(mut response: Response) -> Response {
 
     let mut links: Vec<_> = headers.get_all(LINK).iter().cloned().collect();
     links.sort_by_key(axum::http::HeaderValue::len);
-    let is_json =
-        headers.get(CONTENT_TYPE).is_some_and(|it| it.as_bytes().starts_with(b"application/json"));
+    let is_json = headers
+        .get(CONTENT_TYPE)
+        .is_some_and(|value| value.as_bytes().starts_with(b"application/json"));
     links.pop_if(|longest| is_json || !longest.as_bytes().ends_with(b"rel=\"next\""));
     headers.remove(LINK);
     for link in links {

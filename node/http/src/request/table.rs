@@ -111,7 +111,7 @@ impl TableRequest {
 
     /// Removes a parameter and returns its value.
     pub fn take(&mut self, name: &str) -> Option<String> {
-        let at = self.rest.iter().position(|(one, _)| one == name)?;
+        let at = self.rest.iter().position(|(known, _)| known == name)?;
         Some(self.rest.remove(at).1)
     }
 

@@ -88,7 +88,7 @@ impl MatchingValues {
     pub(crate) fn map_urls(&mut self, convert: impl Fn(&str) -> String) {
         for value in &mut self.values {
             let combined = value.combined.iter_mut();
-            let combined = combined.flat_map(|it| [&mut it.rows_url, &mut it.page_url]);
+            let combined = combined.flat_map(|table| [&mut table.rows_url, &mut table.page_url]);
             for url in combined.chain([&mut value.rows_url, &mut value.page_url]) {
                 *url = convert(url);
             }

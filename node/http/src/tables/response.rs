@@ -89,7 +89,9 @@ pub(crate) fn edition_headers(table: &OpenTable) -> HeaderMap {
         read.into_iter().map(|(file, edition)| (url::segment(file), edition.to_string())).unzip();
     let mut facts = vec![(FILE, files.join(", ")), (EDITION, editions.join(", "))];
     facts.push((PARTIAL, table.is_partial().to_string()));
-    facts.extend(table.notices().part_of.iter().map(|it| (PART_OF, url::segment(&it.address))));
+    facts.extend(
+        table.notices().part_of.iter().map(|table| (PART_OF, url::segment(&table.address))),
+    );
     facts.retain(|(_, list)| (1..=LIST_BYTES_MAX).contains(&list.len()));
     facts.into_iter().filter_map(|(name, value)| Some((name, value.parse().ok()?))).collect()
 }
@@ -140,7 +142,7 @@ pub(crate) fn warning_codes(warnings: &[Warning]) -> Option<HeaderValue> {
     // Any agency can sign a warning, so its code is checked.
     let is_code = |code: &&str| {
         (1..=40).contains(&code.len())
-            && code.bytes().all(|it| it.is_ascii_lowercase() || it == b'-')
+            && code.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'-')
     };
     let codes = warnings.iter().map(|warning| warning.code.as_str()).filter(is_code);
     let codes = Vec::from_iter(codes.collect::<BTreeSet<_>>()).join(", ");

@@ -53,7 +53,8 @@ async fn exports_of(download: &Download) -> ApiResult<Option<Exports>> {
 pub(super) async fn parquet(download: Arc<Download>, parts: Parts) -> ApiResult<Response> {
     let fingerprint = download.table.fingerprint().map(|hash| hash.to_string());
     let inputs = (dela_os::VERSION, fingerprint, download.source.metadata());
-    let key = blake3::hash(&serde_json::to_vec(&inputs).map_err(|it| ApiError::internal(&it))?);
+    let key =
+        blake3::hash(&serde_json::to_vec(&inputs).map_err(|error| ApiError::internal(&error))?);
     let Some(exports) = exports_of(&download).await? else { return download.respond(&parts).await };
     let file = find_or_write(&download, exports, key).await?;
     let mut response = ranged(file, &format!("\"{key}\""), parts.headers)?;

@@ -111,7 +111,7 @@ impl From<Warning> for ResultWarning {
         let Warning { code, column, message, remedies, .. } = warning;
         let remedies: Vec<_> = remedies
             .into_iter()
-            .map(|it| Remedy { parameter: it.parameter, value: it.value })
+            .map(|remedy| Remedy { parameter: remedy.parameter, value: remedy.value })
             .collect();
         Self { code, column, message, remedies: (!remedies.is_empty()).then_some(remedies) }
     }

@@ -85,8 +85,8 @@ fn summary(
 ) -> FileConformance {
     let mut summary = FileConformance::new(specification.id, specification.title.clone());
     summary.usable = usable;
-    summary.missing_required = distinct(reports.iter().flat_map(|it| &it.missing_required));
-    summary.unmatched = distinct(reports.iter().flat_map(|it| &it.mapping.unmatched));
+    summary.missing_required = distinct(reports.iter().flat_map(|report| &report.missing_required));
+    summary.unmatched = distinct(reports.iter().flat_map(|report| &report.mapping.unmatched));
     for report in reports {
         summary.rows = summary.rows.saturating_add(report.rows);
         summary.deviating_rows = summary.deviating_rows.saturating_add(report.deviating_rows);
@@ -105,7 +105,8 @@ fn distinct<'a>(names: impl Iterator<Item = &'a String>) -> Vec<String> {
 }
 
 fn add_deviation(all: &mut Vec<ColumnDeviation>, found: &Deviation, language: Language) {
-    if let Some(same) = all.iter_mut().find(|it| it.column == found.column && it.code == found.code)
+    if let Some(same) =
+        all.iter_mut().find(|known| known.column == found.column && known.code == found.code)
     {
         same.cells = same.cells.saturating_add(found.cells);
         return;

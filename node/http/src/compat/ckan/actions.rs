@@ -476,7 +476,7 @@ impl Context<'_> {
         let members = agencies.iter().map(|agency| Organization::new(agency, count(agency)));
         let listed = self.index.listed_owners(packages())?;
         Ok(members
-            .chain(listed.iter().map(|(one, count)| Organization::new(one, *count)))
+            .chain(listed.iter().map(|(agency, count)| Organization::new(agency, *count)))
             .collect())
     }
 
@@ -497,8 +497,8 @@ impl Context<'_> {
     fn organization_autocomplete(&self, arguments: &Arguments) -> ActionResult {
         let q = arguments.required("q")?.to_lowercase();
         let limit = arguments.natural("limit")?.unwrap_or(20);
-        let all = self.organizations()?.into_iter().map(|one| one.brief);
-        suggestions(all.map(|one| [one.id, one.name, one.title]), &q, limit)
+        let all = self.organizations()?.into_iter().map(|organization| organization.brief);
+        suggestions(all.map(|brief| [brief.id, brief.name, brief.title]), &q, limit)
     }
 
     fn group_list(&self, arguments: &Arguments) -> ActionResult {
@@ -578,7 +578,7 @@ fn group_autocomplete(arguments: &Arguments) -> ActionResult {
     let q = arguments.required("q")?.to_lowercase();
     let limit = arguments.natural("limit")?.unwrap_or(20);
     let all = THEMES.iter().map(Group::new);
-    suggestions(all.map(|one| [one.id, one.name, one.title]), &q, limit)
+    suggestions(all.map(|group| [group.id, group.name, group.title]), &q, limit)
 }
 
 /// Lists the groups or organisations whose name or title contains `q`.

@@ -203,7 +203,10 @@ impl Context<'_> {
                 if began.elapsed() > DURATION_MAX {
                     return Err(too_much_work());
                 }
-                self.package(&entry).resources.iter().try_for_each(|one| search.offer(one))
+                self.package(&entry)
+                    .resources
+                    .iter()
+                    .try_for_each(|resource| search.offer(resource))
             })?;
             if visited.total > PACKAGES_MAX {
                 return Err(too_much_work());

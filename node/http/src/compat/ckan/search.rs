@@ -96,7 +96,8 @@ fn field_list(arguments: &Arguments) -> Result<Vec<String>, Failure> {
     let given = arguments.list("fl")?;
     let names = given.iter().flat_map(|text| text.split([',', ' ']));
     let names: BTreeSet<&str> = names.filter(|name| !name.is_empty()).collect();
-    let is_known = |name: &str| name == "*" || Package::FIELDS.split(' ').any(|one| one == name);
+    let is_known =
+        |name: &str| name == "*" || Package::FIELDS.split(' ').any(|field| field == name);
     if let Some(unknown) = names.iter().find(|name| !is_known(name)) {
         return Err(Failure::Query(format!(
             "undefined field {} in fl; the supported fields are {}",
@@ -110,7 +111,7 @@ fn field_list(arguments: &Arguments) -> Result<Vec<String>, Failure> {
 /// Returns only the requested fields of a package.
 fn select_fields(package: &Package, wanted: &[String]) -> Value {
     let Ok(Value::Object(mut fields)) = serde_json::to_value(package) else { return Value::Null };
-    fields.retain(|name, _| wanted.iter().any(|one| one == name));
+    fields.retain(|name, _| wanted.iter().any(|field| field == name));
     Value::Object(fields)
 }
 

@@ -60,7 +60,7 @@ fn preference(accept: &str, kind: &str, subtype: &str) -> (f32, usize) {
     let matching = accept.split(',').filter_map(|entry| {
         let mut parts = entry.split(';').map(str::trim);
         let range = parts.next()?;
-        let specificity = ranges.iter().position(|one| one.eq_ignore_ascii_case(range))?;
+        let specificity = ranges.iter().position(|known| known.eq_ignore_ascii_case(range))?;
         let quality = parts.find_map(|part| part.strip_prefix("q=")?.parse::<f32>().ok());
         Some((quality.unwrap_or(1.0), specificity))
     });

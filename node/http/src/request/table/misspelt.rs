@@ -34,7 +34,7 @@ impl TableRequest {
         let is_unknown = |column: &str| table.field(column).is_none();
         let is_unknown_filter = |name, value| {
             let request = table.request([(name, value)]);
-            let filters = request.map_or_default(|it| it.query.filters);
+            let filters = request.map_or_default(|request| request.query.filters);
             is_unknown(name) && filters.iter().any(|filter| filter.column == name)
         };
 

@@ -56,7 +56,9 @@ impl<'t> Condition<'t> {
         table: &OpenTable,
     ) -> Result<(), QueryError> {
         match self {
-            Self::All(members) => members.iter().try_for_each(|one| one.add_to(request, table)),
+            Self::All(members) => {
+                members.iter().try_for_each(|member| member.add_to(request, table))
+            }
             Self::Any(members) if members.len() == 1 => {
                 members.iter().try_for_each(|only| only.add_to(request, table))
             }
@@ -100,7 +102,7 @@ impl<'t> Condition<'t> {
             }
             Self::Column(column, comparison, _) => {
                 is_range(*comparison)
-                    && table.field(column.key()).is_some_and(|it| it.odd_cells() > 0)
+                    && table.field(column.key()).is_some_and(|field| field.odd_cells() > 0)
             }
             Self::Ids(_) => false,
         }
