@@ -59,6 +59,7 @@ fn retry_delay(response: &Response<Body>) -> Option<Duration> {
     let headers = response.headers();
     let is_pending = response.status() == StatusCode::SERVICE_UNAVAILABLE
         && headers.contains_key("x-file-pending");
-    let seconds = headers.get(header::RETRY_AFTER).and_then(|it| it.to_str().ok()?.parse().ok());
+    let seconds =
+        headers.get(header::RETRY_AFTER).and_then(|value| value.to_str().ok()?.parse().ok());
     is_pending.then(|| Duration::from_secs(seconds.unwrap_or(5_u64).clamp(1, 60)))
 }
