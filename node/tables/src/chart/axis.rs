@@ -109,13 +109,7 @@ impl<'t> Axis<'t> {
 
         let column = cells.column;
         let is_text = !matches!(column.kind(), Kind::Date | Kind::Number);
-        // Ages such as `100+` and months such as 202401 are not on a scale of whole numbers.
-        let is_scale = || {
-            cells.range().is_some_and(|(_, greatest)| greatest <= 2200.0)
-                && cells.are_whole()
-                && (are_years(&cells) || used.codes().all(|code| code < column.ranked))
-        };
-        if column.kind() == Kind::Number && !is_scale() {
+        if column.kind() == Kind::Number && !is_whole_number_scale(cells, used) {
             return None;
         }
 
@@ -224,6 +218,14 @@ impl<'t> Axis<'t> {
     pub(crate) const fn is_irregular(&self, filled: usize) -> bool {
         is_irregular(filled, self.steps.places)
     }
+}
+
+/// Returns whether the used values lie on a scale of whole numbers. Ages such as `100+` and months
+/// such as 202401 do not.
+fn is_whole_number_scale(cells: Cells<'_>, used: &Counts) -> bool {
+    cells.range().is_some_and(|(_, greatest)| greatest <= 2200.0)
+        && cells.are_whole()
+        && (are_years(&cells) || used.codes().all(|code| code < cells.column.ranked))
 }
 
 /// Returns the time or the number that a value stands for, if it can be on an axis.

@@ -246,11 +246,8 @@ impl<'d> Work<'d, '_> {
                 Ok(text) => (text, None),
                 Err(Fault::Required) => ("".into(), Some(Fault::Required)),
                 Err(fault) => {
-                    let unit = if fault == Fault::OtherUnit {
-                        checker.style.unit.as_deref()
-                    } else {
-                        None
-                    };
+                    let has_other_unit = fault == Fault::OtherUnit;
+                    let unit = if has_other_unit { checker.style.unit.as_deref() } else { None };
                     (unreadable(clean(cell), unit, &blank).into(), Some(fault))
                 }
             };
