@@ -97,7 +97,12 @@ fn dates_have_a_pattern_only_if_all_share_it() {
     ] {
         assert_eq!(field_of(&cells), json!({"type": kind, "format": format}));
     }
+
     assert_eq!(field_of(&["2024-03", "2024-04"]), json!({"type": "yearmonth"}));
+}
+
+#[test]
+fn dates_without_a_common_pattern_are_exported_as_strings() {
     for cells in [
         ["2024K1", "2024K2"],
         ["2024-W11", "2024-W12"],

@@ -236,6 +236,7 @@ fn encodings_are_guessed_and_doubts_reported() {
         let again = &read_with(&file, Hint::default(), &[table.schema()]).unwrap()[0];
         assert_eq!((cells(again), codes(again)), (cells(table), String::new()));
     }
+
     let message = messages(&tables(b"Ort;Antal\nR\xeega;1\n")[0]);
     assert!(message.contains("Rîga") && message.contains("Rīga"), "{message}");
     let dos = &tables(b"Ort;Antal\nV\x8eXJ\x99;1\nLULE\x8f;2\n")[0];

@@ -145,6 +145,10 @@ fn only_the_url_of_one_paged_table_is_recognised() {
     ] {
         assert_eq!(Api::of_url(&format!("{HOST}{path}")), expected, "{path}");
     }
+}
+
+#[test]
+fn a_paged_api_is_recognised_by_its_response() {
     for (path, body, expected) in [
         ("/bad", r#"{"@odata.context":"","value":[]}"#, Some(Api::OData)),
         ("/bad", r#"{"value":[],"@nextLink":""}"#, Some(Api::OData)),

@@ -252,6 +252,7 @@ fn all_parts_of_office_documents_are_searched() {
     ] {
         assert_finding(office(part, content), "a.docx", expected);
     }
+
     let text = b"<text:p>121212<text:s/><text:span>1212</text:span></text:p>";
     assert_finding(packed(&[("mimetype", b"x"), ("content.xml", text)]), "a.odt", "content.xml");
     let chart = office("xl/charts/chart1.xml", r#"<c:axId val="1212121212"/>"#);
@@ -319,9 +320,14 @@ fn a_partly_checked_file_is_a_finding() {
     let directory = whole.windows(4).position(|four| four == b"PK\x01\x02").unwrap();
     encrypted[directory + 8] = 1;
     assert_finding(encrypted, "a.zip", "encrypted");
+}
+
+#[test]
+fn too_deep_or_too_large_archives_are_a_finding() {
     let nested = |levels| (0..levels).fold(b"a;b\n".to_vec(), |inner, _| gzip(&inner));
     assert_eq!(report(&nested(8), "a.gz"), PrivacyReport::default());
     assert_finding(nested(9), "a.gz", "too many archives");
+
     let names: Vec<String> = (0..4_097).map(|n| format!("{n}.md")).collect();
     let many: Vec<(&str, &[u8])> = names.iter().map(|name| (&**name, &b""[..])).collect();
     assert_finding(packed(&many), "a.zip", "too many files");

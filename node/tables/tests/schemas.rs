@@ -99,6 +99,10 @@ fn stated_marks_and_types_settle_doubts() {
         assert_eq!(table.column("Dag").unwrap().different().next(), Some(first_day));
         assert_eq!((table.warnings(), table.notes()), (&[][..], &[][..]));
     }
+}
+
+#[test]
+fn stated_column_types_silence_warnings() {
     let table = corrected(SAMPLES, |schema| {
         schema.columns[1].kind = Some(Kind::Text);
         schema.columns[2].kind = Some(Kind::Code);

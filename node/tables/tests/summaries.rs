@@ -78,7 +78,10 @@ fn a_total_is_not_added_to_its_parts() {
     let parts = told(&table.summary(&rows, &EACH).unwrap());
     let regions = "02 Sjövik: 60 60 60; 01 Norrvik: 40 40 40";
     assert_eq!(parts, format!("Each of Folkmängd along År, Kön is Båda könen; {regions}"));
-    // A name that only begins like a total is an ordinary category.
+}
+
+#[test]
+fn a_name_that_only_begins_like_a_total_is_an_ordinary_category() {
     let suppliers =
         "Leverantör;Belopp\nTotal Måleri;10\nAlla Bröd;20\nNorrviks Glas;70\nSjöviks El;5\n";
     assert!(shown(suppliers).contains("70 20 10 5"), "{}", shown(suppliers));

@@ -107,6 +107,10 @@ fn roles_and_sums_follow_the_keywords() {
     assert_eq!(plain.status(), Status::Declared);
     assert_eq!(plain.columns()[2].meaning().summing, Summing::WithinPeriods);
     assert_eq!(with("AGGREGALLOWED=NO;").columns()[2].meaning().summing, Summing::Never);
+}
+
+#[test]
+fn totals_follow_the_elimination_keyword() {
     for (keywords, never_added, totals) in [
         ("", true, &[][..]),
         ("ELIMINATION(\"region\")=NO;", true, &[]),

@@ -74,10 +74,18 @@ fn dates_are_iso_and_their_order_is_never_guessed() {
             "maj 2024 (?)!not-a-date"
         ]
     );
+}
+
+#[test]
+fn times_are_converted_to_iso() {
     assert_eq!(
         checked(json!({"type": "datetime"}), &["2024-03-31 9:05", "2024-03-31T11:22:33.50+0200"]),
         ["2024-03-31T09:05:00", "2024-03-31T11:22:33.5+02:00"]
     );
+}
+
+#[test]
+fn date_columns_share_their_order_and_leave_out_times() {
     let two =
         definition(&json!([{"name": "from", "type": "date"}, {"name": "to", "type": "date"}]));
     let conformed = conform(&two, "from,to\n'03/04/2024','03/25/2024 10:00'\n'05/06/2024',\n");
