@@ -191,8 +191,13 @@ fn misplaced_rdf_attributes_are_corrected_or_reported() {
         assert_eq!(values(&xml(property), "license"), ["<urn:l>"]);
         assert_eq!(warnings(xml(property)), [format!("3 xml-attribute {warning}")]);
     }
+
     let lower = "<dct:temporal rdf:parseType='resource'><dct:title>a</dct:title></dct:temporal>";
     assert_eq!(values(&xml(lower), "title"), ["a"]);
+}
+
+#[test]
+fn rdf_attributes_that_cannot_be_corrected_are_ignored_with_a_warning() {
     for (property, name) in [
         ("<dct:license rdf:about='urn:l'><dct:L/></dct:license>", "about"),
         ("<dct:license rdf:resource='urn:l' rdf:parseType='Resource'/>", "resource"),
