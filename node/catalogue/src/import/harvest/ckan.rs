@@ -217,7 +217,7 @@ fn search(
     filter: &Filter,
     reader: &mut Reader,
 ) -> Result<bool, HarvestError> {
-    let mut seen = BTreeSet::new();
+    let mut seen: BTreeSet<String> = BTreeSet::new();
     let mut total = None;
     let mut page_sizes = ROWS.into_iter();
     let mut page_size = page_sizes.next().unwrap_or(1);
@@ -261,15 +261,7 @@ fn search(
         };
 
         let before = seen.len();
-        for (at, package) in packages.iter().enumerate() {
-            let Some(id) = package.text_of("id") else {
-                return Err(bad_response(site, "package_search", "has a package without an id"));
-            };
-            if seen.insert(id.to_owned()) {
-                let path = Path::Root.item(before + at);
-                reader.package(package, &path).map_err(|error| unreadable(site, error))?;
-            }
-        }
+        add_packages(site, packages, &mut seen, reader)?;
 
         let came = crate::import::count(seen.len());
         let has_repeats = seen.len() - before < packages.len();
@@ -292,6 +284,26 @@ fn search(
             return Ok(false);
         }
     }
+}
+
+/// Reads the packages whose ids are not in `seen`, and adds their ids to it.
+fn add_packages(
+    site: &str,
+    packages: &[Value],
+    seen: &mut BTreeSet<String>,
+    reader: &mut Reader,
+) -> Result<(), HarvestError> {
+    let before = seen.len();
+    for (at, package) in packages.iter().enumerate() {
+        let Some(id) = package.text_of("id") else {
+            return Err(bad_response(site, "package_search", "has a package without an id"));
+        };
+        if seen.insert(id.to_owned()) {
+            let path = Path::Root.item(before + at);
+            reader.package(package, &path).map_err(|error| unreadable(site, error))?;
+        }
+    }
+    Ok(())
 }
 
 /// Refuses results that show a mistyped filter, or a site that ignores it.
