@@ -217,12 +217,14 @@ impl Agency {
         if bytes > STATEMENTS_BYTES_MAX {
             return Err(AgencyError::TooLong { bytes });
         }
+
         let signed = MultiSigned::open(&statement)?;
         let (keys, change) = self.read_change(&signed.payload)?;
         match change {
             Change::Recovery => self.verify_recovery(&signed)?,
             Change::Rotation | Change::Inception => self.verify_rotation(&signed, &keys)?,
         }
+
         self.statements.push(statement);
         self.later.push(KeyChange { keys, change, payload: signed.payload });
         Ok(())

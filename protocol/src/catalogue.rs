@@ -211,6 +211,7 @@ impl Catalogue {
         let Saved(statements, head, claimed, cursor, checked, set, live, withdrawn, total, a, b) =
             codec::decode(bytes, SAVED_BYTES_MAX)?;
         let agency = Agency::open(statements.into_iter().map(ByteBuf::into_vec).collect())?;
+
         let read = |bytes: ByteBuf| -> Result<Option<Head>, HeadError> {
             if bytes.is_empty() {
                 return Ok(None);
@@ -222,6 +223,7 @@ impl Catalogue {
         let fork = read(a)?.zip(read(b)?).and_then(|(one, other)| Fork::between(&one, &other));
         let head = read(head)?;
         let claimed = read(claimed)?;
+
         Ok(Self {
             agency,
             head,

@@ -101,10 +101,12 @@ pub(crate) fn open_in_place(
     if bytes.len() > bytes_max {
         return Err(CodecError::TooLarge { bytes: bytes.len(), bytes_max });
     }
+
     let (&tag, rest) = bytes.split_first().ok_or(CodecError::Malformed { offset: 0 })?;
     if tag != TAG {
         return Err(CodecError::Invalid("not a COSE_Sign1: tag 18 is missing"));
     }
+
     let Sign1(protected, unprotected, payload, signature) = codec::decode(rest, bytes_max)?;
     if **protected != PROTECTED {
         return Err(CodecError::Invalid("a protected header other than EdDSA"));

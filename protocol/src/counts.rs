@@ -112,6 +112,7 @@ impl Counts {
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let (month, datasets, others, searches): WireCounts =
             codec::decode(bytes, RECORD_BYTES_MAX)?;
+
         let is_sound = is_month(&month)
             && datasets.len() <= COUNTED_DATASETS_MAX
             && datasets.is_sorted_by(|a, b| a.0 < b.0)
@@ -123,6 +124,7 @@ impl Counts {
         if !is_sound {
             return Err(CodecError::Invalid("counts that cannot have been counted"));
         }
+
         let datasets = datasets.into_iter();
         let datasets =
             datasets.map(|(dataset, uses)| DatasetCounts { dataset, uses: Uses::of_wire(uses) });

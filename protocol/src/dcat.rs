@@ -311,16 +311,18 @@ impl<'a> Graph<'a> {
             };
             objects_for(predicate).iter().flat_map(value).collect::<Vec<_>>()
         };
-        let without = |scheme: &str, values: Vec<String>| {
+
+        let without_scheme = |scheme: &str, values: Vec<String>| {
             values.iter().map(|v| v.strip_prefix(scheme).unwrap_or(v).to_owned()).collect()
         };
         // Some publishers give a bare email address in place of a contact.
-        let alone = node.iri().filter(|iri| iri.starts_with("mailto:")).map(str::to_owned);
-        let emails = inner(term::VCARD_HAS_EMAIL).into_iter().chain(alone);
+        let bare_email = node.iri().filter(|iri| iri.starts_with("mailto:")).map(str::to_owned);
+        let emails = inner(term::VCARD_HAS_EMAIL).into_iter().chain(bare_email);
+
         Contact {
             name: values(objects_for(term::VCARD_FN)),
-            email: without("mailto:", emails.collect()),
-            telephone: without("tel:", inner(term::VCARD_HAS_TELEPHONE)),
+            email: without_scheme("mailto:", emails.collect()),
+            telephone: without_scheme("tel:", inner(term::VCARD_HAS_TELEPHONE)),
             url: inner(term::VCARD_HAS_URL),
         }
     }

@@ -334,6 +334,7 @@ impl Serialize for Object {
             LiteralKind::Language(language) => (2, Some(language), None),
             LiteralKind::Typed(datatype) => (3, None, Some(datatype)),
         };
+
         let mut seq = serializer.serialize_seq(Some(length))?;
         seq.serialize_element(&literal.text)?;
         if length > 1 {

@@ -385,6 +385,7 @@ impl Federation {
             act => self.take_or_defer(act?, &mut new, &mut deferred),
         };
         let mut refused = acts.iter().try_for_each(&mut take).err();
+
         // Retry before evaluating: without its votes, a motion may exceed its mover's limit on
         // pending motions.
         while refused.is_none() && !deferred.is_empty() {
@@ -397,6 +398,7 @@ impl Federation {
                 break;
             }
         }
+
         (if new.is_empty() { new } else { self.evaluate(new) }, refused)
     }
 
@@ -474,6 +476,7 @@ impl Federation {
         if self.motions.contains_key(&motion.id()) {
             return Ok(ActOutcome::Known);
         }
+
         let statement = motion.statement();
         let at = self.chain.iter().position(|charter| charter.id() == statement.charter);
         let Some((at, council)) = at.and_then(|at| Some((at, self.chain.get(at)?))) else {
@@ -482,6 +485,7 @@ impl Federation {
         if self.seat_of(council, motion.mover()).is_none() && !self.has(Flaw::CountAnyone) {
             return Err(FederationError::NoSeat);
         }
+
         let successor = self.chain.get(at + 1).filter(|next| !self.has_lasting_rules(next));
         if let Some(charter) = proposed(&motion) {
             let now = council.statement();
@@ -495,6 +499,7 @@ impl Federation {
         {
             return Ok(ActOutcome::Obsolete);
         }
+
         self.motions.insert(motion.id(), motion);
         Ok(ActOutcome::New)
     }
@@ -504,10 +509,10 @@ impl Federation {
         let has_seat = match (founding, self.motions.get(&vote.motion())) {
             (Some(first), _) => first.seat(vote.voter()).is_some(),
             (None, Some(motion)) => {
-                let of = |council: &Charter| self.seat_of(council, vote.voter()).is_some();
+                let sits_on = |council: &Charter| self.seat_of(council, vote.voter()).is_some();
                 let council = self.council_of(motion);
                 let next = proposed(motion);
-                council.is_some_and(of) || next.is_some_and(of)
+                council.is_some_and(sits_on) || next.is_some_and(sits_on)
             }
             (None, None) if self.resigns(&vote) => true,
             (None, None) => return Ok(ActOutcome::Deferred),
@@ -515,6 +520,7 @@ impl Federation {
         if !has_seat && !self.has(Flaw::CountAnyone) {
             return Err(FederationError::NoSeat);
         }
+
         let ballot = self.votes.entry(vote.motion()).or_default();
         let by = (*vote.voter().as_bytes(), vote.is_for());
         if ballot.contains_key(&by) {
@@ -555,6 +561,7 @@ impl Federation {
         self.rivals = self.find_rivals();
         self.members = self.compute_members();
         self.update_digests();
+
         // A later act may have made an earlier one lapse.
         let is_kept = |act: &Act| match act {
             Act::Charter(_) => true,
@@ -618,6 +625,7 @@ impl Federation {
     /// can give them any effect.
     fn drop_lapsed_motions(&mut self) {
         let Some(first) = &self.first else { return };
+
         // The founding votes arrive one by one, before anything else.
         let mut kept: BTreeSet<MotionId> = BTreeSet::from([founding(first)]);
         let carried_by = |next: &Charter| next.statement().carried.iter().copied().collect();
@@ -629,6 +637,7 @@ impl Federation {
             .chain([None]);
         let successors: BTreeMap<CharterId, Option<BTreeSet<MotionId>>> =
             self.chain.iter().map(Charter::id).zip(carried).collect();
+
         for motion in self.motions.values() {
             let Some(carried) = successors.get(&motion.statement().charter) else { continue };
             let id = motion.id();
@@ -638,6 +647,7 @@ impl Federation {
             }
         }
         self.motions.retain(|id, _| kept.contains(id));
+
         // Keep a resignation while its admission is in force. This must be the rule by which it was
         // accepted, or nodes would disagree for ever.
         let admitted = self.motions.values().filter(|motion| self.is_in_force(motion));

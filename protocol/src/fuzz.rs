@@ -163,6 +163,7 @@ pub fn specification(data: &[u8]) {
     if data.len() > DESCRIPTION_BYTES_MAX {
         return;
     }
+
     let iri = decoded.as_ref().map(|body| body.iri(&FIXTURE.agency.id()));
     for signed_as in [iri.as_deref().unwrap_or(IRI), IRI] {
         let kind = SpecificationBody::KIND;
@@ -286,6 +287,7 @@ pub fn file_replicas(data: &[u8]) {
     if let Ok(signed) = confirmation::Confirmation::decode(data) {
         assert_canonical(data, &signed.encode(), confirmation::CONFIRMATION_BYTES_MAX);
     }
+
     let Ok(answer) = replica_wire::Answer::decode(data) else { return };
     assert_canonical(data, &answer.encode(), replica_wire::ANSWER_BYTES_MAX);
     for reply in answer.replies {
@@ -314,6 +316,7 @@ pub fn request(data: &[u8]) {
     if let Request::Membership(_) = request {
         return; // Its fields follow two bytes for the kind.
     }
+
     // The byte for the kind is not counted.
     assert_canonical(data, &own, MESSAGE_BYTES_MAX + 1);
     let (count, count_max) = match &request {
@@ -399,6 +402,7 @@ fn record_with_body(body: &[u8]) {
     if description.is_err() && withdrawal.is_err() && !body.len().is_multiple_of(16) {
         return;
     }
+
     let described = description.is_ok_and(|found| found.iri() == IRI);
     let withdrawn = withdrawal.is_ok_and(|found| found.iri == IRI);
     let kinds = [
@@ -422,6 +426,7 @@ fn signed_by_one_key(domain: Domain, payload: &[u8], holds: impl Fn(Vec<u8>) -> 
     let other = if domain == Domain::Head { Domain::Record } else { Domain::Head };
     let Fixture { federation, elsewhere, key, foreign_key, .. } = &*FIXTURE;
     let sign = |key, domain, place| cose::sign(key, domain, place, payload);
+
     let honest = sign(key, domain, federation);
     let held = holds(honest.clone());
     for forged in [
@@ -475,6 +480,7 @@ pub fn agency(data: &[u8]) {
             assert!(!agency_as_sent(vec![forged]), "a forged inception was accepted");
         }
     }
+
     let mut rest = data;
     let mut statements = Vec::new();
     while let Some((&[high, low], after)) = rest.split_first_chunk() {

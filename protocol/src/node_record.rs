@@ -92,6 +92,7 @@ impl NodeRecord {
         let opened = cose::open(&bytes, NODE_RECORD_BYTES_MAX)?;
         let payload: Payload = codec::decode(&opened.payload, NODE_RECORD_BYTES_MAX)?;
         let Payload(version, _, _, addresses, issued_at, expires_at) = &payload;
+
         let refused = if *version != VERSION {
             Some("unsupported node record version")
         } else if addresses.len() > NODE_ADDRESSES_MAX {
@@ -107,6 +108,7 @@ impl NodeRecord {
         if let Some(reason) = refused {
             return Err(CodecError::Invalid(reason).into());
         }
+
         let id = NodeRecordId::of(&bytes);
         Ok(Self { bytes, id, signature: opened.signature, payload })
     }

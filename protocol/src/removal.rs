@@ -310,6 +310,7 @@ impl RemovalSet {
                 verified.push(SignedRemoval { removal, signed: signed.clone(), is_resumed: false });
             }
         }
+
         self.rekey(&agency, is_own);
         for entry in verified {
             let held = self.entries.entry(entry.removal.key()).or_insert_with(|| entry.clone());
@@ -319,6 +320,7 @@ impl RemovalSet {
                 Ordering::Equal | Ordering::Less => {}
             }
         }
+
         self.evict();
         Ok(())
     }

@@ -149,15 +149,18 @@ impl RecoveryDraft {
         if bytes.get(1).copied() != Some(DRAFT_VERSION) {
             return Err(CodecError::Invalid("it was created by another version of Dela").into());
         }
+
         let DraftBytes(_, statements, name, payload, signed) =
             codec::decode(bytes, DRAFT_BYTES_MAX)?;
         let agency = Agency::open(statements.into_iter().map(ByteBuf::into_vec).collect())?;
         let payload = payload.into_vec();
         let (keys, _) = agency.read_change(&payload)?;
+
         let mut draft = Self::begin(agency, name, keys)?;
         if draft.payload != payload {
             return Err(AgencyError::OutOfPlace.into());
         }
+
         for part in signed {
             let part = part.into_vec();
             let by = draft.signer_of(&part)?;

@@ -69,6 +69,7 @@ impl SqlQuery {
             value.clone_into(&mut self.sql);
             return true;
         }
+
         let Some((name, field)) = parameter.split_once('.') else { return false };
         let mut table = self.tables.get(name).cloned().unwrap_or_default();
         let text = Some(value.to_owned());
@@ -81,6 +82,7 @@ impl SqlQuery {
             ("version", _) => table.version = text,
             _ => return false,
         }
+
         self.tables.insert(name.to_owned(), table);
         true
     }

@@ -60,16 +60,18 @@ pub fn verify(
     now: Timestamp,
 ) -> Result<(), CertificateError> {
     let opened = cose::open(bytes, CERTIFICATE_BYTES_MAX)?;
-    let Payload(version, of, shown_for, from, until) =
+    let Payload(version, certified_by, certified_node, from, until) =
         codec::decode(&opened.payload, CERTIFICATE_BYTES_MAX)?;
     if version != VERSION {
         return Err(CodecError::Invalid("a certificate of another version").into());
     }
-    if of != agency.id() || shown_for != node {
+    if certified_by != agency.id() || certified_node != node {
         return Err(CertificateError::Another);
     }
+
     let key = &agency.current().key;
     cose::verify(key, Domain::Certificate, federation, &opened.payload, &opened.signature)?;
+
     let is_within_lifetime = until.since(from) <= CERTIFICATE_LIFETIME;
     if !is_within_lifetime || from > now.after(CLOCK_SKEW_MAX) || until <= now {
         return Err(CertificateError::NotNow { from, until });

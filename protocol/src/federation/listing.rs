@@ -22,6 +22,7 @@ impl Federation {
         if is_wanted(first.id().as_bytes()) {
             acts.push(Act::Charter(first.clone()));
         }
+
         for (id, motion) in self.subjects(founding(first)) {
             acts.extend(
                 motion

@@ -64,6 +64,7 @@ pub(super) fn prevailing<'a>(
     let founded =
         |card: &'a Card| (card.id(), Prevailing { card: Some(card), ..Prevailing::default() });
     let mut agencies: BTreeMap<AgencyId, Prevailing<'_>> = founders.iter().map(founded).collect();
+
     // Apply admissions first, because every other decision refers to one.
     for motion in in_force {
         if let Decision::Admit { card, generation } = &motion.statement().decision {
@@ -75,6 +76,7 @@ pub(super) fn prevailing<'a>(
             agencies.entry(agency).or_default().apply(motion);
         }
     }
+
     for agency in agencies.values_mut() {
         agency.has_resigned = agency.card.is_some_and(&resigned);
     }

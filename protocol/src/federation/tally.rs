@@ -183,6 +183,7 @@ impl Federation {
             Progress::Open => self.awaited(motion, core::iter::once(council).chain(next)),
             Progress::Passed | Progress::Refused => Vec::new(),
         };
+
         Some(MotionState {
             motion,
             council,

@@ -118,6 +118,7 @@ impl Offers {
             })
             .collect();
         ranked.sort_unstable();
+
         let publisher = self.get(&key.agency).map(|offer| offer.node);
         let mut seen = BTreeSet::new();
         let nodes = publisher.into_iter().chain(ranked.into_iter().map(|(.., node)| node));

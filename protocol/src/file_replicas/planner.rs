@@ -255,6 +255,7 @@ impl Planner {
         if offers == self.offers {
             return;
         }
+
         let before = core::mem::replace(&mut self.offers, offers);
         self.peers.retain(|agency, peer| {
             let offer = self.offers.get(agency);
@@ -263,6 +264,7 @@ impl Planner {
             }
             offer.is_some() || peer.must_be_remembered(now, &self.timing)
         });
+
         // A new node learns the offers one by one, and would at first rank itself high for every
         // file. Later changes must not postpone placement for ever.
         if self.settled_at <= now || before.len() * 2 <= self.offers.len() {
@@ -308,10 +310,12 @@ impl Planner {
         }
         self.rebalance();
         self.delete_unlisted(&is_complete);
+
         for key in core::mem::take(&mut self.changed) {
             self.evaluate(&key);
         }
         self.delete_unlisted(&is_complete);
+
         if self.sweep_at <= now {
             self.sweep();
         }
@@ -319,6 +323,7 @@ impl Planner {
         while let Some(key) = self.watches.pop_due(now) {
             self.review(&key);
         }
+
         self.start_fetches();
         self.start_audits();
         core::mem::take(&mut self.actions)

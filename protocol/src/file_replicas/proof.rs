@@ -47,6 +47,7 @@ impl Proof {
             let offset = |chunk: u64| (chunk * CHUNK_BYTES).min(bytes) - first * CHUNK_BYTES;
             piece.get(index(offset(chunks.start))?..index(offset(chunks.end))?)
         };
+
         let path = siblings(bytes, chunk)?.into_iter().map(|chunks| {
             if (first..first + CHUNKS_PER_PIECE).contains(&chunks.start) {
                 return Some(subtree(chunks.start, content(&chunks)?));
@@ -56,6 +57,7 @@ impl Proof {
             Some(pieces::fold(leaves.get(index(start)?..index(end)?)?))
         });
         let path = path.collect::<Option<_>>()?;
+
         let chunk = content(&(u64::from(chunk)..u64::from(chunk) + 1))?.to_vec();
         Some(Self { bytes, chunk, path })
     }
@@ -71,10 +73,12 @@ impl Proof {
         {
             return false;
         }
+
         let mut steps = siblings.iter().zip(&self.path);
         let Some(top) = steps.next() else {
             return blake3::hash(&self.chunk).as_bytes() == file.as_bytes();
         };
+
         let ordered = |own: ChainingValue, (chunks, hash): (&Range<u64>, &ChainingValue)| {
             if chunks.start < chunk { (*hash, own) } else { (own, *hash) }
         };

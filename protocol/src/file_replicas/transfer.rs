@@ -184,6 +184,7 @@ impl Transfer {
         if self.progress() != Progress::Running {
             return Vec::new();
         }
+
         if self.is_exhausted() {
             // A broken connection must not discard the pieces that have arrived.
             for source in self.sources.iter_mut().filter(|it| it.state == State::Spent) {
@@ -195,6 +196,7 @@ impl Transfer {
         if now < self.paused_until {
             return Vec::new();
         }
+
         let mut requests = self.request_pieces(pieces_max);
         requests.extend(self.probe());
         requests
@@ -320,6 +322,7 @@ impl Transfer {
             self.sources.iter_mut().filter(|source| source.state == State::Holder).collect();
         let needs_reserves = holders.iter().all(|it| it.is_reserve || it.rests_until > now);
         let end = self.first_missing.saturating_add(WINDOW_PIECES).min(self.count);
+
         for number in (self.first_missing..end).filter(|number| !self.ahead.contains(number)) {
             if requests.len() == pieces_max {
                 break;
@@ -332,6 +335,7 @@ impl Transfer {
                     now.since(sent) >= holder.patience() && !holder.pending.contains_key(&piece)
                 }
             };
+
             let free = holders.iter_mut().filter(|it| it.has_room(now) && may_take(it));
             if let Some(holder) = free.min_by_key(|it| (it.is_reserve, it.pending.len())) {
                 holder.pending.insert(piece, now);
@@ -359,6 +363,7 @@ impl Transfer {
         let probes = || self.sources.iter().filter_map(|source| source.pending.get(&None));
         let recent = probes().filter(|sent| now.since(**sent) < PROBE_PATIENCE).count();
         let tried = self.sources.iter().filter(|source| source.state != State::Untried).count();
+
         let wanted = if self.holders().all(|holder| holder.is_doubtful(now)) {
             (PROBES_AT_FIRST + tried / 2).min(PROBES_AT_ONCE_MAX).saturating_sub(recent)
         } else if self.holders().all(|holder| holder.is_slow(now)) {

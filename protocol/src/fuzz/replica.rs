@@ -388,6 +388,7 @@ impl Scenario {
         let previous = script.pick(&self.heads).map_or(HeadId::NONE, Head::id);
         let records = script.some(&self.records);
         let mut commitment = commitment(agency, position, previous, &records);
+
         let [floor, lies] = [script.byte(), script.byte()];
         commitment.floor = floor.into();
         commitment.issued_at = self.now;
@@ -402,6 +403,7 @@ impl Scenario {
         if lies & 16 != 0 {
             commitment.bytes = u64::MAX;
         }
+
         self.heads.push(Head::sign(signer, &FIXTURE.federation, &commitment));
     }
 

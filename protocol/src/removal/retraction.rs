@@ -250,6 +250,7 @@ impl RemovalSet {
                 verified.push(SignedRetraction { retraction, signed: signed.clone() });
             }
         }
+
         self.rekey(&agency, is_own);
         for entry in verified {
             let key = entry.retraction.key();
@@ -260,6 +261,7 @@ impl RemovalSet {
                 self.retractions.insert(key, entry);
             }
         }
+
         self.evict_retractions();
         Ok(())
     }

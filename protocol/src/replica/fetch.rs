@@ -515,6 +515,7 @@ impl<S: Store> Replica<S> {
         for record in &records {
             catalogue.add(record);
         }
+
         let is_checked = put.iter().all(|(_, standing)| *standing != Standing::Unverified);
         catalogue.advance(last, is_checked);
         let is_complete =

@@ -413,6 +413,7 @@ impl<S: Store> Replica<S> {
         if own.gate.is_recovering() {
             return;
         }
+
         own.gate.state = GateState::Recovering;
         let position = own.gate.newest;
         self.outputs.push(Output::Event(Event::Recovering { position }));
@@ -607,6 +608,7 @@ impl<S: Store> Replica<S> {
         let head = self.own_catalogue().and_then(|catalogue| catalogue.head.as_ref());
         let held = head.map_or(Position::START, Head::position);
         let retirement = Retirement::new(held, head.map_or(HeadId::NONE, Head::id));
+
         if let Some(own) = &mut self.own {
             own.retired.insert(own.signer.key_index, retirement);
             own.rescue = Rescue::after(held);

@@ -651,6 +651,7 @@ impl<S: Store> Replica<S> {
         if self.council.is_open() {
             return Ok(Verdict::Ignore);
         }
+
         let (new, refused) = self.store_acts(acts)?;
         if let Some(error) = refused {
             self.blame(from, error.to_string());
@@ -659,6 +660,7 @@ impl<S: Store> Replica<S> {
         if new.is_empty() {
             return Ok(Verdict::Ignore);
         }
+
         self.accounts.note_news();
         self.begin_rounds();
         Ok(Verdict::Accept)

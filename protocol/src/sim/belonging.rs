@@ -87,13 +87,14 @@ impl Simulation {
             Response::NotReady | Response::Membership(_) => return Ok(()),
             Response::Same | Response::Buckets(_) => Vec::new(),
             Response::Summaries(list) => {
-                let told = list.iter().map(|summary| summary.0);
-                return self.check_disclosed(replica, (from, to), told);
+                let disclosed = list.iter().map(|summary| summary.0);
+                return self.check_disclosed(replica, (from, to), disclosed);
             }
             Response::Heads(list) => list.iter().map(|AgencyHead { head, .. }| &**head).collect(),
             Response::Page(page) => vec![&page.head],
             Response::Map { head, .. } | Response::Records { head, .. } => vec![head],
         };
+
         let heads = heads.into_iter().filter_map(|head| Head::decode(head.to_vec()).ok());
         let heads: Vec<Head> = heads.collect();
         self.check_disclosed(replica, (from, to), heads.iter().map(Head::agency))?;
@@ -127,6 +128,7 @@ impl Simulation {
         {
             return self.intruded(&format!("{index} tells more of {agency} than is kept"));
         }
+
         let held = replica.catalogues().find(|one| one.id() == agency);
         let key_index = held.map_or(0, |held| held.agency.key_index());
         // A head accepted before the new key was known is served until the new key signs one. So is
@@ -192,6 +194,7 @@ impl Simulation {
         let held = replica.catalogues().find(|one| one.id() == *agency);
         let has_head = held.is_some_and(|held| held.head.is_some() || held.claimed.is_some());
         let records = records_of(replica.store(), agency);
+
         let is_sound = match fate {
             Fate::Member | Fate::Suspended | Fate::Revoked(Disposition::Keep) => true,
             Fate::Stranger | Fate::Resigned | Fate::Revoked(Disposition::Purge) => {
@@ -201,6 +204,7 @@ impl Simulation {
                 !has_head && !records.iter().any(|record| replica.store().shows(record))
             }
         };
+
         if is_sound {
             return Ok(());
         }

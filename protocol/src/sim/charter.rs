@@ -293,11 +293,13 @@ impl Simulation {
         let Some(charter) = &self.charter else { return Ok(()) };
         let is_founder = index < charter.founders;
         let founding = charter.founding.clone();
+
         let Some(node) = self.nodes.get_mut(index) else { return Ok(()) };
         let card = card(seed, index, node, federation, self.now);
         let id = node.id;
         let is_first = node.starts == 1;
         let State::Up(replica) = &mut node.state else { return Ok(()) };
+
         replica.introduce_as(id);
         if !is_founder {
             replica.apply_with(card);
@@ -314,22 +316,26 @@ impl Simulation {
         if step.is_some_and(|step| step.change == Change::Resign) {
             return self.resign(number);
         }
+
         let Some(act) = self.motion(number) else {
             self.schedule(LATER, Happening::Move { number });
             return Ok(());
         };
+
         let id = act.id();
         let bytes = Act::Motion(act).encode();
         if self.submit_act(0, &bytes)? == Some(0) {
             self.schedule(LATER, Happening::Move { number });
             return Ok(());
         }
+
         self.sign(bytes);
         let step = self.charter.as_mut().and_then(|charter| charter.steps.get_mut(number));
         let node = step.map(|step| {
             step.motion = Some(id);
             step.node
         });
+
         let wait = Duration::from_millis(self.below(5000));
         self.schedule(wait, Happening::Second { number });
         if let Some(node) = node.filter(|node| self.is_honest(*node) && self.is_expelled(*node)) {
@@ -344,6 +350,7 @@ impl Simulation {
         let Some(node) = steps.and_then(|steps| steps.get(number)).map(|step| step.node) else {
             return Ok(());
         };
+
         let subject = self.nodes.get(node).and_then(|one| {
             let member = one.replica()?.federation().member(&one.agency.id())?;
             (member.standing == Standing::Member).then(|| member.card.resignation())
@@ -352,12 +359,14 @@ impl Simulation {
             self.schedule(LATER, Happening::Move { number });
             return Ok(());
         };
+
         let key = seat_key(self.seed, node);
         let vote = Act::Vote(Vote::sign(&key, &self.federation, subject, true, self.now)).encode();
         if self.submit_act(node, &vote)? == Some(0) {
             self.schedule(LATER, Happening::Move { number });
             return Ok(());
         }
+
         self.sign(vote);
         self.carried(number, subject);
         self.note_lost_copy(node, vec![node]);

@@ -49,6 +49,7 @@ impl Simulation {
         for _ in 0..written.refused {
             self.tally.fault(Fault::FullDisk);
         }
+
         if !is_honest {
             // A dishonest node can also use its own stored records in lies.
             for record in &written.verified {
@@ -58,6 +59,7 @@ impl Simulation {
         if !is_honest || written.agencies.is_empty() || !self.is_up(index) {
             return Ok(BTreeSet::new());
         }
+
         self.register.has_changed = true;
         for record in &written.verified {
             self.check_record(index, record)?;
@@ -240,6 +242,7 @@ impl Simulation {
             let held = replica.catalogues().filter(|one| agencies.contains(&one.id()));
             Some(held.filter_map(|one| Some((one.id(), one.head.as_ref()?.id()))).collect())
         };
+
         let first = heads(0)?;
         let is_common = (1..self.honest).all(|index| heads(index).as_ref() == Some(&first));
         is_common.then(|| {

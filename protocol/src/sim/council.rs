@@ -330,10 +330,12 @@ impl Simulation {
         if node.digest() != was_in {
             self.changed.insert(to);
         }
+
         self.apply_pins(to);
         if let Some(before) = before {
             self.note_changes(to, &before);
         }
+
         if let (Some(error), Sender::Node(from)) = (&error, from) {
             let what = format!("node {to} refused what node {from} passed on: {error}");
             return Err(self.broken(Violation::HonestRefused, what));
@@ -531,6 +533,7 @@ fn first_charter(people: &[Person], honest: usize, dishonest: usize) -> Charter 
     let seats: Vec<Seat> = founders.iter().map(|person| person.seat(0)).collect();
     let thresholds = Thresholds::usual(seats.len());
     let issued_at = Timestamp::from_millis(1_800_000_000_000);
+
     let statement = CharterStatement {
         name: "Simulated council".to_owned(),
         purpose: String::new(),

@@ -242,14 +242,16 @@ impl Simulation {
         if !self.are_linked(from, to) {
             return Ok(());
         }
+
         if self.nodes.get(to).is_some_and(|node| node.starts == start) {
             self.note_answer_sent(from, to, id, response);
         }
-        let told = match question {
+
+        let sent = match question {
             None => Some((response.encode(), Duration::ZERO)),
             Some(question) => self.answer_falsely(from, to, &question, response),
         };
-        if let Some((bytes, late)) = told {
+        if let Some((bytes, late)) = sent {
             let message = Message::Response { start, id, bytes: bytes.into() };
             self.send_late(from, to, &message, late);
         }

@@ -75,6 +75,7 @@ impl Simulation {
         self.run_until(self.now.after(self.faults.chaos), None)?;
         self.heal()?;
         self.run_until(self.now.after(self.faults.healing), None)?;
+
         let has_honest_hub =
             |index: &usize| self.linked(*index).iter().any(|it| self.is_honest(*it));
         let served: Vec<usize> = (0..self.honest).filter(has_honest_hub).collect();
@@ -85,6 +86,7 @@ impl Simulation {
             }
         }
         self.check_served(&served)?;
+
         let mut rotations = 0;
         while rotations < rotations_max && self.common_root().is_none() {
             // Nothing happens in the rest of a rotation's period, so it is skipped.
@@ -92,6 +94,7 @@ impl Simulation {
             self.run_until(self.now.after(self.faults.healing), None)?;
             rotations += 1;
         }
+
         self.check_agreement(Agencies::Honest)?;
         self.check_offers()?;
         Ok((self.honest - served.len(), rotations))

@@ -169,16 +169,19 @@ impl Planner {
         let watch = self.watches.review_if_watched(challenge.key, now);
         let Some(check) = watch.and_then(|watch| watch.check_mut(agency)) else { return };
         let Some(peer) = self.peers.get_mut(agency) else { return };
+
         let before = check.map(|check| check.outcome);
-        let had_it = matches!(before, Some(Outcome::Passed | Outcome::Unconfirmed));
-        let continued = check.filter(|check| !had_it && (check.was_wanted || !was_wanted));
+        let had_file = matches!(before, Some(Outcome::Passed | Outcome::Unconfirmed));
+        let continued = check.filter(|check| !had_file && (check.was_wanted || !was_wanted));
         let since = continued.map_or(now, |check| check.since);
-        let is_loss = had_it && outcome != Outcome::Passed;
+
+        let is_loss = had_file && outcome != Outcome::Passed;
         let losses = check.map_or([None; 2], |check| check.losses);
         let is_lacking =
             matches!(outcome, Outcome::Fetching | Outcome::Refused(HolderState::Absent));
         let losses = if is_loss && is_lacking { [Some(now), losses[0]] } else { losses };
         *check = Some(Check { outcome, at: now, since, was_wanted, losses });
+
         if outcome == Outcome::Passed && before == Some(Outcome::Fetching) {
             peer.delivered_at = now;
         }

@@ -255,12 +255,14 @@ impl Planner {
         if self.copies.get(key).is_some() {
             return Ok(());
         }
+
         let role = self.allowed_role(key, listing, role).ok_or(NoRoom::Full)?;
         if role == Role::Replica
             && self.copies.room.check(role, &key.agency, listing.bytes).is_err()
         {
             self.displace_for(key, listing);
         }
+
         let admitted = self.copies.room.admit(role, &key.agency, listing.bytes);
         // A pin displaces other copies, which the next division of the room decides.
         if admitted.is_err() && role == Role::Pinned {
@@ -268,6 +270,7 @@ impl Planner {
         }
         self.copies.has_refused |= admitted.is_err();
         admitted?;
+
         self.copies.set_aside.remove(key);
         // Small copies wait for the replicas that are needed.
         let at = if role == Role::SmallCopy { self.now } else { Timestamp::default() };
@@ -383,6 +386,7 @@ impl Planner {
         {
             return;
         }
+
         let mut next = self.listings.next_key(None);
         while let Some(key) = next {
             if let Some(listing) = self.listings.get(&key) {
@@ -478,6 +482,7 @@ impl Planner {
         };
         self.copies.insert(key, LocalCopy { role: role.unwrap_or(before.role), state, ..before });
         self.copies.has_refused |= role.is_none();
+
         if self.listings.get(&key).is_some_and(|listing| self.is_excluded(&key, &listing)) {
             self.delete(&key, Deletion::Excluded);
         } else if !before.is_stored() {

@@ -205,11 +205,13 @@ impl Planner {
                 && check.as_ref().is_some_and(has_passed)
                 && self.offers.get(agency).is_some_and(|offer| offer.room_bytes > 0)
         });
+
         let others: Vec<AgencyId> = (order.iter().copied().take(first))
             .filter(|agency| !self.offers.is_leaf(agency))
             .chain(self.offers.pinning(&walk.key, &walk.listing.datasets).take(COUNTED_MAX))
             .chain(known.map(|(agency, _)| *agency))
             .collect();
+
         for agency in others {
             if agency != self.own && !walk.has_visited(&agency) {
                 self.visit(walk, agency, false);

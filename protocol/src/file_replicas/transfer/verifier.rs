@@ -102,6 +102,7 @@ impl Verifier {
         if self.accepts_anything {
             return Verdict::Piece(number, None);
         }
+
         let computed = self.is_one_piece().then(|| {
             let mut leaves = Leaves::default();
             leaves.push(piece);
@@ -113,6 +114,7 @@ impl Verifier {
         if !leaves.has(usize::try_from(number).unwrap_or(usize::MAX), piece, &self.file) {
             return Verdict::Wrong;
         }
+
         let length = self.bytes.saturating_sub(u64::from(number) * PIECE_BYTES).min(PIECE_BYTES);
         if u64::try_from(piece.len()) == Ok(length) {
             Verdict::Piece(number, computed)

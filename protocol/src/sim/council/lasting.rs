@@ -82,10 +82,12 @@ impl Simulation {
         if self.lasting.is_none() {
             return Ok(());
         }
+
         let index = self.index(NODES);
         self.close(index)?;
         self.publish();
         self.sign_routine_acts(index)?;
+
         let Some((council, key)) = self.seat_at(index) else { return Ok(()) };
         match self.below(24) {
             0 | 1 => self.withdraw(index, &key),
@@ -110,6 +112,7 @@ impl Simulation {
         let listed = node.charters().flat_map(|(it, _)| it.statement().carried.clone());
         let mut owed = &in_force(node) - &listed.collect();
         owed.retain(|id| node.motion(id).is_some_and(|it| Some(it.council) != node.charter()));
+
         for act in &closings {
             self.note(|_| format!("seat {index} closes the previous council"));
             let closing = act.get(1..).and_then(|bytes| Closing::decode(bytes, &self.id).ok());
@@ -152,6 +155,7 @@ impl Simulation {
             })
         });
         let Some(decision) = decision else { return Ok(()) };
+
         let motion = self.propose_at(index, key, decision)?;
         if let Some(lasting) = &mut self.lasting {
             lasting.renamings.extend(motion);

@@ -111,12 +111,14 @@ impl Ledger {
         let Some((first, _)) = chain.first() else {
             return Ok(());
         };
+
         let founding = MotionId::founding(&first.id());
         let founders = count(&self.supporters, founding, first);
         enough(founders, first.statement().seats.len(), "the founding")?;
         for (before, now) in chain.iter().zip(chain.iter().skip(1)) {
             self.check_amendment(before.0, now.0, now.1)?;
         }
+
         let charters: Vec<&Charter> = chain.iter().map(|(charter, _)| *charter).collect();
         for (agency, member) in node.members() {
             let has_left = member.standing == Standing::Resigned;
@@ -188,6 +190,7 @@ pub(super) fn recount(node: &Federation, ledger: &Ledger) -> Checked {
     if let Some(next) = held.motions.iter().find_map(|motion| held.succeeds(motion, last)) {
         return wrong(format!("charter {} is not in force", next.id()));
     }
+
     let in_force: Vec<&Motion> = held.motions.iter().filter(|one| held.is_in_force(one)).collect();
     let founders = &first.statement().founders;
     let mut agencies: BTreeSet<AgencyId> = founders.iter().map(Card::id).collect();
@@ -195,6 +198,7 @@ pub(super) fn recount(node: &Federation, ledger: &Ledger) -> Checked {
     if !agencies.iter().eq(node.members().map(|(agency, _)| agency)) {
         return wrong("other members".to_owned());
     }
+
     for (agency, member) in node.members() {
         let is_about = |one: &&&Motion| one.statement().decision.agency() == Some(*agency);
         let about: Vec<&Motion> = in_force.iter().filter(is_about).copied().collect();
@@ -223,6 +227,7 @@ impl<'a> NodeActs<'a> {
                 motions.push(motion);
             }
         }
+
         let acts = node.encoded_acts(|_| true);
         let closings = acts.iter().filter_map(|act| act.strip_prefix(&[kind::CLOSING]));
         let closings = closings.filter_map(|it| Closing::decode(it, &node.id()).ok()).collect();

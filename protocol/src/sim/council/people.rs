@@ -145,6 +145,7 @@ impl Person {
         } else {
             key = self.key.clone();
         }
+
         let statement = self.application.as_ref()?.statement().clone();
         let card =
             Card::sign(&agency, &key, CardStatement { council_key: council.public(), ..statement });

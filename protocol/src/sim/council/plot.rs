@@ -115,6 +115,7 @@ impl Simulation {
         self.tally.did(Deed::Seatless);
         let number = self.below(4);
         let key = stranger(self.seed, number);
+
         if let Some(motion) = self.some_motion() {
             let votes: Vec<Vec<u8>> = (0..2)
                 .map(|number| self.voted(&stranger(self.seed, number), motion.id(), true))
@@ -124,6 +125,7 @@ impl Simulation {
                 self.send(&[motion.clone(), vote]);
             }
         }
+
         if let Some(council) = self.some_charter() {
             let about = self.index(self.people.len());
             let agency = self.people.get(about).map(Person::id);
@@ -139,6 +141,7 @@ impl Simulation {
         let mut packed = council.statement().seats.clone();
         packed.retain(|seat| self.is_dishonest(&seat.key));
         let seats = [council.statement().seats.clone(), packed];
+
         self.tally.did(Deed::RivalCharters);
         for (seats, purpose) in seats.into_iter().zip(["one", "the other"]) {
             if seats.is_empty() {
@@ -251,6 +254,7 @@ impl Simulation {
         let agency = person.id();
         let generation = u32::MAX;
         let Some(card) = person.application.clone() else { return };
+
         let decision = match self.below(3) {
             0 => Decision::Admit { card, generation },
             1 => Decision::Suspend { agency, generation },
@@ -265,6 +269,7 @@ impl Simulation {
                 }
             }
         };
+
         self.tally.did(Deed::LastGeneration);
         let motion = self.moved(key, &council, decision);
         let mut acts = vec![Act::Motion(motion.clone()).encode()];

@@ -64,6 +64,7 @@ impl Simulation {
         let is_new = self.held(index, &agency).is_none_or(|held| held.rank() < head.rank());
         // The agency's own node is shut down in the end, so its copy does not count.
         let is_own = self.people.get(index).is_some_and(|it| it.id() == agency);
+
         if is_allowed
             && is_new
             && !is_own
@@ -117,6 +118,7 @@ impl Simulation {
         let member =
             member.filter(|it| matches!(it.standing, Standing::Member | Standing::Suspended));
         let Some(generation) = member.map(|it| it.generation) else { return Ok(()) };
+
         let revoke = |disposition, last_head| Decision::Revoke {
             agency,
             generation,
@@ -162,6 +164,7 @@ impl Simulation {
         keys.retain(|key| {
             node.charter().is_some_and(|it| node.seat_of(it, &key.public()).is_some())
         });
+
         let open = node.open_motions().filter(|it| it.statement().reason == RENEWAL);
         for motion in open.cloned().collect::<Vec<Motion>>() {
             for key in &keys {
@@ -183,12 +186,14 @@ impl Simulation {
         let Some(records) = records.filter(|it| !it.deleted.contains(agency)) else {
             return Ok(());
         };
+
         let others =
             || self.people.iter().take(NODES).enumerate().filter(|(_, it)| it.id() != *agency);
         let seats = others()
             .filter(|(_, it)| node.charters().all(|(charter, _)| it.key_on(charter).is_some()));
         let received = seats.filter_map(|(index, _)| records.received.get(&(index, *agency)));
         let Some(newest) = received.map(Head::rank).max() else { return Ok(()) };
+
         others().try_for_each(|(index, _)| {
             // A seat can sign its vote twice, so nodes may differ on when the decision passed.
             let is_reported = |held| self.node(index).is_left_out(held);

@@ -105,6 +105,7 @@ impl Simulation {
             self.has_voted(index, id);
             return self.submit_acts(index, &[vote]).map(|()| None);
         }
+
         let Ok(motion) = node.propose(key, decision, String::new(), self.now()) else {
             return Ok(None);
         };

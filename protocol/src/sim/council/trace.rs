@@ -74,6 +74,7 @@ impl Simulation {
             let outcome = node.outcome(&id).filter(|it| Some(*it) != before.outcome(&id));
             changes.extend(outcome.map(|it| format!("{} is {}", id.short(), it.name())));
         }
+
         for (agency, member) in node.members().filter(|(id, it)| before.member(id) != Some(it)) {
             let number = self.number_of(*agency);
             let standing = match node.admittance(agency) {
@@ -86,6 +87,7 @@ impl Simulation {
             changes
                 .push(format!("agency {number} is {standing} in generation {}", member.generation));
         }
+
         for change in changes {
             self.note(|_| format!("  at node {index}: {change}"));
         }

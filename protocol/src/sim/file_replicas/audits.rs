@@ -102,6 +102,7 @@ impl Simulation {
             }
             return Ok((reply, false));
         }
+
         if !self.read(node, &key.file, Some(Proof::piece_of(chunk))) {
             return Ok((Reply::Absent, false));
         }

@@ -161,6 +161,7 @@ impl Simulation {
         {
             return Ok(());
         }
+
         self.note(node, || format!("receives {news:?}"));
         match news {
             News::Roster => {
@@ -179,6 +180,7 @@ impl Simulation {
                 self.load_dataset(node, &new);
             }
         }
+
         self.nodes[node].changed_at = self.now;
         self.step(node)?;
         self.check_deletions(node)

@@ -92,6 +92,7 @@ impl Simulation {
         if !node.copies.contains_key(&key) || node.abandoned.contains(&key) {
             return Ok(());
         }
+
         let is_true = match reason {
             Deletion::Removed => self.has_removal(index, key),
             Deletion::Excluded => {
@@ -118,6 +119,7 @@ impl Simulation {
         let passed = node.passed.iter().filter(|(audited, _)| *audited == key).count();
         let is_forced =
             self.space_of(node.copies.keys()) > node.rules.room_bytes && passed >= REPLICAS_TARGET;
+
         if is_protected && !has_other && !is_forced {
             let what = format!("node {index} released {key:?}, which no other honest node has");
             return Err(self.broken(Violation::LastCopyReleased, what));
@@ -216,9 +218,11 @@ impl Simulation {
         let of_agency = all.iter().filter(|one| one.agency == key.agency && !is_pinned(***one));
         let small = node.copies.iter().filter(|(one, it)| **it == Role::SmallCopy && **one != key);
         let small = small.map(|(key, _)| key).chain([&key]);
+
         // Half of the room is reserved in equal parts, and an agency can take half of the rest.
         let others = u64::try_from(node.view.roster.members.len()).unwrap_or(0).saturating_sub(1);
         let share = if others < 2 { room } else { room / 2 / others + room / 4 + others };
+
         let problem =
             if !node.rulings(key).any(|it| matches!(it, Ruling::Pinned | Ruling::Accepted)) {
                 "its rules"
@@ -231,6 +235,7 @@ impl Simulation {
             } else {
                 return Ok(());
             };
+
         let what =
             format!("node {index} fetches {key:?} beyond {problem}; it has {:?}", node.copies);
         Err(self.broken(Violation::Overfilled, what))

@@ -58,6 +58,7 @@ impl Simulation {
         if let Some(Bug::Transfer(flaw)) = self.bug {
             transfer.plant(flaw);
         }
+
         let download = Download {
             node,
             key,
@@ -115,11 +116,13 @@ impl Simulation {
             Progress::Complete => return self.finish(number, true),
             Progress::Failed => return self.finish(number, false),
         }
+
         let next = download.transfer.next_wake().map(|next| next.max(self.now));
         if let Some(next) = next.filter(|next| download.resume_at.is_none_or(|set| *next < set)) {
             download.resume_at = Some(next);
             self.schedule_at(next, Happening::Resume { download: number });
         }
+
         for (to, question) in requests {
             let to = self.by_node[&to];
             let request = Request { download: number, to, question, served: Served::Silence };
@@ -133,6 +136,7 @@ impl Simulation {
         let Some(download) = self.downloads.get(&request.download) else { return Ok(()) };
         let from = download.node;
         let to = request.to;
+
         if self.is_reachable(from, to) {
             if self.is_lost() {
                 self.downloads.entry(request.download).and_modify(|download| {
@@ -146,6 +150,7 @@ impl Simulation {
                 };
             }
         }
+
         let delay = if request.served == Served::Silence { TIMEOUT } else { self.latency() };
         self.schedule(delay, Happening::Response(request));
         Ok(())
@@ -156,6 +161,7 @@ impl Simulation {
             PieceQuestion::Leaves(file) => (file, None),
             PieceQuestion::Piece(file, piece) => (file, Some(piece)),
         };
+
         let node = &self.nodes[index];
         let is_offered = node.own.contains_key(&file)
             || (node.replicas.contains_key(&file)
@@ -163,6 +169,7 @@ impl Simulation {
         if !is_offered {
             return Ok(Served::Nothing);
         }
+
         if !self.read(index, &file, piece) {
             self.step(index)?;
             return Ok(Served::Nothing);

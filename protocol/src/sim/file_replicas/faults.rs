@@ -202,6 +202,7 @@ impl Simulation {
         let own = self.catalogue.datasets.iter().filter(|(_, one)| one.publisher == publisher);
         let own: Vec<usize> = own.map(|(number, _)| *number).collect();
         let Some(mut number) = self.chance.pick(&own) else { return Ok(()) };
+
         let mut editions = self.catalogue.datasets[&number].editions.clone();
         let is_whole = self.chance.per_mille(300);
         if is_whole {
@@ -213,6 +214,7 @@ impl Simulation {
         } else if !editions.is_empty() {
             editions.remove(self.chance.index(editions.len()));
         }
+
         self.publish(number, publisher, editions);
         self.hear(publisher, News::Dataset(number))
     }

@@ -136,6 +136,7 @@ impl Simulation {
         if node.rulings(key).any(|ruling| ruling == Ruling::Pinned) {
             return true;
         }
+
         // Nine tenths are for replicas. Half of that is a pool, of which an agency can take half.
         let pool = (room - room / 10) / 2;
         let replicas = node.copies.iter().filter(|(_, role)| **role == Role::Replica);

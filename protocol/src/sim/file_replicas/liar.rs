@@ -141,10 +141,12 @@ impl Simulation {
         if !self.nodes[node].is_up {
             return;
         }
+
         let agency = self.nodes[node].agency;
         let (own, foreign): (Vec<_>, Vec<_>) =
             self.listed_files().into_iter().partition(|key| key.agency == agency);
         let own_rounds = if self.is_chaos() && !own.is_empty() { REPLICAS_TARGET } else { 0 };
+
         for keys in core::iter::repeat_n(&own, own_rounds).chain([&foreign]) {
             let victim = &self.nodes[self.chance.index(AGENCIES)];
             let agency = victim.agency;

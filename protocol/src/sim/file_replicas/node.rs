@@ -291,6 +291,7 @@ impl Simulation {
     fn delete(&mut self, node: usize, key: FileKey, reason: Deletion, is_last: bool) -> Run {
         self.note(node, || format!("deletes {key:?}: {reason:?}, last: {is_last}"));
         self.check_deletion(node, key, reason, is_last)?;
+
         if self.nodes[node].fetching.contains_key(&key) {
             self.nodes[node].abandoned.insert(key);
         }
@@ -340,11 +341,13 @@ impl Simulation {
         if !node.is_up || node.is_expelled {
             return Ok(());
         }
+
         let files: Vec<FileId> = node.own.keys().chain(node.replicas.keys()).copied().collect();
         for file in &files {
             self.discard_damaged(index, file, |_| true);
         }
         self.step(index)?;
+
         for key in self.listed_files() {
             let node = &self.nodes[index];
             if key.agency == node.agency && !node.own.contains_key(&key.file) {
