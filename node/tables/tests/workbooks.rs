@@ -275,7 +275,10 @@ fn files_that_expand_too_much_are_refused() {
     let bomb = workbook(&b" ".repeat(20_000_000));
     let refusal = read(&bomb, Hint::default()).unwrap_err();
     assert!(refusal.to_string().contains("too large"), "{refusal}");
+}
 
+#[test]
+fn repeated_cells_on_many_sheets_are_cut_off_with_a_note() {
     // A million cells in a hundred bytes, on each of a thousand sheets.
     let sheet = r#"<table:table table:name="x"><table:table-row table:number-rows-repeated="1000">
         <table:table-cell table:number-columns-repeated="1000"><text:p>1</text:p></table:table-cell>
@@ -284,7 +287,10 @@ fn files_that_expand_too_much_are_refused() {
     let cells: usize = many.iter().map(|table| table.rows() * table.columns().len()).sum();
     assert!(cells < 10_000_000 && many.len() < 400, "{cells} cells on {} sheets", many.len());
     assert!(many[0].notes().iter().any(|note| note.english.contains("sheets are not shown")));
+}
 
+#[test]
+fn a_long_text_in_endlessly_repeated_cells_is_refused() {
     // One long text, in every cell of a row that is repeated for ever.
     let content = format!(
         r#"<table:table table:name="x"><table:table-row table:number-rows-repeated="1048576">

@@ -75,7 +75,10 @@ fn formats_are_inherited_from_columns_and_parent_styles() {
         <table-cell value-type="float" value="2500"/></table-row></table>"#;
     let ods = packed(&[("styles.xml", styles.as_bytes()), ("content.xml", content.as_bytes())]);
     assert_eq!(shown(&tables(&ods)[0])[2], "2500|2.5");
+}
 
+#[test]
+fn formats_are_inherited_in_spreadsheet_xml() {
     let xml = r#"<Workbook xmlns="urn:schemas-microsoft-com:office:spreadsheet">
         <Style ID="p"><NumberFormat Format="Percent"/></Style><Style ID="c" Parent="p"/>
         <Worksheet Name="Blad1"><Column Index="2" StyleID="c"/>
