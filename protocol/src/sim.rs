@@ -305,6 +305,7 @@ impl Simulation {
         self.chaotic = false;
         self.healing_since = self.now;
         self.note(|| "healing begins".to_owned());
+
         self.queue.retain(|_, happening| {
             matches!(
                 happening,
@@ -319,6 +320,7 @@ impl Simulation {
                     | Happening::Rotate
             )
         });
+
         self.happen(Happening::Join)?;
         for node in 0..self.nodes.len() {
             self.happen(Happening::Hear { node })?;

@@ -259,6 +259,7 @@ impl Simulation {
         if !uses_lie || below(&mut self.liars.chance, 3) > 0 {
             return Ok(());
         }
+
         let federation = self.federation;
         let now = self.local(index);
         let Some(signer) = self.nodes.get(index).map(|node| node.signer.clone()) else {
@@ -268,6 +269,7 @@ impl Simulation {
         self.go_down(index, |disk| {
             is_done = forgery::put_forged(disk, &signer, &federation, now).is_ok();
         })?;
+
         if is_done {
             self.count_lie(index, index, Lie::CommitToForged);
         }
@@ -286,6 +288,7 @@ impl Simulation {
         if honest.is_empty() || honest.iter().any(is_heard) {
             return Ok(());
         }
+
         self.crash(index, Loss::Unflushed)?;
         self.count_lie(index, index, Lie::NewName);
         if let Some(node) = self.nodes.get_mut(index) {

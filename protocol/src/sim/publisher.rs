@@ -131,12 +131,14 @@ impl Simulation {
         let Some(node) = self.nodes.get(index) else { return };
         let agency = node.agency.id();
         let own = complete_at(&node.disk().flushed(), &agency);
+
         let reach: Vec<usize> = self
             .neighbours(index)
             .into_iter()
             .filter(|other| self.is_honest(*other))
             .filter(|other| self.network.hears(index, *other) && self.network.hears(*other, index))
             .collect();
+
         let held_by = |other: usize| {
             let replica = self.nodes.get(other).and_then(super::node::Node::replica)?;
             let mut catalogues = replica.catalogues();
@@ -145,6 +147,7 @@ impl Simulation {
         };
         let held = reach.iter().filter_map(|other| Some((*other, held_by(*other)?)));
         let knew = held.filter(|(_, held)| Some(*held) > own).collect();
+
         if let Some(node) = self.nodes.get_mut(index) {
             node.comeback.is_forgetful = true;
             node.comeback.knew = knew;

@@ -187,6 +187,7 @@ impl Tally {
         for (turn, count) in &other.turns {
             *self.turns.entry(*turn).or_default() += count;
         }
+
         self.blames += other.blames;
         self.cut_offs += other.cut_offs;
         self.throttled += other.throttled;

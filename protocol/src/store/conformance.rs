@@ -65,6 +65,7 @@ impl Publisher {
             *to = from;
         }
         let key = SecretKey::from_bytes(&secret);
+
         let federation = FederationId::open("conformance");
         let inception = Keys {
             key: key.public(),
@@ -286,6 +287,7 @@ fn pages_follow_the_order_of_positions<S: Store>(store: &mut S) {
     shuffled.reverse();
     let empty = Catalogue::new(publisher.agency.clone());
     commit(store, &publisher, &empty, &[], &shuffled);
+
     assert_eq!(must(store.positions(&id)), positions);
     assert_eq!(all(store, &id), records);
     for (index, position) in positions.iter().enumerate() {
@@ -326,6 +328,7 @@ fn withdrawals_are_listed_separately<S: Store>(store: &mut S) {
     ];
     let empty = Catalogue::new(publisher.agency.clone());
     commit(store, &publisher, &empty, &[], &records);
+
     let through = |seq| must(store.withdrawals_through(&id, seq));
     assert_eq!(through(0), []);
     assert_eq!(through(3), [at(1), Position { epoch: 1, seq: 3 }]);
@@ -433,6 +436,7 @@ fn records_survive_a_round_trip<S: Store>(store: &mut S) {
     ];
     let empty = Catalogue::new(publisher.agency.clone());
     commit(store, &publisher, &empty, &[], &records);
+
     for record in &records {
         let held = must(store.record(&publisher.id(), record.position()));
         assert_eq!(held.as_ref(), Some(record), "the record at {:?}", record.position());

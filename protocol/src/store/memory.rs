@@ -150,6 +150,7 @@ impl Store for MemoryStore {
                 }
             }
         }
+
         for (record, standing) in batch.put {
             state.entities.insert((agency, record.entity()), record.position());
             state.records.insert((agency, record.position()), (Arc::new(record), standing));
@@ -160,6 +161,7 @@ impl Store for MemoryStore {
                 *judged = standing;
             }
         }
+
         state.catalogues.insert(agency, Arc::new(batch.catalogue));
         Ok(())
     }

@@ -34,6 +34,7 @@ pub(super) fn encode(positions: &[Position]) -> Vec<u8> {
             _ => runs.push(Run { epoch: position.epoch, first: position.seq, count: 1 }),
         }
     }
+
     let mut bytes = Vec::new();
     let mut epoch = 0;
     for group in runs.chunk_by(|one, other| one.epoch == other.epoch) {
@@ -53,33 +54,36 @@ pub(super) fn encode(positions: &[Position]) -> Vec<u8> {
 
 /// Decodes at most `count_max` positions.
 pub(super) fn decode(mut bytes: &[u8], count_max: usize) -> Result<Vec<Position>, CodecError> {
-    let whole = bytes;
+    let encoded = bytes;
     let count_max = u64::try_from(count_max).unwrap_or(u64::MAX);
     let mut positions = Vec::new();
     let mut total = 0_u64;
     let mut epoch = 0_u64;
+
     while !bytes.is_empty() {
         epoch = epoch.checked_add(take(&mut bytes)?).ok_or(MALFORMED)?;
-        let of = u32::try_from(epoch).map_err(|_| MALFORMED)?;
+        let run_epoch = u32::try_from(epoch).map_err(|_| MALFORMED)?;
         let runs = take(&mut bytes)?;
         // The earliest start of the next run, or `None` after the highest number.
         let mut next = Some(0_u64);
         for _ in 0..runs {
-            let left_out = take(&mut bytes)?;
-            let first = next.and_then(|next| next.checked_add(left_out)).ok_or(MALFORMED)?;
+            let gap = take(&mut bytes)?;
+            let first = next.and_then(|next| next.checked_add(gap)).ok_or(MALFORMED)?;
             let count = take(&mut bytes)?;
             let more = count.checked_sub(1).ok_or(MALFORMED)?;
             let last = first.checked_add(more).ok_or(MALFORMED)?;
+
             total = total.saturating_add(count);
             if total > count_max {
                 return Err(CodecError::Invalid("a list longer than its limit"));
             }
-            positions.extend((first..=last).map(|seq| Position { epoch: of, seq }));
+            positions.extend((first..=last).map(|seq| Position { epoch: run_epoch, seq }));
             next = last.checked_add(1);
         }
     }
+
     // Reject non-canonical forms: empty runs, adjacent runs and overlong numbers.
-    if encode(&positions) == whole { Ok(positions) } else { Err(CodecError::NotDeterministic) }
+    if encode(&positions) == encoded { Ok(positions) } else { Err(CodecError::NotDeterministic) }
 }
 
 fn put(bytes: &mut Vec<u8>, mut number: u64) {
