@@ -95,6 +95,7 @@ fn readable(name: &str) -> String {
     let copy = |(_, number): &(&str, &str)| number.bytes().all(|byte| byte.is_ascii_digit());
     let numbered = stem.strip_suffix(')').and_then(|stem| stem.rsplit_once(" ("));
     let stem = numbered.filter(copy).map_or(stem, |(stem, _)| stem);
+
     // A hyphen is kept between digits, and wherever another character separates the words.
     let has_others = stem.contains(['_', ' ', '+']);
     let mut title = String::new();

@@ -467,21 +467,25 @@ fn units(marks: &Marks<'_>) -> (Option<String>, BTreeMap<String, String>) {
     let Some(measure) = marks.measure.map(|cells| cells.column) else {
         return (None, BTreeMap::new());
     };
+
     let plan = &marks.plan;
     let bar_codes: &[u32] = if plan.axis.is_none() { &marks.places } else { &[] };
     let bars = bar_codes.iter().map(|code| (plan.along, *code));
     let lines = marks.names.iter().filter_map(|name| plan.by.zip(*name));
     let fixed = plan.only.iter().copied();
+
     let unit_of = |(cells, code): (Cells<'_>, u32)| {
         let units = &cells.column.meaning().units;
         let value = &*cells.text(code);
         let unit = units.get(value).map(String::as_str).or(measure.unit()).unwrap_or_default();
         (!units.is_empty()).then(|| (excerpt(value), excerpt(unit)))
     };
+
     let mut units: BTreeMap<_, _> = bars.chain(lines).filter_map(unit_of).collect();
     if units.is_empty() {
         units.extend(fixed.filter_map(unit_of).take(1));
     }
+
     let common = units.values().next().cloned().or_else(|| measure.unit().map(excerpt));
     if units.values().all(|unit| Some(unit) == common.as_ref()) {
         return (common.filter(|unit| !unit.is_empty()), BTreeMap::new());

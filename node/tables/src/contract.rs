@@ -81,11 +81,13 @@ impl Contract {
         if self.tables.is_empty() {
             return Vec::new();
         }
+
         let pairs = structure::pair_tables(&self.tables, &edition.tables);
         let mut found = structure::check_tables(&self.tables, edition, &pairs);
         if edition.tables.is_empty() {
             found.extend(self.tables.first().and_then(|main| rows::check_count(main, 0)));
         }
+
         for (table, pair) in edition.tables.iter().zip(pairs) {
             let Some(known) = pair.and_then(|index| self.tables.get(index)) else { continue };
             let mut of_table = structure::check(known, table);
@@ -99,6 +101,7 @@ impl Contract {
             }
             found.extend(of_table);
         }
+
         found.retain(|deviation| !self.relaxed.contains(&deviation.rule));
         found.sort_by_key(|deviation| deviation.rule);
         found.truncate(NOTES_MAX);

@@ -66,6 +66,7 @@ pub(crate) fn import_json(json: &Value) -> Result<Imported, Refusal> {
     let has_one_file =
         described.iter().all(|one| Some(&one.path) == described.first().map(|first| &first.path));
     let is_list = described.len() > 1;
+
     let mut sources = BTreeSet::new();
     let mut tables = Vec::new();
     for table in described {
@@ -78,6 +79,7 @@ pub(crate) fn import_json(json: &Value) -> Result<Imported, Refusal> {
         }
         tables.push(schema);
     }
+
     if tables.is_empty() {
         return Err(no_schema());
     }

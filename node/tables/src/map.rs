@@ -101,6 +101,7 @@ impl Locator<'_> {
         let mut next = Vec::new();
         let mut vertices = 0;
         let mut bytes = 0;
+
         loop {
             next.extend(rows.by_ref().take(self.chunk_rows() - next.len()));
             if next.is_empty() || bytes > MAP_GEOMETRY_BYTES_MAX {

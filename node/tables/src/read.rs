@@ -80,6 +80,7 @@ pub fn read_input(
     if input.length > FILE_BYTES_MAX {
         return Err(too_large().into());
     }
+
     let read_by = |schemas: &[TableSchema]| {
         let dialects = Dialects::new(schemas);
         if input.is_streamed() && parquet::is_parquet(&input.ends()) {
@@ -93,6 +94,7 @@ pub fn read_input(
         tables.truncate(TABLES_MAX);
         Ok::<_, Refusal>(tables)
     };
+
     let tables = read_by(schemas)?;
     if let Some(renamed) = &apply_schema::renamed(&tables, schemas) {
         drop(tables);
@@ -201,6 +203,7 @@ fn plain(bytes: &[u8], hint: Hint<'_>, dialects: &Dialects) -> Result<Vec<Table>
     if let Some(message) = known_form(bytes) {
         return Err(Refusal::with_hint(message, as_other()));
     }
+
     let encoding = dialects.of("").encoding;
     let Some(mut decoded) = text::decode_as(bytes, encoding.as_deref()) else {
         let message = say(
@@ -210,6 +213,7 @@ fn plain(bytes: &[u8], hint: Hint<'_>, dialects: &Dialects) -> Result<Vec<Table>
         return Err(Refusal::with_hint(message, as_other()));
     };
     let mut tables = parse_text(&decoded.text, hint, dialects)?;
+
     // The schema of a list or a sheet can be found only after the file has been parsed.
     let stated = tables.iter().find_map(|table| dialects.of(&table.source).encoding);
     if encoding.is_none()
@@ -220,6 +224,7 @@ fn plain(bytes: &[u8], hint: Hint<'_>, dialects: &Dialects) -> Result<Vec<Table>
         }
         decoded = again;
     }
+
     for table in &mut tables {
         decoded.record_in(table);
     }
@@ -319,6 +324,7 @@ fn marked_up(text: &str, dialects: &Dialects) -> Result<Vec<Table>, Refusal> {
     if begin.contains("urn:schemas-microsoft-com:office:spreadsheet") {
         return workbook::xml::read(text, dialects);
     }
+
     let tags = ["<html", "<!doctype html", "<table", "<body", "<div", "<meta", "<style"];
     if !tags.iter().any(|tag| begin.contains(tag)) {
         let message = say(
@@ -327,6 +333,7 @@ fn marked_up(text: &str, dialects: &Dialects) -> Result<Vec<Table>, Refusal> {
         );
         return Err(Refusal::with_hint(message, as_other()));
     }
+
     workbook::page::read(text, dialects).unwrap_or_else(|| {
         let message = say(
             "Filen är en webbsida, inte en tabell: adressen leder troligen till en sida om filen \

@@ -111,6 +111,7 @@ fn dated_columns<'s>(scan: &'s Scan<'s>) -> Option<Vec<(Dated<'s>, Cells<'s>)>> 
         }
     }
     let mut dated = by_form.into_values().max_by_key(Vec::len)?;
+
     let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
     for (name, cells) in dated.iter().filter(|(_, it)| it.column.kind() == Kind::Number) {
         // Two columns are a series only if the publisher says so.
@@ -118,6 +119,7 @@ fn dated_columns<'s>(scan: &'s Scan<'s>) -> Option<Vec<(Dated<'s>, Cells<'s>)>> 
             1 + usize::from(cells.column.meaning().period.is_some());
     }
     dated.retain(|(name, _)| counts.get(name.subject) >= Some(&3));
+
     let is_stated = dated.iter().any(|(_, cells)| cells.column.meaning().period.is_some());
     let years: BTreeSet<i64> =
         dated.iter().filter_map(|(name, _)| period::year(name.period)).collect();
@@ -219,6 +221,7 @@ fn measure(subject: &str, parts: &[Option<Column>], rows: usize) -> Option<Colum
     if numeric().any(|it| it.heading.unit != heading.unit) {
         return None;
     }
+
     if subject.is_empty() { UNNAMED_MEASURE } else { subject }.clone_into(&mut heading.name);
     heading.meaning = Meaning {
         role: Some(ColumnRole::Measure),
@@ -226,6 +229,7 @@ fn measure(subject: &str, parts: &[Option<Column>], rows: usize) -> Option<Colum
         forbids_sums: heading.meaning.forbids_sums,
         ..Meaning::default()
     };
+
     let cell = |row: usize, part: &Column| {
         let text = part.value(row);
         let plain = part.plain_number(text).map(|it| it.trim_end_matches(['%', ' ']).to_owned());
@@ -244,6 +248,7 @@ fn part(cells: Cells<'_>) -> Option<PeriodPart> {
     if column.meaning().period.is_some() || !(1..=1_500).contains(&column.ranked) {
         return column.meaning().period;
     }
+
     let all = |test: &dyn Fn(&str) -> bool| {
         test(&cells.text(0)) && cells.count(1, |it| !test(it) && likeness(it).is_none()) == 0
     };
@@ -251,6 +256,7 @@ fn part(cells: Cells<'_>) -> Option<PeriodPart> {
     let has = |names: &str, read: fn(&str) -> Option<i64>| {
         (column.kind() == Kind::Text || column.is_called(names)) && all(&|it| read(it).is_some())
     };
+
     if (column.is_called("år ar year årtal kalenderår period jahr vuosi aar")
         || is_blank(column.name()))
         && all(&|it| period::year(it).is_some())

@@ -45,6 +45,7 @@ pub(super) fn plan(definition: &Definition, blank: &Table) -> Vec<(Column, Origi
     };
     let category = ColumnRole::Category;
     let code = ColumnRole::Code;
+
     let mut of_parts = blank.columns.iter().cloned().zip(0..);
     let mut plan =
         vec![source(columns::PUBLISHER, "The dataset's publisher.", category, |it| &it.publisher)];
@@ -57,6 +58,7 @@ pub(super) fn plan(definition: &Definition, blank: &Table) -> Vec<(Column, Origi
         source(columns::FILE, "The name of the file.", code, |it| &it.file),
         source(columns::EDITION, "The hash of the file's edition.", code, |it| &it.edition),
     ]);
+
     for (column, index) in of_parts {
         let is_before_duplicate = column.key == columns::DEVIATIONS;
         plan.push((column, Origin::Added(index)));

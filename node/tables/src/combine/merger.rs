@@ -73,10 +73,12 @@ impl<'a, 'w> Merger<'a, 'w> {
             .zip(indices)
             .map(|((scan, part), index)| Some(scan.column_at(blank, *part.extents.get(*index)?)))
             .collect();
+
         let written = self.write_cells(blank, &cells.ok_or(Damaged::Content)?, is_term, keys);
         if let Some(fault) = scans.into_iter().find_map(Scan::into_fault) {
             return Err(fault);
         }
+
         let (survey, odd_cells) = written?;
         let sum_rows = if is_term { self.sum_rows(indices) } else { Vec::new() };
         let (column, facts) = survey.finish(odd_cells, sum_rows);
@@ -143,6 +145,7 @@ impl<'a, 'w> Merger<'a, 'w> {
         let value_type = survey.value_type();
         let mut amounts = Vec::new();
         let mut codes = Vec::new();
+
         for (part, (cells, ranked)) in self.parts.iter().zip(parts) {
             amounts.clear();
             cells.each(0..ranked, |_, text| {
@@ -153,6 +156,7 @@ impl<'a, 'w> Merger<'a, 'w> {
             if amounts.len() != ranked as usize * usize::from(width) {
                 return Err(Damaged::Content.into());
             }
+
             for block in blocks(part.rows) {
                 cells.codes(block, &mut codes);
                 self.writer.add_amounts(&codes, &amounts, width)?;

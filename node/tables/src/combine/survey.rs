@@ -136,6 +136,7 @@ impl Survey {
             _ => Vec::from_iter(if_long),
         };
         likely_totals.retain(|code| stated.binary_search(code).is_err());
+
         let gaps_are_stored = stores_gaps(&self.column, self.values, self.profile.rows);
         let facts = Facts {
             gaps: if gaps_are_stored { self.unranked_cells } else { None },

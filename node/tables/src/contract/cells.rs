@@ -105,6 +105,7 @@ fn check_fill(
     let has_gaps =
         old.amounts >= 2 * CELLS_MIN && usual >= 1.0 && fill <= 0.75 && fewest_rows >= CELLS_MIN;
     let is_emptied = new.filled == 0 && usual >= share(2 * CELLS_MIN, fewest_rows).clamp(0.1, 0.9);
+
     let name = &new.name;
     let usual = percent(usual);
     let fill = percent(fill);

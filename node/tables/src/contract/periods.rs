@@ -90,6 +90,7 @@ pub(super) fn restart(known: &TableHistory, table: &TableProfile) -> Option<Rest
     let last = known.editions.first().filter(|last| table.rows * 2 < last.rows)?;
     let year = |day: i64| year_month_day(day).0;
     let month = |day: i64| year_month_day(day).1;
+
     if let Some((old, new)) = last.period.as_ref().zip(table.period.as_ref()) {
         let months = |day: i64| 12 * year(day) + month(day);
         if months(old.early) == months(old.late) && months(new.middle) == months(old.middle) + 1 {
@@ -103,6 +104,7 @@ pub(super) fn restart(known: &TableHistory, table: &TableProfile) -> Option<Rest
         let is_next = (is_new_year || has_late_entries) && new.middle >= old.late - LATE_ENTRY_DAYS;
         return is_next.then_some(Restart::Yearly);
     }
+
     // Without dates, as in an empty table, the evidence is the calendar and the growth before.
     let counts: Vec<usize> =
         known.editions.iter().take(RECENT).map(|edition| edition.rows).collect();
@@ -148,6 +150,7 @@ pub(super) fn check_newest(known: &TableHistory, table: &TableProfile) -> Option
     if !(is_behind_series || is_far_back) || is_correction {
         return None;
     }
+
     let name = &new.column;
     let before = day_text(old.last);
     let after = day_text(new.last);

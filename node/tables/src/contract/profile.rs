@@ -270,6 +270,7 @@ impl ColumnProfile {
         let mut hashes = ValueHashes { factor, by_code: Vec::new(), sum: 0 };
         let is_text = matches!(cells.column.kind, Kind::Text | Kind::Code);
         let mut nested = NestedFields::default();
+
         cells.each(0..cells.column.odd_codes().end, |code, text| {
             let value = hash(0, text);
             hashes.sum = hashes.sum.wrapping_add(value);
@@ -390,6 +391,7 @@ fn identify(tables: &[TableFile], findings: &[Finding]) -> Option<BTreeSet<u64>>
             hashes.insert(hash(0, &finding.message.english));
             continue;
         };
+
         let scan = file.scan();
         let cells = scan.named(key).ok()?;
         let seed = hash(0, key);

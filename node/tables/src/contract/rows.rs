@@ -92,6 +92,7 @@ pub(super) fn check(known: &TableHistory, table: &TableProfile, habits: Habits) 
             found.extend(periods::check_newest(known, table).or_else(has_returned));
         }
     }
+
     found.extend(check_repeats(known, table));
     found.extend(check_ending(known, table).or_else(|| check_warnings(known, table)));
     found

@@ -34,6 +34,7 @@ impl Matching {
             let removed = (0..old.rows()).collect();
             return Self { added, removed, ..Self::default() };
         }
+
         let by_key = |key: Key<'_>| {
             let groups = Groups::new(old.rows(), new.rows(), &key);
             groups.are_unique().then(|| Self {
@@ -41,6 +42,7 @@ impl Matching {
                 ..groups.pair(shared)
             })
         };
+
         let mut declared = [new, old].into_iter().filter_map(|table| primary_key(table, shared));
         let differences = |one: &Self| one.changed.len() + one.added.len() + one.removed.len();
         declared
@@ -129,6 +131,7 @@ impl Groups {
             let entry = known.entry(hash, is_same, |(hash, _, _)| *hash);
             entry.or_insert((hash, (side, row), next)).get().2
         };
+
         let old = (0..old_rows).map(|row| group(Side::Old, row)).collect();
         let new = (0..new_rows).map(|row| group(Side::New, row)).collect();
         Self { old, new, count: known.len() }
@@ -152,6 +155,7 @@ impl Groups {
         for (row, (group, next)) in self.old.iter().zip(&mut next).enumerate().rev() {
             *next = first.get_mut(*group).and_then(|first| first.replace(row));
         }
+
         let mut matching = Matching::default();
         for (new, group) in self.new.iter().enumerate() {
             let Some(first) = first.get_mut(*group) else { continue };
@@ -167,6 +171,7 @@ impl Groups {
                 matching.changed.push((old, new));
             }
         }
+
         let is_unpaired = |(row, group): &(usize, &usize)| {
             first.get(**group).copied().flatten().is_some_and(|first| *row >= first)
         };

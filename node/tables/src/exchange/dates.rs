@@ -71,9 +71,11 @@ pub(super) fn is_supported(pattern: &str) -> bool {
         ("%z", "+00:00"),
         ("%Z", "UTC"),
     ];
+
     if pattern.len() > PATTERN_BYTES_MAX {
         return false;
     }
+
     let sample =
         SAMPLE.iter().fold(pattern.to_owned(), |text, (code, value)| text.replace(code, value));
     let expected = date::days(2024, 11, if pattern.contains("%d") { 23 } else { 1 });

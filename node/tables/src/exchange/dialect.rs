@@ -114,6 +114,7 @@ pub(super) fn apply_header_rows(
     let next_after = |row: usize| {
         comments.iter().fold(row + 1, |next, comment| next + usize::from(*comment == next))
     };
+
     let header = match (object.flag("header")?, object.rows("headerRows")?) {
         (Some(false), _) => Vec::new(),
         (_, Some(rows)) => rows,
@@ -122,6 +123,7 @@ pub(super) fn apply_header_rows(
         (None, None) if comments.is_empty() => return Ok(()),
         (_, None) => vec![next_after(0)],
     };
+
     let last = header.last().copied().unwrap_or(0);
     let first_row = next_after(last);
     if comments.iter().any(|row| *row > first_row) {

@@ -48,11 +48,13 @@ fn document<'a>(schema: &TableSchema, columns: impl Iterator<Item = Cow<'a, Colu
 fn examples(cells: Cells<'_>) -> Column {
     const ALL_BELOW: u32 = 64 * 1024;
     const BYTES_MAX: usize = 8 * 1024 * 1024;
+
     let column = cells.column;
     let mut values = Values::default();
     let mut codes = Vec::new();
     let mut shapes = HashSet::with_hasher(foldhash::fast::RandomState::default());
     let mut shape = Vec::new();
+
     let is_described = column.kind.has_ranks() || column.notation.doubt.is_some();
     cells.each(0..if is_described { cells.len() } else { 0 }, |code, text| {
         shape.clear();

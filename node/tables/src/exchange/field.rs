@@ -89,6 +89,7 @@ impl Field<'_> {
                 english,
             ));
         }
+
         for (key, mark, is_decimal) in [("groupChar", group, false), ("decimalChar", decimal, true)]
         {
             let Some(mark) = mark else { continue };

@@ -90,6 +90,7 @@ impl Report {
         let mut values = objects.iter().enumerate();
         let found = values.find_map(|(depth, object)| Some((depth, *object, object.get(key)?)));
         let Some((depth, object, value)) = found else { return Ok(None) };
+
         if depth > 0 {
             self.inherited_bytes += value.to_string().len();
         }
@@ -124,6 +125,7 @@ impl Report {
                 format!("“{key}” is neither applied nor checked, in {place}{english}."),
             ));
         }
+
         if self.omitted > 0 {
             sentences.push(say(
                 format!("Ytterligare delar av schemat som inte används: {}.", self.omitted),

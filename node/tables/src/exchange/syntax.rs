@@ -22,12 +22,14 @@ pub(crate) fn parse(bytes: &[u8]) -> Result<Value, Refusal> {
             sentence!("Schemat är större än {size} MiB.", "the schema is larger than {size} MiB");
         return Err(Refusal::with_hint(message, hint));
     }
+
     let Some(decoded) = text::decode(bytes) else {
         return Err(Refusal::with_hint(
             say("Schemat är inte text.", "the schema is not text"),
             hint,
         ));
     };
+
     let text = decoded.text.trim_start_matches('\u{feff}');
     if is_blank(text) {
         return Err(Refusal::with_hint(say("Schemat är tomt.", "the schema is empty"), hint));

@@ -58,6 +58,7 @@ impl Locator<'_> {
         if is_combined(table) {
             return [EDITION, ROW].iter().filter_map(|key| index_of(table, key)).collect();
         }
+
         let key: Option<Vec<usize>> =
             table.primary_key().iter().map(|name| table.column_index(name)).collect();
         let is_unique = |index: &usize| {
@@ -68,6 +69,7 @@ impl Locator<'_> {
                     && !is_coordinate(cells.column)
             })
         };
+
         key.filter(|key| !key.is_empty())
             .or_else(|| {
                 Some(vec![title.into_iter().chain(0..table.columns.len()).find(is_unique)?])

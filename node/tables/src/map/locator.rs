@@ -158,6 +158,7 @@ impl<'t> Locator<'t> {
         for columns in candidates {
             let locator = Self::new(source, columns)?;
             let Columns::Pair { north, east, naming } = columns else { return Ok(Some(locator)) };
+
             let summary = &locator.located.summary;
             if locator.is_convincing(naming) {
                 // Either of `x` and `y` can be the northing, so neither order is a mistake.
@@ -165,6 +166,7 @@ impl<'t> Locator<'t> {
                 let reversed = Columns::Pair { north: east, east: north, naming };
                 return Ok(Some(if is_reversed { Self::new(source, reversed)? } else { locator }));
             }
+
             let is_better = |other: &Self| summary.placed > other.located.summary.placed;
             if (naming == Naming::Certain || locator.is_grid())
                 && doubtful.as_ref().is_none_or(is_better)
@@ -285,6 +287,7 @@ fn shape(first: &Location, text: &str, crs: Option<Crs>, is_ordered: bool) -> Lo
         Location::Unplaced(Some(Flag::Implausible)) if is_ordered => (false, true),
         _ => return first.clone(),
     };
+
     let crs = Crs::of_geometry(text).or(crs);
     let to_degrees = |(x, y): Position| {
         let (north, east) = if is_turned { (x, y) } else { (y, x) };
@@ -296,6 +299,7 @@ fn shape(first: &Location, text: &str, crs: Option<Crs>, is_ordered: bool) -> Lo
         // Outlines that are cut at the antimeridian end a rounding error beyond it.
         convert(north, if east.abs() < 180.000_001 { east.clamp(-180.0, 180.0) } else { east })
     };
+
     // Lines and polygons are not typed by hand, and may well begin at sea or on a zero meridian.
     let shape = Shape::parse(text, &to_degrees)
         .filter(|shape| !(is_doubted && matches!(shape, Shape::Point(_))));

@@ -121,6 +121,7 @@ impl Shape {
             let parts = parts.map(|part| Self::from_wkt(part, depth + 1));
             return parts.collect::<Option<_>>().map(Self::GeometryCollection);
         }
+
         // The third number of `POINT M` is a measure, not a height.
         let numbers = if head.ends_with('M') && !head.ends_with("ZM") { 2 } else { 3 };
         let json = match kind {
@@ -134,9 +135,12 @@ impl Shape {
     /// Converts the vertices, and repairs the rings.
     fn normalise(&mut self, to_degrees: ToDegrees<'_>) -> Option<()> {
         fn each<T>(parts: &mut [T], visit: impl FnMut(&mut T) -> Option<()>) -> Option<()> {
-            (!parts.is_empty()).then_some(())?;
+            if parts.is_empty() {
+                return None;
+            }
             parts.iter_mut().try_for_each(visit)
         }
+
         let point =
             |vertex: &mut Vertex| to_degrees(vertex.position).map(|it| vertex.position = it);
         let line = |line: &mut Vec<Vertex>| each(line, point).filter(|()| line.len() > 1);
@@ -150,6 +154,7 @@ impl Shape {
                 repair(ring, core::mem::take(&mut is_outer))
             })
         };
+
         match self {
             Self::Point(vertex) => point(vertex),
             Self::MultiPoint(vertices) => each(vertices, point),
@@ -205,6 +210,7 @@ impl Shape {
             Self::MultiPolygon(_) => ("MultiPolygon", "coordinates"),
             Self::GeometryCollection(_) => ("GeometryCollection", "geometries"),
         };
+
         write!(out, r#"{{"type":"{kind}","{member}":"#)?;
         match self {
             Self::Point(vertex) => vertex.write_json(out),

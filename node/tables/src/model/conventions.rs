@@ -66,6 +66,7 @@ impl Table {
         if let Some(last) = breaks.last_mut() {
             *last = self.ends_with_grand_total();
         }
+
         let mut filled = 0;
         for (column, convention) in self.columns.iter_mut().zip(conventions) {
             match convention {
@@ -159,6 +160,7 @@ impl Table {
         } else {
             self.labels_written_once()
         };
+
         let mut found: BTreeMap<WarningCode, Vec<(String, Sentence)>> = BTreeMap::new();
         for (index, column) in self.columns.iter().enumerate() {
             if let Some((code, message)) =
@@ -167,6 +169,7 @@ impl Table {
                 found.entry(code).or_default().push((column.key.clone(), message));
             }
         }
+
         for (code, columns) in found {
             if is_confirmed && code == WarningCode::LabelsFilled {
                 for (_, message) in columns {

@@ -282,12 +282,14 @@ impl Grid {
         if self.drafts.len() <= column && !normalise(text).is_empty() {
             self.drafts.resize_with(column + 1, Draft::new);
         }
+
         let Some(draft) = self.drafts.get_mut(column) else { return Some(EMPTY) };
         let before = draft.values.text.len();
         let number = draft.number(text);
         if number == EMPTY {
             return Some(EMPTY);
         }
+
         let added = (self.rows + 1).saturating_sub(draft.codes.len());
         if !self.left.take(added, draft.values.text.len() - before) {
             self.is_cut = true;

@@ -227,10 +227,12 @@ impl Tally {
         if is_missing(text) {
             return;
         }
+
         let text = trim(text);
         let count = |holds: bool| if holds { rows } else { 0 };
         self.rows += rows;
         self.short_booleans += count(short_boolean(text).is_some());
+
         let bare = number::without_unit(text, unit);
         if let Some(readings) = number::readings(bare) {
             self.add_number(bare, readings, rows);
@@ -240,6 +242,7 @@ impl Tally {
             }
             return;
         }
+
         self.add_date(text, rows);
         self.seasons += count(is_season(text));
         self.booleans += count(boolean(text).is_some());
@@ -271,6 +274,7 @@ impl Tally {
             self.hundreds += usize::from((100.0..1000.0).contains(&size));
             self.ungrouped += count(size >= 1000.0);
         }
+
         self.numbers += rows;
         self.percents += count(text.ends_with('%'));
         self.codes += count(number::is_code(text));
@@ -425,6 +429,7 @@ impl Tally {
         if self.is_typed(clues.origin) {
             return Ok((self.point.decimal + self.point.either > 0).then_some(false));
         }
+
         let usual = clues.origin.usual_decimal_comma();
         let for_comma = self.needing(true);
         let for_point = self.needing(false);
@@ -439,6 +444,7 @@ impl Tally {
             let is_clear = other.either == 0 || separates_thousands;
             return if is_clear { Ok(Some(is_comma)) } else { Err(Doubt::AmbiguousNumber) };
         }
+
         match (self.comma.either > 0, self.point.either > 0) {
             (false, false) => Ok(None),
             (true, true) => Err(Doubt::AmbiguousNumber),

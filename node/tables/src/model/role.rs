@@ -541,11 +541,13 @@ pub(crate) fn likeness(text: &str) -> Option<Likeness> {
     if is_registration_mark(text) {
         return None;
     }
+
     let after_zeros = text.trim_start_matches('0');
     let zeros = text.len() - after_zeros.len();
     let is_open_range = zeros > 0 && after_zeros.starts_with('+');
     let has_zero_code = zeros > 1
         && after_zeros.strip_prefix(' ').is_some_and(|name| name.starts_with(char::is_alphabetic));
+
     let lower = text.to_lowercase();
     let mut words = split_words(&lower);
     let first = words.next().unwrap_or_default();
@@ -556,6 +558,7 @@ pub(crate) fn likeness(text: &str) -> Option<Likeness> {
         || TOTAL_VALUES.contains(&lower.trim_matches(|it: char| !it.is_alphanumeric()))
         || lower.split(' ').next() == Some("s:a")
         || is_listed(words.last().unwrap_or(first), TOTALS);
+
     if is_label {
         Some(Likeness::Label)
     } else if is_listed(first, TOTALS) {

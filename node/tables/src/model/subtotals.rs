@@ -7,6 +7,7 @@ use std::collections::HashSet;
 pub(crate) fn find(rows: impl Iterator<Item = (Option<f64>, bool)>) -> Vec<usize> {
     #[expect(clippy::cast_possible_truncation, reason = "a saturated amount matches no sum")]
     let hundredths = |amount: f64| i128::from((amount * 100.0).round() as i64);
+
     let mut sum = 0;
     let mut candidates = Vec::new();
     for (row, (amount, is_candidate)) in rows.enumerate() {
@@ -17,6 +18,7 @@ pub(crate) fn find(rows: impl Iterator<Item = (Option<f64>, bool)>) -> Vec<usize
             sum += amount;
         }
     }
+
     let borders: HashSet<i128> =
         candidates.iter().map(|(.., before)| *before).chain([0, sum]).collect();
     candidates.retain(|(_, amount, _)| *amount != 0);
@@ -24,6 +26,7 @@ pub(crate) fn find(rows: impl Iterator<Item = (Option<f64>, bool)>) -> Vec<usize
     candidates.retain(|(_, amount, before)| {
         borders.contains(&(before - amount)) || borders.contains(&(before + amount))
     });
+
     // Among many incomplete rows, a few add up by chance.
     if 2 * candidates.len() <= count {
         return Vec::new();

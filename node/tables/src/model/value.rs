@@ -191,6 +191,7 @@ impl Column {
         if self.odd > 0 && self.is_odd(text) {
             return Value::Odd(text);
         }
+
         let span = || date::span(text, self.writing.month_first);
         let amount = || self.amount(text, value_type);
         let value = match value_type {

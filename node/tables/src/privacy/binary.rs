@@ -16,6 +16,7 @@ pub(super) fn search(bytes: &[u8], field: Field<'_>, tally: &mut Tally<'_>) {
             Err(_) => tally.add(&WINDOWS_1252.decode_without_bom_handling(run).0, field, 0),
         }
     }
+
     // Latin letters, and the punctuation from U+2000 on that has the dashes and spaces.
     let is_readable = |unit: &[u8]| matches!(unit, [b' '..=0xff, 0] | [_, 0x20 | 0x22]);
     for offset in [0, 1] {

@@ -94,6 +94,7 @@ fn flag_values(
     let sieve = Sieve::of(field.name);
     let mut flags: Vec<bool> = column.different().map(|text| sieve.passes(text)).collect();
     let mut left = flags.iter().filter(|flag| **flag).count();
+
     // Each value is searched once, in the order of the rows.
     for code in column.codes.iter() {
         if left == 0 {
@@ -104,11 +105,14 @@ fn flag_values(
             left -= 1;
         }
     }
+
     let hits = Some(tally.finish()).filter(|hits| !hits.is_empty())?;
     flags.fill(false);
     for hit in hits {
         reported.push(hit.number);
-        flags.get_mut(hit.position).into_iter().for_each(|flag| *flag = true);
+        if let Some(flag) = flags.get_mut(hit.position) {
+            *flag = true;
+        }
     }
     Some(flags)
 }
@@ -124,6 +128,7 @@ fn persons(
     let is_one = |code: u32| flags.get(code as usize).copied().unwrap_or_default();
     let first = column.codes.iter().position(is_one)? + 1;
     let count = column.codes.iter().filter(|code| is_one(*code)).count();
+
     let key = mask_identity_numbers(column.key());
     let name = excerpt(&key);
     let (swedish, english) = if count == 1 { ("rad", "row") } else { ("rader", "rows") };

@@ -99,6 +99,7 @@ pub(crate) fn candidates(text: &str) -> impl Iterator<Item = Candidate> {
                 at += 2;
                 continue;
             }
+
             let start = at;
             let first = Digits::at(bytes, start);
             at += first.count;

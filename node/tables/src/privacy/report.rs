@@ -102,6 +102,7 @@ impl Gap {
                 "the check was aborted, probably because the file is too large or too complex",
             ),
         };
+
         let Sentence { swedish: filen, english: file } = place.subject();
         finding(
             sentence!(

@@ -77,6 +77,7 @@ fn search_table(
     let columns = database.columns(table)?;
     let is_technical = is_housekeeping(table);
     let is_spatial_index = table.starts_with("rtree_");
+
     let mut has_binary = false;
     database.scan(table, &columns, |values| {
         for (value, column) in values.iter().zip(&columns) {
@@ -221,6 +222,7 @@ impl Remains<'_, '_> {
             total = total.checked_add(length)?;
             types.push((serial_type, length));
         }
+
         let take = |(serial_type, length)| Some((serial_type, record.split_off(..length)?));
         let values: Values<'_> = types.into_iter().map(take).collect::<Option<_>>()?;
         let is_readable = |value: &(usize, &[u8])| scalar::as_text(value.1).is_some();

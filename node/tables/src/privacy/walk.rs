@@ -185,6 +185,7 @@ impl<'a> Walk<'a> {
         } else {
             lines::search(text, &mut tally);
         }
+
         // Line numbers inside an office document would mean nothing to its author.
         self.log.add_numbers(&part.place, tally.finish(), part.package.is_none().then_some(text));
         if is_encoded || (part.package.is_none() && has_base64(text)) {
@@ -232,17 +233,20 @@ impl<'a> Walk<'a> {
             &own
         };
         let [table] = tables else { return self.unknown(input.whole(), part) };
+
         let mut tally = self.tally(part);
         for (index, column) in table.columns().iter().enumerate() {
             let field = Field { name: column.name(), index, is_technical: false };
             column.different().for_each(|value| tally.add(value, field, 0));
         }
+
         // The file ends with the footer, its length in four bytes, and the signature.
         let end = input.length.saturating_sub(8);
         let start = end.saturating_sub(place::<4>(&input.ends(), 8).unwrap_or(end));
         let footer = &input.part(start..end).unwrap_or_default();
         binary::search(footer, Field { is_technical: true, ..Field::default() }, &mut tally);
         self.log.add_numbers(&part.place, tally.finish(), None);
+
         // The reader writes binary values in hexadecimal, which hides any text in them.
         let is_binary = |value: &str| value.len() >= 20 && value.starts_with("0x");
         if table.columns().iter().any(|column| column.different().any(is_binary)) {
@@ -344,6 +348,7 @@ impl<'a> Walk<'a> {
             }
             return self.log.add_numbers(&part.place, tally.finish(), None);
         }
+
         let unpacked = zip.salvage(part.name);
         let is_encrypted = part.name == "META-INF/manifest.xml"
             && unpacked.0.windows(15).any(|word| word == b"encryption-data");
@@ -392,6 +397,7 @@ impl<'a> Walk<'a> {
             Content::Encrypted => self.log.add_gap(&part.place, Gap::Locked),
             Content::Damaged => self.log.add_gap(&part.place, Gap::Damaged),
         });
+
         self.log.add_numbers(&part.place, tally.finish(), None);
         if !is_understood {
             self.log.add_unsupported(&part.place);

@@ -39,6 +39,7 @@ pub(super) fn read(
             say("Skapa eller ladda upp den på nytt.", "create or upload the file again"),
         )
     })?;
+
     if let Some(path) = workbook::xlsx::find_workbook(&zip) {
         return workbook::xlsx::read(&zip, &path, dialects);
     }
@@ -154,6 +155,7 @@ impl Archive<'_> {
         if !READ.contains(&&*extension) {
             return Err(unsupported());
         }
+
         let mut bytes = self.zip.read(name)?;
         if bytes.starts_with(b"\x1f\x8b") {
             bytes = self.room.unpack(&bytes)?;
@@ -161,6 +163,7 @@ impl Archive<'_> {
         if extension == "shp" {
             return Ok(Member::Data(vec![self.shapefile(name, &bytes)?]));
         }
+
         let hint = Hint { name: Some(file_name(name)), media_type: None };
         let tables = file(&bytes, hint, true, self.room, &self.dialects.within(name));
         if extension == "txt" && is_prose(&bytes, tables.as_deref().unwrap_or_default()) {

@@ -85,6 +85,7 @@ impl Cube {
         let has_time = variables.iter().any(is_time);
         let time =
             if has_time { None } else { variables.iter().rposition(Variable::looks_like_time) };
+
         let mut grid = Grid::new(left).with_columns(variables.len() + others.len());
         let mut headings = Vec::new();
         let mut numbers = Vec::new();
@@ -99,6 +100,7 @@ impl Cube {
             let mut seen = BTreeSet::new();
             has_key &= variable.labels.iter().all(|label| !is_blank(label) && seen.insert(label));
         }
+
         headings.extend(others);
         Self { grid, headings, numbers, has_key }
     }

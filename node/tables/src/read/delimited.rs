@@ -443,10 +443,12 @@ impl<'a> Rows<'a> {
             self.at = end;
             return self.text.get(start..end);
         }
+
         let is_searched = self.closing.is_some_and(|(closing, _)| closing > start);
         if self.byte(start) != Some(b'"') || is_searched {
             return None;
         }
+
         loop {
             end = self.specials.next_from(end + 1);
             match self.byte(end)? {
@@ -471,6 +473,7 @@ impl<'a> Rows<'a> {
         let escapes = self.syntax.backslash_escapes;
         let mut has_quote = false;
         let mut has_escape = false;
+
         loop {
             self.at = self.specials.next_from(self.at);
             if self.is_boundary(self.at) {
@@ -484,6 +487,7 @@ impl<'a> Rows<'a> {
                 self.at += usize::from(!matches!(self.byte(self.at), None | Some(b'\n' | b'\r')));
             }
         }
+
         let cell = self.text.get(start..self.at).unwrap_or_default();
         self.has_stray_quote |= has_quote && !cell.starts_with('=');
         if has_escape { unescape(cell, self.syntax.delimiter).0.into() } else { cell.into() }
@@ -542,6 +546,7 @@ impl<'a> Rows<'a> {
         let bytes = self.text.as_bytes();
         let escapes = self.syntax.backslash_escapes;
         let is_special = |byte: &u8| *byte == b'"' || (escapes && *byte == b'\\');
+
         let mut at = start;
         let mut are_doubled = true;
         while let Some(found) = bytes.get(at..).and_then(|rest| rest.iter().position(is_special)) {

@@ -48,10 +48,12 @@ pub(super) fn read(bytes: &[u8]) -> Result<Vec<Table>, Refusal> {
             return Err(Refusal::with_hint(message, as_other()));
         }
     };
+
     let left = GridBudget::of(bytes.len().saturating_mul(GEOJSON_GROWTH));
     let (mut tables, unread) = Metadata::read(&database).map_err(refusal)?.tables(&database, left);
     let Some(first) = tables.first_mut() else { return Err(unread.into_refusal()) };
     unread.record_in(first);
+
     if database::uses_wal(bytes) {
         let message = say(
             "Filen kan ha kopierats medan den var öppen, och kan då sakna de senaste ändringarna. \
@@ -146,6 +148,7 @@ impl Metadata {
             geometry_column: geometry.map(|[_, column, _]| column.as_str()),
             descriptions: descriptions.filter(|(_, text)| !is_blank(text)).collect(),
         };
+
         let mut table = layer.read(database, left)?;
         table.source.clone_from(name);
         table.title = Some(excerpt(if is_blank(identifier) { name } else { identifier }));

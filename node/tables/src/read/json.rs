@@ -125,9 +125,11 @@ fn lists<'a>(values: Vec<&'a RawValue>, root: &Members<'a>) -> Vec<List<'a>> {
             ..List::default()
         }];
     }
+
     let mut lists = Vec::new();
     search(root, &[], &mut lists);
     keep_longest(&mut lists);
+
     // Keys can be repeated, or contain the slash that joins them.
     let mut taken = BTreeSet::new();
     for (index, list) in lists.iter_mut().enumerate() {
@@ -325,11 +327,13 @@ impl List<'_> {
                 others += usize::from(item.get() != "null");
                 continue;
             };
+
             let has_parts = row.find("properties").or(row.find(geometry::COLUMN)).is_some();
             if has_parts && row.text("type") == "Feature" {
                 row = feature(&row);
                 has_features = true;
             }
+
             let cells = row.0.iter().map(|(name, value)| {
                 let column = columns.get(&**name).copied().unwrap_or_else(|| {
                     columns.insert(name.to_string(), self.names.len());

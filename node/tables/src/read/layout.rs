@@ -186,6 +186,7 @@ fn title_and_notes(
         !has_facts && !header::is_form_row(&first)
     };
     let title = name.or_else(|| is_title().then(|| titles.next().map(|row| line(grid, row)))?);
+
     let text = |row: usize| comments.get(row).cloned().unwrap_or_else(|| line(grid, row));
     let above = (0..comments.len().min(layout.top())).chain(titles).chain(layout.skipped());
     let above = above.filter(|row| comments.get(*row).is_none_or(|comment| !comment.is_empty()));

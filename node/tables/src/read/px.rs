@@ -36,16 +36,19 @@ pub(crate) fn read(text: &str) -> Result<Table, Refusal> {
     if !(1..COLUMNS_MAX).contains(&names.len()) || !are_distinct {
         return Err(incomplete());
     }
+
     let variables: Vec<Variable> = names.iter().map(|name| variable(&keywords, name)).collect();
     if variables.iter().any(|variable| variable.labels.is_empty()) {
         return Err(incomplete());
     }
+
     let left = cube::allowance(text.len(), variables.len());
     let mut cube = Cube::new(&variables, vec![measure(&keywords, &variables)], left);
     let fits = fill(&mut cube, &keywords, &variables, data);
     let mut table = cube.into_table();
     let title = keywords.first("TITLE", "").or_else(|| keywords.first("DESCRIPTION", ""));
     table.title = title.map(str::to_owned);
+
     if !fits {
         let message = say(
             "Filen har inte ett tal för varje kombination av värden: den är skadad eller avkortad.",
@@ -54,6 +57,7 @@ pub(crate) fn read(text: &str) -> Result<Table, Refusal> {
         );
         table.warn(Warning::from_code(WarningCode::CellCount, message));
     }
+
     let source = keywords.values("SOURCE", "").join(" ").replace('#', ", ");
     footnotes(&keywords, &variables).record_in(&mut table, &source);
     Ok(table)
@@ -106,6 +110,7 @@ fn measure(keywords: &Keywords<'_>, variables: &[Variable]) -> Heading {
         entry.keyword == "AGGREGALLOWED"
             && entry.values.iter().any(|value| value.eq_ignore_ascii_case("NO"))
     });
+
     Heading {
         name: keywords.first("CONTENTS", "").unwrap_or_default().to_owned(),
         unit: unit.filter(|unit| !unit.is_empty()),
@@ -125,6 +130,7 @@ fn fill(cube: &mut Cube, keywords: &Keywords<'_>, variables: &[Variable], data: 
     let keys: Vec<BTreeMap<&str, usize>> =
         variables.iter().map_while(|variable| keys(keywords, &variable.heading.name)).collect();
     let others = variables.get(keys.len()..).unwrap_or_default();
+
     let mut positions = vec![0; variables.len()];
     let mut tokens = syntax::tokens(data).peekable();
     let mut fits = true;
@@ -136,6 +142,7 @@ fn fill(cube: &mut Cube, keywords: &Keywords<'_>, variables: &[Variable], data: 
             *position = found.copied().unwrap_or_default();
         }
         fits &= is_known;
+
         for index in 0..cube::size(others) {
             let Some(number) = tokens.next() else { return false };
             cube::locate(index, others, positions.get_mut(keys.len()..).unwrap_or_default());
@@ -182,6 +189,7 @@ fn footnotes(keywords: &Keywords<'_>, variables: &[Variable]) -> Footnotes {
             }
             _ => continue,
         };
+
         let text = paragraphs(entry);
         // A table fetched from PxWeb records its selection in the first line of these notes.
         let is_extent = entry.keyword == "NOTEX" && Extent::read(&text).is_some();

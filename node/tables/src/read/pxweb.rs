@@ -154,6 +154,7 @@ impl Plan {
             let selection: Vec<_> = self.chosen.iter().map(selection).collect();
             return json!({ "selection": selection }).to_string();
         }
+
         query_1(self.chosen.iter().map(|one| {
             let selection = if !one.extent.is_part() {
                 json!({ "filter": "all", "values": ["*"] })
@@ -176,8 +177,10 @@ impl Plan {
         let names: Vec<_> = wanted.iter().map(|(_, name)| *name).collect();
         let response = Response::parse(answer, &names, address)?;
         let is_swedish = response.head.contains("LANGUAGE=\"sv\"");
+
         let mut head = without(&response.head, "CREATION-DATE=");
         head = without(&head, "CODEPAGE=").replacen(';', ";\nCODEPAGE=\"utf-8\";", 1);
+
         let mut is_part = false;
         for (one, returned) in self.chosen.iter().zip(response.variables(&wanted)) {
             let extent = one.extent_in(returned.as_ref());
@@ -185,6 +188,7 @@ impl Plan {
             head = noted(&head, &format!("NOTEX(\"{name}\")=\""), &extent.describe(is_swedish));
             is_part |= extent.is_part();
         }
+
         if is_part {
             let (part, whole) = if is_swedish {
                 ("Det här är en del av tabellen.", "Hela finns på")

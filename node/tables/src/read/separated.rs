@@ -52,6 +52,7 @@ pub(super) fn read_pieces(input: &Input<'_>, dialect: &Dialect) -> Option<Table>
     if parts.delimiter.is_none() || parts.preamble.len() >= parts.body.len() / 2 {
         return None;
     }
+
     let mut reader = Reader::new(&parts, dialect.clone(), input.length);
     let mut start = parts.preamble.len();
     // A legacy encoding grows when it is decoded.
@@ -65,6 +66,7 @@ pub(super) fn read_pieces(input: &Input<'_>, dialect: &Dialect) -> Option<Table>
         {
             return None;
         }
+
         let used = core::mem::take(&mut start) + reader.add_rows(body, pieces.is_last());
         if pieces.is_last() {
             let mut table = reader.finish().ok()?;
@@ -270,6 +272,7 @@ fn choose_escapes(
     if !delimited::has_escaped_quote(body) && (stated != Some(true) || !body.contains('"')) {
         return stated.unwrap_or(false);
     }
+
     let [plain, escaped] = [false, true].map(|backslash_escapes| {
         delimited::count_faults(body, Syntax { backslash_escapes, ..syntax })
     });
@@ -279,6 +282,7 @@ fn choose_escapes(
         Some(_) => chosen.0 > 0 && other.0 == 0,
         None => chosen.0 > 0 || chosen == other,
     };
+
     if is_doubtful {
         let message = say(
             "Det är oklart om citattecken inne i värden skrivs \\\" eller \"\". Värden med \

@@ -188,6 +188,7 @@ fn group_rings<P: Vertex>(rings: &[PolygonRing<P>]) -> Vec<Vec<&[P]>> {
             PolygonRing::Inner(points) => holes.push((polygons.len().saturating_sub(1), points)),
         }
     }
+
     let outers: Vec<&[P]> = polygons.iter().flatten().copied().collect();
     let searches = if outers.len() > 1 { HOLE_SEARCHES_MAX } else { 0 };
     for (number, (preceding, hole)) in holes.into_iter().enumerate() {

@@ -320,6 +320,7 @@ impl<'a> ZipEntry<'a> {
         let method = number::<2>(header, 10)?;
         let mut length = place::<4>(header, 20)?;
         let mut at = place::<4>(header, 42)?;
+
         // Values that exceed 32 bits are in the ZIP64 extra field, in this order.
         let is_long = |number: usize| number == 0xffff_ffff;
         if is_long(length) || is_long(at) {
@@ -333,11 +334,13 @@ impl<'a> ZipEntry<'a> {
                 at = place::<8>(field, from)?;
             }
         }
+
         let local = bytes.get(at..)?;
         let begin = 30 + place::<2>(local, 26)? + place::<2>(local, 28)?;
         let packed = local.get(begin..begin.checked_add(length)?)?;
         let is_known = !is_encrypted && (method == 0 || method == 8);
         let checksum = u32::try_from(number::<4>(header, 16)?).ok()?;
+
         // Deflate cannot expand more than this, so a false length reserves little.
         let stated = number::<4>(header, 24)?.min((length as u64).saturating_mul(1_032));
         let stated = long_size(header, name, extra).map_or(stated, |long| long.min(stated));

@@ -86,6 +86,7 @@ impl Observation {
         if self.effect.rows.is_none() || self.changed_rows > 0 {
             return None;
         }
+
         let end = if self.untested_rows > 0 {
             say(
                 "träffar ingen rad. Kontrollera stavningen. Om den gäller rader som redan är maskerade, \
@@ -108,6 +109,7 @@ impl Observation {
                  companies, so all names are shown.",
             )
         };
+
         let message = about(rule, end);
         Some(IdleRule { rule: rule.clone(), message, has_nothing_to_hide: self.has_organisations })
     }

@@ -124,6 +124,7 @@ pub(super) fn for_table(
         );
         notices.push(Warning::from_code(WarningCode::RowsRedacted, message));
     }
+
     for (code, swedish, english) in ABOUT_ORIGINAL {
         if table.original.status == Status::Confirmed && GUESSES.contains(&code) {
             continue;

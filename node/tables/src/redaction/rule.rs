@@ -182,6 +182,7 @@ impl Rule {
                 sentence!("Maskera {columns} på {swedish}", "Mask {columns} in {english}")
             }
         };
+
         if self.sheet.is_none() {
             return text;
         }
@@ -193,6 +194,7 @@ impl Rule {
         if self.filter.is_empty() {
             return say("rader med personnummer", "rows with an identity number");
         }
+
         let mut swedish = Vec::new();
         let mut english = Vec::new();
         for Filter { column, comparison, value } in self.conditions() {
@@ -206,6 +208,7 @@ impl Rule {
                 english.push(format!("{column} {english_verb} “{value}”"));
             }
         }
+
         say(
             format!("rader där {}", swedish.join(" och ")),
             format!("rows where {}", english.join(" and ")),

@@ -136,6 +136,7 @@ pub(super) fn for_redacted(
         // A confirmed schema is passed on as it is, so that the reader finds any misfit.
         let confirmed = stated.filter(|schema| schema.status == Status::Confirmed);
         let mut schema = confirmed.cloned().unwrap_or_else(|| table.original.schema());
+
         let earlier =
             if task.applied.is_empty() { None } else { stated.map(|schema| &*schema.warnings) };
         schema.warnings =

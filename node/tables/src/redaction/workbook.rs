@@ -40,6 +40,7 @@ pub(super) fn write(
         zip.start_file(path, options)?;
         write!(zip, "{XML}{content}")?;
     }
+
     let mut written = Vec::new();
     for (number, (table, source)) in (1..).zip(tables.iter().zip(names)) {
         zip.start_file(format!("xl/worksheets/sheet{number}.xml"), options)?;
@@ -48,6 +49,7 @@ pub(super) fn write(
         sheet.flush()?;
         written.push(TableSchema { source, dialect, ..TableSchema::default() });
     }
+
     out.write_all(zip.finish()?.get_ref())?;
     Ok(written)
 }

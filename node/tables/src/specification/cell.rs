@@ -296,6 +296,7 @@ impl<'a, 'd> Checker<'a, 'd> {
         if self.style.is_coordinate {
             return notation::coordinate(text, self.style.decimal_comma);
         }
+
         let own = self.style.unit.as_deref().or(self.term.unit.as_deref());
         let signed =
             |text| if self.style.is_money { with_leading_minus(text) } else { text.into() };
@@ -303,6 +304,7 @@ impl<'a, 'd> Checker<'a, 'd> {
         let (bare, unit) = units::split_cell(&text, own);
         let bare = &*signed(bare);
         let plain = notation::number(bare, self.style.decimal_comma, self.term.decimal_comma)?;
+
         // Without a stated unit, 50 % could be 50 or 0.5, and 5 EUR could stand among kronor.
         let is_accepted = |unit| self.expected.accepts(unit) && !self.expected.is_unchecked(unit);
         if !unit.map_or(self.is_unit_accepted, is_accepted) {
@@ -328,6 +330,7 @@ impl<'a, 'd> Checker<'a, 'd> {
                 return Err(Fault::OutOfRange);
             }
         }
+
         let limits = &self.term.constraints;
         if limits.min_length.is_some_and(|least| value.chars().count() < least as usize)
             || limits.max_length.is_some_and(|most| value.chars().count() > most as usize)

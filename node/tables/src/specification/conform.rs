@@ -196,6 +196,7 @@ impl Definition {
         if key.is_empty() || key.iter().any(|column| column.ranked as usize == rows) {
             return None;
         }
+
         let has_key = |row: &usize| key.iter().all(|column| !is_missing(column.value(*row)));
         let mut groups: Vec<(usize, usize)> = (0..rows).filter(has_key).map(|it| (it, 0)).collect();
         for column in &key {
@@ -205,10 +206,12 @@ impl Definition {
                 *group = *ids.entry((*group, column.code(*row))).or_insert(next);
             }
         }
+
         let mut seen = HashSet::new();
         let mut repeated = groups.iter().filter(|(_, group)| !seen.insert(*group));
         let (row, _) = repeated.next()?;
         let count = repeated.count() + 1;
+
         let names = excerpt(&self.key.join(", "));
         let example = excerpt(&key.iter().map(|it| it.value(*row)).collect::<Vec<_>>().join(", "));
         let message = sentence!(
@@ -307,6 +310,7 @@ impl<'d> Work<'d, '_> {
         if source.is_measure() {
             let is_money = match units::Expected::of(term).unit() {
                 Some(unit) => unit.ends_with("kr"),
+
                 None => ["belopp", "kostnad", "amount"]
                     .iter()
                     .any(|it| term.name.to_lowercase().contains(it)),

@@ -19,6 +19,7 @@ pub(super) fn doubts<'s>(
     let notes = table.remarks().map(|note| note.english.as_str());
     let texts = notes.chain(table.title()).chain([table.source.as_str()]);
     let mut units = texts.flat_map(mentioned_units).collect::<Vec<_>>();
+
     let mut warnings = Vec::new();
     for cells in left_out {
         if cells.len() <= UNITS_MAX {
@@ -32,6 +33,7 @@ pub(super) fn doubts<'s>(
 )));
         }
     }
+
     if let Some((assumed, other)) = assumed.zip(units.into_iter().find(|it| Some(*it) != assumed)) {
         warnings.push(Warning::from_code(WarningCode::UnitDoubtful, sentence!(
 "Beloppen räknas som {assumed}, men filen nämner {other}. Ange kolumnens enhet.",

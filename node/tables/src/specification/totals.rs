@@ -118,6 +118,7 @@ fn add_labelled(
     if labels.is_empty() && stated.is_empty() {
         return;
     }
+
     let mut codes = Vec::new();
     cells.codes(0..rows, &mut codes);
     for (row, code) in codes.iter().enumerate() {

@@ -91,6 +91,7 @@ pub fn mentioned_units(text: &str) -> BTreeSet<&'static str> {
     const WORDS_MAX: usize = 2_000;
     let words = text.split(|it: char| !it.is_alphanumeric()).filter(|it| !it.is_empty());
     let words: Vec<String> = words.take(WORDS_MAX).map(str::to_lowercase).collect();
+
     let mut found = BTreeSet::new();
     let mut before = "";
     let mut rest = words.as_slice();
@@ -100,6 +101,7 @@ pub fn mentioned_units(text: &str) -> BTreeSet<&'static str> {
         let unit = (1..=3).rev().find_map(phrase);
         let unit =
             unit.or_else(|| (is_stated && known(word) == Some("tusental")).then_some((1, "tkr")));
+
         let is_number =
             |word: &str| word.parse::<u64>().is_ok_and(|it| !(1990..2100).contains(&it));
         if !is_number(before) && (is_stated || !is_number(word)) {

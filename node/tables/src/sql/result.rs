@@ -53,6 +53,7 @@ impl ResultBuilder {
                 ],
             ));
         }
+
         if let Some((.., draft)) = self.columns.get_mut(column) {
             let code = draft.number(text);
             draft.codes.push(code);

@@ -176,6 +176,7 @@ fn computed(table: &TableFile, aggregate: &Aggregate) -> String {
         Some(field) if !aggregate.column.is_empty() => field,
         _ => return "count(*)".to_owned(),
     };
+
     let column = identifier(field.key());
     let key = ordered(&column, field);
     match aggregate.function {

@@ -270,6 +270,7 @@ fn sum_row(codes: &Codes, amounts: &[Amount]) -> Option<u32> {
     const SUM_MIN: u128 = 20;
     /// A spreadsheet adds floats, so its sum may be off by one part in this many.
     const ACCURACY: u128 = 1_000_000_000_000;
+
     let has_number = |code: u32| (code as usize) < amounts.len();
     let is_sum = |row: &usize| {
         // Nearly every column is settled here, without a pass over its rows.
@@ -287,6 +288,7 @@ fn sum_row(codes: &Codes, amounts: &[Amount]) -> Option<u32> {
             count > PARTS_MIN && size >= SUM_MIN && error <= size / ACCURACY
         })
     };
+
     let ends = [codes.iter().rposition(has_number)?, codes.iter().position(has_number)?];
     ends.into_iter().find(is_sum)?.try_into().ok()
 }

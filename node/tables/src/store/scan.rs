@@ -203,6 +203,7 @@ impl<'t> Scan<'t> {
                 end = end.max(range.end);
                 count += 1;
             }
+
             let bytes = self.read(base + start..base + end, &mut buffer);
             let within = |at: u64| usize::try_from(at.checked_sub(start)?).ok();
             let (now, later) = ranges.split_at(count);
@@ -283,6 +284,7 @@ impl<'s> Cells<'s> {
         let Some(extent) = self.extent else {
             return codes.for_each(|code| visit(code, self.column.values.text(code)));
         };
+
         let mut buffer = Vec::new();
         let mut spans = Vec::new();
         let mut code = codes.start;
@@ -449,6 +451,7 @@ impl<'s> Cells<'s> {
             self.column.codes.copy_to(rows.clone(), codes);
             return codes.resize(rows.len(), self.column.rest);
         };
+
         let end = rows.end.min(extent.coded_rows as usize);
         let width = extent.code_width();
         let at = |row: usize| extent.codes_at() + row as u64 * u64::from(width);
@@ -463,6 +466,7 @@ impl<'s> Cells<'s> {
                 _ => codes.extend(bytes.as_chunks().0.iter().copied().map(u32::from_le_bytes)),
             }
         }
+
         if codes.iter().fold(0, |any, code| any | u32::from(*code >= extent.values)) > 0 {
             self.scan.fail(Damaged::Content);
             codes.clear();
@@ -481,6 +485,7 @@ impl<'s> Cells<'s> {
         let Some(extent) = self.extent else {
             return rows.iter().map(|row| self.column.code(*row as usize)).collect();
         };
+
         if let Some(all) = dense(rows) {
             let mut codes = Vec::new();
             self.codes(all.start as usize..all.end as usize, &mut codes);
@@ -492,6 +497,7 @@ impl<'s> Cells<'s> {
                 .map(|row| codes.get((row - all.start) as usize).copied().unwrap_or(extent.rest))
                 .collect();
         }
+
         let width = u64::from(extent.code_width());
         let coded = rows.iter().take_while(|row| **row < extent.coded_rows);
         let ranges: Vec<_> =

@@ -89,6 +89,7 @@ fn iso(text: &str) -> Option<Span> {
     else {
         return None;
     };
+
     let day = days(digits(&date[..4])?, digits(&date[5..7])?, digits(&date[8..])?)?;
     let day = Span::of_days(day, 1);
     match time {
@@ -201,6 +202,7 @@ fn period(text: &str) -> Option<Span> {
         Some(rest) => (true, rest),
         None => (false, rest),
     };
+
     match rest.chars().next()? {
         'M' | 'm' => Span::of_months(year, number(rest.get(1..)?, 2..=2)?, 1),
         'K' | 'k' | 'Q' | 'q' => {

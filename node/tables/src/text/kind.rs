@@ -84,12 +84,14 @@ pub(crate) fn is_geometry(text: &str) -> bool {
         "MULTIPOLYGON",
         "GEOMETRYCOLLECTION",
     ];
+
     let text = text.trim_start();
     if text.starts_with('{') {
         let beginning = beginning(text, 200);
         return text.contains("\"coordinates\"") && beginning.contains("\"type\"")
             || text.contains("\"geometries\"");
     }
+
     if !text.starts_with(['P', 'p', 'L', 'l', 'M', 'm', 'G', 'g', 'S']) {
         return false;
     }

@@ -263,6 +263,7 @@ pub fn check_text_size(
     let bytes_max = EXPORT_BYTES_MIN
         .max(file_bytes.saturating_mul(EXPORT_BYTES_PER_FILE_BYTE))
         .max(cells.saturating_mul(EXPORT_BYTES_PER_CELL));
+
     let mut bytes = rows.saturating_mul(name_bytes as u64);
     if let Some(table) = table {
         // For nearly every table this settles it, without reading the rows.
@@ -271,6 +272,7 @@ pub fn check_text_size(
             return Ok(());
         }
     }
+
     while bytes <= bytes_max {
         let Some(batch) = cursor.next_batch()? else { return Ok(()) };
         bytes = bytes.saturating_add(text_bytes(&batch));

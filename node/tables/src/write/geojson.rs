@@ -100,6 +100,7 @@ impl GeoJsonWriter {
             out.extend_from_slice(b"\n]}\n");
             return Ok(false);
         };
+
         while let Some(rest @ [_, ..]) = batch.places().get(row..) {
             if self.locations.is_empty() {
                 self.locations = self.locator.locate(rest)?.0.into();
@@ -128,6 +129,7 @@ impl GeoJsonWriter {
             Some(shape) => shape.write_json(out)?,
             None => out.extend_from_slice(b"null"),
         }
+
         out.extend_from_slice(b",\"properties\":{");
         let start = out.len();
         for (property, cell) in self.properties.iter().zip(cells) {

@@ -186,6 +186,7 @@ impl TypedColumn {
                 .with_precision(precision)
                 .with_scale(scale.into())
         };
+
         match self.value_type {
             ValueType::Text => of(Physical::BYTE_ARRAY, Some(LogicalType::String)),
             ValueType::Integer => of(Physical::INT64, None),
@@ -286,6 +287,7 @@ impl Cells<'_> {
         let out = writer.typed::<T>();
         let mut values = Vec::new();
         let mut levels = Vec::new();
+
         for table in self.batches.iter().map(Batch::table) {
             let column = table.columns().get(self.leaf.index).ok_or_else(no_column)?;
             let distinct = column.different().map(|cell| self.convert(cell, &to));

@@ -83,6 +83,7 @@ pub fn typed_columns(fields: &[Field]) -> Vec<TypedColumn> {
         }
         name
     };
+
     // The table's own columns choose their names first.
     let names: Vec<String> = fields.iter().map(|field| unique(field.key().to_owned())).collect();
     let mut columns = Vec::new();

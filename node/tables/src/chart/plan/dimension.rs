@@ -39,6 +39,7 @@ impl<'t> Dimension<'t> {
         if !groups && !restricts_sums(column) {
             return None;
         }
+
         Some(Self {
             cells,
             column,
@@ -108,6 +109,7 @@ impl<'t> Dimension<'t> {
         if let Some(total) = self.main_total(rows, measure) {
             return Some(total);
         }
+
         let mut rows = rows.clone();
         if let Some(numbers) = measure.cells {
             numbers.keep_where(&mut rows, |code| code < numbers.column.ranked);
@@ -119,6 +121,7 @@ impl<'t> Dimension<'t> {
         {
             return counts.codes().filter(|code| *code < self.column.ranked).max();
         }
+
         let mut chosen = None;
         cells.each_code(&rows, |code| {
             let is_first_of_most = chosen.is_none() && counts.of(code) == counts.most;

@@ -20,6 +20,7 @@ pub(crate) fn measures<'t>(scan: &'t Scan<'t>, columns: usize) -> Vec<Cells<'t>>
             && !may_be_label(*cells)
     };
     let mut measures: Vec<_> = scan.columns().take(columns).filter(is_measure).collect();
+
     let most = measures.iter().map(|cells| cells.column.ranked).max().unwrap_or_default();
     measures.sort_by_key(|cells| {
         let column = cells.column;

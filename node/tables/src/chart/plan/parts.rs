@@ -92,6 +92,7 @@ fn ends_of_parts(
             }
         }
     })?;
+
     let lines = parts.into_classes().into_iter().next()?;
     let points =
         lines.into_iter().zip(ends).map(|(line, (first, last))| ((line, first), (line, last)));

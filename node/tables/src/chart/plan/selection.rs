@@ -458,6 +458,7 @@ impl<'t, 'p> Selection<'t, 'p> {
             if is_fixed || !(dimension.is_contents || is_only_line || is_period) {
                 continue;
             }
+
             let counts = Counts::new(dimension.cells, &self.rows);
             if let Some(code) = counts.codes().next()
                 && counts.most == self.rows.count()

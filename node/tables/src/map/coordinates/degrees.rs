@@ -169,6 +169,7 @@ impl Survey {
             let judged = pairs.iter().zip(&verdicts);
             judged.filter(move |(_, verdict)| **verdict == wanted).map(|(pair, _)| *pair)
         };
+
         let [right, swapped, offshore] =
             [Verdict::Right, Verdict::Swapped, Verdict::Offshore].map(|kind| with(kind).count());
         let is_wet = |pair: &&Position| !is_land(**pair) && !is_around_sweden(**pair);
@@ -176,6 +177,7 @@ impl Survey {
         let explains = |repair: &fn(Position) -> Position| {
             pairs.iter().filter(|pair| is_land(repair(**pair))).count() * 10 >= pairs.len() * 8
         };
+
         let (habit, bulk) = if swapped > right && swapped >= offshore {
             (Habit::Swapped, Bulk::of(with(Verdict::Swapped).map(turn)))
         } else if is_at_sea && let Some(repair) = REPAIRS.into_iter().find(explains) {
@@ -208,6 +210,7 @@ impl Survey {
                 return IMPLAUSIBLE;
             }
         }
+
         if is_placeholder(written) {
             self.place_placeholder(written)
         } else if self.has(written) {
@@ -255,6 +258,7 @@ impl Survey {
         if self.has(turned) && (local.is_some() || is_swapped_file || verdict != Verdict::Right) {
             return Outcome::Turned(turned);
         }
+
         let is_stray = |position: Position| {
             let is_far = self.bulk.is_some_and(|bulk| bulk.is_far_from(position));
             (is_far && !is_in_sweden(position))

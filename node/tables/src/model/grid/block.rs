@@ -188,6 +188,7 @@ impl Grid {
                 self.drafts.resize_with(column + 1, Draft::new);
             }
             let Some(draft) = self.drafts.get_mut(column) else { continue };
+
             let before = (draft.codes.len(), draft.values.text.len());
             draft.number_all(|| block.column(column), &mut numbers);
             let Some(last) = numbers.iter().rposition(|number| *number != EMPTY) else { continue };
@@ -196,6 +197,7 @@ impl Grid {
             let cells = draft.codes.len().saturating_sub(before.0);
             self.left.take(cells, draft.values.text.len() - before.1);
         }
+
         self.close_gap(self.rows_seen.saturating_add(1));
         self.width = self.width.max(block.width);
         self.rows += block.rows;

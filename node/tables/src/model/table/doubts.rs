@@ -129,6 +129,7 @@ impl Column {
         const DAYS: core::ops::Range<f64> = 10_959.0..73_051.0;
         /// The day number of 1970-01-01.
         const EPOCH: i64 = 25_569;
+
         if self.kind != Kind::Number {
             return None;
         }
@@ -136,6 +137,7 @@ impl Column {
         if !(DAYS.contains(&least) && DAYS.contains(&greatest) && self.is_named_date()) {
             return None;
         }
+
         #[expect(clippy::cast_possible_truncation, reason = "it is within DAYS")]
         let (year, month, day) = date::year_month_day(least as i64 - EPOCH);
         let name = excerpt(&self.key);

@@ -79,6 +79,7 @@ impl Api {
         let has = |name| parameter(&url, name).is_some();
         let is =
             |name, value| parameter(&url, name).is_some_and(|it| it.eq_ignore_ascii_case(value));
+
         Some(match path.as_slice() {
             [.., "rowstore", "dataset", _]
             | [.., "rowstore", "dataset", _, "json" | "html" | "info"] => Self::RowStore,

@@ -30,6 +30,7 @@ impl Capabilities {
         let Some(document) = response.xml("WFS_Capabilities", "the server's capabilities")? else {
             return Ok(Self::default());
         };
+
         let root = document.root();
         let limits = find_all(root, "Constraint").filter(|constraint| {
             matches!(constraint.attribute("name"), Some("CountDefault" | "DefaultMaxFeatures"))

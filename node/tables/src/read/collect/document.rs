@@ -72,6 +72,7 @@ impl ServerDocument {
             let between_tags = text.split('<').filter_map(|part| Some(part.split_once('>')?.1));
             text = between_tags.collect::<Vec<_>>().join(" ");
         }
+
         let pairs = self.url.query().unwrap_or_default().split('&');
         let encoded = pairs.filter_map(|pair| Some(pair.split_once('=')?.1.into()));
         for value in self.url.query_pairs().map(|(_, value)| value).chain(encoded) {
@@ -79,6 +80,7 @@ impl ServerDocument {
                 text = text.replace(&*value, "…");
             }
         }
+
         let words = text.split(|letter: char| letter.is_whitespace() || letter.is_control());
         let quote = words.filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" ");
         Failure::new(if quote.is_empty() {

@@ -143,6 +143,7 @@ impl Reader {
                 None if property.has_children() => json!(text(property)).to_string(),
                 None => json!(attribute(property, "href")).to_string(),
             };
+
             let count = feature.counts.entry(key.clone()).or_default();
             *count += 1;
             let key = if *count > 1 { format!("{key} ({count})") } else { key };
@@ -196,6 +197,7 @@ impl Reader {
             let numbers = text.split_whitespace().flat_map(|tuple| tuple.split(','));
             let numbers: Vec<f64> =
                 numbers.map(|number| number.parse().ok()).collect::<Option<_>>()?;
+
             let stated = list.ancestors().find_map(|it| it.attribute("srsDimension")?.parse().ok());
             let dimension = match name(list) {
                 "pos" => numbers.len(),
@@ -204,6 +206,7 @@ impl Reader {
                 }
                 _ => stated.unwrap_or(2),
             };
+
             for tuple in numbers.chunks(dimension.max(2)) {
                 let first = *tuple.first()?;
                 let second = *tuple.get(1)?;

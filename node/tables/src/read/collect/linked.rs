@@ -129,6 +129,7 @@ fn delimited_rows(body: &[u8], first: &mut Option<PageForm>) -> Option<Vec<Strin
         read_with(body, Hint::default(), &[TableSchema { dialect, ..TableSchema::default() }])
             .ok()?;
     let table = tables.first().filter(|table| table.is_whole())?;
+
     let form = PageForm::Delimited {
         header: table.columns().iter().map(|column| column.key().to_owned()).collect(),
         ends_with_newline: body.ends_with(b"\n"),
@@ -138,6 +139,7 @@ fn delimited_rows(body: &[u8], first: &mut Option<PageForm>) -> Option<Vec<Strin
     if is_damaged || *first.get_or_insert_with(|| form.clone()) != form {
         return None;
     }
+
     let rows = (0..table.rows()).map(|row| {
         let cells = table
             .columns()

@@ -242,6 +242,7 @@ impl<'a, 'w> Pager<'a, 'w> {
             self.start = query.url;
             is_paged = query.is_paged;
         }
+
         self.offset_parameter.take_if(|_| !is_paged);
         Ok(())
     }
@@ -261,6 +262,7 @@ impl<'a, 'w> Pager<'a, 'w> {
             Api::ArcGis => arcgis::summary_url(&self.start, "returnCountOnly"),
             Api::DataStore | Api::Features | Api::OData | Api::Linked => return Ok(None),
         };
+
         // The pages of ArcGIS have no total of their own.
         let response = match self.api {
             Api::ArcGis => decode(self.request(&url)?.body, None)?,

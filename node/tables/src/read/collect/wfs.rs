@@ -34,6 +34,7 @@ pub(super) fn negotiate(
         None if written.is_some() => vec!["2.0.0"],
         _ => vec!["2.0.0", old.unwrap_or("1.1.0")],
     };
+
     for version in versions {
         let mut query = request(url, version);
         let mut is_paged = can_page(&query, &mut get)?;
@@ -49,6 +50,7 @@ pub(super) fn negotiate(
             return Ok(Query { url: limited(&query, page_rows), is_paged });
         }
     }
+
     Ok(Query { url: request(url, old.unwrap_or("2.0.0")), is_paged: false })
 }
 

@@ -289,6 +289,7 @@ impl Collected {
                 return Ok(());
             }
         };
+
         out.write_all(start.as_bytes())?;
         io::copy(spool, out)?;
         out.write_all(end.as_bytes())

@@ -130,6 +130,7 @@ impl Database {
         let terms = columns.iter().map(term).collect::<Vec<_>>().join(",");
         let query = format!("SELECT {terms} FROM {} NOT INDEXED", quote(table));
         self.spend(query.len())?;
+
         let mut statement = self.connection.prepare(&query)?;
         let mut rows = statement.query([])?;
         while let Some(row) = rows.next()? {

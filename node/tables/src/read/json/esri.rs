@@ -23,6 +23,7 @@ pub(in crate::read) fn to_geojson(root: &Members<'_>, zone: Option<Zone>) -> Opt
     let features = root.find("type").is_none().then(|| root.items("features"))?;
     let first = Members::of(features.first()?)?;
     Members::of(first.find("attributes")?)?;
+
     let dates = date_fields(root);
     let has_z = root.text("hasZ") == "true";
     let features = list(features.iter().map(|feature| {
@@ -41,6 +42,7 @@ pub(in crate::read) fn to_geojson(root: &Members<'_>, zone: Option<Zone>) -> Opt
             shape.unwrap_or_default()
         ))
     }))?;
+
     let crs = system(root).or_else(|| system(&first.object("geometry")));
     let crs = json!(crs);
     let is_cut = root.text("exceededTransferLimit") == "true";
@@ -142,6 +144,7 @@ fn polygons(rings: Vec<Ring>) -> Vec<Vec<Ring>> {
         |ring: &Ring| edges(ring).map(|(a, b)| (b.0 - a.0) * (a.1 + b.1)).sum::<f64>() >= 0.0;
     let (outer, holes): (Vec<_>, Vec<_>) = rings.into_iter().partition(is_outer);
     let mut polygons: Vec<Vec<Ring>> = outer.into_iter().map(|ring| vec![ring]).collect();
+
     let mut compared = 0;
     for hole in holes {
         let (x, y) = hole.first().and_then(|it| point(it)).unwrap_or_default();

@@ -120,6 +120,7 @@ fn other_table(sheet: &Sheet<'_>, layout: &Layout, repeated: &[usize]) -> Option
     let gaps = || sheet.gaps().iter().filter(|row| rows.contains(row));
     // In a table of many sections, narrower rows after a blank one are headings.
     let has_sections = gaps().nth(2).is_some();
+
     let begins = |gap: &usize| {
         let rows = sheet.rows(*gap..layout.data.end.min(gap + ROWS));
         let titles = rows.iter().position(|row| row.count > 1)?;
@@ -128,6 +129,7 @@ fn other_table(sheet: &Sheet<'_>, layout: &Layout, repeated: &[usize]) -> Option
             // The same columns under a new title hold something else.
             return (titles > 0).then_some(row.index);
         }
+
         let profile = Profile::new(below);
         let is_reshaped = (row.extent() > width || (row.extent() < width && !has_sections))
             && row.count == row.extent()

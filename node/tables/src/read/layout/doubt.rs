@@ -63,6 +63,7 @@ impl Doubt {
             | Self::FirstRowMisfit(number)
             | Self::FooterMisfit(number) => (WarningCode::SchemaMisfit, number),
         };
+
         let rival = match self {
             Self::OtherHeader { rival, .. } => grid.row_number(rival),
             _ => 0,

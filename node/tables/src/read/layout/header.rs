@@ -92,12 +92,14 @@ fn below_blocks_of_facts(rows: &[Row<'_>]) -> Option<usize> {
         }
         start += block.len();
     }
+
     let [(_, facts @ [names, _]), others @ ..] = blocks.as_slice() else { return None };
     let (start, largest @ [header, data @ ..]) =
         others.iter().rev().max_by_key(|(_, block)| block.len())?
     else {
         return None;
     };
+
     let profile = Profile::new(data);
     let has_header = header.has_only_names(&profile)
         && header.contrasts(&profile).next().is_some()
@@ -131,6 +133,7 @@ fn is_page_heading(rows: &[Row<'_>], position: usize) -> bool {
     let (Some(row), [next, below @ ..]) = (rows.get(position), after(rows, position)) else {
         return false;
     };
+
     let has_stamp = row.filled().any(|(_, cell)| {
         let Some((words, last)) = cell.text.rsplit_once(' ') else { return false };
         let is_page =
@@ -143,6 +146,7 @@ fn is_page_heading(rows: &[Row<'_>], position: usize) -> bool {
             && !cell.text.contains(|it: char| it.is_ascii_digit())
             && below.iter().all(|it| it.cell(column) != cell)
     };
+
     !row.filled().any(|(_, cell)| is_label(cell.text))
         && (has_stamp || next.filled().filter(|(_, cell)| is_label(cell.text)).count() > 1)
         && next.count == row.count
@@ -337,6 +341,7 @@ fn first_header_row(rows: &[Row<'_>], mut first: usize, last: usize) -> usize {
     {
         first -= 1;
     }
+
     while last - first > 1
         && let Some([upper, lower]) = rows.get(first..=first + 1)
         && upper.count >= lower.count

@@ -106,6 +106,7 @@ fn groups(row: &[&str], higher: &[Vec<&str>], names: &[String]) -> Vec<(usize, u
         (start, start + 1 + more.count())
     };
     let mut groups: Vec<(usize, usize)> = starts.map(span).collect();
+
     // No later cell ends the last group. Beyond the width of the others, it keeps only the columns
     // whose names need it, so that a final `Total` stays alone.
     if let Some(((start, end), others)) = groups.split_last_mut()

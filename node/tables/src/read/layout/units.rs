@@ -49,12 +49,14 @@ pub(super) fn is_unit_row(rows: &[Row<'_>]) -> bool {
     if row.filled().any(|(_, cell)| cell.look.is_amount() || cell.text.len() > 4 * UNIT_CHARS_MAX) {
         return false;
     }
+
     let profile = Profile::new(below);
     let words: Vec<_> = row.filled().filter(|(_, cell)| !is_placeholder(cell.text)).collect();
     if words.is_empty() {
         // A name with dashes for its values is data, but such a row has a word.
         return row.count > 1;
     }
+
     let is_captioned = row.label().contains(char::is_alphabetic) && is_placeholder(row.label());
     let known = words.iter().filter(|(_, cell)| is_unit(cell.text)).count();
     let all_fit = words.iter().all(|(column, cell)| {

@@ -129,18 +129,21 @@ impl Chunk<'_> {
             self.dictionary = self.values(Encoding::PLAIN, page.buffer(), count)?;
             return Ok(());
         }
+
         let sections = Sections::of(page, self.leaf).ok_or(Failure::Damaged)?;
         let defined = self.leaf.defined;
         let definitions = levels(sections.definitions, defined, count)?;
         let present = definitions.iter().filter(|level| **level == defined).count();
         let mut values = self.values(page.encoding(), sections.values, present)?.into_iter();
         let mut value = |level| if level == defined { values.next() } else { None };
+
         if self.leaf.lists.is_empty() {
             let null = self.draft.number("");
             let codes = definitions.into_iter().map(|level| value(level).unwrap_or(null));
             self.draft.codes.extend_from_slice(&codes.collect::<Vec<_>>());
             return Ok(());
         }
+
         let lists = u32::try_from(self.leaf.lists.len()).unwrap_or(u32::MAX);
         let repetitions = levels(sections.repetitions, lists, count)?;
         repetitions.into_iter().zip(definitions).try_for_each(|(repetition, definition)| {
@@ -161,6 +164,7 @@ impl Chunk<'_> {
             }
             _ => {}
         }
+
         let leaf = self.leaf;
         let mut numbers = Vec::new();
         let mut failure = Failure::Damaged;
@@ -189,11 +193,13 @@ impl Chunk<'_> {
         if repetition == 0 {
             self.end_cell();
         }
+
         let before = self.cell.len();
         if repetition > 0 {
             self.close_lists(repetition);
             self.cell.push(',');
         }
+
         let mut item = value.map_or("null", |number| self.items.values.text(number));
         for filled in self.leaf.lists.iter().skip(repetition) {
             if definition < *filled {

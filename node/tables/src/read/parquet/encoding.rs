@@ -75,6 +75,7 @@ pub(super) fn runs(data: &[u8], width: u8, count: usize) -> Option<Vec<u32>> {
     if width > 32 {
         return None;
     }
+
     while numbers.len() < count {
         let header = input.count()?;
         let length = header >> 1;
@@ -98,6 +99,7 @@ fn deltas(input: &mut Input<'_>, count: usize) -> Option<Vec<i64>> {
     let miniblocks = input.count()?;
     let stated = input.count()?;
     let stored = block.checked_div(miniblocks).filter(|stored| *stored > 0 && stated == count)?;
+
     let mut last = input.zigzag()?;
     let mut numbers = vec![last; count.min(1)];
     while numbers.len() < count {

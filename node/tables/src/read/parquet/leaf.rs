@@ -38,6 +38,7 @@ pub(super) fn all(schema: &SchemaDescriptor, geo: &Value) -> Vec<Leaf> {
     for field in schema.root_schema().get_fields() {
         visit(field, Path::default(), Wrapping::None, &mut paths);
     }
+
     let leaf = |(path, descriptor): (Path<'_>, &ColumnDescPtr)| {
         let name = path.names.join(".");
         let encoding = geo.get(&name).and_then(|column| column.get("encoding")?.as_str());
@@ -71,6 +72,7 @@ fn visit<'a>(field: &'a Type, mut path: Path<'a>, wrapping: Wrapping, paths: &mu
     if wrapping == Wrapping::None {
         path.names.push(field.name());
     }
+
     let repetition = if about.has_repetition() { about.repetition() } else { Repetition::REQUIRED };
     path.defined += u32::from(repetition != Repetition::REQUIRED);
     if repetition == Repetition::REPEATED {
@@ -79,6 +81,7 @@ fn visit<'a>(field: &'a Type, mut path: Path<'a>, wrapping: Wrapping, paths: &mu
     if field.is_primitive() {
         return paths.push(path);
     }
+
     let children = field.get_fields();
     let inner = match about.converted_type() {
         _ if children.len() > 1 => Wrapping::None,

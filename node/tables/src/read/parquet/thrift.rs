@@ -26,6 +26,7 @@ fn check_schema(input: &mut Input<'_>) -> Option<()> {
     let mut open: Vec<(usize, usize)> = Vec::new();
     // The crate stores the whole path of every field.
     let mut path_bytes_left = PARQUET_FOOTER_BYTES_MAX;
+
     let (length, _) = list_header(input)?;
     for _ in 0..length {
         let before = input.0.len();
@@ -36,6 +37,7 @@ fn check_schema(input: &mut Input<'_>) -> Option<()> {
             path_bytes += *parent_bytes;
         }
         path_bytes_left = path_bytes_left.checked_sub(path_bytes)?;
+
         open.push((children, path_bytes));
         while open.pop_if(|(left, _)| *left == 0).is_some() {}
         if open.len() > NESTING_MAX {
@@ -51,6 +53,7 @@ pub(super) fn page_bytes(chunk: &[u8]) -> Option<usize> {
     const COMPRESSED: i64 = 3;
     const VERSION_2: i64 = 8;
     const LEVEL_BYTES: [i64; 2] = [5, 6];
+
     let mut input = Input(chunk);
     let mut total = 0_usize;
     while !input.0.is_empty() {
@@ -67,6 +70,7 @@ pub(super) fn page_bytes(chunk: &[u8]) -> Option<usize> {
             }
             Some(())
         })?;
+
         input.take(compressed)?;
         if levels[0] + levels[1] > uncompressed {
             return None;

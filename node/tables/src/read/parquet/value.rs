@@ -184,6 +184,7 @@ fn decimal(mut bytes: Vec<u8>, scale: u8) -> Option<String> {
     if bytes.len() > PARQUET_DECIMAL_BYTES_MAX {
         return None;
     }
+
     let is_negative = bytes.first().is_some_and(|first| *first >= 0x80);
     if is_negative {
         let mut carry = true;
@@ -191,6 +192,7 @@ fn decimal(mut bytes: Vec<u8>, scale: u8) -> Option<String> {
             (*byte, carry) = (!*byte).overflowing_add(u8::from(carry));
         }
     }
+
     let mut reversed = String::new();
     let mut digits = 0;
     while digits <= usize::from(scale) || bytes.iter().any(|byte| *byte != 0) {

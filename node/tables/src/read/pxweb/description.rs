@@ -92,6 +92,7 @@ impl Dataset {
                 // A variable with one value may have no index.
                 None => names.keys().cloned().collect(),
             };
+
             let name = |value: &String| names.remove(value).unwrap_or_else(|| value.clone());
             let names = Some(values.iter().map(name).collect());
             Some(Variable {
@@ -157,10 +158,12 @@ pub fn is_description(file: &[u8]) -> bool {
         #[serde(rename = "variables")]
         _variables: IgnoredAny,
     }
+
     #[derive(Deserialize)]
     struct Two {
         value: Option<Vec<IgnoredAny>>,
     }
+
     let Some(json) = bounded(file) else { return false };
     match Description::parse(json).map(|description| description.version) {
         Some(Version::One) => serde_json::from_slice::<One>(json).is_ok(),

@@ -103,6 +103,7 @@ pub(super) fn statements(head: &str) -> Vec<Statement<'_>> {
         }
         at += line.len();
     }
+
     let ends = starts.iter().copied().skip(1).chain([head.len()]);
     let statement = |(start, end): (&usize, usize)| {
         let text = head.get(*start..end)?;

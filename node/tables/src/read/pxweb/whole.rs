@@ -103,8 +103,11 @@ impl Plan {
         let width = |(values, parts): &(usize, usize)| values.div_ceil(*parts) as u64;
         while splits.iter().map(width).fold(1, u64::saturating_mul) > cells_max.max(1) {
             splits.iter_mut().max_by_key(|it| width(it))?.1 += 1;
-            (splits.iter().map(|it| it.1).product::<usize>() <= blocks_max).then_some(())?;
+            if splits.iter().map(|(_, parts)| *parts).product::<usize>() > blocks_max {
+                return None;
+            }
         }
+
         let mut blocks = vec![Self { chosen: Vec::new(), version: self.version }];
         for (variable, (values, parts)) in self.chosen.iter().zip(splits) {
             let extend = |(block, part): (&Self, usize)| {

@@ -59,6 +59,7 @@ pub(super) fn split(file: &str, stated: Option<char>) -> Parts<'_> {
             break;
         }
     }
+
     // A file of nothing but comments is shown as a table.
     let (preamble, body) = file.split_at(end.or(first_comment).unwrap_or(0));
     let delimiter = named.or_else(|| delimited::delimiter(body).map(char::from));
@@ -76,6 +77,7 @@ fn table_start(preamble: &str, body: &str, syntax: Syntax) -> usize {
         let is_number = |cell: &str| cell.trim().starts_with(|first: char| first.is_ascii_digit());
         (cells.len(), filled, cells.iter().any(|cell| is_number(cell)))
     };
+
     let (usual_cells, usual_filled, has_numbers) = shape(body);
     let mut start = None;
     for (at, line) in lines(preamble).filter(|(_, line)| !is_blank(line)) {

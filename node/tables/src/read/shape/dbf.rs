@@ -89,10 +89,12 @@ impl<'a> File<'a> {
         while let Some(rest) = bytes.strip_prefix("\u{feff}".as_bytes()) {
             bytes = rest;
         }
+
         // Many programs write UTF-8 and leave the default language driver.
         if let Ok(text) = core::str::from_utf8(bytes) {
             return (text.into(), None);
         }
+
         let cpg = cpg.map(|cpg| String::from_utf8_lossy(cpg).to_ascii_lowercase());
         let stated = cpg.and_then(|cpg| decode_as(bytes, &cpg));
         if let Some(text) = stated.or_else(|| decode_as(bytes, code_page(self.language_driver))) {

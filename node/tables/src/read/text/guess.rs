@@ -105,6 +105,7 @@ impl Census {
         let quotes = || characters.iter().filter(|(mark, _)| "“”„".contains(*mark));
         let are_paired = quotes().map(|(_, count)| count.all).sum::<usize>().is_multiple_of(2)
             && quotes().any(|(_, count)| count.before_letter > count.between_letters);
+
         let fitting = |alphabet: &str| -> usize {
             let fit = |&(character, count): &(char, Occurrences)| match character {
                 _ if alphabet.contains(character) || JOINERS.contains(character) => count.all,
@@ -119,6 +120,7 @@ impl Census {
             let found = characters.iter().filter(|(letter, _)| letters.contains(*letter));
             found.map(|(_, count)| count.all).sum()
         };
+
         let best = alphabets.iter().map(|alphabet| fitting(alphabet)).max().unwrap_or(0);
         let percent = best.saturating_mul(100) / self.total.max(1);
         Reading { charset, fitting: best, percent, swedish: count("åäö"), rings: count("å") }

@@ -120,6 +120,7 @@ fn code(number: &str, pattern: &str) -> Option<String> {
     if decimals.len() > width || number.contains(['-', 'e']) {
         return None;
     }
+
     let (prefix, places) = pattern.split_at(pattern.find([DIGIT, OPTIONAL_DIGIT])?);
     let mut digits = whole.chars().rev();
     let mut reversed = Vec::new();
@@ -131,6 +132,7 @@ fn code(number: &str, pattern: &str) -> Option<String> {
         });
     }
     reversed.extend(digits);
+
     let whole: String = reversed.into_iter().rev().collect();
     let point = if width > 0 { "." } else { "" };
     Some(format!("{prefix}{whole}{point}{decimals:0<width$}"))

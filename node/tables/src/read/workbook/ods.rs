@@ -280,6 +280,7 @@ impl Reader {
                 }
             }
         }
+
         self.cells.clear();
         self.row = self.row.saturating_add(repeated);
     }

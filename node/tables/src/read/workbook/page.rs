@@ -168,6 +168,7 @@ impl Reader {
             }
             return;
         }
+
         self.unseen = HIDDEN_ELEMENTS.into_iter().find(|unseen| *unseen == name);
         match name {
             "table" => {

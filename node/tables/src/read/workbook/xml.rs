@@ -19,6 +19,7 @@ pub(crate) fn read(text: &str, dialects: &Dialects) -> Result<Vec<Table>, Refusa
     let config = xml.config_mut();
     config.expand_empty_elements = true;
     config.check_end_names = false;
+
     let mut reader = Reader { sheets: Sheets::new(text.len(), dialects), ..Reader::default() };
     loop {
         match xml.read_event().map_err(|_| broken())? {
@@ -184,6 +185,7 @@ impl Reader {
             let format = style.and_then(|style| self.formats.get(style)).unwrap_or(&Format::Plain);
             return sheet.number_cell((self.row, self.column), text.trim(), format, false);
         }
+
         let text = match &**form {
             "Boolean" => if text == "1" { "TRUE" } else { "FALSE" }.to_owned(),
             "DateTime" => {

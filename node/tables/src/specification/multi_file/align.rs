@@ -146,6 +146,7 @@ impl<'a> CellReader<'a> {
             month_first: None,
             date_format: Format::Any,
         };
+
         match term.kind {
             kind if kind == source.kind => reader.month_first = Some(source.writing.month_first),
             Kind::Number => {

@@ -118,6 +118,7 @@ fn describe(column: &Column) -> (ColumnHead, Vec<u8>) {
     if column.ranked <= PARSED_NUMBERS_MAX {
         amounts = Vec::new();
     }
+
     let width = amounts.iter().map(|amount| amount.unsigned_abs()).max().map_or(0, amount_width);
     let count = |length: usize| u32::try_from(length).unwrap_or(u32::MAX);
     let extent = Extent {
@@ -130,6 +131,7 @@ fn describe(column: &Column) -> (ColumnHead, Vec<u8>) {
         row_text_bytes: row_text_bytes(column).unwrap_or(0),
         ..EMPTY
     };
+
     // Rows look these up in no order, so a smaller table is much faster.
     let mut encoded = Vec::with_capacity(amounts.len() * usize::from(width));
     for amount in amounts {

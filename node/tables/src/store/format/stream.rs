@@ -104,6 +104,7 @@ impl<'w> TableWriter<'w> {
             // Without its cells, a column of text would seem to have no type.
             stated.kind = Some(column.kind);
         }
+
         let head = Head {
             table: FieldsOf(&table),
             schema,
@@ -115,6 +116,7 @@ impl<'w> TableWriter<'w> {
         if json.len() > STORED_HEAD_BYTES_MAX {
             return Err(too_large());
         }
+
         self.out.write_all(&json)?;
         self.out.write_all(&(json.len() as u64).to_le_bytes())?;
         self.out.flush()

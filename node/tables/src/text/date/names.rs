@@ -97,6 +97,7 @@ fn next_part(rest: &mut &str, is_first: bool) -> Option<Part> {
             let year = number(token, 4..=4).map(Part::Year);
             return year.or_else(|| number(token, 1..=2).map(Part::Ordinal));
         }
+
         *rest = after.trim_start_matches(SEPARATORS);
         let is_in = |words: &[&str]| words.iter().any(|word| token.eq_ignore_ascii_case(word));
         if let Some(month) = month(token) {

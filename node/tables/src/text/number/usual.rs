@@ -38,6 +38,7 @@ impl Usual {
         let unsigned = text.as_bytes().get(usize::from(number.is_negative)..)?;
         let mut rest = unsigned;
         let first = number.take_digits(&mut rest)?;
+
         let mut may_group = first <= 3 && !unsigned.starts_with(b"0");
         if may_group && let Some(space) = group_space(rest) {
             while let Some(group) = rest.strip_prefix(space).filter(|group| *group != b"%") {
@@ -46,12 +47,14 @@ impl Usual {
                 may_group = false;
             }
         }
+
         if let [mark @ (b',' | b'.'), decimals @ ..] = rest {
             number.mark = Some(*mark);
             rest = decimals;
             number.decimals = number.take_digits(&mut rest)?;
             number.may_group = may_group && number.decimals == 3;
         }
+
         let is_end = matches!(rest, [] | [b'%'] | [b' ', b'%'] | [0xc2, 0xa0, b'%']);
         (is_end && number.count <= DIGITS_MAX).then_some(number)
     }

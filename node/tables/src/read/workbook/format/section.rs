@@ -79,6 +79,7 @@ impl Section {
         if !self.marks.contains(PLACEHOLDERS) && !self.marks.contains("general") {
             return None;
         }
+
         let percents = self.marks.matches('%').count();
         // A comma between placeholders groups digits. One after the last divides by 1,000.
         let after_digits = self.marks.split(PLACEHOLDERS).skip(1);
@@ -88,6 +89,7 @@ impl Section {
             let marks = marks.strip_prefix('.').unwrap_or(marks);
             if is_scaling { marks.chars().take_while(|mark| *mark == ',').count() } else { 0 }
         });
+
         let [percents, commas] =
             [percents, commas.sum()].map(|count| i32::from(u8::try_from(count).unwrap_or(u8::MAX)));
         let has_unit = self.pattern.contains(char::is_alphabetic);

@@ -36,6 +36,7 @@ pub(crate) fn visit(bytes: &[u8], each: &mut dyn FnMut(Content<'_>)) {
     if container.find("EncryptedPackage").is_some() {
         return each(Content::Encrypted);
     }
+
     let mut budget = bytes.len().saturating_mul(2);
     // The first entry is the root, which holds the short streams.
     for (name, first, length) in container.streams.iter().skip(1).filter(|(.., length)| *length > 0)
@@ -46,6 +47,7 @@ pub(crate) fn visit(bytes: &[u8], each: &mut dyn FnMut(Content<'_>)) {
         if stream.len() < *length {
             each(Content::Damaged);
         }
+
         if name.eq_ignore_ascii_case("Workbook") {
             workbook(&stream, each);
         } else if name.len() == 4 && stream.starts_with(b"\xc6\0") {
