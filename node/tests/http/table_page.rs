@@ -98,7 +98,8 @@ async fn amounts_follow_the_language_and_codes_stay_codes() {
     let node = empty_node();
     let id = publish_bare(&node, "reskontra").await;
     upload(&node, &id, "belopp.csv", "text/csv", LEDGER).await;
-    let (dataset, table) = (format!("/dataset/{id}"), format!("/dataset/{id}/table"));
+    let dataset = format!("/dataset/{id}");
+    let table = format!("/dataset/{id}/table");
     for (language, amounts) in [
         ("sv", ["−1\u{a0}234\u{a0}567,50", "2\u{a0}500,00", "1,250"]),
         ("en", ["−1,234,567.50", "2,500.00", "1.250"]),
