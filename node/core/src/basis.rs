@@ -129,6 +129,7 @@ impl Basis {
                 met.entry(publisher).or_default().push(file);
             }
         }
+
         let counts_masked_rows = !tally.masked_columns.is_empty();
         let mut basis = Self { counts_masked_rows, ..Self::default() };
         basis.warnings.extend(about_unjudged(table, tally, publishers));
@@ -136,6 +137,7 @@ impl Basis {
             basis.warnings.extend(about_repeats(table, tally));
             basis.note_few_repeats(tally);
         }
+
         if let Some(dating) = dating {
             let selected =
                 met.iter().filter(|(_, files)| files.iter().any(|file| file.selected > 0));
@@ -146,6 +148,7 @@ impl Basis {
                 basis.warnings.extend(basis.absent.clone());
             }
         }
+
         for (publisher, files) in met {
             let mut own = add_up(publisher, &files, basis.periods.of(publisher));
             if !table.knows_copies() {

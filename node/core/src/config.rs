@@ -153,18 +153,21 @@ impl Config {
             }
             _ => {}
         }
+
         let config: Self = Figment::from(Serialized::defaults(Self { data, ..Self::default() }))
             .merge(BaseOnly(Toml::file(path)))
             .merge(BaseOnly(variables()))
             .merge(Serialized::defaults(flags))
             .extract()
             .map_err(with_all_keys)?;
+
         if config.data.as_os_str().is_empty() {
             return Err(ConfigError::NoHome);
         }
         if config.federation.as_ref().is_some_and(|name| name.trim().is_empty()) {
             return Err(ConfigError::NoFederation);
         }
+
         let names = [
             ("agency", &config.agency),
             ("federation", &config.federation),
@@ -179,6 +182,7 @@ impl Config {
         if let Some(url) = config.public_url.as_deref().filter(|url| !is_web_address(url)) {
             return Err(ConfigError::BadPublicUrl(url.to_owned()));
         }
+
         config.source_networks()?;
         config.link_networks()?;
         config.proxies()?;

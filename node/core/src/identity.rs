@@ -145,6 +145,7 @@ impl Identity {
         key_file::finish(folder)?;
         let passphrase = Passphrase::of_folder(folder, passphrase_file)?;
         let key_passphrase = passphrase.as_ref();
+
         let inception = folder.join(INCEPTION);
         let is_new = !Self::exists(folder);
         if is_new {
@@ -155,6 +156,7 @@ impl Identity {
             }
             create(folder, key_passphrase, now)?;
         }
+
         let agency = stated(folder)?;
         finish_rotation(folder, &agency, key_passphrase)?;
         for name in [AGENCY_KEY, NEXT_KEY] {
@@ -162,12 +164,14 @@ impl Identity {
                 return Err(IdentityError::Incomplete { missing: folder.join(name) });
             }
         }
+
         let path = folder.join(AGENCY_KEY);
         let publishing = key_file::read(&path, key_passphrase)?;
         let signer = Signer::new(&agency, publishing.clone());
         let signer = signer.ok_or(IdentityError::OtherKey { path })?;
         let node = key_file::read_or_create(&folder.join(NODE_KEY), None)?;
         let council = key_file::read_or_create(&folder.join(COUNCIL_KEY), key_passphrase)?;
+
         // Clients receive this path, and have other working directories.
         let token_file = folder.join(TOKEN);
         let token_file = std::path::absolute(&token_file).unwrap_or(token_file);
@@ -179,6 +183,7 @@ impl Identity {
         if token.is_empty() {
             return Err(IdentityError::Content { path: token_file, what: "a token" });
         }
+
         let key = publishing;
         Ok(Self { node, agency, signer, key, council, passphrase, token_file, token, is_new })
     }
@@ -272,10 +277,12 @@ impl Rotation {
         finish_rotation(folder, &agency, passphrase)?;
         let present = key_file::read(&folder.join(AGENCY_KEY), passphrase)?;
         let key = key_file::read(&folder.join(NEXT_KEY), passphrase)?;
+
         let coming = folder.join(COMING_KEY);
         if coming.exists() {
             fs::remove_file(&coming).map_err(at(&coming))?;
         }
+
         let next_key = key_file::draw()?;
         let mut keys = Keys {
             key: key.public(),
@@ -287,12 +294,14 @@ impl Rotation {
             recovery.name_in(&mut keys)?;
         }
         key_file::write_key(&coming, &next_key, passphrase)?;
+
         let statement = agency.sign_rotation(&keys, &present, &key);
         let path = rotation_file(folder, agency.statements().len());
         agency
             .follow(statement.clone())
             .map_err(|source| IdentityError::Statement { path: path.clone(), source })?;
         key_file::write(&path, &statement, 0o644)?;
+
         let folder = folder.to_owned();
         let passphrase = passphrase.cloned();
         Ok(Self { folder, path, agency, passphrase, statement, key })

@@ -106,6 +106,7 @@ impl Jobs {
             // Anyone can create such a name in the shared folder, so this must not stop the node.
             tracing::warn!(%error, "cannot delete the temporary files of an interrupted command");
         }
+
         let mut entries = BTreeMap::new();
         for mut entry in JOB.load_all(&folder)? {
             if went_back::waits(&access.data, &state_name(&entry.id)) {
@@ -114,6 +115,7 @@ impl Jobs {
             }
             entries.insert(entry.id.clone(), entry);
         }
+
         let jobs = Self(Arc::new(Shared {
             folder,
             access,
@@ -126,6 +128,7 @@ impl Jobs {
             previews: Semaphore::new(PREVIEWS_MAX),
             changed: watch::Sender::new(()),
         }));
+
         tasks.spawn_cancellable("job scheduler", jobs.clone().schedule());
         tasks.spawn("job log erasure", jobs.clone().follow_removals());
         Ok(jobs)
@@ -221,6 +224,7 @@ impl Jobs {
         let is_replaced = |job: &JobEntry| {
             job.series.is_none() && former.is_some_and(|name| publishes(job, name))
         };
+
         // A job may have the only copy of its query.
         self.refuse_rival(|job| {
             is_replaced(job) && job.definition.query.is_some() && job.definition.query != new.query
@@ -234,6 +238,7 @@ impl Jobs {
                 !is_replaced(other) && (is_twin || publishes(other, &new.file))
             })?;
         }
+
         let entries = self.0.entries.lock();
         let replaced = entries.values().find(|job| is_replaced(job)).map(|job| job.id.clone());
         if replaced.is_none() && entries.len() >= JOBS_MAX {

@@ -316,6 +316,7 @@ impl Links {
         wanted.sort_by_key(|link| link.listed.map(|listed| listed.priority));
         let mut wanted: BTreeMap<String, DeclaredLink> =
             wanted.into_iter().take(LINKS_MAX).map(|one| (one.id(), one)).collect();
+
         let mut state = self.state();
         state.surplus = surplus;
         let mut gone = Vec::new();
@@ -334,10 +335,12 @@ impl Links {
                 None => gone.push(entry.clone()),
             }
         }
+
         let mut new: Vec<LinkEntry> =
             wanted.into_iter().map(|(id, wanted)| LinkEntry::new(id, wanted, now)).collect();
         succession::hand_over(&gone, &mut new);
         state.entries.extend(gone.iter().map(|entry| (entry.id.clone(), entry.clone())));
+
         let is_restored = core::mem::take(&mut state.is_listing_restored);
         for mut entry in new {
             entry.is_restored = is_restored;

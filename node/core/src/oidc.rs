@@ -118,6 +118,7 @@ impl Provider {
         else {
             return Ok(None);
         };
+
         let issuer = IssuerUrl::new(issuer.clone())
             .map_err(|error| OidcError::setting("oidc.issuer", &error.to_string()))?;
         let discovery_url = settings.discovery_url.as_deref().map(str::parse::<Uri>).transpose();
@@ -126,6 +127,7 @@ impl Provider {
         let redirect_uri =
             RedirectUrl::new(format!("{}{CALLBACK_PATH}", public_url.trim_end_matches('/')))
                 .map_err(|error| OidcError::setting("public_url", &error.to_string()))?;
+
         let secret_file = settings.client_secret_file.as_ref().map(|file| data_folder.join(file));
         let host = issuer.url().host_str().unwrap_or_default();
         let http = ProviderClient::new(host, outbound, data_folder).map_err(OidcError::Outbound)?;
@@ -197,6 +199,7 @@ impl Provider {
     ) -> Result<TokenHolder, SignInError> {
         let pending = self.states.redeem(browser, &response.state, now)?;
         let metadata = self.metadata(DISCOVERY_MAX_AGE).await?;
+
         let expected = self.issuer.as_str();
         match response.issuer.as_deref() {
             Some(found) if found != expected => {
@@ -211,6 +214,7 @@ impl Provider {
         if let Some(error) = &response.error {
             return Err(SignInError::Denied(shown(error)));
         }
+
         let IssuedTokens { id_token: token, access_token } =
             self.exchange(&metadata, response.code, pending.pkce_verifier, now).await?;
         let verify =
@@ -234,6 +238,7 @@ impl Provider {
         if claims::has_overage(&claims, settings) {
             return Err(SignInError::GroupOverage { who: claims::person(&claims, settings)? });
         }
+
         let lacks_groups = claims::find(&claims, &settings.groups_claim).is_none();
         let mut note = String::new();
         if lacks_groups || claims::find(&claims, &settings.name_claim).is_none() {
@@ -249,6 +254,7 @@ impl Provider {
                 Err(error) => note = format!("; {error}"),
             }
         }
+
         let who = claims::person(&claims, settings)?;
         match claims::role(&claims, settings) {
             Ok(role) => Ok(TokenHolder { name: who, role }),

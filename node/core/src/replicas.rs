@@ -242,16 +242,19 @@ impl Replicas {
     pub fn start(data: &Path, parts: ReplicasParts, tasks: impl Into<Tasks>) -> io::Result<Self> {
         let tasks: Tasks = tasks.into();
         let ReplicasParts { settings, files, index, publisher, cache, commands, requests } = parts;
+
         let mut rules = rules::read(&data.join(data_folder::REPLICA_RULES))?;
         let is_open = index.driver_status().council.is_open();
         rules.room_bytes = settings.room_bytes;
         rules.is_for_everyone = settings.everyone.unwrap_or(!is_open);
+
         let seed = random_bytes()?;
         let mut planner = Planner::new(index.own(), rules, settings.timing(), seed, now());
         let storage = ReplicaStorage::new(files);
         for (key, bytes, role) in storage.load()? {
             planner.restore(key, bytes, role);
         }
+
         let ledger = Ledger::read(&data.join(data_folder::REMOVALS))?;
         let shared = Arc::new(Shared {
             own: index.own(),
@@ -287,6 +290,7 @@ impl Replicas {
             stop: tasks.token(),
             tasks: tasks.clone(),
         });
+
         scrub::watch_for_damage(&shared);
         let service = || Arc::clone(&shared);
         tasks.spawn_cancellable("replica listings", listings::follow(service()));
@@ -326,6 +330,7 @@ impl Replicas {
                 };
                 shared.blocking(refresh).await;
             }
+
             let mut steps = shared.steps.subscribe();
             for key in keys {
                 shared.state().planner.inspect(key, now());
@@ -338,6 +343,7 @@ impl Replicas {
                     shared.blocking(move |it| it.audit_own_copy(&key)).await;
                 }
             }
+
             while statuses().iter().flatten().any(|status| status.is_checking) {
                 steps.changed().await.ok();
             }

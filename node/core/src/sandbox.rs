@@ -165,11 +165,13 @@ impl Sandbox {
             let read = on_thread(move || reading::read_skipping(&task, file.as_ref(), &*web));
             return Ok(read.await.ok_or(ReadError::Stopped)??);
         };
+
         let command = program.command(Role::Reader).map_err(ReadError::NotStarted)?;
         let mut command = tokio::process::Command::from(command);
         command.kill_on_drop(true);
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         let mut child = command.spawn().map_err(ReadError::NotStarted)?;
+
         let mut pipe = WorkerPipe::with(&mut child, web)?;
         let said = said(&mut child);
         let (result, said) = tokio::join!(
@@ -181,6 +183,7 @@ impl Sandbox {
             },
             said
         );
+
         let status = child.wait().await.map_err(ReadError::NotStarted)?;
         match result {
             Ok(result) if status.success() => {
@@ -229,6 +232,7 @@ fn explain_crash(death: WorkerExit, said: &str, task: &Task) -> Unreadable {
             "please report the bug, with the file if it is public; the node's log has details",
         ),
     };
+
     let message = match &task.place {
         Place::File { .. } => message,
         Place::Address { address, .. } => format!("{address}: {message}"),

@@ -236,6 +236,7 @@ impl Site {
                 return Err(SiteError::Long(setting));
             }
         }
+
         let day = parsed("reviewed", reviewed.as_ref(), "a date like 2026-11-30", Day::parse)?;
         let email = parsed("email", email.as_ref(), "an e-mail address", |text| {
             is_email(text).then(|| text.to_owned())
@@ -245,6 +246,7 @@ impl Site {
             is_page(text).then(|| text.to_owned())
         })?;
         let colour = parsed("accent", accent.as_ref(), "a colour like #0b5563", Colour::parse)?;
+
         Ok(Self {
             name: name.clone().filter(|name| !name.trim().is_empty()),
             agency: agency.map(str::to_owned),

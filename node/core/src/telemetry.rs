@@ -283,10 +283,12 @@ impl Metrics {
         registry.register("http_request_seconds", help, seconds.clone());
         let help = "Dataset page views (opened), file downloads (files) and table queries (tables)";
         let uses = register(&mut registry, "data_uses", help);
+
         let status = SampledMetrics::register(&mut registry, &status_gauges(None), &[]);
         let alerts = register(&mut registry, "trouble", "1 while an alert of this kind is active");
         let zero = CombinedFigures::default();
         let help = "Result of each health check: 0 good, 1 unknown, 2 warning, 3 bad";
+
         // The fields are registered, and so exported, in this order.
         Self {
             requests,

@@ -23,6 +23,7 @@ impl CombinedTable {
         tally.files.resize(files.len(), FileTally::default());
         forget_chance_repeats(&files, &mut tally);
         let unchecked = self.keep_identical_rows(&files, &mut tally);
+
         let publishers: Vec<&str> = files.iter().map(|file| file.publisher()).collect();
         let time = self.specification.definition.time_column();
         let is_by_publisher = tally
@@ -32,18 +33,21 @@ impl CombinedTable {
         let dating =
             Dating { is_by_publisher, ..Dating::new(time.as_slice(), &tally, &self.coverage) };
         let is_dated = time.is_some() || self.coverage.values().any(|own| own.stated.is_some());
+
         let mut basis = Basis::new(&self.table, &tally, &publishers, is_dated.then_some(&dating));
         basis.warnings.extend(about_snapshots(&files, &tally, &dating));
         for own in &mut basis.publishers {
             own.repeated
                 .take_if(|_| own.publisher.as_deref().is_some_and(|name| unchecked.contains(name)));
         }
+
         basis.warnings.extend(warnings::about_absence(self, &tally.scope));
         basis.warnings.extend(self.about_rows(&files, &tally));
         // Rows that are also in another file may mean that a file is there twice.
         if !tally.files.iter().any(|file| file.repeats.contains_key(&Repeat::AtPublisher)) {
             basis.note_few_repeats(&tally);
         }
+
         let met = files.iter().zip(&tally.files).filter(|(_, counts)| counts.selected > 0);
         let mut met: Vec<_> = met.map(|(file, _)| &file.participant).collect();
         met.dedup_by_key(|participant| participant.named);
@@ -107,6 +111,7 @@ impl CombinedTable {
                 *own = [*own, portion].into_iter().sum();
             }
         }
+
         let days =
             tally.scope.days(self.specification.definition.time_column().unwrap_or_default());
         let is_selected = |index: &usize| tally.files[*index].selected > 0;
@@ -116,6 +121,7 @@ impl CombinedTable {
             if days.is_empty() || other.is_none() && !doubt.beside.is_empty() {
                 continue;
             }
+
             let mut portion = Portion::default();
             portion.rows = tally.files[doubt.file].selected;
             if doubt.days.is_bounded() && files[doubt.file].days().is_some() {
@@ -127,6 +133,7 @@ impl CombinedTable {
                 portion.rows =
                     portion.rows.min(months.map(|month| month.rows).fold(0, u64::saturating_add));
             }
+
             let own = found.entry(doubt.code).or_default();
             own.entry(doubt.file)
                 .and_modify(|known| {
@@ -137,6 +144,7 @@ impl CombinedTable {
                 .or_insert(portion);
             own.entry(other.unwrap_or(doubt.file)).or_default();
         }
+
         let warnings = ABOUT_ROWS.into_iter().filter_map(|(code, swedish, english)| {
             let own = found.remove(&code)?.into_iter();
             let doubted: Vec<Doubted<'_>> =

@@ -244,6 +244,7 @@ impl Choice {
             table,
             same_as: same_as.map(str::to_owned),
         };
+
         let mut verdicts = sorted.repeated(self.own_columns.is_some());
         if let Some(own) = &self.own_columns {
             // A snapshot is no copy of another period's, even if no row has changed.
@@ -253,6 +254,7 @@ impl Choice {
                 });
             }
         }
+
         let mut names = BTreeSet::new();
         for file in partial_files(sorted, &verdicts) {
             self.add_missing(participant, Some(file), Absence::PartialTable);
@@ -269,6 +271,7 @@ impl Choice {
         }
         let sheets = sorted.other_sheets.iter().map(|(file, at)| skipped(file, Some(*at), None));
         self.skipped.extend(sheets);
+
         let may_have_rows =
             |reason: &Absence| !matches!(reason, Absence::NoFile | Absence::OtherColumns);
         let has_no_rows =
@@ -295,6 +298,7 @@ impl Choice {
                 self.skipped.push(skipped(file, None, twin));
             }
         }
+
         if names.is_empty() && self.missing.len() == missing_before {
             self.add_missing(participant, None, Absence::NoFile);
         } else if let Some(link) = unshared_link(participant, sorted) {

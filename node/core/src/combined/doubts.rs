@@ -322,6 +322,7 @@ fn summaries(files: &[(usize, &IncludedFile)]) -> Vec<Doubt> {
             .copied()
             .filter(|(at, other)| *at != index && is_near(other))
             .collect();
+
         let sheets: Vec<_> =
             others.iter().copied().filter(|(_, other)| other.edition == file.edition).collect();
         let is_undated_sheet =

@@ -216,6 +216,7 @@ impl TableEntry {
             self.clear(state)?;
             return Err(CombineError::Gone);
         };
+
         let is_same_plan = state.plan.as_ref().is_some_and(|old| Arc::ptr_eq(old, &plan));
         let before = if is_same_plan { self.latest.lock().clone() } else { None };
         let is_in_use = goal != UpdateGoal::Dormant;
@@ -225,6 +226,7 @@ impl TableEntry {
             self.remove_outdated(state, &plan)?;
         }
         state.plan = Some(Arc::clone(&plan));
+
         if is_in_use {
             services.link_parts(self, &plan, &mut state.stored);
             parts::start(services, self, &plan, &state.stored);
@@ -232,6 +234,7 @@ impl TableEntry {
             self.parts.retain(|_| false);
             state.merged = None;
         }
+
         let waits = self.waits_for_files(goal);
         // The outcomes are read again until no stand-in ends, so that both are of one generation.
         let (outcomes, generation) = loop {
@@ -241,6 +244,7 @@ impl TableEntry {
             }
             self.remove_outdated(state, &plan)?;
         };
+
         let before = before.filter(|before| is_in_use && before.generation == generation);
         let table = before.and_then(|before| before.table).filter(|it| it.file.is_unchanged());
         *self.latest.lock() =
@@ -251,6 +255,7 @@ impl TableEntry {
         if let Some(table) = table {
             return Ok(UpdateStep::Ready(table));
         }
+
         let choice = choice::choose(&state.stand_ins.apply(&plan), &outcomes);
         let key = merged::key(&choice);
         state.merged =
@@ -258,6 +263,7 @@ impl TableEntry {
         if state.merged.is_none() {
             state.merged = state.stored.remove(&key).and_then(|path| Merged::open(&path));
         }
+
         let chosen = Chosen { choice, plan, generation, at, as_of: state.stand_ins.as_of() };
         Ok(match &state.merged {
             Some(merged) => {
@@ -318,6 +324,7 @@ impl TableEntry {
         if self.forget_damaged(choice, false) {
             return Ok(None);
         }
+
         if !services.has_room(choice.part_bytes()) {
             self.standby.clear();
         }
@@ -328,6 +335,7 @@ impl TableEntry {
             Shortage::Temporary => CombineError::Building,
             Shortage::Lasting => CombineError::NoRoom,
         })?;
+
         let merged = match Merged::write(services, &self.folder, choice) {
             Err(_) if self.forget_damaged(choice, true) => return Ok(None),
             merged => merged?,
@@ -336,6 +344,7 @@ impl TableEntry {
         services
             .merge_milliseconds
             .fetch_add(took.as_millis().try_into().unwrap_or_default(), Ordering::Relaxed);
+
         let table = self.publish(services, &merged, chosen, took);
         state.stored =
             self.folder.retain(|key, kind, _| kind == PART || *key == merged.file.key)?;

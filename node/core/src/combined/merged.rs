@@ -105,6 +105,7 @@ impl Merged {
         let parts = choice.included.iter().map(|included| open_part(services, included));
         let mut parts = parts.collect::<io::Result<PartList>>()?;
         let fits = parts.retain_fitting(definition);
+
         let draft = folder.draft()?;
         let out = BufWriter::with_capacity(WRITE_BYTES, File::create(draft.path())?);
         let mut out = ChecksumWriter::new(out);
@@ -116,6 +117,7 @@ impl Merged {
             }
             None => parts.combine(definition, title, scratch, &mut out)?,
         };
+
         let mut counts = combined.duplicates.into_iter().zip(combined.equal_rows);
         let trailer = Trailer {
             copies_bytes: combined.copies_bytes,
@@ -142,6 +144,7 @@ impl Merged {
             gaps,
             gap_message,
         } = choice;
+
         let mut included = Vec::new();
         for (mut one, duplicates) in chosen.into_iter().zip(&self.duplicates) {
             if let Some(duplicates) = duplicates {
@@ -156,6 +159,7 @@ impl Merged {
                 });
             }
         }
+
         let mut version = rows_hash(&specification, included.iter()).to_string();
         version.truncate(VERSION_DIGITS);
         let sources: Vec<_> = included.into_iter().map(|one| one.source).collect();
@@ -163,6 +167,7 @@ impl Merged {
             Some(_) => coverage::of_parts(&sources, &missing),
             None => coverage::of_publishers(&sources, &missing),
         };
+
         let mut table = CombinedTable {
             coverage,
             specification,

@@ -214,6 +214,7 @@ pub(super) fn start(
         }
         !jobs.is_empty()
     });
+
     let shared = LazyCell::new(|| Arc::new(Task::Usable((*plan.specification.definition).clone())));
     for (file, stop) in jobs {
         let job = PartJob {
@@ -293,6 +294,7 @@ impl PartJob {
                 }
                 Err(reason) => reason,
             };
+
             // A full disk fails any step, also in a worker, whose error does not name the cause.
             let free = self.services.free_bytes_if_short(self.file.bytes);
             let reason =
@@ -302,6 +304,7 @@ impl PartJob {
             if reason != Absence::Pending {
                 self.services.failures.fetch_add(1, Ordering::Relaxed);
             }
+
             if reason.is_temporary() {
                 failures = failures.saturating_add(1);
                 tokio::select! {

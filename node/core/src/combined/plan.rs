@@ -189,6 +189,7 @@ impl Plan {
         if old.is_some_and(|(_, revision)| revision.is_current(index)) {
             return Ok(old.cloned());
         }
+
         let mut now = Revision::now(index)?;
         let id = match id {
             TableId::Specification(id) => id,
@@ -205,11 +206,13 @@ impl Plan {
                 return multi_file::update(index, dataset, &|it| it.same_state(earlier?), old, now);
             }
         };
+
         index.demand_ready()?;
         let Some(specification) = index.specifications()?.into_iter().find(|one| one.id == id)
         else {
             return Ok(None);
         };
+
         let mut reused = None;
         if let Some((plan, then)) = old
             && then.has_same_rules(&now)
@@ -224,6 +227,7 @@ impl Plan {
             }
             reused = Some((plan.as_ref(), outdated));
         }
+
         let reused = reused.as_ref().map(|(plan, outdated)| (*plan, outdated));
         let (mut plan, is_provisional) = Self::make(index, specification, reused)?;
         plan.gaps.clone_from(&now.gaps);
@@ -281,12 +285,14 @@ impl Plan {
                 index.participants(&specification)?
             }
         };
+
         if let Some((plan, outdated)) = old {
             let all = plan.datasets.iter().map(|(one, files)| (one.named.dataset, files));
             known.extend(
                 all.filter(|(id, files)| !outdated.datasets.contains(id) && !is_awaited(files)),
             );
         }
+
         let mut datasets = Vec::new();
         for participant in participants {
             let agency = participant.named.agency;
@@ -379,6 +385,7 @@ fn files_of(
         let is_here = index.whole_catalogue(&named.agency).is_ok();
         return Ok(Err(if is_here { Absence::Unreadable } else { Absence::Pending }));
     };
+
     let mut planned = Vec::new();
     for file in &files {
         let Some(edition) = file.newest() else { continue };
@@ -393,6 +400,7 @@ fn files_of(
     if !planned.is_empty() {
         return Ok(Ok(planned));
     }
+
     let described = index.described(&DatasetName::Id(named.dataset));
     let is_public = described.is_ok_and(|it| !vocabulary::is_restricted(&it.description));
     let is_public = is_public && is_served(index, &named.agency);
@@ -454,6 +462,7 @@ fn planned_file(
     } else {
         Content::Tables(tables)
     };
+
     let instructions = how.key();
     // Another version of Dela may conform the same file differently.
     let inputs = (dela_os::VERSION, specification.digest, named.dataset, name, edition.file);

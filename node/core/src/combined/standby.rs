@@ -43,6 +43,7 @@ impl Version {
         if Arc::ptr_eq(&self.checked.0, plan) {
             return true;
         }
+
         let shared = plan.newest_by_edition();
         let mut editions =
             self.table.sources.iter().map(|file| (file.participant.named.dataset, file.edition));
@@ -51,10 +52,12 @@ impl Version {
         {
             return false;
         }
+
         let mut table = CombinedTable::clone(&self.table);
         table.as_of.get_or_insert(self.current_at);
         table.gaps.clone_from(&plan.gaps);
         table.gap_message.clone_from(&plan.gap_message);
+
         // The name of a removed file may be sensitive too.
         let is_listed = |named, name: Option<&String>| {
             let mut own =
@@ -67,6 +70,7 @@ impl Version {
         for files in [&mut table.skipped, &mut table.differing] {
             files.retain(|file| is_listed(file.participant.named, Some(&file.file)));
         }
+
         self.checked = (Arc::clone(plan), table.finish());
         self.outdated_at.get_or_insert_with(Instant::now);
         true

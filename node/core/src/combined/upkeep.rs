@@ -61,6 +61,7 @@ impl Services {
                 self.entry(id);
             }
         }
+
         let mut live = self.index.live();
         let mut peers = BTreeSet::new();
         loop {
@@ -70,6 +71,7 @@ impl Services {
                 self.new_peers.send_replace(());
             }
             peers = now;
+
             if let Some(free) = self.measure_disk() {
                 self.free_bytes.send_replace(free);
             }
@@ -134,6 +136,7 @@ impl Services {
             let cleared = blocking(move || evicted.clear(&mut state)).await;
             cleared.map_err(CombineError::Disk).and(Err(CombineError::Gone))
         };
+
         let reporter = UPDATING.reporter().about(entry.id);
         match updated {
             Ok(()) => reporter.succeeded(),
@@ -154,6 +157,7 @@ impl Services {
             }
             Err(error) => sleep(reporter.failed(&error)).await,
         }
+
         entry.is_updating.store(false, Ordering::Release);
         self.wake.notify_one();
     }

@@ -96,6 +96,7 @@ pub(super) fn about_absence(table: &CombinedTable, scope: &Scope) -> Vec<Warning
             .map(|absent| &absent.participant.publisher)
     };
     let selected = |test| publishers(test).filter(|name| scope.admits(name));
+
     let mut partial = naming(
         WarningCode::Partial,
         publishers(Absence::makes_partial),
@@ -111,6 +112,7 @@ pub(super) fn about_absence(table: &CombinedTable, scope: &Scope) -> Vec<Warning
             gaps,
         );
     }
+
     let not_shared = naming(
         WarningCode::NotShared,
         selected(|reason| matches!(reason, Absence::NoFile | Absence::NotPublic)),

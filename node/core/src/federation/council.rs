@@ -335,6 +335,7 @@ impl Council {
         let rotation =
             spawn_blocking(move || Rotation::state(&folder, passphrase.as_ref(), recovery, now))
                 .await??;
+
         let statement = rotation.statement.clone();
         let key = rotation.key.clone();
         let taken = self.request(|reply| Command::ChangeKey { statement, key, reply }).await?;
@@ -342,6 +343,7 @@ impl Council {
             spawn_blocking(move || rotation.undo()).await??;
             return Err(refused.into());
         }
+
         let (agency, publishing) = spawn_blocking(move || rotation.complete()).await??;
         let change = KeyChange {
             agency: agency.id(),
@@ -350,6 +352,7 @@ impl Council {
             recovery_threshold: agency.current().recovery_threshold,
             recovery_keys: agency.current().recovery_keys.iter().map(ToString::to_string).collect(),
         };
+
         let mut keys = self.keys();
         keys.agency = agency;
         keys.publishing = publishing;
@@ -672,6 +675,7 @@ fn amend(
     else {
         return Err(CouncilError::NoSeat);
     };
+
     let before = now_in_force.statement();
     let mut seats_after: Vec<Seat> = match &seats {
         None => before.seats.clone(),
@@ -688,12 +692,14 @@ fn amend(
         // The charter and the card may both have a key that a recovery has replaced.
         seat.key = federation.keys_of(seat).last().copied().unwrap_or(seat.key);
     }
+
     let usual = thresholds(before.thresholds, before.seats.len(), seats_after.len());
     let guests = match guests_read {
         None => before.guests,
         Some(true) => Guests::Read,
         Some(false) => Guests::Apply,
     };
+
     let charter = Charter::write(&CharterStatement {
         name: name.unwrap_or_else(|| before.name.clone()),
         purpose: purpose.unwrap_or_else(|| before.purpose.clone()),

@@ -39,6 +39,7 @@ impl OwnDetails {
         if is_open == Some(false) || is_incomplete {
             return None;
         }
+
         let federation = index.live_federation();
         let own = index.own();
         let has_others = federation
@@ -51,6 +52,7 @@ impl OwnDetails {
             has_data: has_sources || has_dataset,
             has_colleagues: federation.is_open() || (is_member && has_others),
         };
+
         let is_shown = if is_open.is_some() {
             !(steps.is_named && steps.has_data && steps.has_colleagues)
         } else {

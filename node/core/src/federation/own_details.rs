@@ -201,12 +201,14 @@ impl OwnDetails {
             let state = self.0.state.lock();
             (state.saved.clone(), state.logo.clone())
         };
+
         if fixed.over(&saved).get(Field::Name).is_none() {
             saved.set(Field::Name, self.published_name());
             if saved.get(Field::Name).or(typed.get(Field::Name)).is_none() {
                 faults.push((Field::Name, Fault::Missing));
             }
         }
+
         for field in Field::TEXTS {
             let Some(text) = typed.get(field) else { continue };
             match (fixed.get(field), field.read(text)) {
@@ -216,6 +218,7 @@ impl OwnDetails {
                 (None, Err(fault)) => faults.push((field, fault)),
             }
         }
+
         let needs_credit = saved.get(Field::Tiles).is_some_and(|tiles| !is_openstreetmap(tiles));
         if needs_credit && saved.get(Field::TilesCredit).is_none() {
             faults.push((Field::TilesCredit, Fault::Missing));
@@ -223,6 +226,7 @@ impl OwnDetails {
         if saved.get(Field::Kind).is_none() {
             saved.set(Field::Kind, fixed.over(&saved).implied_kind().map(str::to_owned));
         }
+
         match change {
             LogoChange::Keep => {}
             _ if fixed.get(Field::Logo).is_some() => faults.push((Field::Logo, Fault::Fixed)),

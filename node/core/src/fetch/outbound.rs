@@ -123,27 +123,32 @@ impl Outbound {
             return Err(at("proxy")("`no_proxy` and `delegate_address_check` require it"));
         }
         let mut proxy = proxy.map(|proxy| proxy.with_exceptions(exceptions));
+
         let peer_proxy = peer_proxy.map(Proxy::parse).transpose();
         let mut peer_proxy = peer_proxy.map_err(|error| format!("`proxy`: {error}"))?;
         if proxy.as_ref().map(Proxy::authority) == peer_proxy.as_ref().map(Proxy::authority) {
             peer_proxy = None;
         }
+
         if let Some(file) = &settings.proxy_credentials_file {
             // With two different proxies, the credentials belong to `outbound.proxy` alone.
             let owner = if proxy.is_some() { &mut proxy } else { &mut peer_proxy };
             let logged_in = log_in(owner.take(), &data.join(file));
             *owner = Some(logged_in.map_err(at("proxy_credentials_file"))?);
         }
+
         let mut web = Policy::default();
         web.proxy = proxy;
         web.delegates_address_check = settings.delegate_address_check;
         if let Some(file) = &settings.ca_file {
             web.roots = Roots::with_file(&data.join(file)).map_err(at("ca_file"))?;
         }
+
         let mut peers = web.clone();
         if peer_proxy.is_some() {
             peers.proxy = peer_proxy;
         }
+
         let credentials = settings.credentials.iter().map(|one| read_credential(one, data));
         let credentials = credentials.collect::<Result<Vec<_>, _>>().map_err(at("credentials"))?;
         Ok(Self { web: Arc::new(web), credentials: Arc::new(credentials), peers: Arc::new(peers) })

@@ -34,6 +34,7 @@ impl CheckedUrl {
         if text.len() > BYTES_MAX {
             return Err(refuse("the URL is longer than 8,192 bytes"));
         }
+
         let text = escaped(text.trim().split('#').next().unwrap_or_default());
         let uri = to_uri(&text).as_deref().unwrap_or(&text).parse::<Uri>().ok();
         let uri = if text.contains(char::is_control) { None } else { uri };
@@ -43,6 +44,7 @@ impl CheckedUrl {
             Some(_) => return Err(refuse("the scheme is not http or https")),
             None => return Err(refuse("the URL is not absolute")),
         }
+
         let Some(authority) = uri.authority().filter(|authority| !authority.host().is_empty())
         else {
             return Err(refuse("the URL has no host"));
@@ -52,6 +54,7 @@ impl CheckedUrl {
                 "the URL contains a user name or password, which would be displayed and logged",
             ));
         }
+
         let has_port = authority.as_str().len() > authority.host().len();
         match authority.port_u16() {
             None if has_port => return Err(refuse("the port is not a number up to 65535")),

@@ -349,6 +349,7 @@ impl Web {
         let credential = source.and_then(|source| {
             Credential::header_for(&self.outbound.credentials, source.as_str(), address.as_str())
         });
+
         if let Some(json_body) = query.json_body {
             let builder = self.agent().post(address.uri().clone()).content_type("application/json");
             let mut builder = builder.header(header::ACCEPT, request.accept);
@@ -357,6 +358,7 @@ impl Web {
             }
             return builder.config().timeout_global(Some(left)).build().send(json_body);
         }
+
         let mut builder =
             self.agent().get(address.uri().clone()).header(header::ACCEPT, request.accept);
         if let Some((name, value)) = credential {
@@ -390,6 +392,7 @@ impl Web {
         let mut response = self
             .send(address, request, query, left)
             .map_err(|error| failure(address, request.bytes_max, error))?;
+
         let status = response.status();
         match status {
             StatusCode::OK => {}
@@ -415,6 +418,7 @@ impl Web {
                 return Err(self.refusal(address, status, response.headers()));
             }
         }
+
         let headers = response.headers();
         let document = Document {
             address: address.as_str().to_owned(),
@@ -425,6 +429,7 @@ impl Web {
             },
             body: Vec::new(),
         };
+
         // ureq removes the header for a coding that it has decoded.
         if let Some(coding) = text(headers, header::CONTENT_ENCODING)
             && coding
@@ -454,6 +459,7 @@ impl Web {
         if said.is_some_and(|length| length > bytes_max) {
             return Err(too_long());
         }
+
         let mut bytes = 0;
         let mut chunk = vec![0; CHUNK_BYTES];
         let mut reader = body.with_config().limit(u64::MAX).reader();

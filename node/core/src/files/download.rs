@@ -243,6 +243,7 @@ impl Downloader {
             }
         };
         let _slot = slots.acquire(node).await;
+
         loop {
             let (reply, answer) = oneshot::channel();
             let sent = commands.send(Command::Piece { node, question, reply }).await;

@@ -137,6 +137,7 @@ impl TableReader {
         let name = name.to_owned();
         let media_type = edition.media_type.clone();
         let file = edition.file;
+
         let work = async move {
             let _turn = turn;
             let key = how.key();
@@ -146,6 +147,7 @@ impl TableReader {
                 StoredTable::Outdated => {}
                 current => return Ok(current),
             }
+
             let stored = files.clone();
             let plain = blocking(move || stored.plain(&file)).await?;
             let tables = files.draft();
@@ -154,6 +156,7 @@ impl TableReader {
             read.map_err(|error| io::Error::other(error.to_string()))?;
             blocking(move || files.replace_tables(&file, &tables, &key, index)).await
         };
+
         let work = OnPanic::current().scope(work);
         let (reply, result) = oneshot::channel();
         self.tasks

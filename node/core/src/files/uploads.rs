@@ -298,6 +298,7 @@ impl Uploads {
                 metadata.modified()?.elapsed().unwrap_or_default().saturating_sub(doubted),
             )
         };
+
         let mut kept = Vec::new();
         for entry in fs::read_dir(self.files.folder())? {
             let entry = entry?;
@@ -314,6 +315,7 @@ impl Uploads {
             {
                 unless_missing(fs::remove_file(entry.path()))?;
             }
+
             let id = name.to_string_lossy().strip_suffix(UPLOAD).and_then(|id| id.parse().ok());
             let Some(id): Option<UploadId> = id else { continue };
             let is = entry.metadata()?;

@@ -192,11 +192,13 @@ impl Sources {
             }
             entries.insert(entry.id.clone(), entry);
         }
+
         let mut oldest: Vec<&SourceEntry> = entries.values().collect();
         oldest.sort_by_key(|entry| (entry.added_at, entry.id.clone()));
         for entry in oldest {
             entry.register(&shares);
         }
+
         let state = Mutex::new(State { entries, running: BTreeMap::new() });
         let folder = folder.to_owned();
         Ok(Self { inner: Arc::new(Inner { folder, shares, state, changed: Notify::new() }) })
@@ -270,6 +272,7 @@ impl Sources {
     ) -> Result<Source, SourceFault> {
         fetch::check_address(&new.address)
             .map_err(|error| SourceFault::BadAddress(error.to_string()))?;
+
         let id = id_of(&new.address);
         let mut state = self.state();
         if state.entries.contains_key(&id) {
@@ -278,6 +281,7 @@ impl Sources {
         if state.entries.len() >= SOURCES_MAX {
             return Err(SourceFault::TooMany);
         }
+
         // `added_at` orders the sources, so it must differ even within one millisecond.
         let latest = state.entries.values().map(|entry| entry.added_at).max();
         let tick = core::time::Duration::from_millis(1);
@@ -306,6 +310,7 @@ impl Sources {
     ) -> Result<Source, SourceFault> {
         let mut state = self.state();
         let mut entry = state.find(name)?.clone();
+
         if let Some(kind) = change.kind.filter(|kind| *kind != entry.kind) {
             entry.kind = kind;
             // The validators belong to a response in another format.
@@ -316,6 +321,7 @@ impl Sources {
             // An unchanged response must be fetched again to be validated by the new rule.
             entry.validators = None;
         }
+
         if let Some(minutes) = change.every_minutes {
             entry.every_minutes = every(minutes)?;
             entry.next_run_at = entry.next_run_at.min(now.after(entry.every()));

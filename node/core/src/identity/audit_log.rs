@@ -183,6 +183,7 @@ impl AuditLog {
             let Some(segment) = &state.open else { return Ok((Vec::new(), None)) };
             [segment.before(), segment.path.clone()].map(File::open)
         };
+
         // Keep one extra entry, to detect a next page.
         let mut found = VecDeque::with_capacity(limit.saturating_add(1));
         for segment in segments {
@@ -198,6 +199,7 @@ impl AuditLog {
                 found.push_back(deed);
             }
         }
+
         let has_more = found.len() > limit;
         let deeds: Vec<AuditEntry> = found.into_iter().rev().take(limit).collect();
         let next = if has_more { deeds.last().map(|deed| deed.number) } else { None };

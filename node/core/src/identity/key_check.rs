@@ -48,6 +48,7 @@ fn verify_once(folder: &Path, passphrase: Option<&Passphrase>) -> Result<(), Ide
     if folder.join(key_file::COMING).exists() {
         return Ok(());
     }
+
     let agency = stated(folder)?;
     let keys = agency.current();
     let check = |name: &str, is_right: &dyn Fn(PublicKey) -> bool| {
@@ -62,6 +63,7 @@ fn verify_once(folder: &Path, passphrase: Option<&Passphrase>) -> Result<(), Ide
             Err(error) => Err(error.into()),
         }
     };
+
     let is_current = |key: PublicKey| key == keys.key;
     let is_next = |key: PublicKey| key.commitment() == keys.next_key_commitment;
     // During a rotation, each key may still have the name of its successor.
@@ -73,6 +75,7 @@ fn verify_once(folder: &Path, passphrase: Option<&Passphrase>) -> Result<(), Ide
     };
     either(AGENCY_KEY, NEXT_KEY, &is_current)?;
     either(NEXT_KEY, COMING_KEY, &is_next)?;
+
     // A folder that was restored from the keys alone gets its council key at the first start.
     if folder.join(COUNCIL_KEY).exists() { check(COUNCIL_KEY, &|_| true) } else { Ok(()) }
 }

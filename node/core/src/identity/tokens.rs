@@ -324,12 +324,14 @@ impl Tokens {
         if !is_short || !name.chars().all(is_shown) || name.eq_ignore_ascii_case(OPERATOR) {
             return Err(TokenFault::BadName);
         }
+
         let until = new.until.filter(|day| !day.is_empty()).map(|typed| {
             let day = Day::from_typed(&typed).map(|day| day.to_string());
             day.filter(|day| !is_over(day, now))
                 .ok_or_else(|| TokenFault::BadEnd(typed.chars().take(NAME_CHARS_MAX).collect()))
         });
         let until = until.transpose()?;
+
         let prefix = if dataset.is_some() { TokenScope::SECRET_PREFIX } else { "" };
         let token = format!("{prefix}{}", HEXLOWER.encode(&random_bytes::<32>()?));
         let hash = blake3::hash(token.as_bytes());
@@ -340,6 +342,7 @@ impl Tokens {
             {
                 return Err(TokenFault::NotFound(own.to_owned()));
             }
+
             let until = until.into_iter().chain(latest_expiry(stored, creator, now)).min();
             let made =
                 StoredToken { name, role: new.role, made_at: now, until, made_by, dataset, hash };

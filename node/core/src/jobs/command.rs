@@ -44,6 +44,7 @@ pub(super) async fn run(
 ) -> Result<Received, JobError> {
     let program =
         access.program.ok_or_else(|| io::Error::other("this program cannot run commands"))?;
+
     let home = tempfile::Builder::new().prefix(&home_prefix(access)).tempdir()?;
     let mut process = tokio::process::Command::from(program.command(Role::Command)?);
     process.args(access.hidden()?).arg("--").args(&command.run).current_dir(&home);
@@ -53,10 +54,12 @@ pub(super) async fn run(
         process.env(variable, &*access.secret(file)?);
     }
     process.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
+
     let mut child = process.process_group(0).spawn()?;
     let _group = child.id().map(ProcessGroup);
     let mut stdout =
         child.stdout.take().ok_or_else(|| io::Error::other("the command has no output"))?;
+
     let copy = async {
         let mut chunk = Vec::with_capacity(64 * 1024);
         while stdout.read_buf(&mut chunk).await? > 0 {
@@ -67,11 +70,13 @@ pub(super) async fn run(
     };
     let ((), errors) = tokio::try_join!(copy, async { Ok(said(&mut child).await) })?;
     let status = child.wait().await?;
+
     let folder = access.data.join(data_folder::COMMAND_ERRORS);
     if status.success() {
         atomic_file::unless_missing(std::fs::remove_file(folder.join(name)))?;
         return Ok(spool.finish()?);
     }
+
     std::fs::create_dir_all(&folder)?;
     atomic_file::replace_private(&folder.join(name), (errors + "\n").as_bytes())?;
     let what =

@@ -52,6 +52,7 @@ impl Jobs {
         self.begin(job).await?;
         let files = self.read_files(job.dataset).await?;
         job.rhythm.begin_with(&files.edition_times(&job.id), now());
+
         if is_folder(&job.definition) {
             let listing = self.list_folder(&job.definition, handle.clone()).await?;
             job.rhythm.note_exports(&listing.times(), now());
@@ -59,6 +60,7 @@ impl Jobs {
                 return Box::pin(self.deliver_series(job, &listing, run, handle)).await;
             }
         }
+
         let mut target = job.only_target().ok_or_else(not_a_folder)?;
         let file = files.file_of(&target);
         let attempt = Attempt {

@@ -132,6 +132,7 @@ impl Folder {
         if known == Some(&validators) {
             return Ok(None);
         }
+
         let is_settled = |file: &File| {
             let error = || Reason::Folder.because(format!("{name} is still being written"));
             (version(&file.metadata()?) == version(&before)).then_some(()).ok_or_else(error)
@@ -144,9 +145,11 @@ impl Folder {
         let age = UNIX_EPOCH.elapsed().unwrap_or_default().saturating_sub(changed);
         let settle = Duration::from_secs(access.settings.settle_seconds.into());
         tokio::time::sleep(settle.saturating_sub(age)).await;
+
         is_settled(&file)?;
         io::copy(&mut file, &mut spool)?;
         is_settled(&file)?;
+
         let modified_at = Some(timestamp(before.modified()?));
         Ok(Some(Fetched {
             name: Some(name),

@@ -73,6 +73,7 @@ pub(super) async fn connect(
         let found = tokio::net::lookup_host((&**host, 0)).await;
         addresses.extend(found.map_err(|error| Reason::Database.because(error.to_string()))?);
     }
+
     if !is_defined {
         if trust.roots.is_some() {
             return Err(Reason::Forbidden.because("only the operator can give `sslrootcert`"));
@@ -87,6 +88,7 @@ pub(super) async fn connect(
                 .because("the database is not in `link_networks`, or under `[jobs.databases]`")
         })?);
     }
+
     if let Some(file) = &database.password_file {
         config.password(&*access.secret(file)?);
     }
@@ -96,6 +98,7 @@ pub(super) async fn connect(
         let is_local = addresses.iter().all(|address| address.ip().is_loopback());
         config.ssl_mode(if is_local { SslMode::Disable } else { remote });
     }
+
     let connecting = config.application_name("dela").connect(tls::connector(&trust, access)?);
     let connected = tokio::time::timeout(CONNECT_TIMEOUT, connecting).await;
     let (client, mut connection) =
@@ -106,6 +109,7 @@ pub(super) async fn connect(
             std::future::poll_fn(|context| connection.poll_message(context)).await
         {}
     });
+
     let seconds = access.settings.timeout_seconds;
     let begin = format!(
         "BEGIN READ ONLY; SET LOCAL statement_timeout = '{seconds}s'; SET LOCAL DateStyle = ISO; \
@@ -171,6 +175,7 @@ pub(super) async fn copy(
             Reason::Query.because("the query must return columns, each with a name of its own")
         );
     }
+
     let aliases: Vec<String> = (0..names.len()).map(|index| format!("c{index}")).collect();
     let columns = statement.columns().iter().zip(&aliases);
     let (texts, kinds): (Vec<_>, Vec<_>) =
@@ -182,6 +187,7 @@ pub(super) async fn copy(
          FROM (SELECT ARRAY[{texts}] AS cells FROM ({query}\n) AS q ({aliases}) OFFSET 0) AS r"
     );
     let mut rows = std::pin::pin!(client.query_raw(&wrapped, [0_i32; 0]).await?);
+
     let progress = spool.progress.clone();
     let mut writer = RowWriter::new(format, spool);
     names.iter().try_for_each(|name| writer.column(name).map(drop))?;
@@ -199,6 +205,7 @@ pub(super) async fn copy(
         writer.row(names.iter().copied().zip(cells))?;
         progress.lock().rows = writer.rows();
     }
+
     let table = writer.finish();
     let schema = declared(&table, names.into_iter().zip(kinds).collect());
     Ok((table, schema))

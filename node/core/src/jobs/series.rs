@@ -294,6 +294,7 @@ fn summarise(
         let texts: Vec<_> = named.chain((rest > 0).then(|| format!("and {rest} more"))).collect();
         texts.join(if outcome == JobOutcome::Published { ", " } else { "; " })
     };
+
     let rows = having(JobOutcome::Published).filter_map(|(_, part)| part.rows);
     run.rows = rows.reduce(u64::saturating_add);
     // A temporary failure decides, so that the run is retried soon.
@@ -301,6 +302,7 @@ fn summarise(
     if let Some(reason) = reasons.max_by_key(|reason| reason.is_transient()) {
         return Err(reason.because(describe(JobOutcome::Failed)));
     }
+
     for outcome in [JobOutcome::Held, JobOutcome::Published] {
         if let Some((_, first)) = having(outcome).next() {
             run.message = Some(describe(outcome));

@@ -73,12 +73,14 @@ impl Source {
         } else if !is_folder(job) {
             return Err(not_a_folder());
         }
+
         let from = job.from.trim();
         let query = job.query.as_deref().unwrap_or_default().trim();
         if from.len().max(query.len()) > TEXT_BYTES_MAX {
             return Err(Reason::Source
                 .because(format!("the source or the query exceeds {TEXT_BYTES_MAX} bytes")));
         }
+
         let unknown = || {
             let names = Some(access.names().join(", ")).filter(|names| !names.is_empty());
             let names = names.as_deref().unwrap_or("nothing under `[jobs]`");
@@ -95,6 +97,7 @@ impl Source {
                 format,
             })
         };
+
         let (scheme, rest) = from.split_once(':').ok_or_else(unknown)?;
         let name = rest.trim_start_matches('/');
         let settings = &access.settings;
@@ -124,6 +127,7 @@ impl Source {
             }
             _ => return Err(unknown()),
         };
+
         match (matches!(source, Self::Database { .. }), query.is_empty()) {
             (true, true) => Err(Reason::Query.because("a database needs a query")),
             (false, false) => Err(Reason::Query.because("only a database takes a query")),

@@ -138,12 +138,14 @@ pub fn carry_out(folder: &Path) -> Result<(), MembershipError> {
             empty(&replicas).map_err(at(&replicas))?;
         }
     }
+
     to.note(folder)?;
     let back_from = archive_folder(folder, &to.federation);
     move_parts(&back_from, folder)?;
     drop(fs::remove_file(back_from.join(former::FILE_NAME)));
     // This fails, as intended, if other files are left in it.
     drop(fs::remove_dir(back_from));
+
     // A new mark records that nothing was published. Peers must confirm that before anything is
     // signed.
     SledStore::begin(&folder.join(HIGH_WATER), false)?;
@@ -239,6 +241,7 @@ impl Carry {
             let marked = dela_os::atomic_file::replace(&marker, &[]);
             marked.map_err(|error| StoreError::io(&marker, error))?;
         }
+
         let since = self.since.unwrap_or(Position::START);
         let profile = profile_iri(&agency);
         let mut statements = Vec::new();
@@ -251,6 +254,7 @@ impl Carry {
                 statements.push(statement);
             }
         }
+
         for record in here.records(&agency) {
             let record = record?;
             let Some(statement) = carried_statement(&record).filter(|it| it.iri != profile) else {

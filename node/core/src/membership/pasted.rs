@@ -106,6 +106,7 @@ impl Joined {
         let starts: Vec<usize> =
             lower.match_indices(SCHEME).map(|(at, _)| at).take(CANDIDATES_MAX).collect();
         let limits = starts.iter().copied().skip(1).chain([self.text.len()]);
+
         let mut certain = Vec::new();
         let mut possible = Vec::new();
         let mut failure = None;
@@ -121,6 +122,7 @@ impl Joined {
                 Err(error) => failure = failure.or(Some(error)),
             }
         }
+
         let found = match failure {
             _ if !certain.is_empty() => certain,
             Some(error) => return Err(error),

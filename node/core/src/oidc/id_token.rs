@@ -61,12 +61,14 @@ pub(super) fn verify(
     let claims: Claims = decode(payload)?;
     verify_signature(&decode::<Header>(header)?, signed, signature, metadata)
         .map_err(|error| SignInError::BadSignature(with_causes(&error)))?;
+
     let mut checked = claims.clone();
     checked.retain(|name, _| CHECKED_CLAIMS.contains(&name.as_str()));
     let checked = BASE64URL_NOPAD.encode(Value::Object(checked).to_string().as_bytes());
     let token = format!("{header}.{checked}.{signature}")
         .parse::<CoreIdToken>()
         .map_err(|error| SignInError::InvalidToken(with_causes(&error)))?;
+
     let earliest =
         UNIX_EPOCH + Duration::from_millis(now.as_millis()).saturating_sub(CLOCK_SKEW_MAX);
     let issuer = metadata.issuer().clone();
@@ -79,6 +81,7 @@ pub(super) fn verify(
         .set_time_fn(move || earliest.into());
     let verified =
         token.claims(&verifier, &Nonce::new(nonce.to_owned())).map_err(|error| refusal(&error))?;
+
     let is_authorised = match verified.authorized_party() {
         Some(party) => party == client_id,
         None => verified.audiences().len() == 1,
@@ -87,6 +90,7 @@ pub(super) fn verify(
         let reason = "this node is not its authorised party (`azp`)";
         return Err(SignInError::WrongAudience(reason.to_owned()));
     }
+
     let latest = Duration::from_millis(now.after(CLOCK_SKEW_MAX).as_millis()).as_secs_f64();
     let is_ahead =
         |claim: &str| claims.get(claim).and_then(Value::as_f64).is_some_and(|time| time > latest);

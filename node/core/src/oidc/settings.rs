@@ -86,6 +86,7 @@ impl OidcSettings {
             let reason = "it is required when other `oidc` settings are given";
             return require(*self == Self::default(), "oidc.issuer", reason);
         };
+
         let is_plain = |text: &str| secure_url(text).is_some_and(|url| url.query().is_none());
         require(
             !issuer.contains('?'),
@@ -104,6 +105,7 @@ impl OidcSettings {
             "oidc.issuer",
             "give the issuer URL without /.well-known/openid-configuration",
         )?;
+
         require(
             self.discovery_url.as_deref().is_none_or(|url| secure_url(url).is_some()),
             "oidc.discovery_url",
@@ -121,6 +123,7 @@ impl OidcSettings {
             "single sign-on needs the node's HTTPS URL, to which the provider sends people back; \
              HTTP is allowed only on loopback",
         )?;
+
         let has_id = self.client_id.as_deref().is_some_and(|id| !id.trim().is_empty());
         require(has_id, "oidc.client_id", "give the id that the provider has for this node")?;
         require(!self.groups_claim.is_empty(), "oidc.groups_claim", "it must name a claim")?;
@@ -131,6 +134,7 @@ impl OidcSettings {
             "name a group in `read_groups`, `publish_groups` or `govern_groups`, or nobody can \
              sign in; a name cannot be empty",
         )?;
+
         let reason = format!("it must be from 1 to {SESSION_HOURS_MAX}");
         require(
             (1..=SESSION_HOURS_MAX).contains(&self.session_hours),

@@ -359,12 +359,14 @@ impl Dispatcher {
         if self.record_pending(pending, now) {
             self.save()?;
         }
+
         let language = self.webhook.language;
         let resolution = |(id, known): (&String, &DeliveryState)| {
             Some((id.clone(), known.resolution(id, language, now)?))
         };
         let ended: Vec<(String, Notice)> = self.known.iter().filter_map(resolution).collect();
         let ends = ended.iter().map(|(id, notice)| (id, notice));
+
         for (id, notice) in ends.chain(pending.notices.iter().map(|it| (&it.id, it))) {
             let is_end = notice.kind == RESOLVED;
             let Some(at) = self.known.get(id).filter(|it| is_end || !it.is_sent).map(|it| it.at)
@@ -375,6 +377,7 @@ impl Dispatcher {
             if !self.deliver(reminder.as_ref().unwrap_or(notice), at, now) {
                 break;
             }
+
             if let Some(known) = self.known.get_mut(id) {
                 known.is_sent = true;
                 known.is_resolved = is_end;

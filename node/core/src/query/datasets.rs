@@ -372,6 +372,7 @@ impl Index {
             let Withdrawal { iri, reason } = decoded(&record, Withdrawal::decode(record.body()))?;
             return Err(IndexError::Withdrawn { iri, at: record.issued_at(), reason });
         }
+
         // The signed editions of a restricted or hidden dataset have the first rows of its files.
         if record.kind() == RecordKind::Editions
             && let Ok(editions) = Editions::decode(record.body())
@@ -379,6 +380,7 @@ impl Index {
         {
             return Err(IndexError::NotFound(shown(name)));
         }
+
         // Their schemas have column names and the values of a chart, and a grouping has names too.
         let described = record.file_schemas().map(|schemas| schemas.dataset);
         let described = described.or_else(|| Some(FileGrouping::of(&record)?.dataset));
@@ -387,6 +389,7 @@ impl Index {
         {
             return Err(IndexError::NotFound(shown(name)));
         }
+
         if self.reader().is_covered(&record)? {
             return Err(IndexError::NotFound(shown(name)));
         }

@@ -197,6 +197,7 @@ impl Index {
         if self.hidden().of(&change.entity).is_some_and(|it| is_outside_catalogue(&it.iri)) {
             return Ok(None);
         }
+
         let (event, iri, title) = match &record {
             // The agency started a new epoch without it, or its withdrawal has been pruned.
             None => (EventKind::Withdrawn, String::new(), String::new()),
@@ -217,6 +218,7 @@ impl Index {
             // The record is not a catalogue entry, or is of a kind that this version does not know.
             Some(_) => return Ok(None),
         };
+
         Ok(Some(Event {
             number: change.number,
             at: change.at,

@@ -94,6 +94,7 @@ impl Index {
                 AgencyState::Conflicting => &mut states.conflicting,
             } += 1;
         }
+
         let nodes = self.parts.known.borrow().len() as u64;
         let live = self.parts.live.borrow().clone();
         let same_root = live.peers.iter().filter(|peer| peer.same_root == Some(true)).count();

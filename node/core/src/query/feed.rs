@@ -144,6 +144,7 @@ impl Index {
         if first <= 1 {
             return Ok((Vec::new(), None));
         }
+
         let before = self.change_at(first)?.unwrap_or_default();
         let entities = reader.entities_after(after).take(ENTITIES_PER_PAGE_MAX);
         let entities: Vec<EntityId> = entities.collect();
@@ -152,6 +153,7 @@ impl Index {
         let marks = self.change_marks(entities.iter().copied())?;
         let is_in_the_log =
             |entity: &EntityId| marks.get(entity).is_some_and(|mark| mark.number >= first);
+
         let mut activities = Vec::new();
         let mut last = None;
         for entity in entities.into_iter().filter(|entity| !is_in_the_log(entity)) {

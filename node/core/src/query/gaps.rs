@@ -172,6 +172,7 @@ impl Index {
         let catalogues = self.catalogues();
         let live = self.driver_status();
         let mut found = self.gaps_of_agencies(&live, &catalogues);
+
         let claimed = catalogues.iter().filter(|held| held.claimed.is_some()).map(|held| held.id());
         let mut named: BTreeSet<AgencyId> = claimed.chain(live.throttled.keys().copied()).collect();
         named.retain(|agency| !live.withheld.contains(agency));
@@ -183,6 +184,7 @@ impl Index {
         ];
         let general = general.into_iter().filter(|(applies, _)| *applies);
         found.extend(general.map(|(_, reason)| (Gap { agency: None, reason }, None)));
+
         let comparison = match live.peers.iter().filter_map(|peer| peer.same_root).max() {
             None => Comparison::NotMade,
             Some(false) => Comparison::Different,
@@ -194,6 +196,7 @@ impl Index {
         let is_isolated =
             live.peers.is_empty() && catalogues.iter().any(|held| is_other_member(&held.id()));
         drop(live);
+
         let mut arrivals = self.caches.arrivals.lock();
         arrivals.isolated_since =
             is_isolated.then(|| arrivals.isolated_since.unwrap_or_else(Instant::now));
@@ -281,6 +284,7 @@ impl Index {
             let name = gap.agency.map(|agency| self.name_or_card(&agency)).transpose()?;
             named.insert((name, gap.reason));
         }
+
         let mut swedish = Vec::new();
         let mut english = Vec::new();
         for (name, reason) in &named {
@@ -293,6 +297,7 @@ impl Index {
             swedish.push(format!("och {more} till"));
             english.push(format!("and {more} more"));
         }
+
         Ok(Some(Sentence {
             swedish: format!(
                 "Webbplatsen saknar uppgifter från {}, så listor och summor kan vara ofullständiga \
@@ -330,6 +335,7 @@ fn reason(live: &DriverStatus, agency: &AgencyId, held: Option<&Catalogue>) -> O
         let member = live.council.member(agency)?;
         return (member.standing == Standing::Suspended).then_some(GapReason::Suspended);
     }
+
     if let Some(throttled) = live.throttled.get(agency) {
         let soon = dela_os::clock::now().after(IN_FLIGHT_MAX);
         return Some(match throttled.until {
@@ -338,6 +344,7 @@ fn reason(live: &DriverStatus, agency: &AgencyId, held: Option<&Catalogue>) -> O
             _ => GapReason::OverQuota,
         });
     }
+
     if live.withheld.contains(agency) {
         return Some(GapReason::Withheld);
     }

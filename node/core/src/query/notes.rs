@@ -281,6 +281,7 @@ impl Index {
         if kind == NoteKind::Answer {
             return Ok(iris);
         }
+
         let mut beside = Vec::new();
         for iri in &iris {
             for record in self.resolve_reference(&self.parts.own, iri)? {
@@ -298,6 +299,7 @@ impl Index {
                 beside.extend(themes.filter(|theme| vocabulary::theme(theme).is_some()));
             }
         }
+
         for iri in beside {
             if iris.len() < SUBJECTS_MAX && !iris.contains(&iri) {
                 iris.push(iri);
@@ -378,6 +380,7 @@ impl Index {
         let Some(note) = description(record)?.and_then(|it| Note::of(&it)) else {
             return Ok(None);
         };
+
         let agency = record.agency();
         let named = |iris: &[String]| -> Result<Vec<Subject>, IndexError> {
             let named = iris.iter().take(SUBJECTS_MAX).map(|iri| self.subject(&agency, iri));
@@ -390,6 +393,7 @@ impl Index {
             });
             Ok(named)
         };
+
         Ok(Some(NoteSummary {
             id: record.entity(),
             agency,
@@ -439,6 +443,7 @@ impl Index {
             let code = Some(theme.code.to_owned());
             return Ok(subject(SubjectKind::Theme, code, title.to_vec(), None));
         }
+
         let named = agency_of_profile(iri);
         if let Some(agency) = named.filter(|agency| self.parts.reader.catalogue(agency).is_some()) {
             let profile = self.profile(&agency)?;
@@ -449,6 +454,7 @@ impl Index {
             };
             return Ok(subject(SubjectKind::Agency, Some(agency.to_string()), title, Some(agency)));
         }
+
         for record in self.resolve_reference(by, iri)? {
             let Some(kind) = dataset_kind(record.kind()) else { continue };
             let Some(described) = description(&record)? else { continue };

@@ -34,6 +34,7 @@ impl Index {
         if agency == Some(&self.own()) {
             apply_link_totals(&mut indicators, self.parts.links.tested());
         }
+
         let dimensions = dimensions(&indicators);
         let (points, points_unchecked) = sums(&indicators);
         let [excellent, good, sufficient, bad] = tally.ratings;

@@ -51,6 +51,7 @@ impl<T: Extract> RecordCache<T> {
         if behind == Some(0) {
             return Ok(());
         }
+
         let behind = behind.and_then(|count| usize::try_from(count).ok());
         let changes = match (self.through, behind) {
             (Some(through), Some(count)) if count <= FOLLOWED_MAX => {
@@ -61,6 +62,7 @@ impl<T: Extract> RecordCache<T> {
             }
             _ => None,
         };
+
         match changes {
             Some(changes) => {
                 for change in changes {

@@ -33,6 +33,7 @@ impl Index {
             (Relation::Served, resource.serves_dataset.iter().collect()),
             (Relation::Service, services.collect()),
         ];
+
         let mut seen = BTreeSet::from([record.entity()]);
         let mut related = Vec::new();
         for (relation, iris) in named {
@@ -44,6 +45,7 @@ impl Index {
                 }
             }
         }
+
         for found in self.records_referring_to(&resource.iri)? {
             let Some(described) = description(&found)? else { continue };
             let described = Resource::of(&described);
@@ -56,6 +58,7 @@ impl Index {
                 related.extend(entry(&found, relation)?);
             }
         }
+
         related.sort_by_key(|one| one.relation);
         Ok(related)
     }

@@ -75,6 +75,7 @@ fn claims(
     if id.len() > ID_BYTES_MAX {
         return Ok(found);
     }
+
     let words = id.split(|c: char| !c.is_alphanumeric()).filter(|word| word.len() > 1);
     let words = ["rowstore"].into_iter().chain(words);
     let words = words.map(|word| Condition::Is(Term::Address, word.to_lowercase()));
@@ -85,12 +86,14 @@ fn claims(
         limit: CLAIMS_MAX,
         counted: Vec::new(),
     };
+
     let claimed = index.entries(&selection)?;
     if claimed.total > CLAIMS_MAX as u64 {
         // Otherwise an agency could hide the real owner of a URL by repeating it in many datasets.
         let ids = claimed.entries.iter().map(|entry| entry.id).collect();
         return Err(ResolveError::SeveralDatasets(ids));
     }
+
     for entry in claimed.entries {
         let mut files = index.public_files(&entry.agency.id, &entry.id)?;
         files.retain(DataFile::has_table);
@@ -122,6 +125,7 @@ fn file(
     if let [only] = files {
         return Ok(only.name.clone());
     }
+
     let description = index.described(&DatasetName::Id(entry.id))?.description;
     let forms = || entry.resource.distribution.iter();
     let made_of = |form: &Distribution| {
@@ -135,6 +139,7 @@ fn file(
         };
         forms().filter(is_source).collect::<Vec<_>>()
     };
+
     let here: Vec<_> = forms().filter(|form| is_at(form, id)).collect();
     let sources: Vec<_> = here.iter().flat_map(|form| made_of(form)).collect();
     let names: Vec<String> = here.into_iter().chain(sources).flat_map(names).collect();

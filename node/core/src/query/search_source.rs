@@ -74,6 +74,7 @@ impl SearchSource {
         let Some(record) = self.changed(entity)? else { return Ok(None) };
         let Some(kind) = dataset_kind(record.kind()) else { return Ok(None) };
         let Some(description) = description(&record)? else { return Ok(None) };
+
         let mut resource = Resource::of(&description);
         let marks = self.reader.marks(&record.agency())?;
         marks.complete(&record.entity(), &mut resource);
@@ -81,6 +82,7 @@ impl SearchSource {
         if let Some(note) = &note {
             resource.theme.clone_from(&note.about);
         }
+
         let editions = public_editions(&self.reader, &record.agency(), &record.entity())?;
         let files = editions.as_ref().map_or(&[][..], |editions| &editions.files);
         // Only datasets are scored.
@@ -93,6 +95,7 @@ impl SearchSource {
         if !files.is_empty() {
             resource = with_files(&resource, files).into_owned();
         }
+
         // A note's only date is its signing time.
         let modified = match note {
             Some(_) => record.issued_at().to_string(),
@@ -103,6 +106,7 @@ impl SearchSource {
             let created = dela_search::created_at(&resource, record.issued_at());
             resource.issued = Some(created.to_string());
         }
+
         let iris = if kind == DatasetKind::Dataset {
             self.reader.followed_iris(&record.agency(), &description)?
         } else {
@@ -111,6 +115,7 @@ impl SearchSource {
         let mut derived = Derived::new(iris.iter().map(|iri| iri_key(iri)).collect(), overdue_at);
         derived.is_listed = marks.is_listed(&record.entity());
         derived.is_duplicate = self.reader.is_duplicate(&record.agency(), description.iri())?;
+
         let document = Document {
             id: record.entity(),
             agency: record.agency(),

@@ -213,6 +213,7 @@ impl Index {
         let Ok(parsed) = name.trim().parse::<DatasetName>() else {
             return Err(SpecificationError::Unknown(shown));
         };
+
         let mut found = self.specifications()?;
         match &parsed {
             DatasetName::Id(id) => found.retain(|one| one.id == *id),
@@ -225,6 +226,7 @@ impl Index {
             }
             DatasetName::Iri(iri) => found.retain(|one| one.claims(iri)),
         }
+
         match found.as_slice() {
             [only] => Ok(Arc::clone(only)),
             [] => {

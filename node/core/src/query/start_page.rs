@@ -131,6 +131,7 @@ impl Index {
             limit: PER_STEP,
             ..Query::default()
         };
+
         let mut scan = NewsScan::new(today);
         let mut is_cut = true;
         'looking: for _ in 0..SCANNED_MAX / PER_STEP {
@@ -160,6 +161,7 @@ impl Index {
                 break;
             }
         }
+
         let is_fresh = scan.is_fresh;
         let mut agencies = scan.into_agencies();
         for news in &mut agencies {

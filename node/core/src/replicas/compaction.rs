@@ -33,6 +33,7 @@ pub(super) async fn run(shared: Arc<Shared>) {
     let mut steps = shared.steps.subscribe();
     let mut done = Done::default();
     let mut review_at = Instant::now() + REVIEWED_EVERY;
+
     loop {
         sleep(BURST).await;
         inputs.mark_unchanged();
@@ -40,6 +41,7 @@ pub(super) async fn run(shared: Arc<Shared>) {
             done = Done::default();
             review_at = Instant::now() + REVIEWED_EVERY;
         }
+
         let stored_files = || shared.state().counters.stored_files;
         let stored_before = stored_files();
         let pass = shared.blocking(move |shared| (compact_all(shared, &mut done), done));
@@ -50,6 +52,7 @@ pub(super) async fn run(shared: Arc<Shared>) {
             sleep(pause).await;
             continue;
         }
+
         let new_replica =
             async { while stored_files() == stored_before && steps.changed().await.is_ok() {} };
         tokio::select! {

@@ -82,6 +82,7 @@ pub(super) async fn collect(shared: Arc<Shared>) {
     };
     let mut peers = BTreeMap::new();
     let mut expire_at = Instant::now();
+
     loop {
         let before = core::mem::replace(&mut peers, connected(&live.borrow_and_update()));
         let has_returned =
@@ -90,6 +91,7 @@ pub(super) async fn collect(shared: Arc<Shared>) {
             shared.ledger().expire(shared.index.clock().bounds(now()).earliest);
             expire_at = Instant::now() + RETRY_MAX;
         }
+
         let wake_at =
             collector.send_due_questions(has_returned).map_or(expire_at, |at| at.min(expire_at));
         if shared.ledger().is_changed {
@@ -118,6 +120,7 @@ impl Collector {
         if core::mem::replace(&mut self.last_number, ledger.last_number()) != self.last_number {
             self.backoffs.clear();
         }
+
         for (agency, offer) in offers.iter() {
             let (has_new, keeps) = ledger.outstanding(agency);
             if has_returned(&offer.node) || !(has_new || keeps) {
@@ -126,6 +129,7 @@ impl Collector {
             if !(has_new || keeps) || self.in_flight.contains(agency) {
                 continue;
             }
+
             let backoff = self.backoffs.get(agency);
             let retry_at = backoff.filter(|it| !(has_new && it.was_settled)).map(|it| it.retry_at);
             if let Some(at) = retry_at.filter(|at| *at > Instant::now()) {

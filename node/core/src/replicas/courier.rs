@@ -61,6 +61,7 @@ async fn run(index: Index, outbound: Outbound, discover: bool) {
         } else if retry_at.is_none_or(|at| at > Instant::now()) {
             continue;
         }
+
         let mut has_failed = false;
         for former in FormerHolder::all(removals.data_folder(), &set) {
             let federation = former.left.id;
@@ -74,6 +75,7 @@ async fn run(index: Index, outbound: Outbound, discover: bool) {
                 has_failed = true;
             }
         }
+
         // The list of removals shows what is undelivered, and `dela doctor` when that is overdue.
         attempts = attempts.saturating_add(1);
         let pause = Backoff::new(RETRY_MIN, RETRY_MAX).pause(attempts);

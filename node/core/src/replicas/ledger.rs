@@ -171,11 +171,13 @@ impl Ledger {
                 self.shared.insert(dataset, editions);
             }
         }
+
         self.removed.retain(|_, removed| !present.contains(&removed.edition.file));
         gone.retain(|file, _| !present.contains(file));
         if gone.is_empty() {
             return;
         }
+
         // Another dataset may share the same bytes.
         for edition in self.shared.values().flatten() {
             gone.remove(&edition.file);
@@ -184,6 +186,7 @@ impl Ledger {
             self.last_number += 1;
             self.removed.insert(self.last_number, removed);
         }
+
         // Confirmed removals are the oldest ones, because agencies confirm in order.
         while self.removed.len() > REMOVALS_MAX {
             self.removed.pop_first();
@@ -256,6 +259,7 @@ impl Ledger {
     ) -> bool {
         let Some(known) = self.agencies.get_mut(agency) else { return false };
         known.kept.retain(|number, _| self.removed.contains_key(number));
+
         let before = known.through();
         let mut settled = 0;
         let mut through = before;
@@ -275,6 +279,7 @@ impl Ledger {
             through = through.max(number);
             settled += 1;
         }
+
         if through > before {
             if known.marks.len() >= MARKS_MAX {
                 known.marks.remove(0);

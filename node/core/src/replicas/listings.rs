@@ -303,6 +303,7 @@ impl Follower {
             _ => is_whole(catalogue) && !is_stale(shared, catalogue),
         };
         let is_served = is_served(index, &agency);
+
         let has_gaps = before.is_some_and(|it| it.has_gaps);
         let has_arrived = is_filled(catalogue) && before.is_none_or(|it| !is_filled(&it.catalogue));
         let must_scan = before.is_none_or(|it| it.is_served != is_served)
@@ -316,11 +317,13 @@ impl Follower {
             Some(datasets) => datasets,
             None => all_datasets(shared, &agency, is_served, before.is_some())?,
         };
+
         let is_unchanged = is_same && changed.is_some_and(BTreeSet::is_empty);
         let offer = match before {
             Some(before) if is_unchanged => before.offer.clone(),
             _ => signed_offer(index, &agency)?,
         };
+
         if !datasets.is_empty() {
             // A file may be moving from one dataset to another.
             shared.state().complete.remove(&agency);
@@ -331,6 +334,7 @@ impl Follower {
             let listed = listed(&files.unwrap_or_default());
             shared.state().planner.list(agency, *dataset, &listed, now());
         }
+
         let is_current =
             index.reader().catalogue(&agency).is_some_and(|it| Arc::ptr_eq(&it, catalogue));
         if is_current && is_whole && is_served && !has_gaps && (is_own_whole || !self.is_own) {
@@ -341,6 +345,7 @@ impl Follower {
                 delete_removed(shared, catalogue);
             }
         }
+
         if self.is_own {
             self.unrecorded.extend(datasets);
         }

@@ -64,11 +64,13 @@ pub(super) async fn publish(shared: Arc<Shared>) {
             inputs.changed().await.ok();
             continue;
         };
+
         let repeated = signed.as_ref().filter(|signed| signed.offer == offer);
         if let Some(at) = repeated.map(|it| it.retry_at).filter(|at| *at > Instant::now()) {
             tokio::time::timeout_at(at, inputs.changed()).await.ok();
             continue;
         }
+
         let has_twin = live.borrow().has_twin();
         if has_twin {
             if live.changed().await.is_err() {
@@ -76,6 +78,7 @@ pub(super) async fn publish(shared: Arc<Shared>) {
             }
             continue;
         }
+
         let command = |reply| Command::Publish { statements: vec![offer.statement()], reply };
         match request(&shared.commands, command).await {
             Some(Ok(_)) => tracing::info!(offer.room_bytes, "published the offer to hold replicas"),

@@ -72,10 +72,12 @@ pub(super) fn start(
     if topology.is_hub == Some(false) || !shared.state().planner.may_serve(&file) {
         return None;
     }
+
     let is_leaf = |node: &NodeId| topology.host_of(node).is_none();
     let is_for_leaf = is_leaf(&from);
     let connected = super::runner::connected(&shared.index.driver_status());
     let keys: Vec<FileKey> = shared.state().planner.keys_of(file).take(SOURCES_MAX).collect();
+
     let mut sources: Vec<Source> = Vec::new();
     for key in keys.into_iter().filter(|key| shared.is_servable(key)) {
         let (_, bytes) = shared.state().planner.listing(&key)?;
@@ -98,6 +100,7 @@ pub(super) fn start(
     if sources.is_empty() {
         return None;
     }
+
     let shared = Arc::clone(shared);
     let work = async move {
         let Relay { for_leaves, for_hubs, .. } = &shared.relay;

@@ -83,6 +83,7 @@ pub(super) async fn run(shared: Arc<Shared>) {
         waiting: Vec::new(),
         has_partials: true,
     };
+
     loop {
         let peers = connected(&live.borrow_and_update());
         runner.set_peers(peers);
@@ -246,6 +247,7 @@ async fn fetch(
     if local.await.transpose()? == Some(true) {
         return Ok(true);
     }
+
     let path = shared.storage.partial_path(&key);
     let download = Box::pin(shared.cache.downloader().fetch_in_background(key, bytes, &path));
     let leaves = match cancel.run_until_cancelled(download).await {
@@ -253,6 +255,7 @@ async fn fetch(
         Some(Err(DownloadError::Disk(error))) => return Err(error),
         Some(Err(_)) | None => return Ok(false),
     };
+
     let kept = shared.blocking(move |it| it.storage.keep(&key, bytes, holding, &path, &leaves));
     kept.await.unwrap_or(Ok(false))
 }

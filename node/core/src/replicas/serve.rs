@@ -284,6 +284,7 @@ impl Shared {
             let head = catalogue.head.as_ref();
             catalogue.is_checked() && head.is_some_and(|head| head.position() >= position)
         });
+
         // A node that blocks the publisher has none of its catalogue, and deletes all its files.
         let is_out = listings::is_out(&self.index, agency);
         let removals = self.index.reader().removals();
@@ -294,6 +295,7 @@ impl Shared {
                 !listed.contains(file) && removals.require_erased(agency, *position)
             })
         };
+
         let is_erased = |file: &FileId| {
             // A suspended member's signed removal arrives without its records.
             let is_signed = removals.is_removed(agency, file);
@@ -311,12 +313,14 @@ impl Shared {
                 Some(_) => false,
             }
         };
+
         // Another publisher of the same bytes, such as a successor, has the rows in its records too.
         let has_rows_elsewhere = |file: &FileId| {
             let mut others = removals.marked().into_keys().filter(|other| other != agency);
             let is_listed = self.state().planner.keys_of(*file).any(|key| key.agency != *agency);
             is_listed || others.any(|other| removals.urgency_of(&other, file).is_some())
         };
+
         listings::refresh_for_peer(self);
         // A download moves from there into its folder, so the downloads are read first.
         let Ok(partials) = self.storage.partials() else {
@@ -324,6 +328,7 @@ impl Shared {
         };
         let partials: BTreeSet<FileId> =
             partials.iter().filter(|(.., bytes)| *bytes > 0).map(|(_, key, _)| key.file).collect();
+
         let reply = |file: &FileId| {
             let listing = self.state().planner.listing(&FileKey { file: *file, agency: *agency });
             let places = Place::ALL.into_iter().filter(|it| self.files(*it).find(file).is_some());

@@ -88,6 +88,7 @@ impl AnnualReport {
             limit: DATASETS_SHOWN,
             ..SearchRequest::default()
         };
+
         let notes = |kinds: &[NoteKind]| -> Result<Vec<NoteSummary>, IndexError> {
             let request = NotesRequest::newest(kinds, NOTES_SHOWN).about([profile_iri(agency)]);
             let is_recent = |one: &NoteSummary| Day::of(one.signed_at) >= today.before(YEAR_DAYS);
@@ -97,6 +98,7 @@ impl AnnualReport {
         for note in notes(&[NoteKind::Request, NoteKind::Question])? {
             asked.push((index.is_unanswered(&note)?, note));
         }
+
         Ok(Self {
             agency: index.agency(agency)?,
             insight: index.insight(Some(agency), language)?,

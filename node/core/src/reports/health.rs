@@ -195,6 +195,7 @@ impl HealthReporter<'_> {
             survey.found.extend(problems::went_back::find(data, say));
             survey.found.extend(problems::went_back::rehearsal(data, say));
         }
+
         let sources = self.scheduler.map_or_default(|scheduler| scheduler.sources().list());
         survey.found.extend(problems::sources::find(&sources, now, say));
         if let Some(scheduler) = self.scheduler {
@@ -203,6 +204,7 @@ impl HealthReporter<'_> {
         survey.found.extend(problems::links::find(self.index.links(), say));
         survey.found.extend(problems::membership::find(self.index, say));
         problems::membership::survey_isolation(self.index, survey, say);
+
         survey.found.extend(self.oidc.and_then(|provider| problems::sign_in::find(provider, say)));
         survey.found.extend(problems::tokens::find(self.tokens, now, say));
         if let Some(jobs) = self.jobs {
@@ -212,6 +214,7 @@ impl HealthReporter<'_> {
             survey.found.extend(problems::withdrawals::find(withdrawals, say));
         }
         survey.found.extend(self.mailer.and_then(|mailer| mailer.problem(say)));
+
         let export = self.details.map(|details| {
             problems::export::find(self.index, &details.current(), &self.tracker.export, say)
         });
@@ -222,6 +225,7 @@ impl HealthReporter<'_> {
             problems::handover::find(self.publisher, say),
             self.tasks,
         );
+
         let campaigns = problems::shared::campaigns(self.index, say);
         survey.add(problems::shared::CAMPAIGN, campaigns, self.tasks);
         let specifications = problems::shared::specifications(self.index, say);
@@ -231,6 +235,7 @@ impl HealthReporter<'_> {
         let doubles =
             problems::doubles::find(self.index, self.scheduler.map(Scheduler::sources), say);
         survey.add(problems::listings::KIND, doubles, self.tasks);
+
         let editions = problems::editions::find(self.publisher, say);
         survey.add(problems::editions::KIND, editions, self.tasks);
         let unredacted = problems::redaction::find(self.publisher, say);
@@ -238,6 +243,7 @@ impl HealthReporter<'_> {
         let undecided =
             problems::like_files::find(self.index, self.publisher, &self.tracker.undecided, say);
         survey.add(problems::like_files::KIND, undecided, self.tasks);
+
         let periods =
             problems::periods::find(self.index, self.publisher, &self.tracker.periods, now, say);
         survey.add(problems::periods::KIND, periods, self.tasks);

@@ -299,6 +299,7 @@ impl Comparison<'_> {
                 self.participants(),
             ),
         ];
+
         let about_listed = self.about_listed(index)?;
         let sections = sections.into_iter().chain(about_listed).map(|(name, label, figures)| {
             let mut section = ReportSection::default();
@@ -379,6 +380,7 @@ impl Comparison<'_> {
         let [from, to] =
             [&self.before, &self.after].map(|snapshot| basis(&snapshot.overview).text(say.0));
         let previous = &self.before.overview.month;
+
         let mut notes = vec![
             say.of(
                 format!("Underlag: {to}, för {counted} av {members} medlemmar."),
@@ -403,6 +405,7 @@ impl Comparison<'_> {
                 "Use is counted for months that have ended, at the nodes that sign it.",
             ),
         ];
+
         if self.after.overview.basis == "current" {
             let today = Day::of(self.period.today);
             notes.insert(

@@ -248,15 +248,18 @@ impl<'a> ReplicaReporter<'a> {
             filter.dataset.is_none_or(|dataset| removal.dataset == dataset)
                 && (removal.is_unconfirmed() || !filter.is_unconfirmed)
         });
+
         let page = request.page(removals, |removal| {
             let key = FileKey { file: removal.file, agency };
             Cursor::new(u64::MAX - removal.removed_at.as_millis(), Some(removal.dataset), key)
         });
+
         let mut list = RemovalList::default();
         list.total = page.total;
         list.next = page.next;
         let removals: Vec<Removal> =
             page.items.iter().filter_map(|item| self.replicas.removal(&item.file)).collect();
+
         let signed = self.index.reader().removals();
         let set = signed.of(&agency);
         let former = set.as_ref().map(|set| FormerHolder::all(signed.data_folder(), set));

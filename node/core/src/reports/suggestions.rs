@@ -169,6 +169,7 @@ impl HealthReporter<'_> {
             is_typed && share.checked && share.gain() >= 1.0
         });
         shares.sort_by(|one, other| other.gain().total_cmp(&one.gain()));
+
         let indicators =
             shares.iter().filter_map(|share| INDICATORS.iter().find(|one| one.name == share.name));
         for Indicator { name, label, .. } in indicators {
@@ -282,6 +283,7 @@ fn campaigns(all: &[CampaignSummary], found: &Opportunities, say: Localiser) -> 
                  Members that already do: {members}."
             ),
         );
+
         let title = format!("{}: {}", say.of("Kampanj", "Campaign"), campaign.title);
         let suggestion = Suggestion::new(
             format!("campaign-{}", campaign.id),
@@ -320,6 +322,7 @@ fn specifications(
             } else {
                 who.text(say.0).to_owned()
             };
+
             let specification = &candidate.specification;
             let id = specification.id;
             let title = quoted(&specification.title);

@@ -95,6 +95,7 @@ fn conform(task: &Task, stored: Vec<u8>, to: &mut impl Write) -> io::Result<()> 
     let mut read = (stored.len() - tables.len()) as u64;
     let mut written = 0;
     let storage: Arc<dyn Storage> = Arc::new(stored);
+
     let mut outcomes = Vec::new();
     let mut unread = Vec::new();
     for &length in &lengths {
@@ -117,6 +118,7 @@ fn conform(task: &Task, stored: Vec<u8>, to: &mut impl Write) -> io::Result<()> 
             },
         );
     }
+
     // A file may have more tables than its signed records have room to describe.
     if matches!(task, Task::Aligned(sheets) if sheets.len() < lengths.len()) {
         unread.push(TableOutcome::TooLarge);
@@ -179,6 +181,7 @@ impl Sandbox {
             let work = move |bytes| conform(&task, bytes, &mut output);
             return run_on_thread(stored, work).await;
         };
+
         // A task can be longer than an argument may be.
         let note = Draft::beside(to).map_err(not_started)?;
         let task = serde_json::to_vec(task).map_err(|error| not_started(error.into()))?;
@@ -186,6 +189,7 @@ impl Sandbox {
         let allowance =
             serde_json::to_string(&allowance).map_err(|error| not_started(error.into()))?;
         let arguments = [note.path().as_os_str(), OsStr::new(&allowance)];
+
         match run_worker(program, Role::Conformer, &arguments, (stored, output)).await? {
             None => Ok(()),
             Some(WorkerExit::Memory | WorkerExit::Work | WorkerExit::Depth) => {

@@ -60,6 +60,7 @@ fn read(
         }
         Instructions::Outlined(_) => None,
     };
+
     let check = PrivacyCheck::start(&input, name, known);
     let tables = schemas::read(&input, hint, how);
     let privacy = check.finish(&tables);
@@ -68,6 +69,7 @@ fn read(
         Ok(tables) => tables,
         Err(unreadable) => return refused(unreadable.0, name, privacy, how).write(&[], to),
     };
+
     let encoders: Vec<_> = tables.iter().map(Encoder::new).collect();
     let (schema, is_complete) = schemas::describe(&tables);
     let (key, schema) = schemas::outcome(how, schema, is_complete);
@@ -233,6 +235,7 @@ impl Sandbox {
         let (input, mut output) = open().map_err(not_started)?;
         let allowance = grant(Allowance::of(&input).map_err(not_started)?);
         let _turn = self.turns.wait(allowance).await.ok_or(ReadError::Stopped)?;
+
         let Some(program) = self.program else {
             let name = name.to_owned();
             let media_type = media_type.to_owned();
@@ -248,6 +251,7 @@ impl Sandbox {
             on_thread(work).await.ok_or(ReadError::Stopped)?.map_err(not_started)?;
             return Ok((written(to).map_err(not_started)?, None));
         };
+
         // Instructions can be longer than an argument may be.
         let note = Draft::beside(to).map_err(not_started)?;
         let json = serde_json::to_vec(how).map_err(|error| not_started(error.into()))?;
@@ -260,6 +264,7 @@ impl Sandbox {
             note.path().as_os_str(),
             OsStr::new(&limits),
         ];
+
         let memory_mib = allowance.limits().memory_bytes >> 20;
         tracing::debug!(name, memory_mib, "parsing a data file");
         let made = run_worker(program, Role::TableReader, &arguments, (input, output)).await?;
@@ -268,6 +273,7 @@ impl Sandbox {
         if death == WorkerExit::Bug && !Disk::of(to).takes(0) {
             return Err(not_started(io::ErrorKind::StorageFull.into()));
         }
+
         let contents = after_death(death, allowance, name, how);
         let write = || contents.write(&[], &mut File::create(to)?);
         write().map_err(not_started)?;
@@ -326,6 +332,7 @@ pub(super) fn crash_refusal(death: WorkerExit, allowance: Allowance) -> Refusal 
             "a bug in Dela stopped the parser".to_owned(),
         ),
     };
+
     let message = Sentence {
         swedish: format!("Filen kan inte visas som tabell: {swedish}."),
         english: format!("the file cannot be shown as a table: {english}"),

@@ -47,12 +47,14 @@ fn outline(table: &Table, room: usize) -> TableOutline {
         unit: cut(column.unit().unwrap_or_default()),
         description: cut(column.description().unwrap_or_default()),
     };
+
     let mut outline = TableOutline {
         title: cut(table.title().unwrap_or_default()),
         rows: u64::try_from(table.rows()).unwrap_or(u64::MAX),
         columns: Vec::new(),
         first_rows: Vec::new(),
     };
+
     // Half of the space is reserved for rows, so a wide table lists only its first columns.
     let mut used = outline.title.len();
     for column in table.columns().iter().map(column) {
@@ -63,6 +65,7 @@ fn outline(table: &Table, room: usize) -> TableOutline {
         }
         outline.columns.push(column);
     }
+
     for row in 0..table.rows().min(FIRST_ROWS) {
         let cells: Vec<String> = table.row(row).take(outline.columns.len()).map(cut).collect();
         used += cells.iter().map(String::len).sum::<usize>();

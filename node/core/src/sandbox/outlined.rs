@@ -23,6 +23,7 @@ pub(super) fn read(
 ) -> Result<Vec<Table>, Unreadable> {
     let mut tables = without_conventions(file, hint)?;
     let (places, missing) = in_signed_order(&mut tables, outlines);
+
     let mut schemas: Vec<TableSchema> = tables.iter().map(Table::schema).collect();
     let mut doubts = Vec::new();
     for (index, (table, outline)) in tables.iter().zip(places).enumerate() {
@@ -36,6 +37,7 @@ pub(super) fn read(
             schema.chart = ChartChoice::None;
         }
     }
+
     if !doubts.is_empty() {
         drop(tables);
         tables = read_input(file, hint, &schemas)?;
@@ -47,6 +49,7 @@ pub(super) fn read(
             table.set_warnings(core::iter::once(doubt).chain(others).collect());
         }
     }
+
     for (index, outline) in missing {
         tables.insert(index.min(tables.len()), placeholder(outline)?);
     }
@@ -130,6 +133,7 @@ fn signed_schema(
     if is_same_row(table.row(0), first) {
         return renamed(table, outline);
     }
+
     // The first rows of the file may have empty columns that the table lacks.
     let filled = |cells: &[String]| -> Vec<String> {
         cells.iter().filter(|cell| !cell.trim().is_empty()).cloned().collect()
@@ -140,6 +144,7 @@ fn signed_schema(
         let signed = filled(first);
         !cells.is_empty() && is_same_row(cells.iter().map(String::as_str), &signed)
     })?;
+
     let above = place.checked_sub(1).and_then(|above| head.get(above)).map(|row| vec![row.number]);
     above.into_iter().chain([Vec::new()]).find_map(|header_rows| {
         let mut schema = table.schema();

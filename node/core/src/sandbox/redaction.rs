@@ -77,6 +77,7 @@ impl Sandbox {
         let allowance = Allowance::of(&input).map_err(not_started)?;
         let _turn = self.turns.wait(allowance).await.ok_or(ReadError::Stopped)?;
         let output = File::create(to).map_err(not_started)?;
+
         let death = if let Some(program) = self.program {
             let note = Draft::beside(to).map_err(not_started)?;
             let json = serde_json::to_vec(&(task, allowance))
@@ -90,6 +91,7 @@ impl Sandbox {
             on_thread(work).await.ok_or(ReadError::Stopped)?.map_err(not_started)?;
             None
         };
+
         let reason = match death {
             Some(WorkerExit::Bug) if !Disk::of(to).takes(0) => {
                 return Err(not_started(io::ErrorKind::StorageFull.into()));
@@ -103,6 +105,7 @@ impl Sandbox {
                 },
             },
         };
+
         File::create(to).map_err(not_started)?;
         Ok(Report::misfit(&task.redaction, reason))
     }

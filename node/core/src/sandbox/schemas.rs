@@ -72,6 +72,7 @@ fn carried(
         drop(tables);
         tables = with_inferred_rows(file, hint, old, &moved)?;
     }
+
     let misfits = |table: &Table| -> Vec<Warning> {
         table
             .warnings()
@@ -84,6 +85,7 @@ fn carried(
     if found.iter().all(Vec::is_empty) {
         return Ok(tables);
     }
+
     let revised = tables.iter().zip(&found).enumerate().map(|(index, (table, misfits))| {
         let mut schema = table.schema();
         if misfits.is_empty() {
@@ -99,6 +101,7 @@ fn carried(
         schema
     });
     let revised: Vec<TableSchema> = revised.collect();
+
     drop(tables);
     let mut tables = read_input(file, hint, &revised)?;
     for (table, mut warnings) in tables.iter_mut().zip(found).filter(|(_, it)| !it.is_empty()) {

@@ -157,6 +157,7 @@ impl Sandbox {
         let files = tables.iter().map(|(_, table)| file_of(table).map(CheckedFile::file));
         descriptors::send(&ours, &files.collect::<io::Result<Vec<_>>>()?)?;
         ours.set_nonblocking(true)?;
+
         let mut child =
             tokio::process::Command::from(self.program.ok_or(SqlFailure::Off)?.command(Role::Sql)?)
                 .kill_on_drop(true)
@@ -164,6 +165,7 @@ impl Sandbox {
                 .stdout(Stdio::piped())
                 .stderr(Stdio::piped())
                 .spawn()?;
+
         let places = tables
             .iter()
             .map(|(name, table)| (name.clone(), table.place().1, table.copies_place()))
@@ -179,11 +181,13 @@ impl Sandbox {
                 .read_to_end(&mut output)
                 .await
         };
+
         let run = async { (tokio::join!(exchange, said(&mut child)), child.wait().await) };
         let patience = Duration::from_secs(processor_seconds).saturating_mul(SLOWDOWN_MAX);
         let Ok(((read, said), status)) = tokio::time::timeout(patience, run).await else {
             return read_output(output)?.ok_or(SqlFailure::Busy);
         };
+
         let status = status?;
         if status.code() == Some(EXIT_DAMAGED.into()) {
             // This deletes the damaged file, which the worker could not.

@@ -67,6 +67,7 @@ impl MapSettings {
             let unused = "`map.attribution` is set without `map.tiles`: set both, or neither";
             return if attribution.is_some() { Err(unused.to_owned()) } else { Ok(None) };
         };
+
         if template.eq_ignore_ascii_case(NO_TILES) {
             return Ok(None);
         }
@@ -78,6 +79,7 @@ impl MapSettings {
                 zoom_max: 19,
             }));
         }
+
         // The template is not repeated, because it may have a key or a password.
         let origin = origin(template).ok_or(
             "`map.tiles` must be `openstreetmap`, `none`, or an HTTP or HTTPS URL with one fixed host, no password, and no \
@@ -94,6 +96,7 @@ impl MapSettings {
         if self.zoom_max > ZOOM_MAX {
             return Err(format!("`map.zoom_max` must be from 0 to {ZOOM_MAX}"));
         }
+
         Ok(Some(Tiles {
             origin: origin.to_owned(),
             template: template.to_owned(),

@@ -196,6 +196,7 @@ impl Reporter {
             "cannot {}",
             self.work.what.english
         );
+
         let mut statuses = self.monitor.0.lock();
         let Some(status) = statuses.get_mut(self.work.id) else {
             return self.work.backoff.pause(1);
@@ -205,6 +206,7 @@ impl Reporter {
         let since = earlier.map_or_else(Instant::now, |earlier| earlier.since);
         let pause = self.work.backoff.pause(count);
         let lapse_at = self.subject.is_some().then(|| Instant::now() + pause + RETRIED_WITHIN);
+
         if status.failures.len() >= SUBJECTS_MAX {
             status.failures.retain(|_, failures| !failures.have_lapsed());
         }

@@ -17,6 +17,7 @@ pub(super) fn with_current_paths(filter: &str) -> String {
         .collect();
     // Of two directives with the same target, the later one wins.
     directives.sort_by_key(|(target, _)| target.len());
+
     let mut added = Vec::new();
     for (target, rest) in directives {
         if "dela_http::ui".starts_with(target) {
@@ -35,6 +36,7 @@ pub(super) fn with_current_paths(filter: &str) -> String {
             added.extend(moved_in_core(target).map(|path| format!("{path}{rest}")));
         }
     }
+
     // The filter comes last, so that a directive with a current path wins.
     added.push(filter.to_owned());
     added.join(",")

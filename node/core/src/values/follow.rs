@@ -97,17 +97,20 @@ impl Follower {
         if self.seen.is_none() && !index.is_ready()? {
             return Ok(false);
         }
+
         let (revision, has_same_rules) = {
             let live = index.driver_status();
             (Revision::of(&live), self.seen.as_ref().is_some_and(|seen| seen.has_same_rules(&live)))
         };
         let is_current = index.search_behind()? == 0;
         let listed = index.datasets_with_tables(DATASETS_MAX)?;
+
         let mut due = self.changed(index, has_same_rules)?;
         due.append(&mut self.unknown);
         let is_listed = |dataset: &EntityId| listed.binary_search(dataset).is_ok();
         due.extend(self.datasets.keys().filter(|dataset| !is_listed(dataset)));
         due.extend(listed.iter().filter(|dataset| !self.datasets.contains_key(*dataset)));
+
         for dataset in due {
             let known = self.datasets.remove(&dataset).map(|(agency, _)| agency);
             let Some(agency) = known.or_else(|| index.reader().agency_of(&dataset)) else {
@@ -127,6 +130,7 @@ impl Follower {
             }
             shared.ledger().list(named, &sources);
         }
+
         if self.seen.replace(revision).is_none() {
             shared.ledger().remove_unlisted(|dataset| self.datasets.contains_key(dataset));
         }

@@ -71,6 +71,7 @@ async fn read(shared: &Arc<Shared>, source: &Source) -> io::Result<()> {
     let Some(Unparsed { edition, how, budget_bytes, local, download, tables }) = unparsed else {
         return Ok(());
     };
+
     let is_remote = local.is_none();
     let path = local.as_ref().unwrap_or(&download).path().to_owned();
     if is_remote {
@@ -78,10 +79,12 @@ async fn read(shared: &Arc<Shared>, source: &Source) -> io::Result<()> {
         let fetch = shared.cache.downloader().fetch_in_background(key, source.bytes, &path);
         tokio::time::timeout(DOWNLOAD_WITHIN, fetch).await?.map_err(io::Error::other)?;
     }
+
     let kind = (source.name.as_str(), edition.media_type.as_str());
     let parsed = shared.sandbox.contents_unasked(&path, kind, &how, tables.path()).await;
     let source = source.clone();
     let parsed = parsed.map_err(|error| error.to_string());
+
     let take = move |shared: &Shared| {
         drop((local, download));
         if is_remote {

@@ -137,6 +137,7 @@ impl Council {
         if new.agencies.len() > APPLICATIONS_MAX || (new.agencies.is_empty() && !new.all) {
             return Err(refused(format!("name 1 to {APPLICATIONS_MAX} applicants, or set `all`")));
         }
+
         let mut applicants = self.applicants(federation);
         let known: Vec<AgencyId> =
             applicants.keys().chain(federation.members().map(|(id, _)| id)).copied().collect();
@@ -157,6 +158,7 @@ impl Council {
                 }
             }
         }
+
         let opposed = self.opposed(federation);
         applicants.retain(|id, _| named.contains(id) || (new.all && !opposed.contains(id)));
         for (agency, other) in self.duplicates(federation) {

@@ -105,6 +105,7 @@ impl Council {
                 ),
             });
         }
+
         (is_new_card && federation.member(&agency)?.standing != Standing::Member).then(|| {
             Sentence {
                 swedish: format!(

@@ -154,6 +154,7 @@ impl Council {
         if list.members.is_empty() || is_restored || charter_with_seat(federation, &key).is_err() {
             return Vec::new();
         }
+
         let applicants = self.applicants(federation);
         let motions = federation.motions();
         let opposed = self.opposed(federation);
@@ -162,6 +163,7 @@ impl Council {
             Some(it.council) == federation.charter()
                 && federation.signed_at(it.motion, &key.public(), true).is_some()
         });
+
         let decided = (federation.members().map(|(_, member)| &member.card))
             .chain(supported.filter_map(|it| it.motion.admitted()))
             .chain(opposed.iter().filter_map(|agency| applicants.get(agency)));
@@ -172,6 +174,7 @@ impl Council {
             decided.remove(&identity(&entry.domain, &entry.organisation_number));
         }
         let domains: BTreeSet<_> = decided.into_iter().map(|(domain, _)| domain).collect();
+
         let is_eligible = |card: &Card| {
             let (domain, number) = identity_of(card);
             !domains.contains(&domain)
@@ -224,6 +227,7 @@ impl Council {
         if due.is_empty() {
             return Ok(false);
         }
+
         let checks = due.into_iter().map(|card| {
             let count = tried.get(&card.id()).map_or(1, |(_, count)| count.saturating_add(1));
             tried.insert(card.id(), (Instant::now() + VOTING.backoff.pause(count), count));
@@ -234,6 +238,7 @@ impl Council {
             })
         });
         let proven = futures::future::try_join_all(checks.collect::<Vec<_>>()).await?;
+
         let _turn = self.acting.lock().await;
         let federation = self.index.live_federation();
         let mut list = self.expected()?;
@@ -243,6 +248,7 @@ impl Council {
             let entry = list.members.iter_mut().find(|entry| matches(entry, card));
             entry.map(|entry| entry.used_for = Some(card.id())).is_some()
         });
+
         if !cards.is_empty() {
             self.save_expected(&list)?;
             tracing::info!(applicants = cards.len(), "voting for expected members");

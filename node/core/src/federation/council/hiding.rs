@@ -36,6 +36,7 @@ impl Council {
         if !is_readable {
             return Err(CouncilError::NoReason);
         }
+
         let record = self.index.record(name)?;
         let specification = record.specification().map(|it| (it.iri(&record.agency()), it.title));
         let campaign = || CampaignBody::of(&record).map(|it| (it.iri(), it.title));
@@ -46,6 +47,7 @@ impl Council {
             let reason = reason.to_owned();
             return Ok(HiddenEntry { id, agency, iri, title, reason, at: now });
         }
+
         let described = self.index.described(name)?;
         let resource = Resource::of(&described.description);
         let title = resource.title_in(&["sv", "en"]).unwrap_or_default();

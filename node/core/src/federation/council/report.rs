@@ -26,6 +26,7 @@ impl Council {
             (keys.agency.id(), keys.council.public())
         };
         let charter = federation.charter().or(federation.first_charter());
+
         let applications = self.index.applications();
         let application = |(card, since): &(super::Card, Timestamp)| {
             let statement = card.statement();
@@ -41,6 +42,7 @@ impl Council {
                 refused: refused(&federation, &card.id()),
             }
         };
+
         let view = |(id, member): (&AgencyId, &Member)| {
             let domain = &member.card.statement().domain;
             self::member(&federation, id, member, self.domains.last(id, domain))
@@ -49,6 +51,7 @@ impl Council {
         for motion in &mut motions {
             self.name(motion);
         }
+
         CouncilReport {
             federation: self.index.federation_status(),
             is_open: federation.is_open(),
@@ -167,6 +170,7 @@ fn member(
             (StandingView::Revoked, Some(*disposition), *successor)
         }
     };
+
     MemberView {
         agency: *agency,
         name: statement.name.clone(),
@@ -259,6 +263,7 @@ fn motion(federation: &Federation, state: &MotionState<'_>, ends: Vec<EndedView>
         Decision::Amend(next) => (None, None, None, Some(charter(federation, next))),
         Decision::Admit { .. } | Decision::Suspend { .. } => (None, None, None, None),
     };
+
     let count = |count: usize| u64::try_from(count).unwrap_or(u64::MAX);
     let awaited = |seat: &&Seat| AwaitedView { agency: seat.agency, name: seat.name.clone() };
     MotionView {

@@ -59,6 +59,7 @@ impl Council {
         if federation.is_open() {
             return Err(CouncilError::Open);
         }
+
         let is_in =
             |member: &&Member| matches!(member.standing, Standing::Member | Standing::Suspended);
         let member = federation.member(&own).filter(is_in);
@@ -70,6 +71,7 @@ impl Council {
         if member.card.statement().council_key != key.public() {
             return Err(CouncilError::OtherKey);
         }
+
         let seat = federation.charter().filter(|charter| charter.seat(&key.public()).is_some());
         let (amendment, mut acts) = match seat {
             None => (None, Vec::new()),
@@ -83,6 +85,7 @@ impl Council {
                 }
             },
         };
+
         let subject = member.card.resignation();
         acts.push(Act::Vote(Vote::sign(&key, &federation.id(), subject, true, now)));
         Ok((amendment, acts))

@@ -176,6 +176,7 @@ impl Council {
         if federation.is_open() {
             return Err(CouncilError::Open);
         }
+
         let first = federation.first_charter().ok_or(CouncilError::Unknown)?;
         let secret = self.council_key();
         let sign = |id| Act::Vote(Vote::sign(&secret, &federation.id(), id, new.is_for, now));
@@ -187,6 +188,7 @@ impl Council {
             first.seat(&key).ok_or(CouncilError::NoSeat)?;
             return Ok((None, sign(MotionId::founding(&first.id()))));
         }
+
         let state = find(&federation, &new.motion)?;
         let id = state.motion.id();
         let next = proposed(state.motion);
@@ -197,6 +199,7 @@ impl Council {
         if !new.is_for && supporters.any(|(seat, _)| seat.agency == agency) {
             return Err(CouncilError::VotedFor);
         }
+
         if new.is_for && state.progress != Progress::Passed {
             ensure_open(&federation, id)?;
             if !new.anyway

@@ -80,12 +80,14 @@ impl OwnDetails {
             kind: value(Field::Kind),
             email: value(Field::Email),
         };
+
         let path = self.folder().join(FILE_NAME);
         let stored = path.clone();
         let save = |progress: Progress| {
             let path = path.clone();
             blocking(move || Ok(FILE.write(&path, &progress)?))
         };
+
         if let Some(mut progress) = blocking(move || Ok(FILE.read(&stored)?.present())).await? {
             if progress.finished == after && progress.unfinished.is_empty() {
                 return Ok(());

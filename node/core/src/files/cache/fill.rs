@@ -70,6 +70,7 @@ impl FileCache {
     ) -> Result<(), CacheError> {
         let _turn_of_agency = self.limits.downloads_of_agency.acquire(named.agency).await;
         let _turn = self.limits.downloads.acquire().await.map_err(|_| CacheError::Stopped)?;
+
         let files = self.files.clone();
         let (draft, part) = blocking(move || {
             files.make_room(bytes)?;
@@ -79,12 +80,14 @@ impl FileCache {
             Ok((draft, Arc::new(part)))
         })
         .await?;
+
         state.send_modify(|state| state.part = Some(Arc::clone(&part)));
         let on_progress = |verified: u64| {
             state.send_if_modified(|it| {
                 core::mem::replace(&mut it.verified_bytes, verified) < verified
             });
         };
+
         let key = FileKey { file, agency: named.agency };
         let fetched = tokio::select! {
             fetched = self.downloader.fetch_for_visitor(key, bytes, part, on_progress) => fetched,
@@ -95,6 +98,7 @@ impl FileCache {
             DownloadError::Disk(error) => CacheError::Disk(error),
             DownloadError::Stopped => CacheError::Stopped,
         })?;
+
         let cache = self.clone();
         blocking(move || Ok(cache.keep(named, draft.path(), &file, &leaves))).await?
     }
@@ -133,6 +137,7 @@ impl FileCache {
         if self.files.table_bytes(&file).is_some() {
             return Ok(());
         }
+
         let files = self.files.clone();
         let index = self.index.clone();
         let wanted_name = name.to_owned();
@@ -145,10 +150,12 @@ impl FileCache {
         })
         .await?;
         let Some(plain) = plain else { return Err(self.why_gone(named, &file)) };
+
         let kind = (name, edition.media_type.as_str());
         let tables = self.files.draft();
         let read = self.readers.contents_by(plain.path(), kind, &how, tables.path()).await;
         read.map_err(|error| io::Error::other(error.to_string()))?;
+
         let files = self.files.clone();
         let stored = blocking(move || {
             drop(plain);

@@ -72,6 +72,7 @@ impl FileCache {
                 .as_ref()
                 .is_some_and(|it| !it.contains(&editions) && !it.contains(&named.dataset))
         };
+
         let mut gone = BTreeSet::new();
         let mut is_sure = true;
         for (file, note) in self.files.notes()? {
@@ -86,6 +87,7 @@ impl FileCache {
                 gone.insert(file);
             }
         }
+
         self.files.remove(&gone)?;
         Ok(is_sure)
     }

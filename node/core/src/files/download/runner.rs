@@ -93,6 +93,7 @@ impl<'a> Runner<'a> {
             Priority::Background => BACKGROUND_WITHIN,
         };
         let mut left = within + Duration::from_secs(self.bytes / BYTES_PER_SECOND);
+
         loop {
             let allowance = self.allowance();
             let began = Instant::now();
@@ -102,6 +103,7 @@ impl<'a> Runner<'a> {
                 Progress::Running if !left.is_zero() => on_progress(self.transfer.verified_bytes()),
                 Progress::Running | Progress::Failed => return Err(DownloadError::NoSource),
             }
+
             let wake = self.transfer.next_wake().map(|at| at.since(self.now()));
             let wake = Instant::now() + wake.unwrap_or(TICK).min(TICK);
             let response = tokio::select! {
@@ -116,6 +118,7 @@ impl<'a> Runner<'a> {
                 left = left.saturating_sub(began.elapsed());
             }
         }
+
         if let Some(sync) = self.sync.take() {
             sync.await.map_err(io::Error::from)??;
         }

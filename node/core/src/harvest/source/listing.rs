@@ -46,6 +46,7 @@ pub(super) fn merged(
     let mut new = old.clone();
     new.listed = change.listed.or(old.listed);
     new.copy_files = change.copy_files.or(old.copy_files);
+
     for (name, list, given) in [
         ("the number of publishers", &mut new.publishers, &change.publishers),
         (
@@ -60,6 +61,7 @@ pub(super) fn merged(
             .iter()
             .map(String::len)
             .find(|bytes| !(1..=2 * LISTING_TEXT_BYTES_MAX).contains(bytes));
+
         let number = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
         if let Some(bytes) = longest {
             let most = number(2 * LISTING_TEXT_BYTES_MAX);

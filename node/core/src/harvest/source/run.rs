@@ -89,6 +89,7 @@ impl From<PublishError> for RunFailure {
             _ => "see the node's log",
         }
         .to_owned();
+
         let reason = error.to_string();
         let is_stopping = matches!(error, PublishError::Stopped);
         let findings = match error {
@@ -214,6 +215,7 @@ impl Attempt<'_> {
         let entry = &self.begun.entry;
         // Nothing is fetched unless it can be published.
         self.publisher.refuse_while_recovering().map_err(PublishError::from)?;
+
         let known = if self.whole { None } else { entry.known(self.begun.started_at).cloned() };
         let place = Place::Address { address: entry.address.clone(), kind: entry.kind, known };
         let CheckOptions { profile, language } = CheckOptions::default();
@@ -225,6 +227,7 @@ impl Attempt<'_> {
             task,
             self.begun.stop.clone(),
         );
+
         match read.await?? {
             None => Ok(AppliedRun {
                 outcome: Some(Outcome::NotModified),
@@ -248,6 +251,7 @@ impl Attempt<'_> {
         if reading.account.report.format != Form::Ckan.name() {
             return Ok(reading);
         }
+
         let entry = &self.begun.entry;
         let mut known: BTreeSet<EntityId> = self.entries(&reading).into_keys().collect();
         known.extend(reading.account.private().chain(reading.account.unread()));
@@ -255,9 +259,11 @@ impl Attempt<'_> {
         if missing.is_empty() {
             return Ok(reading);
         }
+
         // Entries that have just gone missing come first, since they have not been checked yet.
         missing.sort_by_key(|id| entry.memory.missing.contains_key(id));
         missing.truncate(private::CHECKED_MAX);
+
         let source = entry.address.clone();
         let publisher = self.publisher.clone();
         let stop = self.begun.stop.clone();
@@ -628,6 +634,7 @@ impl Attempt<'_> {
             }
             Err(failure) => (AppliedRun::default(), Some(failure)),
         };
+
         let counted = applied.report.as_ref();
         let count = |of: fn(&ImportReport) -> u64| counted.map_or(0, of);
         let run = SourceRun {
@@ -644,6 +651,7 @@ impl Attempt<'_> {
                 .map(|failure| failure.error.clone())
                 .or(applied.over_quota.clone()),
         };
+
         let report = applied.report.clone();
         let more = applied.files.clone();
         let id = self.begun.entry.id.clone();
@@ -653,10 +661,12 @@ impl Attempt<'_> {
             source.waiting = applied.waiting;
             return Ok(Extended { base: SourceReport { run, report, source }, more });
         }
+
         log(&id, &run, applied.waiting.as_ref());
         let chance = self.chance;
         let remembered = run.clone();
         blocking(move || save_result(&sources, &id, remembered, applied, failure, chance)).await?;
+
         let sources = self.begun.sources.clone();
         let id = self.begun.entry.id.clone();
         // The run must have ended before the source's state is read for the report.
@@ -692,6 +702,7 @@ fn save_result(
             apply_run(entry, applied, &run);
             RunResult::Success
         };
+
         entry.next_run_at = backoff::next(now, entry.every(), ended, chance);
         if is_outdated {
             entry.repeat_harvest(now);

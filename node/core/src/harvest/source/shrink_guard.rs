@@ -127,6 +127,7 @@ fn judge(
         one.answers = one.answers.saturating_add(1);
         missing.insert(*id, one);
     }
+
     let suspicion = suspicion(answer, &missing);
     let hold = grace.max(SUSPICIOUS_HOLD);
     let suspect = suspicion.map(|_| suspect(&missing, memory.suspect.as_ref(), now));
@@ -134,6 +135,7 @@ fn judge(
         suspect.answers >= RESPONSES_MIN && now.since(suspect.since) >= hold
     });
     let has_repeated = has_repeated && suspicion != Some(Suspicion::Emptied);
+
     let is_due = |one: &MissingEntry| {
         let waited = one.answers >= RESPONSES_MIN && now.since(one.since) >= grace;
         one.agreed || has_repeated || (suspicion.is_none() && (grace.is_zero() || waited))
@@ -141,6 +143,7 @@ fn judge(
     let withdraw: BTreeSet<EntityId> =
         missing.iter().filter(|(_, one)| is_due(one)).map(|(id, _)| *id).collect();
     missing.retain(|id, _| !withdraw.contains(id));
+
     let suspicion = if has_repeated { None } else { suspicion };
     let suspect = if has_repeated { None } else { suspect };
     let until = match (suspicion, &suspect) {

@@ -77,6 +77,7 @@ impl ServerCertVerifier for Verifier {
             .map_err(|error| with_hint(&error, "issue it again with a subjectAltName"))?;
         let decoded = Certificate::from_der(certificate).ok();
         let content = decoded.as_ref().map(Certificate::tbs_certificate);
+
         let is_pinned = self.trusted.contains(certificate)
             && content.is_some_and(|content| is_current(content, now));
         if !is_pinned {
@@ -97,6 +98,7 @@ impl ServerCertVerifier for Verifier {
                 error => error,
             })?;
         }
+
         // Public authorities must use alternative names, so a common name counts only for the operator's.
         let is_named = (is_pinned || self.has_own_roots)
             && content.is_some_and(|content| has_only_name(content, &server_name.to_str()));

@@ -35,6 +35,7 @@ impl DatabaseUrl {
         // The client library verifies the certificate in every mode.
         let text = self.0.replace("=verify-full", "=require");
         let (place, query) = text.split_once('?').unwrap_or((&text, ""));
+
         let mut trust = Trust { roots: None, checks_name: true };
         let mut kept = Vec::new();
         for option in query.split('&').filter(|option| !option.is_empty()) {
@@ -61,6 +62,7 @@ impl DatabaseUrl {
         if !trust.checks_name && trust.roots.is_none() {
             return Err("`sslmode=verify-ca` needs a file in `sslrootcert`".to_owned());
         }
+
         let text =
             if kept.is_empty() { place.to_owned() } else { format!("{place}?{}", kept.join("&")) };
         let config: Config = text.parse().map_err(|_| INVALID)?;

@@ -100,6 +100,7 @@ impl LinkRequest {
             }
             return Ok(content);
         }
+
         let address = &visit.address;
         let name = &visit.entry.wanted.file_name;
         let mut failure = None;
@@ -110,6 +111,7 @@ impl LinkRequest {
                 collected => return Ok(collected),
             }
         }
+
         let request = Arc::clone(&visit);
         let has_file = visit.entry.has_file();
         let (draft, document, links) = match on_detached_thread(move || request.download()).await? {
@@ -117,6 +119,7 @@ impl LinkRequest {
             Ok(None) => return Ok(Ok(LinkContent::Same)),
             Err(error) => return Ok(Err(error)),
         };
+
         // A server that returns only CSV cannot be paged. Its file is held as a possible part.
         let is_csv = document.media_type.as_ref().is_some_and(|it| it.starts_with("text/csv"));
         if let Some(failure) = failure
@@ -127,6 +130,7 @@ impl LinkRequest {
         if let Some(completed) = visit.complete(&draft, &document, &links, readers).await? {
             return Ok(completed);
         }
+
         let beginning = beginning(&draft)?;
         // In place of a shared file, such content is held for review.
         match ContentKind::from_file(draft.path())? {
@@ -143,6 +147,7 @@ impl LinkRequest {
         if client.is_description(&draft, &beginning).await? {
             return client.unrecognised_table().await;
         }
+
         let media_type = document.media_type.as_deref().unwrap_or_default();
         let media_type = media_type.split(';').next().unwrap_or_default().trim().to_owned();
         let media_type = Some(media_type).filter(|media_type| media_type.contains('/'));

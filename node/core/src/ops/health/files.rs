@@ -56,6 +56,7 @@ fn files(check: &FileCheck, is_recovering: bool, say: Localiser) -> Observation 
             Observation::Warning(text, hint)
         };
     }
+
     if is_recovering {
         return say.unknown(
             "Filerna kontrolleras när katalogen har kommit tillbaka.",
@@ -68,6 +69,7 @@ fn files(check: &FileCheck, is_recovering: bool, say: Localiser) -> Observation 
             format!("{unchecked} of {all} shared files have not been checked yet."),
         );
     }
+
     let text = if all == 0 {
         say.of("Organisationen delar inga filer.", "The agency shares no files.")
     } else {
@@ -91,6 +93,7 @@ fn recovery(bad: &[BadFile], is_recovering: bool, say: Localiser) -> (String, St
         RecoveryState::Failed(RecoveryFailure::Local(error)) => Some(error),
         _ => None,
     });
+
     let mut text = String::new();
     if fetched > 0 && is_recovering {
         text += &say.of(
@@ -121,6 +124,7 @@ fn recovery(bad: &[BadFile], is_recovering: bool, say: Localiser) -> (String, St
             format!(" A recovery failed: {error}."),
         );
     }
+
     let hint = if fetched == bad.len() {
         say.of(
             "Vänta, och kör `dela doctor` igen. Du kan också ladda upp filen igen med `dela put`.",

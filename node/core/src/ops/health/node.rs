@@ -184,12 +184,14 @@ impl Examined<'_> {
         if let Some(found) = self.trouble(say, TroubleKind::Disk, swedish) {
             return found;
         }
+
         let Some((folder, free, total)) = self.folder.path().and_then(disk::fullest_volume) else {
             return say.unknown(
                 "Det går inte att ta reda på hur mycket diskutrymme som är ledigt.",
                 "The operating system does not report the free disk space.",
             );
         };
+
         let percent = free.saturating_mul(100) / total.max(1);
         let gigabytes = free / 1_000_000_000;
         let name = if folder == self.folder.0 { None } else { folder.file_name() };
@@ -200,6 +202,7 @@ impl Examined<'_> {
             format!("{percent} % av disken{place} är ledigt ({gigabytes} GB)."),
             format!("{percent} % of the disk{place} is free ({gigabytes} GB)."),
         );
+
         if percent >= FREE_PERCENT_MIN {
             return Observation::Good(text, None);
         }
@@ -289,6 +292,7 @@ impl Examined<'_> {
                 "The agency has not published anything yet.",
             );
         };
+
         let known = self.peers.iter().filter_map(|peer| peer.knew_own_at);
         let newest = known.clone().max();
         let since = known.filter(|at| *at >= published).count();
@@ -308,6 +312,7 @@ impl Examined<'_> {
                 ),
             );
         }
+
         let text = match ago {
             Some(ago) => say.of(
                 format!(
@@ -326,6 +331,7 @@ impl Examined<'_> {
                  this machine fails.",
             ),
         };
+
         if now.since(published) < CONFIRMED_WITHIN {
             return Observation::Unknown(text, None);
         }
@@ -402,6 +408,7 @@ impl Examined<'_> {
         let newer =
             newer.filter_map(|software| software.strip_prefix("dela/")).map(version_numbers);
         let newer = newer.filter(|other| *other > own).count();
+
         let version = &self.status.version;
         if newer == 0 {
             return say.good(
@@ -411,6 +418,7 @@ impl Examined<'_> {
                 format!("The node runs version {version}. No connected node has a newer one."),
             );
         }
+
         let text = say.of(
             format!(
                 "Webbplatsen kör version {version}; {newer} av {} anslutna webbplatser har en nyare.",

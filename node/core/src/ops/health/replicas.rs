@@ -176,6 +176,7 @@ fn holding(figures: &ReplicaFigures, say: Localiser) -> Observation {
             format!("Copies held for other agencies: {held} ({used} of {room})."),
         )
     }];
+
     if waiting > 0 {
         sentences.push(say.of(format!("Att hämta: {waiting}."), format!("To fetch: {waiting}.")));
     }
@@ -185,6 +186,7 @@ fn holding(figures: &ReplicaFigures, say: Localiser) -> Observation {
             format!("Waiting for other agencies to take over: {leaving}."),
         ));
     }
+
     let hint = if figures.is_disk_full {
         sentences.push(
             say.of("Disken är för full för fler kopior.", "The disk is too full for more copies."),
@@ -207,6 +209,7 @@ fn holding(figures: &ReplicaFigures, say: Localiser) -> Observation {
     } else {
         None
     };
+
     match hint {
         Some(hint) => Observation::Advice(sentences.join(" "), hint),
         None => Observation::Good(sentences.join(" "), None),
@@ -229,12 +232,14 @@ fn removals(figures: &ReplicaFigures, say: Localiser) -> Observation {
         );
         return Observation::Warning(text, hint);
     }
+
     if unconfirmed == 0 {
         return say.good(
             "Ingen borttagen fil väntar på bekräftelse.",
             "No removed file is waiting for confirmation.",
         );
     }
+
     let text = say.of(
         format!(
             "Borttagna filer vars radering någon organisation inte har bekräftat: {unconfirmed}. \

@@ -112,6 +112,7 @@ impl MailSettings {
             (Some(host), false) => host,
             _ => return Err("set both `host` and `to`, or neither".to_owned()),
         };
+
         let mut tls = TlsParameters::builder(host.clone());
         for authority in outbound.authorities().flat_map(|der| Certificate::from_der(der.to_vec()))
         {
@@ -123,6 +124,7 @@ impl MailSettings {
             Security::Tls => (Tls::Wrapper(tls), 465),
             Security::None => (Tls::None, 25),
         };
+
         let builder = SmtpTransport::builder_dangerous(host)
             .hello_name(ClientId::Domain(self.hello_name(site)?))
             .tls(tls)

@@ -59,6 +59,7 @@ pub(crate) fn find(
     let local = identity::stated(folder).ok();
     let agency = local.iter().chain(known).max_by(|one, other| one.preferred(other));
     let mut found = of_destinations(folder, now, say);
+
     let Some(made_at) = backup::made_at(folder) else {
         let founded = agency.and_then(|agency| Some(agency.history().next()?.0.issued_at));
         let due = founded.map(|at| at.after(FIRST_BACKUP_WITHIN)).filter(|due| now > *due);
@@ -66,12 +67,14 @@ pub(crate) fn find(
         found.extend(due.map(problem));
         return found;
     };
+
     let receipt = BackupReceipt::read(folder).filter(|receipt| receipt.made_at == made_at);
     found.extend(agency.and_then(|agency| old_keys(agency, made_at, receipt.as_ref(), say)));
     let interval = receipt.as_ref().and_then(BackupReceipt::interval);
     let age_max = interval.map_or(AGE_MAX, |interval| backup::grace(interval).min(AGE_MAX));
     found.extend(receipt.as_ref().and_then(|receipt| ahead(receipt, say)));
     found.extend(receipt.and_then(|receipt| other_federation(folder, &receipt, say)));
+
     let is_marked = backup::is_misdated(folder, made_at);
     if is_marked || SteadyClock::of(folder).bounds(now).is_future(made_at) {
         let marked = if is_marked { Ok(()) } else { backup::mark_misdated(folder, made_at) };

@@ -125,6 +125,7 @@ const OUTDATED: Texts = Texts(
 pub(crate) fn find(index: &Index, has_seat_key: bool, say: Localiser) -> Vec<Problem> {
     let federation = index.live_federation();
     let Some(charter) = federation.charter() else { return Vec::new() };
+
     let naming = |Texts(subject, cause, remedy): Texts, names: &[String]| {
         let mut cause = say.of(cause[0], cause[1]);
         if !names.is_empty() {
@@ -134,12 +135,14 @@ pub(crate) fn find(index: &Index, has_seat_key: bool, say: Localiser) -> Vec<Pro
         Problem::new(KIND, subject, cause, say.of(remedy[0], remedy[1]))
     };
     let when = |holds: bool, texts| holds.then(|| naming(texts, &[]));
+
     let terms = charter.statement();
     let outdated = index.outdated_members();
     let differs = !outdated.is_empty() && federation.differs_from_earlier_rules();
     // A later charter shows that the council has settled on one of the rivals.
     let mut rivals = federation.rivals().iter().filter_map(|id| federation.motion(id));
     let is_split = rivals.any(|it| Some(it.council.id()) == terms.previous);
+
     let left_out = federation.members().filter(|(agency, member)| {
         let head = || index.reader().catalogue(agency)?.head.clone();
         matches!(member.standing, Standing::Revoked { .. })
@@ -147,17 +150,20 @@ pub(crate) fn find(index: &Index, has_seat_key: bool, say: Localiser) -> Vec<Pro
             && head().is_some_and(|it| federation.is_left_out(&it))
     });
     let left_out: Vec<String> = left_out.map(|(_, it)| it.card.statement().name.clone()).collect();
+
     let mut found = vec![
         (!left_out.is_empty()).then(|| naming(LEFT_OUT, &left_out).urgent()),
         when(is_split, RIVALS).map(Problem::urgent),
         differs.then(|| naming(OUTDATED, &outdated)),
     ];
+
     if terms.seats.iter().any(|seat| seat.agency == index.own()) {
         let members =
             federation.members().filter(|(_, it)| it.standing == Standing::Member).count();
         let is_uneven = terms.thresholds.admit < terms.thresholds.revoke;
         let awaited: Vec<String> =
             federation.awaited_closings().iter().map(|it| it.name.clone()).collect();
+
         let is_absent = |seat: &&Seat| {
             let standing = federation.member(&seat.agency).map(|member| &member.standing);
             matches!(standing, Some(Standing::Resigned | Standing::Revoked { .. }))
@@ -168,6 +174,7 @@ pub(crate) fn find(index: &Index, has_seat_key: bool, say: Localiser) -> Vec<Pro
         let voting = terms.seats.len() - absent.len();
         let needed = usize::from(terms.thresholds.amend);
         let is_fragile = !federation.survives_a_lost_seat() || voting <= needed;
+
         found.extend([
             (members > 1 && !absent.is_empty())
                 .then(|| naming(ABSENT, &absent).urgent_if(voting < needed)),

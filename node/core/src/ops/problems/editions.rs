@@ -73,6 +73,7 @@ fn waiting(publisher: &Publisher, pending: &PendingEdition, say: Localiser) -> P
     {
         return closed_period(publisher, held, say);
     }
+
     let (dataset, file) = pending.file();
     let is_held = matches!(pending, PendingEdition::Held(_));
     let name = quoted(file);
@@ -95,6 +96,7 @@ fn waiting(publisher: &Publisher, pending: &PendingEdition, say: Localiser) -> P
             format!("Reason: {}.", topics(pending, Language::English)),
         )
     );
+
     let remedy = say.of(
         "Rätta exporten, eller godkänn utgåvan om den är riktig. Kommandot är `dela held`.",
         "Fix the export, or accept the edition if it is right. The command is `dela held`.",

@@ -49,11 +49,13 @@ pub(crate) fn find(
     {
         return Ok(None);
     }
+
     let export = national::export(index, index.own(), details, "https://node.example".to_owned())?;
     // Until the agency has chosen to deliver there, that is only a suggestion.
     if !export.is_cc0 {
         return Ok(None);
     }
+
     let missing = [
         export.number.is_none().then(|| say.of("organisationsnummer", "organisation number")),
         export.agency.kind.is_none().then(|| say.of("typ av organisation", "type of organisation")),
@@ -70,6 +72,7 @@ pub(crate) fn find(
         );
         return Ok(Some(Problem::new(KIND, SETUP, cause, remedy)));
     }
+
     let mut last = last.lock();
     let position = index.own_position()?;
     let begun = Instant::now();
@@ -81,6 +84,7 @@ pub(crate) fn find(
         let kept_until = begun + begun.elapsed().saturating_sub(QUICK) * 100;
         *last = Some(Checked { export, position, kept_until, error });
     }
+
     Ok(last.as_ref().and_then(|it| it.error.clone()).map(|error| {
         let cause = say.of(
             "Exporten till dataportal.se följer inte DCAT-AP-SE.",

@@ -16,6 +16,7 @@ pub(crate) fn find(publisher: &Publisher, say: Localiser) -> Result<Vec<Problem>
         let cause = format!("{cause} ({}): {}.", names.len(), first.join(", "));
         (!names.is_empty()).then(|| Problem::new(KIND, subject, cause, remedy).urgent())
     };
+
     let found = [
         naming(
             "outdated",

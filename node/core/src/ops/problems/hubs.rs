@@ -64,6 +64,7 @@ pub(crate) fn find(
         );
         Problem::new(KIND, "too-few", format!("{} {count}", TOO_FEW.text(say.0)), remedy)
     });
+
     let no_room = (unplaced > 0 && roles.role.as_deref() == Some("leaf")).then(|| {
         let cause = say.of(
             format!(

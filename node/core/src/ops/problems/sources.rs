@@ -72,6 +72,7 @@ fn failing(source: &Source, error: &SourceError, now: Timestamp, say: Localiser)
             format!("The source {name} cannot be read, so its changes are not published."),
         )
     };
+
     let remedy = say.of(
         format!(
             "Sidan Källor visar felet. Rätta det, eller pausa källan. Se även `dela sources show \
@@ -82,6 +83,7 @@ fn failing(source: &Source, error: &SourceError, now: Timestamp, say: Localiser)
              sources show {id}`."
         ),
     );
+
     let failed = source.runs.iter().take_while(|run| run.error.is_some());
     let since = failed.last().map(|run| run.started_at);
     let is_lasting = source.failures >= URGENT_FAILURES

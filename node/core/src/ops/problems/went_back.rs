@@ -100,6 +100,7 @@ pub fn describe_silence(index: &Index, language: Language) -> Option<[String; 2]
              holds of your catalogue. No answer from: {names}."
         ),
     );
+
     let request = if index.topology().is_hub == Some(false) {
         say.of(
             "Den här webbplatsen hör bara nav. Be ännu ett nav att starta, om nätverket har något.",
@@ -155,6 +156,7 @@ pub fn describe(flag: &WentBack, language: Language) -> [String; 2] {
              else may have changed the catalogue, so check it.",
         ));
     }
+
     let jobs = flag.count(JOBS);
     let sources = flag.count(SOURCES);
     let kinds = [
@@ -171,6 +173,7 @@ pub fn describe(flag: &WentBack, language: Language) -> [String; 2] {
         );
     }
     cause.extend(disabled_tokens(flag, say));
+
     let remedy = say.of(
         "Gör om det som har ändrats sedan dess: hämtningar, källor, regler för maskering, \
          kontroller av nya utgåvor, dolda datamängder och blockerade organisationer. Kontrollera \

@@ -211,10 +211,12 @@ impl Index {
         {
             return Ok(false);
         }
+
         if self.public_files(member, entry)?.is_empty() {
             let editions = EntityId::of(member, &Editions::iri(entry));
             return Ok(self.reader().newest_position(member, &editions).is_none());
         }
+
         let followed = self.specifications_of(member, entry)?;
         for one in &listed {
             if followed.iter().all(|own| own.id != one.id)

@@ -52,18 +52,21 @@ impl Directory {
     pub(super) fn list(&self, index: &Index) -> Result<Vec<Arc<Specification>>, IndexError> {
         let mut cached = self.0.lock();
         cached.labels.update(index.reader())?;
+
         let mut names = BTreeMap::new();
         for catalogue in
             cached.labels.records.keys().filter_map(|agency| index.shown_catalogue(agency))
         {
             names.insert(catalogue.id(), index.profile_of(&catalogue)?.name);
         }
+
         let is_visible = |agency: &AgencyId, id: &EntityId| {
             names.contains_key(agency) && !index.hidden().hides(id)
         };
         let selected = select(&cached.labels.records, is_visible);
         let wanted: BTreeSet<RecordId> = selected.iter().map(|(.., label)| label.record).collect();
         cached.decoded.retain(|record, _| wanted.contains(record));
+
         let mut list = Vec::new();
         for (agency, id, label) in selected {
             let decoded = match cached.decoded.entry(label.record) {
@@ -120,6 +123,7 @@ fn decode(record: &Record) -> Option<Arc<Specification>> {
         tracing::warn!(%agency, %id, "ignoring a specification whose record is invalid");
         return None;
     };
+
     let definition = match Definition::decode(&body.definition) {
         Ok(definition) => Arc::new(definition),
         Err(refusal) => {
@@ -128,6 +132,7 @@ fn decode(record: &Record) -> Option<Arc<Specification>> {
             return None;
         }
     };
+
     let iris: Vec<String> = body.iris.iter().cloned().chain([body.iri(&agency)]).collect();
     Some(Arc::new(Specification {
         id,

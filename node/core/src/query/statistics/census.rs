@@ -52,6 +52,7 @@ impl Index {
                 *count += u32::from(figure.counts(entry, is_waiting, at));
             }
         };
+
         self.visit_facts(&mut |entry| {
             if entry.note.is_some() {
                 notes.push(entry);
@@ -59,11 +60,13 @@ impl Index {
                 add(&entry, None);
             }
         })?;
+
         notes.sort_by_key(|note| (note.agency, note.signed_at, note.id));
         let mut version = blake3::Hasher::new();
         for note in &notes {
             version.update(note.id.as_bytes()).update(&note.signed_at.as_millis().to_be_bytes());
         }
+
         let request_notes: Vec<_> =
             notes.iter().filter(|note| note.note == Some(NoteKind::Request)).collect();
         let by_member = || request_notes.chunk_by(|one, next| one.agency == next.agency);
@@ -79,6 +82,7 @@ impl Index {
         for note in &notes {
             add(note, requests.get(&note.id).copied());
         }
+
         for specification in self.specifications()? {
             for (agency, _) in self.sharing_rows(&specification)? {
                 let own = totals.entry(agency).or_insert(Totals::ZERO);
@@ -86,6 +90,7 @@ impl Index {
                 *counts.entry(specification.id).or_default() += 1;
             }
         }
+
         let has_uncounted_requests =
             by_member().any(|requests| requests.len() > REQUESTS_PER_MEMBER_MAX);
         Ok(Census { totals, has_uncounted_requests, requests })

@@ -55,6 +55,7 @@ impl Index {
         self.demand_ready()?;
         let (catalogues, through) = self.parts.reader.catalogues_through();
         let counted = LogPosition { origin: self.parts.reader.origin(), through };
+
         // Counting restarts if the position belongs to another log, or the log has pruned changes
         // that were not counted.
         let since = since.filter(|since| since.origin == counted.origin);
@@ -65,6 +66,7 @@ impl Index {
             Some(since) => self.count_changed(since.through, through, held)?,
             None => BTreeMap::new(),
         };
+
         let mut all = since.map(|_| Churn::default());
         let mut points = Vec::with_capacity(catalogues.len() + 1);
         for catalogue in &catalogues {
@@ -84,6 +86,7 @@ impl Index {
             };
             points.push((Some(id), with_churn(state, churn)));
         }
+
         let federation = HistoryPoint {
             agencies: Some(catalogues.len() as u64),
             records: Some(catalogues.iter().map(|catalogue| catalogue.live_count).sum()),

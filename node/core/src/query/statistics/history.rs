@@ -210,10 +210,12 @@ impl History {
                 states.push((agency, point));
             }
         }
+
         if states.is_empty() {
             stored.counted = Some(counted);
             return Ok(());
         }
+
         if let Some(file) = &self.inner.file {
             let points = states.iter().map(|(agency, point)| (*agency, point));
             let lines = text(points, Some(counted))?;
@@ -222,12 +224,14 @@ impl History {
             // Half a line would also spoil the next one.
             log.write_all(&lines).or_else(|error| log.set_len(length).and(Err(error)))?;
         }
+
         stored.counted = Some(counted);
         stored.lines += states.len();
         for (agency, point) in states {
             put(stored.days.entry(agency).or_default(), point);
         }
         drop_oldest(&mut stored.days);
+
         let count: usize = stored.days.values().map(Vec::len).sum();
         if let Some(file) = &self.inner.file
             && stored.lines > count.saturating_mul(2).saturating_add(REPLACED_MIN)

@@ -34,6 +34,7 @@ impl Index {
             Some(_) => 1,
             None => self.catalogues().len() as u64,
         };
+
         let tally = self.tally(agency)?;
         let [licences, formats, themes] = self.breakdowns(agency, language)?;
         let [excellent, good, sufficient, bad] = tally.ratings;

@@ -130,6 +130,7 @@ impl Index {
         if let Some(agency) = agency {
             self.catalogue(agency)?;
         }
+
         let months = self.months(today)?;
         let mut by_dataset: BTreeMap<EntityId, UsageTotals> = BTreeMap::new();
         for (_, month) in &months {
@@ -145,6 +146,7 @@ impl Index {
                 *sum = sum.and(*used);
             }
         }
+
         let mut by_dataset: Vec<(EntityId, UsageTotals)> = by_dataset.into_iter().collect();
         by_dataset.sort_by_key(|(dataset, used)| (Reverse(used.uses.total()), *dataset));
         let mut datasets = Vec::new();
@@ -154,6 +156,7 @@ impl Index {
             }
             datasets.extend(self.named_uses(dataset, used)?);
         }
+
         let report = report(&months, agency, None);
         Ok(CountReport { agency: agency.copied(), datasets, ..report })
     }
@@ -164,6 +167,7 @@ impl Index {
         let agency = record.agency();
         let dataset = record.entity();
         let months = self.months(today)?;
+
         let mut counted = Vec::new();
         for (name, _) in months
             .iter()
@@ -184,6 +188,7 @@ impl Index {
                 });
             }
         }
+
         let report = report(&months, Some(&agency), Some(&dataset));
         let used = UsageTotals { uses: report.uses, counted_by: report.counted_by };
         let datasets = self.named_uses(dataset, used)?.into_iter().collect();
@@ -216,9 +221,11 @@ impl Index {
                 one.month.clone_from(&name);
             }
         }
+
         let mut sought: Vec<Sought> = all.into_values().collect();
         sought.sort_by_key(|one| (Reverse((one.counted_by, one.days)), one.words.clone()));
         sought.truncate(SEARCHES_RERUN_MAX);
+
         let mut still = Vec::new();
         for one in sought {
             let words = one.words.clone();

@@ -43,6 +43,7 @@ pub(super) fn events(
             .find(|figure| figure.name == name)
     };
     let value = |name| figure(name)?.value;
+
     let mut sentences = Vec::new();
     if let Some(datasets) = value("datasets") {
         let change = figure("datasets").and_then(|figure| figure.change);
@@ -67,10 +68,12 @@ pub(super) fn events(
             ),
         });
     }
+
     // An agency that is alone has joined nobody.
     if !index.is_alone() {
         sentences.extend(arrivals_and_departures(report, say));
     }
+
     if let Some(waiting) = value("requests_waiting").filter(|waiting| *waiting > 0) {
         let wait = if waiting == 1 { "request for data is" } else { "requests for data are" };
         sentences.push(say.of(
@@ -78,6 +81,7 @@ pub(super) fn events(
             format!("{waiting} {wait} waiting for an answer."),
         ));
     }
+
     if let Some((organisations, datasets)) =
         value("listed_organisations").zip(value("listed_datasets"))
     {
@@ -92,6 +96,7 @@ pub(super) fn events(
             format!("In addition, {datasets} {are} listed, from {organisations} {those}."),
         ));
     }
+
     sentences.extend(campaigns(index, comparison)?);
     Ok(sentences)
 }

@@ -29,6 +29,7 @@ pub fn figures(replicas: &Replicas, own: &AgencyId, now: Timestamp) -> ReplicaFi
     let usage = replicas.usage();
     let counters = replicas.counters();
     let offers = replicas.offers();
+
     let shortfalls = Shortfall::ALL.into_iter().map(|shortfall| {
         let short = files.iter().filter(|file| shortfall_of(&file.status) == Some(shortfall));
         (shortfall, count(short.count()))
@@ -36,13 +37,16 @@ pub fn figures(replicas: &Replicas, own: &AgencyId, now: Timestamp) -> ReplicaFi
     let offers = offers
         .iter()
         .filter(|(agency, offer)| *agency != own && offer.accepts(own) && !offers.is_leaf(agency));
+
     let unheld = files.iter().filter(|file| file.status.holders.is_empty());
     let reasons = unheld.clone().filter_map(|file| file.status.shortfall);
     let lacks_room = [Shortfall::NoRoom, Shortfall::Declined, Shortfall::TooFewOffers];
+
     let unconfirmed = removals.iter().filter(|removal| removal.is_unconfirmed());
     let waiting = removals.iter().filter(|removal| removal.is_waiting);
     let allowed = Duration::from_secs(CONFIRMED_WITHIN_DAYS * 24 * 60 * 60);
     let overdue = waiting.filter(|removal| now.since(removal.removed_at) > allowed);
+
     ReplicaFigures {
         offers: count(offers.count()),
         own_files: count(files.len()),

@@ -122,6 +122,7 @@ impl ReplicaReporter<'_> {
                 (Scope::Dataset(dataset), self.index.reader().agency_of(&dataset))
             }
         };
+
         let subject = self.names.scope(scope)?;
         let previous = rule_of(&rules, scope);
         let rule = match change {
@@ -140,6 +141,7 @@ impl ReplicaReporter<'_> {
                 return Err(RuleError::NoRule { name, state });
             }
         };
+
         let warnings = self.warnings(&rules, (scope, publisher), rule);
         Ok(RulePlan { scope, subject, rule, previous, warnings, language: self.language })
     }
@@ -173,6 +175,7 @@ impl ReplicaReporter<'_> {
             Scope::Agency(_) => None,
         });
         let ruled: BTreeSet<EntityId> = ruled.collect();
+
         let (shown, candidates): (String, BTreeSet<EntityId>) = match name {
             DatasetName::Id(id) => (id.to_string(), [*id].into()),
             DatasetName::Prefix(digits) => {
@@ -188,6 +191,7 @@ impl ReplicaReporter<'_> {
                 )
             }
         };
+
         let mut ranked = Vec::new();
         for id in candidates {
             let rank = match reader.newest(&id)?.map(|record| record.kind()) {
@@ -201,6 +205,7 @@ impl ReplicaReporter<'_> {
             };
             ranked.push((rank, id));
         }
+
         let best = ranked.iter().map(|(rank, _)| *rank).min();
         let ids = ranked.iter().filter(|(rank, _)| Some(*rank) == best).map(|(_, id)| *id);
         let ids: Vec<EntityId> = ids.take(CANDIDATES_MAX).collect();

@@ -142,6 +142,7 @@ impl<'a> PxWebClient<'a> {
         if self.visit.known.as_ref() == Some(&validators) {
             return Ok(Ok(LinkContent::Same));
         }
+
         let task = StatisticsTask::CountingQueries;
         let Some(mut queries) = self.parse::<Vec<String>>(task, &[description.path()]).await?
         else {
@@ -153,6 +154,7 @@ impl<'a> PxWebClient<'a> {
                 _ => NoTableCause::Other,
             })));
         };
+
         let limits = match self.limits(config).await? {
             Ok(limits) => limits,
             Err(error) => return Ok(Err(error)),
@@ -160,6 +162,7 @@ impl<'a> PxWebClient<'a> {
         if !limits.can_list_omitted_values() {
             queries.clear();
         }
+
         let mut counts = Vec::new();
         for (index, query) in queries.into_iter().enumerate() {
             counts.push(match self.request(&numbers, Some(query)).await? {
@@ -171,6 +174,7 @@ impl<'a> PxWebClient<'a> {
                 Err(error) => return Ok(Err(error)),
             });
         }
+
         let cells_max = limits.cells_max().map_or(CELLS_USUAL, |cells| cells.min(CELLS_MAX));
         let selection = TableSelection { cells_max, counts };
         let media_type = Some(PC_AXIS.to_owned());
@@ -182,6 +186,7 @@ impl<'a> PxWebClient<'a> {
                 joined: None,
             }))
         };
+
         let cells = self
             .parse::<u64>(StatisticsTask::Cells(selection.clone()), &[description.path()])
             .await?;
@@ -195,6 +200,7 @@ impl<'a> PxWebClient<'a> {
                 _ => {}
             }
         }
+
         let file = self.query(&numbers, &description, selection).await?;
         Ok(file.map(|file| file.map_or(LinkContent::NoTable(NoTableCause::NoNumbers), content)))
     }

@@ -41,17 +41,20 @@ pub(super) async fn record_if_closed(
         }
         Err(error) => matches!(error, FetchError::Status { .. } | FetchError::Unreachable { .. }),
     };
+
     let visit = Arc::clone(&client.visit);
     let Some(route) = PxWebRoute::of(&visit.address) else { return Ok(()) };
     if !has_failed || !visit.entry.is_search_due(visit.now) {
         return Ok(());
     }
+
     let empty = visit.files.draft();
     drop(File::create(empty.path())?);
     let last = visit.delivered.and_then(|file| visit.files.find(&file));
     let files = visit.files.clone();
     let last = crate::tasks::blocking(move || last.map(|path| files.plain_copy(&path)).transpose())
         .await?;
+
     let wanted = &visit.entry.wanted;
     let mut ids = wanted.identifiers.clone();
     ids.push(route.table_name());
@@ -66,6 +69,7 @@ pub(super) async fn record_if_closed(
     for root in route.version_2_roots() {
         search.on_server(&root).await?;
     }
+
     let Search { best, is_incomplete, .. } = search;
     let links = visit.links.clone();
     let id = visit.entry.id.clone();
@@ -105,10 +109,12 @@ impl Search<'_, '_> {
             self.is_incomplete = true;
             return Ok(());
         };
+
         let task = StatisticsTask::Leads(self.hints.clone());
         let leads = self.client.parse::<Leads>(task, &[self.last_file]).await?.unwrap_or_default();
         let mut compared = BTreeSet::new();
         let mut has_tables = self.compare(root, leads.ids, &mut compared).await?;
+
         for query in leads.queries {
             if self.is_over() || compared.len() >= COMPARED_MAX {
                 break;
@@ -152,6 +158,7 @@ impl Search<'_, '_> {
             {
                 continue;
             }
+
             let segment: String = form_urlencoded::byte_serialize(id.as_bytes()).collect();
             let table = format!("{root}/tables/{segment}");
             let metadata = format!("{table}/metadata?lang={language}");
@@ -162,6 +169,7 @@ impl Search<'_, '_> {
                     continue;
                 }
             };
+
             exists = true;
             let task = StatisticsTask::Compare(self.hints.clone(), id);
             let documents = [self.last_file, description.path()];
