@@ -37,8 +37,9 @@ impl CombinedTable {
         let mut basis = Basis::new(&self.table, &tally, &publishers, is_dated.then_some(&dating));
         basis.warnings.extend(about_snapshots(&files, &tally, &dating));
         for own in &mut basis.publishers {
-            own.repeated
-                .take_if(|_| own.publisher.as_deref().is_some_and(|name| unchecked.contains(name)));
+            if own.publisher.as_deref().is_some_and(|name| unchecked.contains(name)) {
+                own.repeated = None;
+            }
         }
 
         basis.warnings.extend(warnings::about_absence(self, &tally.scope));
@@ -79,7 +80,9 @@ impl CombinedTable {
                     unchecked.insert(file.publisher());
                 }
             }
-            counts.repeats.extend((known.rows > 0).then_some((Repeat::InFile, known)));
+            if known.rows > 0 {
+                counts.repeats.insert(Repeat::InFile, known);
+            }
         }
         unchecked
     }
@@ -117,8 +120,8 @@ impl CombinedTable {
         let is_selected = |index: &usize| tally.files[*index].selected > 0;
         for doubt in self.doubts.iter().filter(|doubt| is_selected(&doubt.file)) {
             let other = doubt.beside.iter().copied().find(is_selected);
-            let days = doubt.days.intersection(&days);
-            if days.is_empty() || other.is_none() && !doubt.beside.is_empty() {
+            let lacks_other_file = other.is_none() && !doubt.beside.is_empty();
+            if lacks_other_file || doubt.days.intersection(&days).is_empty() {
                 continue;
             }
 
@@ -130,19 +133,16 @@ impl CombinedTable {
                     .dated
                     .iter()
                     .filter(|month| doubt.days.contains(month.days.first));
-                portion.rows =
-                    portion.rows.min(months.map(|month| month.rows).fold(0, u64::saturating_add));
+                let doubtful_rows = months.map(|month| month.rows).fold(0, u64::saturating_add);
+                portion.rows = portion.rows.min(doubtful_rows);
             }
 
-            let own = found.entry(doubt.code).or_default();
-            own.entry(doubt.file)
-                .and_modify(|known| {
-                    if known.rows == 0 {
-                        *known = portion;
-                    }
-                })
-                .or_insert(portion);
-            own.entry(other.unwrap_or(doubt.file)).or_default();
+            let by_file = found.entry(doubt.code).or_default();
+            let known = by_file.entry(doubt.file).or_default();
+            if known.rows == 0 {
+                *known = portion;
+            }
+            by_file.entry(other.unwrap_or(doubt.file)).or_default();
         }
 
         let warnings = ABOUT_ROWS.into_iter().filter_map(|(code, swedish, english)| {
@@ -162,6 +162,7 @@ fn about_snapshots(files: &[&IncludedFile], tally: &Tally, dating: &Dating<'_>) 
     if !tally.has_totals || is_by_file || dating.by_time.is_some() {
         return None;
     }
+
     let mut periods = BTreeMap::<&str, BTreeSet<_>>::new();
     for (file, counts) in files.iter().zip(&tally.files) {
         if counts.selected > 0 && file.is_snapshot() {
@@ -186,6 +187,7 @@ fn forget_chance_repeats(files: &[&IncludedFile], tally: &mut Tally) {
         let rows = file.equal_rows.elsewhere;
         is_most(file, rows) || file.has_transactions() && rows > 0
     });
+
     for (file, counts) in files.iter().zip(&mut tally.files) {
         if !file.has_transactions() {
             counts.repeats.remove(&Repeat::InFile);

@@ -102,10 +102,20 @@ pub(super) fn choose(plan: &Plan, outcomes: &HashMap<Hash, Outcome>) -> Choice {
     choice
 }
 
+/// A table that fits the specification, with the file and the part that it is in.
+#[derive(Clone, Copy)]
+struct ConformedTable<'a> {
+    file: &'a PlannedFile,
+    /// The index of the table in the file.
+    index: usize,
+    part: &'a Part,
+    table: &'a PartTable,
+}
+
 /// The files of one dataset, grouped by their outcome.
 #[derive(Default)]
 struct FilesByOutcome<'a> {
-    conformed: Vec<(&'a PlannedFile, usize, &'a Part, &'a PartTable)>,
+    conformed: Vec<ConformedTable<'a>>,
     absent: Vec<(&'a PlannedFile, Absence)>,
     /// The tables of other kinds in files that also have conformed ones.
     other_sheets: Vec<(&'a PlannedFile, usize)>,
@@ -136,13 +146,14 @@ impl<'a> FilesByOutcome<'a> {
     /// Returns for each conformed table whether it repeats others. `are_parts` is set if somebody has
     /// said that the files are parts of one table.
     fn repeated(&self, are_parts: bool) -> Vec<Option<Repeated<'a>>> {
-        let candidates = self.conformed.iter().map(|&(file, _, _, table)| Candidate {
-            name: &file.name,
-            day: file.issued_at.as_millis() / DAY_MILLISECONDS,
-            rows: table.report.rows,
-            digest: u128::from_le_bytes(table.profile.digest),
-            period: table.report.period.as_ref().map(|(first, last)| (&**first, &**last)),
-        });
+        let candidates =
+            self.conformed.iter().map(|&ConformedTable { file, table, .. }| Candidate {
+                name: &file.name,
+                day: file.issued_at.as_millis() / DAY_MILLISECONDS,
+                rows: table.report.rows,
+                digest: u128::from_le_bytes(table.profile.digest),
+                period: table.report.period.as_ref().map(|(first, last)| (&**first, &**last)),
+            });
         let candidates: Vec<_> = candidates.collect();
         let mut verdicts = repeated(&candidates);
         mark_contained(self, &mut verdicts);
@@ -168,8 +179,9 @@ impl<'a> FilesByOutcome<'a> {
         let mut conformed =
             tables().filter_map(|(index, table)| Some((index, table.as_ref().ok()?)));
         let before = self.conformed.len();
-        self.conformed
-            .extend(conformed.by_ref().take(signed).map(|(at, table)| (file, at, part, table)));
+        for (index, table) in conformed.by_ref().take(signed) {
+            self.conformed.push(ConformedTable { file, index, part, table });
+        }
         let has_rows = self.conformed.len() > before;
         let is_too_large = |table: &Result<PartTable, Absence>| match table {
             Ok(table) => {
@@ -186,10 +198,11 @@ impl<'a> FilesByOutcome<'a> {
         } else if !has_rows || file.loses_events {
             self.absent.push((file, Absence::OtherColumns));
         }
-        let others = tables().filter(|(_, table)| {
-            has_rows && !file.loses_events && matches!(table, Err(Absence::OtherColumns))
-        });
-        self.other_sheets.extend(others.map(|(index, _)| (file, index)));
+
+        if has_rows && !file.loses_events {
+            let others = tables().filter(|(_, table)| matches!(table, Err(Absence::OtherColumns)));
+            self.other_sheets.extend(others.map(|(index, _)| (file, index)));
+        }
     }
 }
 
@@ -218,13 +231,14 @@ impl Choice {
                 .iter()
                 .any(|file| file.name == *name && matches!(file.content, Content::Tables(_)))
         };
+
         let mut rest = Vec::new();
         for file in files {
-            match participant
+            let derivation = participant
                 .derived
                 .iter()
-                .find(|(api, download)| *api == file.name && has_rows(download))
-            {
+                .find(|(api, download)| *api == file.name && has_rows(download));
+            match derivation {
                 Some((api, download)) => self.skipped.push(SkippedFile {
                     participant: participant.clone(),
                     file: api.clone(),
@@ -248,7 +262,8 @@ impl Choice {
         let mut verdicts = sorted.repeated(self.own_columns.is_some());
         if let Some(own) = &self.own_columns {
             // A snapshot is no copy of another period's, even if no row has changed.
-            for ((file, ..), verdict) in sorted.conformed.iter().zip(&mut verdicts) {
+            for (ConformedTable { file, .. }, verdict) in sorted.conformed.iter().zip(&mut verdicts)
+            {
                 verdict.take_if(|repeated| {
                     own.table.snapshot_of(&file.name) != own.table.snapshot_of(repeated.same_as)
                 });
@@ -259,15 +274,18 @@ impl Choice {
         for file in partial_files(sorted, &verdicts) {
             self.add_missing(participant, Some(file), Absence::PartialTable);
         }
-        for (&(file, index, part, table), verdict) in sorted.conformed.iter().zip(verdicts) {
+        for (&conformed, verdict) in sorted.conformed.iter().zip(verdicts) {
+            let ConformedTable { file, index, part, .. } = conformed;
             let Some(Repeated { same_as, differs }) = verdict else {
                 names.insert(file.name.as_str());
-                self.included.push(included(participant, file, index, (part, table)));
+                self.included.push(included(participant, conformed));
                 continue;
             };
-            let one = skipped(file, (part.tables.len() > 1).then_some(index), Some(same_as));
-            self.differing.extend(differs.then(|| one.clone()));
-            self.skipped.push(one);
+            let repeat = skipped(file, (part.tables.len() > 1).then_some(index), Some(same_as));
+            if differs {
+                self.differing.push(repeat.clone());
+            }
+            self.skipped.push(repeat);
         }
         let sheets = sorted.other_sheets.iter().map(|(file, at)| skipped(file, Some(*at), None));
         self.skipped.extend(sheets);
@@ -312,13 +330,11 @@ fn unshared_link<'p>(
     participant: &'p Participant,
     sorted: &FilesByOutcome<'_>,
 ) -> Option<&'p String> {
-    let files = sorted
-        .conformed
-        .iter()
-        .map(|(file, ..)| *file)
-        .chain(sorted.absent.iter().map(|(file, _)| *file));
+    let conformed = sorted.conformed.iter().map(|conformed| conformed.file);
+    let files = conformed.chain(sorted.absent.iter().map(|(file, _)| *file));
     let key = |name: &str| stem(name).replace(|character: char| !character.is_alphanumeric(), "");
     let shared: BTreeSet<String> = files.map(|file| key(&file.name)).collect();
+
     participant.links.iter().filter(|link| format_rank(link).is_some()).find(|link| {
         let without_host = link.split_once('_').map_or("", |(_, name)| name);
         let is_derived = participant.derived.iter().any(|(api, _)| api == *link);
@@ -329,15 +345,15 @@ fn unshared_link<'p>(
 /// Leaves out a table whose months are all in a larger one, such as a quarter beside its year.
 fn mark_contained<'a>(sorted: &FilesByOutcome<'a>, verdicts: &mut [Option<Repeated<'a>>]) {
     let mut order: Vec<usize> = (0..verdicts.len()).filter(|at| verdicts[*at].is_none()).collect();
-    order.sort_by_key(|at| Reverse(sorted.conformed[*at].3.report.rows));
+    order.sort_by_key(|at| Reverse(sorted.conformed[*at].table.report.rows));
     let mut larger: Vec<(&str, &PartTable)> = Vec::new();
     for at in order {
-        let (file, .., table) = sorted.conformed[at];
-        match larger
+        let ConformedTable { file, table, .. } = sorted.conformed[at];
+        let container = larger
             .iter()
             .take(WHOLES_MAX)
-            .find(|(_, whole)| table.profile.is_within(&whole.profile))
-        {
+            .find(|(_, whole)| table.profile.is_within(&whole.profile));
+        match container {
             Some(&(same_as, _)) => verdicts[at] = Some(Repeated { same_as, differs: false }),
             None => larger.push((&file.name, table)),
         }
@@ -349,19 +365,16 @@ fn partial_files<'a>(
     sorted: &FilesByOutcome<'a>,
     verdicts: &[Option<Repeated<'_>>],
 ) -> BTreeSet<&'a str> {
-    let partial = sorted.conformed.iter().zip(verdicts).filter(|((.., table), verdict)| {
-        verdict.is_none_or(|repeated| !repeated.differs)
-            && table.report.warnings.iter().any(|warning| warning.is(WarningCode::PartialTable))
-    });
-    partial.map(|(&(file, ..), _)| file.name.as_str()).collect()
+    let partial =
+        sorted.conformed.iter().zip(verdicts).filter(|(ConformedTable { table, .. }, verdict)| {
+            verdict.is_none_or(|repeated| !repeated.differs)
+                && table.report.warnings.iter().any(|warning| warning.is(WarningCode::PartialTable))
+        });
+    partial.map(|(&ConformedTable { file, .. }, _)| file.name.as_str()).collect()
 }
 
-fn included(
-    participant: &Participant,
-    file: &PlannedFile,
-    index: usize,
-    (part, table): (&Part, &PartTable),
-) -> Included {
+fn included(participant: &Participant, conformed: ConformedTable<'_>) -> Included {
+    let ConformedTable { file, index, part, table } = conformed;
     let source = IncludedFile {
         participant: participant.clone(),
         file: file.name.clone(),
@@ -417,6 +430,8 @@ fn sum<'a>(tables: impl IntoIterator<Item = Candidate<'a>>) -> Option<Candidate<
 fn repeated<'a>(tables: &[Candidate<'a>]) -> Vec<Option<Repeated<'a>>> {
     let mut verdicts = vec![None; tables.len()];
     mark_other_formats(tables, &mut verdicts);
+
+    // Of equal tables, the one in the preferred format is kept.
     let mut order: Vec<usize> = (0..tables.len()).filter(|at| tables[*at].rows > 0).collect();
     order.sort_by_key(|at| format_rank(tables[*at].name).unwrap_or(usize::MAX));
     let mut seen = HashMap::new();
@@ -427,6 +442,7 @@ fn repeated<'a>(tables: &[Candidate<'a>]) -> Vec<Option<Repeated<'a>>> {
             verdicts[at] = (first != at).then_some(Repeated { same_as, differs: false });
         }
     }
+
     mark_wholes(tables, &mut verdicts);
     verdicts
 }
@@ -437,12 +453,14 @@ fn mark_other_formats<'a>(tables: &[Candidate<'a>], verdicts: &mut [Option<Repea
     for (at, table) in tables.iter().enumerate() {
         stems.entry(stem(table.name)).or_default().entry(table.name).or_default().push(at);
     }
+
     for files in stems.values() {
         let whole = |places: &Vec<usize>| sum(places.iter().map(|at| tables[*at]));
         let files: Vec<_> = files.values().filter_map(|at| Some((whole(at)?, at))).collect();
         let rank = |file: &Candidate<'_>| format_rank(file.name).unwrap_or(usize::MAX);
         let best = files.iter().max_by_key(|(file, _)| (file.rows, file.day, Reverse(rank(file))));
         let Some((best, best_places)) = best else { continue };
+
         let digests: BTreeSet<u128> = best_places.iter().map(|at| tables[*at].digest).collect();
         for (file, places) in &files {
             let is_apart =
@@ -464,6 +482,7 @@ fn mark_wholes<'a>(tables: &[Candidate<'a>], verdicts: &mut [Option<Repeated<'a>
     let formats: Vec<String> = tables.iter().map(|table| extension(table.name)).collect();
     let mut largest: Vec<usize> = (0..tables.len()).filter(|at| verdicts[*at].is_none()).collect();
     largest.sort_by_key(|at| Reverse(tables[*at].rows));
+
     for at in largest.into_iter().take(WHOLES_MAX) {
         let whole = tables[at];
         let mut groups = BTreeMap::<&str, Vec<Candidate<'a>>>::new();
@@ -474,6 +493,7 @@ fn mark_wholes<'a>(tables: &[Candidate<'a>], verdicts: &mut [Option<Repeated<'a>
                 groups.entry(format).or_default().push(*table);
             }
         }
+
         verdicts[at] = groups.into_iter().find_map(|(format, pieces)| {
             let pieces = sum(pieces).filter(|pieces| pieces.rows == whole.rows)?;
             let differs = pieces.digest != whole.digest;

@@ -51,6 +51,7 @@ fn with_stated(others: Coverage, files: &[&IncludedFile], missing: &[MissingData
     for file in files {
         by_table.entry(file.calendar.as_ref().map(Arc::as_ptr)).or_default().push(file);
     }
+
     let mut partial = Vec::new();
     let mut expected: Vec<DayRange> = days.ranges().collect();
     for calendar in by_table.values().filter_map(|own| calendar_of(own, missing)) {
@@ -93,12 +94,12 @@ fn estimated(files: &[&IncludedFile]) -> Coverage {
         *rows = rows.saturating_add(month.rows);
     }
     let months: Vec<DatedMonth> = months.into_values().collect();
+
     let typical = typical_rows(&months);
     let is_full = |(_, rows): &DatedMonth| *rows > typical / STRAY_RATIO;
-    let Some((first, last)) = months.iter().position(is_full).zip(months.iter().rposition(is_full))
-    else {
-        return Coverage::default();
-    };
+    let first = months.iter().position(is_full);
+    let last = months.iter().rposition(is_full);
+    let (Some(first), Some(last)) = (first, last) else { return Coverage::default() };
     let full = &months[first..=last];
 
     let is_quarterly = recurs_every(3, full);
@@ -109,6 +110,7 @@ fn estimated(files: &[&IncludedFile]) -> Coverage {
         let may_be_chance = is_quarterly || (is_sparse && extents.contains(hole.first));
         (!may_be_chance).then_some(hole)
     });
+
     let days = DaySet::from_iter(days_covered(full)).without(&holes.collect());
     let with_rows = days.ranges().chain(months.iter().map(|(days, _)| *days)).collect();
     Coverage { days, with_rows, stated: None }
@@ -118,10 +120,11 @@ fn estimated(files: &[&IncludedFile]) -> Coverage {
 fn typical_rows(months: &[DatedMonth]) -> u64 {
     let mut counts: Vec<u64> = months.iter().map(|(_, rows)| *rows).collect();
     counts.sort_unstable();
-    let mut left = counts.iter().copied().fold(0, u64::saturating_add) / 2;
+
+    let mut rows_to_middle = counts.iter().copied().fold(0, u64::saturating_add) / 2;
     let median = counts.into_iter().find(|count| {
-        left = left.saturating_sub(*count);
-        left == 0
+        rows_to_middle = rows_to_middle.saturating_sub(*count);
+        rows_to_middle == 0
     });
     median.unwrap_or_default()
 }

@@ -78,6 +78,7 @@ pub(super) fn find(files: &[&IncludedFile]) -> Vec<Doubt> {
     let mut doubts = about_meaning(files);
     doubts.extend(alike(files));
     doubts.extend(about_listings(files));
+
     let numbered: Vec<_> = files.iter().copied().enumerate().collect();
     for own in numbered.chunk_by(|(_, one), (_, next)| one.publisher() == next.publisher()) {
         // A calendar knows better than the rows which of its files cover the same days.
@@ -126,7 +127,7 @@ impl Ledger {
         let periods: Vec<Option<DayRange>> = files.iter().map(|file| main_period(file)).collect();
         let of_period = |own: DayRange| {
             let covers = |other: DayRange| {
-                own.overlap(other).is_some_and(|it| 4 * it.length() >= 3 * own.length())
+                own.overlap(other).is_some_and(|overlap| 4 * overlap.length() >= 3 * own.length())
             };
             let parts = files.iter().zip(&periods).filter(|(_, other)| other.is_some_and(covers));
             Self::of(&parts.map(|(file, _)| *file).collect::<Vec<_>>())
@@ -141,9 +142,6 @@ impl Ledger {
     }
 
     fn of(parts: &[&IncludedFile]) -> Self {
-        let rows = |test: fn(&IncludedFile) -> bool| {
-            parts.iter().filter(|file| test(file)).map(|file| file.report.rows).sum::<u64>()
-        };
         let ledgers = parts.iter().filter(|file| file.has_transactions());
         let mut medians: Vec<_> =
             ledgers.filter_map(|file| Some((file.profile.median?, file.report.rows))).collect();
@@ -154,10 +152,11 @@ impl Ledger {
             rows_to_middle = rows_to_middle.saturating_sub(*rows);
             has_middle
         });
-        Self {
-            median: middle.map(|(median, _)| median),
-            is_negative: 2 * rows(|file| file.profile.is_negative) > rows(|_| true),
-        }
+
+        let all_rows: u64 = parts.iter().map(|file| file.report.rows).sum();
+        let negative = parts.iter().filter(|file| file.profile.is_negative);
+        let negative_rows: u64 = negative.map(|file| file.report.rows).sum();
+        Self { median: middle.map(|(median, _)| median), is_negative: 2 * negative_rows > all_rows }
     }
 }
 
@@ -178,8 +177,10 @@ fn about_meaning(files: &[&IncludedFile]) -> Vec<Doubt> {
     medians.sort_by(f64::total_cmp);
 
     let usual = medians.get(medians.len() / 2).copied().unwrap_or_default();
-    let is_in_thousands =
-        |own: f64| own * if own < THOUSANDS_BELOW { THOUSANDS_BELOW } else { THOUSANDFOLD } < usual;
+    let is_in_thousands = |median: f64| {
+        let ratio = if median < THOUSANDS_BELOW { THOUSANDS_BELOW } else { THOUSANDFOLD };
+        median * ratio < usual
+    };
     let negative = ledgers.iter().filter(|ledger| ledger.is_negative).count();
     let is_usually_negative = 2 * negative > files.len();
     let mut doubts = Vec::new();
@@ -190,23 +191,22 @@ fn about_meaning(files: &[&IncludedFile]) -> Vec<Doubt> {
             mentioned_units(&file.file).union(&file.participant.units).any(|unit| unit != assumed)
         });
         let has_sign = file.report.rows > 2 && profile.sum.is_normal();
+        let may_be_in_thousands =
+            profile.assumed_unit.is_some() && ledger.median.is_some_and(is_in_thousands);
+        let has_other_warnings = file
+            .report
+            .warnings
+            .iter()
+            .any(|warning| !warning.is_any_of(&HARMLESS) && !warning.is_any_of(&LOSSES));
+
         let checks = [
             (WarningCode::OtherUnit, warns(WarningCode::OtherUnit)),
             (WarningCode::UnitDoubtful, warns(WarningCode::UnitDoubtful) || is_contradicted),
-            (
-                WarningCode::UnusualAmounts,
-                profile.assumed_unit.is_some() && ledger.median.is_some_and(is_in_thousands),
-            ),
+            (WarningCode::UnusualAmounts, may_be_in_thousands),
             (WarningCode::OppositeSigns, has_sign && ledger.is_negative != is_usually_negative),
             (WarningCode::RowsRedacted, warns(WarningCode::RowsRedacted)),
             (WarningCode::RowsLeftOut, LOSSES.into_iter().any(warns)),
-            (
-                WarningCode::FileWarnings,
-                file.report
-                    .warnings
-                    .iter()
-                    .any(|warning| !warning.is_any_of(&HARMLESS) && !warning.is_any_of(&LOSSES)),
-            ),
+            (WarningCode::FileWarnings, has_other_warnings),
         ];
         let failed = checks.into_iter().filter(|(_, applies)| *applies);
         doubts.extend(failed.map(|(code, _)| Doubt::new(code, index, Vec::new())));
@@ -294,8 +294,8 @@ fn doubled(files: &[(usize, &IncludedFile)]) -> Vec<Doubt> {
                 continue;
             }
             let earlier = parts[..place].iter().filter(|(_, _, other)| other.file != part.file);
-            let overlaps = earlier.filter_map(|(other, _, its)| {
-                let days = days.intersection(&its.covered.into());
+            let overlaps = earlier.filter_map(|(other, _, other_part)| {
+                let days = days.intersection(&other_part.covered.into());
                 let doubt = Doubt::new(WarningCode::OverlappingPeriods, index, vec![*other]);
                 (!days.is_empty()).then_some(Doubt { days, ..doubt })
             });
@@ -311,8 +311,9 @@ fn doubled(files: &[(usize, &IncludedFile)]) -> Vec<Doubt> {
 fn summaries(files: &[(usize, &IncludedFile)]) -> Vec<Doubt> {
     let with_sums = files.iter().enumerate().filter(|(_, (_, file))| file.profile.sum.is_normal());
     let doubts = with_sums.filter_map(|(place, &(index, file))| {
-        let neighbours = &files
-            [place.saturating_sub(NEIGHBOURS_MAX)..files.len().min(place + NEIGHBOURS_MAX + 1)];
+        let start = place.saturating_sub(NEIGHBOURS_MAX);
+        let end = files.len().min(place + NEIGHBOURS_MAX + 1);
+        let neighbours = &files[start..end];
         let years = file.days().map(|days| days.widened(12));
         let is_near = |other: &IncludedFile| {
             years.zip(other.days()).is_none_or(|(years, days)| years.overlap(days).is_some())
@@ -331,11 +332,8 @@ fn summaries(files: &[(usize, &IncludedFile)]) -> Vec<Doubt> {
         let details = candidates
             .find(|details| adds_up(file, details))
             .or(is_undated_sheet.then_some(&*sheets))?;
-        Some(Doubt::new(
-            WarningCode::SummaryTable,
-            index,
-            details.iter().map(|(at, _)| *at).collect(),
-        ))
+        let beside = details.iter().map(|(at, _)| *at).collect();
+        Some(Doubt::new(WarningCode::SummaryTable, index, beside))
     });
     doubts.collect()
 }

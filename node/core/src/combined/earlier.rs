@@ -109,7 +109,8 @@ impl Services {
         let (started, _) = entry.parts.outcomes();
         for key in &plan.wanted {
             if !stored.contains_key(key) && !started.contains_key(key) {
-                let linked = others.iter().find_map(|it| entry.folder.link_part(&it.folder, key));
+                let linked =
+                    others.iter().find_map(|other| entry.folder.link_part(&other.folder, key));
                 stored.extend(linked.map(|path| (*key, path)));
             }
         }

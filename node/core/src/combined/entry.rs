@@ -246,7 +246,8 @@ impl TableEntry {
         };
 
         let before = before.filter(|before| is_in_use && before.generation == generation);
-        let table = before.and_then(|before| before.table).filter(|it| it.file.is_unchanged());
+        let table =
+            before.and_then(|before| before.table).filter(|table| table.file.is_unchanged());
         *self.latest.lock() =
             Some(LatestUpdate { revision, generation, is_in_use, table: table.clone() });
         if waits {
@@ -258,8 +259,10 @@ impl TableEntry {
 
         let choice = choice::choose(&state.stand_ins.apply(&plan), &outcomes);
         let key = merged::key(&choice);
-        state.merged =
-            state.merged.take().filter(|it| it.file.key == key && it.file.is_unchanged());
+        state.merged = state
+            .merged
+            .take()
+            .filter(|merged| merged.file.key == key && merged.file.is_unchanged());
         if state.merged.is_none() {
             state.merged = state.stored.remove(&key).and_then(|path| Merged::open(&path));
         }
@@ -297,6 +300,7 @@ impl TableEntry {
             self.folder.remove_leftovers()?;
             state.has_removed_leftovers = true;
         }
+
         let stand_ins: HashSet<Hash> = state.stand_ins.keys().collect();
         let is_kept = |key: &Hash| plan.wanted.contains(key) || stand_ins.contains(key);
         let standby = self.standby.key();
@@ -308,7 +312,8 @@ impl TableEntry {
                 Some(*key) == standby || merged::is_within(path, is_kept)
             }
         })?;
-        state.merged = state.merged.take().filter(|it| state.stored.contains_key(&it.file.key));
+        state.merged =
+            state.merged.take().filter(|merged| state.stored.contains_key(&merged.file.key));
         Ok(())
     }
 
@@ -341,9 +346,8 @@ impl TableEntry {
             merged => merged?,
         };
         let took = began.elapsed();
-        services
-            .merge_milliseconds
-            .fetch_add(took.as_millis().try_into().unwrap_or_default(), Ordering::Relaxed);
+        let milliseconds = u64::try_from(took.as_millis()).unwrap_or_default();
+        services.merge_milliseconds.fetch_add(milliseconds, Ordering::Relaxed);
 
         let table = self.publish(services, &merged, chosen, took);
         state.stored =

@@ -94,7 +94,8 @@ impl Folder {
         let mut kept = HashMap::new();
         let mut bytes = 0;
         let mut paths = list_folder(&self.path)?;
-        paths.sort_by_key(|path| path.extension().is_some_and(|it| it == EXPORT));
+        // Exports come last, because they are kept only if their table is.
+        paths.sort_by_key(|path| path.extension().is_some_and(|extension| extension == EXPORT));
         for path in &paths {
             let Some((key, kind)) = parse(path) else { continue };
             if kind == EXPORT && kept.contains_key(&key) {
@@ -209,6 +210,7 @@ impl SealedFile {
         for other in others.iter().rev().skip(EXPORTS_MAX - 1) {
             unless_missing(fs::remove_file(other))?;
         }
+
         fs::rename(draft.path(), &path)?;
         // Rows may have been withdrawn while the export was written.
         if !self.path.exists() {

@@ -146,12 +146,12 @@ impl Merged {
         } = choice;
 
         let mut included = Vec::new();
-        for (mut one, duplicates) in chosen.into_iter().zip(&self.duplicates) {
+        for (mut table, duplicates) in chosen.into_iter().zip(&self.duplicates) {
             if let Some(duplicates) = duplicates {
-                (one.source.duplicates, one.source.equal_rows) = *duplicates;
-                included.push(one);
+                (table.source.duplicates, table.source.equal_rows) = *duplicates;
+                included.push(table);
             } else {
-                let IncludedFile { participant, file, .. } = one.source;
+                let IncludedFile { participant, file, .. } = table.source;
                 missing.push(MissingData {
                     participant,
                     file: Some(file),
@@ -162,7 +162,7 @@ impl Merged {
 
         let mut version = rows_hash(&specification, included.iter()).to_string();
         version.truncate(VERSION_DIGITS);
-        let sources: Vec<_> = included.into_iter().map(|one| one.source).collect();
+        let sources: Vec<_> = included.into_iter().map(|table| table.source).collect();
         let coverage = match own_columns {
             Some(_) => coverage::of_parts(&sources, &missing),
             None => coverage::of_publishers(&sources, &missing),

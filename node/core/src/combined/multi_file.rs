@@ -108,6 +108,7 @@ impl MergedFiles {
         for (file, counts) in files.iter().zip(&mut tally.files) {
             counts.repeats.retain(|kind, _| file.repeats_matter(*kind));
         }
+
         let (mut basis, days) = if let Some(stated) = self.stated_basis(&tally)? {
             stated
         } else {
@@ -226,7 +227,9 @@ impl CombinedTable {
             "Filerna har olika kolumner, och där en kolumn saknas är cellerna tomma.",
             "The files have different columns, and the cells are empty where a column is missing.",
         );
-        for group in lacking.chunks(if lacking.len() > DETAILED_MAX { lacking.len() } else { 1 }) {
+
+        let columns_per_sentence = if lacking.len() > DETAILED_MAX { lacking.len() } else { 1 };
+        for group in lacking.chunks(columns_per_sentence) {
             let columns = listed(group.iter().map(|(name, _)| name))?;
             let files = listed(group.iter().flat_map(|(_, files)| files))?;
             let (swedish, english) =
@@ -265,9 +268,8 @@ impl CombinedTable {
                 self.doubts.iter().filter(|doubt| doubt.code == code && is_selected(&doubt.file))
             {
                 let other = doubt.beside.iter().copied().find(is_selected);
-                if (other.is_some() || doubt.beside.is_empty())
-                    && !doubt.days.intersection(days).is_empty()
-                {
+                let lacks_other_file = other.is_none() && !doubt.beside.is_empty();
+                if !lacks_other_file && !doubt.days.intersection(days).is_empty() {
                     doubted.extend(other.into_iter().chain([doubt.file]));
                 }
             }
@@ -309,11 +311,8 @@ impl CombinedTable {
 
         let mut kinds = BTreeMap::<_, Vec<(&str, &Warning)>>::new();
         for file in &self.sources {
-            let is_met = met.iter().any(|one| core::ptr::eq(*one, file));
+            let is_met = met.iter().any(|other| core::ptr::eq(*other, file));
             for warning in &file.report.warnings {
-                // A file whose rows or cells are misread or hidden may lack the rows that were asked for.
-                let is_about_values =
-                    warning.is_any_of(&[WarningCode::OddCells, WarningCode::TypesDiffer]);
                 // A figure counts the masked rows that it meets.
                 if warning.is(WarningCode::Redacted) && is_figure {
                     continue;
@@ -323,21 +322,24 @@ impl CombinedTable {
                 {
                     continue;
                 }
-                if warning
+
+                // A file whose rows or cells are misread or hidden may lack the rows that were asked for.
+                let is_about_values =
+                    warning.is_any_of(&[WarningCode::OddCells, WarningCode::TypesDiffer]);
+                let is_relevant = warning
                     .column
                     .as_ref()
-                    .is_none_or(|name| used.contains(name) && (is_met || !is_about_values))
-                {
-                    kinds
-                        .entry((&warning.code, &warning.column))
-                        .or_default()
-                        .push((&file.file, warning));
+                    .is_none_or(|name| used.contains(name) && (is_met || !is_about_values));
+                if is_relevant {
+                    let kind = (&warning.code, &warning.column);
+                    kinds.entry(kind).or_default().push((&file.file, warning));
                 }
             }
         }
 
         let mut kinds = kinds.into_values();
-        let shown = kinds.by_ref().take(FILE_WARNINGS_MAX).filter_map(|found| of_one_kind(&found));
+        let shown =
+            kinds.by_ref().take(FILE_WARNINGS_MAX).filter_map(|found| join_warnings(&found));
         let mut warnings: Vec<_> = shown.collect();
         let texts = (
             "Det finns fler varningar om {}. De visas om filen öppnas för sig.",
@@ -353,14 +355,15 @@ impl CombinedTable {
 }
 
 /// Joins the warnings of one kind from several files. Their numbers may differ, so one is quoted.
-fn of_one_kind(found: &[(&str, &Warning)]) -> Option<Warning> {
+fn join_warnings(found: &[(&str, &Warning)]) -> Option<Warning> {
     let &(first, warning) = found.first()?;
     let mut warning = warning.clone();
     for text in [&mut warning.message.swedish, &mut warning.message.english] {
         *text = format!("{first}: {text}");
     }
-    if let Some(others) = listed(found.iter().map(|(file, _)| file).filter(|file| **file != first))
-    {
+
+    let other_files = found.iter().map(|(file, _)| file).filter(|file| **file != first);
+    if let Some(others) = listed(other_files) {
         let more = sentence(
             format!("Något liknande gäller {}.", others.swedish),
             format!("Something similar applies to {}.", others.english),

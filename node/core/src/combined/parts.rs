@@ -98,8 +98,8 @@ struct Slots {
     /// Increases whenever an outcome changes.
     generation: u64,
     awaited: usize,
-    /// The file bytes and the report bytes of all parts.
-    sizes: (u64, u64),
+    /// The sizes of all parts together.
+    sizes: Sizes,
     /// The last time that a first attempt began or ended.
     progress_at: Option<Instant>,
 }
@@ -112,14 +112,37 @@ impl Slots {
     fn count(&mut self) {
         self.generation += 1;
         self.awaited = self.by_key.values().filter(|slot| slot.is_awaited).count();
-        let sizes = self.by_key.values().map(|slot| sizes_of(&slot.outcome));
-        self.sizes = sizes.fold((0, 0), |sum, own| (sum.0 + own.0, sum.1 + own.1));
+        let sizes = self.by_key.values().map(|slot| Sizes::of(&slot.outcome));
+        self.sizes = sizes.fold(Sizes::default(), Sizes::plus);
     }
 }
 
-/// Returns the file bytes and the report bytes of an outcome's part.
-fn sizes_of(outcome: &Outcome) -> (u64, u64) {
-    outcome.as_ref().map_or((0, 0), |part| (part.file.bytes(), part.report_bytes))
+/// The space that some parts take: their files on the disk, and their reports in memory.
+#[derive(Debug, Clone, Copy, Default)]
+struct Sizes {
+    file_bytes: u64,
+    report_bytes: u64,
+}
+
+impl Sizes {
+    fn of(outcome: &Outcome) -> Self {
+        let Ok(part) = outcome else { return Self::default() };
+        Self { file_bytes: part.file.bytes(), report_bytes: part.report_bytes }
+    }
+
+    const fn plus(self, other: Self) -> Self {
+        Self {
+            file_bytes: self.file_bytes + other.file_bytes,
+            report_bytes: self.report_bytes + other.report_bytes,
+        }
+    }
+
+    const fn minus(self, other: Self) -> Self {
+        Self {
+            file_bytes: self.file_bytes - other.file_bytes,
+            report_bytes: self.report_bytes - other.report_bytes,
+        }
+    }
 }
 
 impl Parts {
@@ -129,7 +152,7 @@ impl Parts {
 
     /// Returns the size of their files.
     pub(super) fn bytes(&self) -> u64 {
-        self.0.borrow().sizes.0
+        self.0.borrow().sizes.file_bytes
     }
 
     /// Returns the number of files whose first attempt is still going on.
@@ -175,11 +198,10 @@ impl Parts {
         self.0.send_if_modified(|slots| {
             let Some(slot) = slots.by_key.get_mut(key) else { return false };
             is_wanted = true;
+
             let is_same = matches!((&slot.outcome, &outcome), (Err(old), Err(new)) if old == new);
             let was_awaited = core::mem::take(&mut slot.is_awaited);
-            let old = sizes_of(&slot.outcome);
-            let new = sizes_of(&outcome);
-            slots.sizes = (slots.sizes.0 - old.0 + new.0, slots.sizes.1 - old.1 + new.1);
+            slots.sizes = slots.sizes.minus(Sizes::of(&slot.outcome)).plus(Sizes::of(&outcome));
             slot.outcome = outcome;
             if was_awaited {
                 slots.awaited = slots.awaited - 1;
@@ -330,6 +352,7 @@ impl PartJob {
             LocalSource::Edition(edition) => *edition,
         };
         drop(turn);
+
         // These are held to the end, so that the cache does not fill with files that wait.
         let _of_agency = services.fetches_of_agency.acquire(self.file.named.agency).await;
         let _fetch = services.fetches.acquire().await;
@@ -339,6 +362,7 @@ impl PartJob {
                 return Ok(Attempt::NeedsRequest);
             }
         }
+
         let read = Box::pin(services.files.read(&shared, how, 0)).await;
         let (files, _) = read.map_err(|error| self.explain(&error))?;
         let tables = self.blocking(move |job| job.open_tables(&files)).await?;
@@ -354,13 +378,15 @@ impl PartJob {
             return self.record(part).map(|()| LocalSource::Part);
         }
         self.demand_room(0, 0)?;
+
         // If the edition or its schema has just changed, the next plan replaces this task.
         let mut all = servable_editions(index, file.named).into_iter().flatten();
-        let editions = all.find(|one| one.name == file.name).map(|one| one.editions);
-        let edition = editions.into_iter().flatten().find(|it| it.file == file.edition);
+        let editions = all.find(|shared| shared.name == file.name).map(|shared| shared.editions);
+        let edition = editions.into_iter().flatten().find(|edition| edition.file == file.edition);
         let edition = edition.ok_or(Absence::Pending)?;
         let how = instructions(index, file.named, &file.name, &edition).ok();
         let how = how.filter(|how| how.key() == file.instructions).ok_or(Absence::Pending)?;
+
         let shared = SharedEdition { named: file.named, name: file.name.clone(), edition };
         let folder = files.local_folder(&shared).map_err(|error| self.explain(&error))?;
         Ok(match folder.and_then(|folder| self.open_tables(&folder).ok().flatten()) {
@@ -398,10 +424,12 @@ impl PartJob {
             job.entry.folder.draft().map_err(|error| job.failed(&error))
         });
         let draft = draft.await?;
+
         let sandbox = self.services.files.publisher.readers();
         let conformed = sandbox.conform(&self.task, tables, draft.path());
         conformed.await.map_err(|error| self.failed(&error))?;
         self.services.parts_made.fetch_add(1, Ordering::Relaxed);
+
         self.blocking(move |job| {
             let sealed = job.entry.folder.seal(&draft, &job.file.key, PART);
             job.record(sealed.and_then(Part::read).map_err(|error| job.failed(&error))?)
@@ -412,9 +440,9 @@ impl PartJob {
 
     /// Fails if the parts would take more than half of the room. The merged table needs the rest.
     fn demand_room(&self, file_bytes: u64, report_bytes: u64) -> Result<(), Absence> {
-        let (files, reports) = self.entry.parts.0.borrow().sizes;
-        let fits = files.saturating_add(file_bytes) < self.services.room_bytes / 2
-            && reports + report_bytes <= REPORT_BYTES_MAX;
+        let used = self.entry.parts.0.borrow().sizes;
+        let fits = used.file_bytes.saturating_add(file_bytes) < self.services.room_bytes / 2
+            && used.report_bytes + report_bytes <= REPORT_BYTES_MAX;
         if fits { Ok(()) } else { Err(Absence::TooLarge) }
     }
 

@@ -197,13 +197,19 @@ impl Plan {
                 return multi_file::update(
                     index,
                     dataset,
-                    &|it| multi_file::find(it, name),
+                    &|groups| multi_file::find(groups, name),
                     old,
                     now,
                 );
             }
             TableId::Earlier(dataset, _) => {
-                return multi_file::update(index, dataset, &|it| it.same_state(earlier?), old, now);
+                return multi_file::update(
+                    index,
+                    dataset,
+                    &|groups| groups.same_state(earlier?),
+                    old,
+                    now,
+                );
             }
         };
 
@@ -245,9 +251,11 @@ impl Plan {
             // Marks, attachments and files decide which listings take part, and under which name.
             if !index.marks(agency)?.is_empty() {
                 let record = index.reader().newest_of(agency, entity)?;
-                outdated.needs_search |= record.is_some_and(|it| it.kind() == Attachment::KIND);
+                outdated.needs_search |=
+                    record.is_some_and(|record| record.kind() == Attachment::KIND);
                 outdated.participants = true;
             }
+
             if let Some(dataset) = self.file_records.get(entity) {
                 outdated.datasets.insert(*dataset);
             } else if self.descriptions.contains(entity) || *entity == specification.id {
@@ -287,7 +295,8 @@ impl Plan {
         };
 
         if let Some((plan, outdated)) = old {
-            let all = plan.datasets.iter().map(|(one, files)| (one.named.dataset, files));
+            let all =
+                plan.datasets.iter().map(|(participant, files)| (participant.named.dataset, files));
             known.extend(
                 all.filter(|(id, files)| !outdated.datasets.contains(id) && !is_awaited(files)),
             );
@@ -322,6 +331,7 @@ impl Plan {
             file_records.insert(FileGrouping::entity(&agency, &dataset), dataset);
             file_records.insert(TableDetails::entity(&agency, &dataset), dataset);
         }
+
         let wanted = within_limit(datasets.iter().flat_map(|(_, files)| files.iter().flatten()));
         Self {
             specification,
@@ -368,6 +378,7 @@ fn within_limit<'a>(files: impl Iterator<Item = &'a PlannedFile>) -> HashSet<Has
         *total = total.saturating_add(bytes);
         ranked.push((*total, bytes, file.key));
     }
+
     ranked.sort_by_key(|(total, ..)| *total);
     let fitting = ranked.into_iter().scan(SOURCE_BYTES_MAX, |room, (_, bytes, key)| {
         *room = room.checked_sub(bytes)?;
@@ -402,9 +413,8 @@ fn files_of(
     }
 
     let described = index.described(&DatasetName::Id(named.dataset));
-    let is_public = described.is_ok_and(|it| !vocabulary::is_restricted(&it.description));
-    let is_public = is_public && is_served(index, &named.agency);
-    if !is_public {
+    let is_public = described.is_ok_and(|dataset| !vocabulary::is_restricted(&dataset.description));
+    if !is_public || !is_served(index, &named.agency) {
         return Ok(Err(Absence::NotPublic));
     }
     Ok(Err(if lacks_file_list(index, named)? { Absence::NoFileList } else { Absence::NoFile }))
@@ -437,6 +447,7 @@ fn lacks_file_list(index: &Index, named: DatasetRef) -> Result<bool, IndexError>
     if !removals.is_some_and(|set| set.removals().any(|removal| removal.dataset == dataset)) {
         return Ok(false);
     }
+
     let is_whole = reader
         .catalogue(&agency)
         .is_some_and(|held| held.head.as_ref().is_some_and(|head| held.fulfils(head)));

@@ -30,6 +30,7 @@ impl StandIns {
         if old.specification.digest != new.specification.digest {
             return;
         }
+
         let newest = new.newest_by_edition();
         let replaced = old.wanted_files().filter(|file| !new.wanted.contains(&file.key));
         for (file, until) in before.chain(replaced.map(|file| (file.clone(), now()))) {
@@ -39,10 +40,8 @@ impl StandIns {
             {
                 // A new schema for the same bytes has no time of its own.
                 let is_new = successor.edition != file.edition;
-                self.0.insert(
-                    successor.key,
-                    (file, if is_new { until.min(successor.issued_at) } else { until }),
-                );
+                let until = if is_new { until.min(successor.issued_at) } else { until };
+                self.0.insert(successor.key, (file, until));
             }
         }
     }
@@ -71,13 +70,14 @@ impl StandIns {
         if self.0.is_empty() {
             return Cow::Borrowed(plan);
         }
+
         let mut plan = plan.clone();
         plan.wanted.extend(self.keys());
-        for file in plan
+        let files = plan
             .datasets
             .iter_mut()
-            .flat_map(|(_, files)| Arc::make_mut(files).iter_mut().flatten())
-        {
+            .flat_map(|(_, files)| Arc::make_mut(files).iter_mut().flatten());
+        for file in files {
             if let Some((earlier, _)) = self.0.get(&file.key) {
                 file.clone_from(earlier);
             }

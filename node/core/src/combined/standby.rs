@@ -28,8 +28,10 @@ struct Version {
     table: Arc<CombinedTable>,
     /// The last time at which it was known to be current.
     current_at: Timestamp,
-    /// The last plan that it was compared with, and the table as it is described under that plan.
-    checked: (Arc<Plan>, Arc<CombinedTable>),
+    /// The last plan that it was compared with.
+    checked_plan: Arc<Plan>,
+    /// The table as it is described under that plan.
+    checked_table: Arc<CombinedTable>,
     /// When the plan first changed.
     outdated_at: Option<Instant>,
     rests_until: Instant,
@@ -40,7 +42,7 @@ struct Version {
 impl Version {
     /// Compares it with a plan. Returns whether it may still be served.
     fn check(&mut self, plan: &Arc<Plan>) -> bool {
-        if Arc::ptr_eq(&self.checked.0, plan) {
+        if Arc::ptr_eq(&self.checked_plan, plan) {
             return true;
         }
 
@@ -71,7 +73,8 @@ impl Version {
             files.retain(|file| is_listed(file.participant.named, Some(&file.file)));
         }
 
-        self.checked = (Arc::clone(plan), table.finish());
+        self.checked_table = table.finish();
+        self.checked_plan = Arc::clone(plan);
         self.outdated_at.get_or_insert_with(Instant::now);
         true
     }
@@ -94,7 +97,8 @@ impl Standby {
         *kept = Some(Version {
             table: Arc::clone(table),
             current_at,
-            checked: (plan, Arc::clone(table)),
+            checked_plan: plan,
+            checked_table: Arc::clone(table),
             outdated_at: None,
             rests_until,
             pause,
@@ -113,7 +117,7 @@ impl Standby {
     /// Notes that a table is still current.
     pub(super) fn confirm(&self, table: &Arc<CombinedTable>) {
         if let Some(kept) =
-            self.0.lock().as_mut().filter(|kept| Arc::ptr_eq(&kept.checked.1, table))
+            self.0.lock().as_mut().filter(|kept| Arc::ptr_eq(&kept.checked_table, table))
         {
             kept.current_at = now();
         }
@@ -123,7 +127,7 @@ impl Standby {
     pub(super) fn under(&self, plan: &Arc<Plan>) -> Option<Arc<CombinedTable>> {
         let mut kept = self.0.lock();
         kept.take_if(|kept| !(kept.table.file.is_unchanged() && kept.check(plan)));
-        kept.as_ref().map(|kept| Arc::clone(&kept.checked.1))
+        kept.as_ref().map(|kept| Arc::clone(&kept.checked_table))
     }
 
     /// Returns whether the next merge should wait, so that more changes can gather.

@@ -39,8 +39,11 @@ impl CombinedTable {
         tally: &Tally,
     ) -> Result<Option<(Basis, DaySet)>, QueryError> {
         let Some(gaps) = self.stated_gaps() else { return Ok(None) };
-        let uses_time =
-            self.table.fields().iter().any(|it| it.is_time() && tally.columns.contains(it.key()));
+        let uses_time = self
+            .table
+            .fields()
+            .iter()
+            .any(|field| field.is_time() && tally.columns.contains(field.key()));
         let columns = if uses_time { self.period_columns()? } else { &[] };
         let columns: Vec<&str> = columns.iter().map(String::as_str).collect();
 
@@ -83,11 +86,14 @@ impl CombinedTable {
         if let Some(known) = self.period_columns.get() {
             return Ok(known);
         }
+
         let fields = self.table.fields();
         let mut columns = Vec::new();
         if let Some(labels) = fields.iter().find(|field| field.names_snapshots()) {
             // A filter on a text admits files instead of days.
-            columns.extend((labels.column().kind() != Kind::Text).then(|| labels.key().to_owned()));
+            if labels.column().kind() != Kind::Text {
+                columns.push(labels.key().to_owned());
+            }
         } else {
             for field in fields.iter().filter(|field| field.is_time()).take(COMPARED_MAX) {
                 if self.follows_calendar(field)? {

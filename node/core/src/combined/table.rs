@@ -328,6 +328,7 @@ impl CombinedTable {
         if all.is_empty() || municipal.count() * 2 < all.len() {
             return None;
         }
+
         let present: BTreeSet<&str> =
             included.into_values().filter_map(Organisation::municipal_code).collect();
         Some(municipalities::all().iter().filter(|known| !present.contains(known.code)).collect())
@@ -375,6 +376,7 @@ impl CombinedTable {
                 .into_values()
                 .map(|own| own.area.as_ref().map(|area| &area.code))
                 .collect();
+
             // Stated periods change the basis, but not the rows or the version.
             let periods = self.sources.iter().map(|file| {
                 file.stated_part().map(|part| (part.period, part.covered, part.is_confirmed))

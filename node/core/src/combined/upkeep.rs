@@ -65,12 +65,12 @@ impl Services {
         let mut live = self.index.live();
         let mut peers = BTreeSet::new();
         loop {
-            let now: BTreeSet<_> =
-                live.borrow_and_update().peers.iter().map(|it| it.node).collect();
-            if !now.is_subset(&peers) {
+            let connected: BTreeSet<_> =
+                live.borrow_and_update().peers.iter().map(|peer| peer.node).collect();
+            if !connected.is_subset(&peers) {
                 self.new_peers.send_replace(());
             }
-            peers = now;
+            peers = connected;
 
             if let Some(free) = self.measure_disk() {
                 self.free_bytes.send_replace(free);
@@ -115,6 +115,7 @@ impl Services {
             if rank >= IN_USE_MAX {
                 entry.standby.clear();
             }
+
             let is_due = rank >= TABLES_MAX || entry.needs_update(&self.index, is_in_use);
             if is_due && !entry.is_updating.swap(true, Ordering::AcqRel) {
                 let goal = if is_in_use { UpdateGoal::Batched } else { UpdateGoal::Dormant };

@@ -107,10 +107,8 @@ pub(super) fn about_absence(table: &CombinedTable, scope: &Scope) -> Vec<Warning
     );
     if let Some(gaps) = &table.gap_message {
         let message = sentence("Tabellen är ofullständig.", "The table is partial.");
-        append(
-            &mut partial.get_or_insert(Warning::from_code(WarningCode::Partial, message)).message,
-            gaps,
-        );
+        let warning = partial.get_or_insert(Warning::from_code(WarningCode::Partial, message));
+        append(&mut warning.message, gaps);
     }
 
     let not_shared = naming(
