@@ -232,6 +232,7 @@ fn about_unjudged(table: &TableFile, tally: &Tally, publishers: &[&str]) -> Opti
             "Some rows have no readable value for {}, so it is not known where they belong.",
         )
     };
+
     let mut warning = naming(WarningCode::RowsUnjudged, &tally.unjudged_columns, texts)?;
     let named = doubted.iter().map(|(publisher, _)| publisher).filter(|name| !name.is_empty());
     if let Some(origin) =

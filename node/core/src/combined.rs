@@ -445,6 +445,7 @@ impl Services {
             UpdateStep::Waiting => return Ok(None),
             UpdateStep::Merge(chosen) => *chosen,
         };
+
         let turn = Arc::clone(&self.merging).lock_owned().await;
         let services = Arc::clone(self);
         let this = Arc::clone(entry);

@@ -237,11 +237,13 @@ fn finish_rotation(
         Ok(path.exists() && public(key_file::read(path, key_passphrase)?))
     };
     let rename = |from: &Path, to: &Path| fs::rename(from, to).map_err(at(from));
+
     // A power cut may have come before either step.
     if is_stated(&next)? {
         rename(&next, &present)?;
         dela_os::atomic_file::sync_folder(folder).map_err(at(folder))?;
     }
+
     let coming = folder.join(COMING_KEY);
     if !next.exists() && coming.exists() && is_stated(&present)? {
         rename(&coming, &next)?;

@@ -321,6 +321,7 @@ impl Jobs {
         let _saving = self.0.saving.lock();
         let mut entry = self.read(id, Clone::clone)?;
         let is_outdated = change(&mut entry)?;
+
         let path = self.0.folder.join(id);
         if entry.is_paused {
             disk::with_reserve(&self.0.access.data, || JOB.write(&path, &entry))?;
@@ -330,6 +331,7 @@ impl Jobs {
         if !entry.is_restored {
             went_back::release(&self.0.access.data, &state_name(id))?;
         }
+
         let job = self.insert(entry);
         if is_outdated {
             self.cancel(id);

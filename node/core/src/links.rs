@@ -130,6 +130,7 @@ impl Links {
             state.is_listing_restored = true;
             state.entries.values_mut().for_each(|entry| entry.is_restored = true);
         }
+
         let folder = folder.to_owned();
         let state = Mutex::new(state);
         let inner = Inner { folder, bytes_max, state, changed: Notify::new() };

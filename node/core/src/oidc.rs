@@ -177,6 +177,7 @@ impl Provider {
         let verifier = PkceCodeVerifier::new(pending.pkce_verifier);
         let state = CsrfToken::new(pending.state);
         let nonce = Nonce::new(pending.nonce);
+
         let scopes = self.settings.scopes.iter().flat_map(|scopes| scopes.split_whitespace());
         let scopes = scopes.filter(|scope| *scope != "openid");
         let client = self.client(&metadata);
@@ -337,6 +338,7 @@ impl Provider {
         let send = move |http: &ProviderClient| {
             discovery::send(http, request, REQUEST_TIMEOUT).map_err(|error| unavailable(&error))
         };
+
         let response = self.request(send).await?;
         let status = response.status();
         if status.is_server_error() {
@@ -371,6 +373,7 @@ impl Provider {
         {
             return result.clone();
         }
+
         let http = Arc::clone(&self.http);
         let issuer = self.issuer.clone();
         let discovery_url = self.discovery_url.clone();

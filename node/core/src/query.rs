@@ -518,6 +518,7 @@ impl Index {
         if let Some(reason) = live.reason() {
             return Ok((NodeState::Confirming, self.reason_to_wait().or(Some(reason))));
         }
+
         let impairs = |trouble: &&Trouble| match trouble.kind {
             TroubleKind::Disk | TroubleKind::Identity => true,
             TroubleKind::Clock => live.is_out_of_step,

@@ -226,6 +226,7 @@ impl Shared {
             // The planner does not know the dataset of a replica whose catalogue is missing.
             listings::delete_unlisted(self, None, |_, dataset| scope == Scope::Dataset(*dataset));
         }
+
         let (done, applied) = oneshot::channel();
         let mut state = self.state();
         state.planner.set_rules(changed);

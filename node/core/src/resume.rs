@@ -24,6 +24,7 @@ pub fn resume(services: &HealthReporter<'_>) -> io::Result<Resumed> {
     if let Some(council) = services.council {
         council.look_for_expected();
     }
+
     resumed.had_gone_back = flag.since.is_some();
     resumed.disabled_tokens.extend(flag.disabled_tokens);
     resumed.silent_members = services.index.silent_members().map_or_default(|it| it.names);

@@ -287,6 +287,7 @@ impl Site {
         self.email = self.email.or_else(|| value(Field::Email));
         self.contact = self.contact.or_else(|| value(Field::Contact));
         self.welcome = value(Field::Welcome);
+
         // These were validated when they were saved.
         self.accent =
             self.accent.or_else(|| Accent::of(Colour::parse(saved.get(Field::Accent)?)?).ok());

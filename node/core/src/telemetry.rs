@@ -91,6 +91,7 @@ pub fn start_logging(filter: &str, format: LogFormat) -> Result<(), LogError> {
     } else {
         parsed.add_directive("rmcp=off".parse().expect("a valid directive"))
     };
+
     // Colours would be noise in a file or a journal.
     let colours = io::stderr().is_terminal() && std::env::var_os("NO_COLOR").is_none();
     let log = tracing_subscriber::fmt()
@@ -382,6 +383,7 @@ impl Metrics {
         }
         self.traffic.set(&[], &counts.all());
         self.sources.set(sources, health.examined_at);
+
         let registry = self.registry.lock();
         let mut text = String::new();
         if encode(&mut text, &registry).is_err() {

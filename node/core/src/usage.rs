@@ -205,6 +205,7 @@ impl UsageCounter {
         if !today.users.is_new(visitor, &subject) {
             return false;
         }
+
         state.is_changed = true;
         state.stored.of(day).uses.add(way.once());
         let month = state.stored.month(day);

@@ -103,6 +103,7 @@ pub fn start(
     if settings.value_bytes == 0 {
         return unless_missing(fs::remove_dir_all(folder)).map(drop);
     }
+
     let ledger =
         Mutex::new(Ledger::new(folder, index.search_index().clone(), settings.value_bytes));
     let has_work = Notify::new();

@@ -253,6 +253,7 @@ impl Keys {
                 cards.push(card);
             }
         }
+
         let usual = Thresholds::usual(cards.len());
         let founding = Founding {
             name: new.name.clone(),
@@ -265,6 +266,7 @@ impl Keys {
             guests: if new.members_only { Guests::Apply } else { Guests::Read },
             cards,
         };
+
         let (federation, acts) = founding.acts(&self.council, now)?;
         // Store the charter first: a node that belongs to a federation with no stored charter would
         // be stuck.
@@ -562,6 +564,7 @@ fn unused_card(federation: &Federation, text: &str) -> Result<Card, CouncilError
              run `dela federation card` at its node again",
         ));
     }
+
     let is_out = matches!(member.standing, Standing::Suspended | Standing::Revoked { .. });
     if is_out
         && card == member.card
@@ -585,6 +588,7 @@ fn recovery_keys(new: NewKey) -> Result<Option<RecoveryKeys>, CouncilError> {
     if keys.is_empty() && new.recovery_threshold.unwrap_or(0) == 0 {
         return Ok(Some(RecoveryKeys::none()));
     }
+
     let read = |text: &String| {
         let bytes = HEXLOWER_PERMISSIVE.decode(text.trim().as_bytes()).ok();
         let bytes = bytes.and_then(|bytes| <[u8; PublicKey::BYTES]>::try_from(bytes).ok());

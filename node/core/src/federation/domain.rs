@@ -116,6 +116,7 @@ impl Domains {
         let contact = self.contact.as_deref();
         let web = Web::new(&address, networks, LIMITS, deadline, stop, contact);
         let web = web.with_outbound(&self.outbound);
+
         let check = DomainCheck {
             domain: domain.to_owned(),
             at: now,

@@ -35,6 +35,7 @@ fn summarise(body: &str, url: &str) -> Option<String> {
         let between_tags = text.split('<').filter_map(|part| Some(part.split_once('>')?.1));
         text = between_tags.collect::<Vec<_>>().join(" ");
     }
+
     let query = url.split_once('?').map_or("", |(_, query)| query);
     let written = query.split('&').filter_map(|pair| Some(pair.split_once('=')?.1.into()));
     for value in form_urlencoded::parse(query.as_bytes()).map(|(_, value)| value).chain(written) {
@@ -42,6 +43,7 @@ fn summarise(body: &str, url: &str) -> Option<String> {
             text = text.replace(&*value, "…");
         }
     }
+
     let words = text.split(|letter: char| letter.is_whitespace() || letter.is_control());
     let line = words.filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" ");
     (!line.is_empty()).then(|| format!("{line:.QUOTED_CHARS_MAX$}"))

@@ -63,6 +63,7 @@ impl ProviderClient {
         let failed = |error: ureq::Error| {
             ProviderRequestError(failure(&url, RESPONSE_BYTES_MAX, error).to_string())
         };
+
         let agent = self.agent();
         let request = agent.configure_request(request).timeout_global(Some(timeout)).build();
         let response = if request.body().is_empty() {
@@ -70,6 +71,7 @@ impl ProviderClient {
         } else {
             agent.run(request)
         };
+
         let (parts, body) = response.map_err(failed)?.into_parts();
         // The limit applies after decompression.
         let limit = u64::try_from(RESPONSE_BYTES_MAX).unwrap_or_default();

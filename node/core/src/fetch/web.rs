@@ -260,6 +260,7 @@ impl Web {
         }
         let answer = builder.config().timeout_global(Some(left)).build().send(message);
         let answer = answer.map_err(|error| failure(&address, 0, error))?;
+
         let status = answer.status();
         if status.is_success() {
             Ok(())

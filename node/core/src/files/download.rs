@@ -199,6 +199,7 @@ impl Downloader {
         known.retain(|node| node.agency == Some(key.agency));
         known.sort_by_key(|node| !node.connected);
         let claimants = || known.iter().map(|known| known.node);
+
         let live = self.0.index.driver_status();
         let mut seen = BTreeSet::from([live.node]);
         let publisher = offers.get(&key.agency).map(|offer| offer.node);

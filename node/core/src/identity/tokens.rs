@@ -397,6 +397,7 @@ impl Tokens {
                 atomic_file::replace_private(file, &text)
             })?;
         }
+
         log_unsaved_use(self.inner.uses.retain(|name| stored.iter().any(|one| one.name == name)));
         let mut gone = self.inner.disabled.read().clone();
         gone.retain(|name| stored.iter().all(|one| one.name != *name));

@@ -204,6 +204,7 @@ impl JobEntry {
         let is_daily = job.every_minutes.is_none_or(|minutes| minutes.is_multiple_of(DAY_MINUTES));
         let previous_time = if is_daily { job.at.take() } else { None };
         job.at = change.at.or(previous_time).filter(stated);
+
         let has_new_source = (&job.from, &job.query) != (&before.from, &before.query);
         if has_new_source || change.is_paused == Some(false) {
             self.is_restored = false;
@@ -215,6 +216,7 @@ impl JobEntry {
         } else if self.definition != before {
             self.next_at = self.next_regular(now);
         }
+
         self.is_paused = change.is_paused.unwrap_or(self.is_paused);
         if change.is_paused == Some(true) {
             self.requests = 0;
@@ -230,6 +232,7 @@ impl JobEntry {
         }
         self.runs.insert(0, run);
         self.runs.truncate(RUNS_MAX);
+
         self.next_at = self.next_regular(now);
         if self.series.as_ref().is_some_and(Series::has_waiting_files) {
             self.next_at = self.next_at.min(now.after(WAITING_INTERVAL_MAX));

@@ -40,6 +40,7 @@ impl Jobs {
             Ok(false)
         };
         blocking(move || jobs.update(&key, request)).await?;
+
         let is_running = || {
             let is_requested = self.read(id, |entry| entry.requests > 0);
             is_requested
@@ -47,6 +48,7 @@ impl Jobs {
         };
         let ended = async { while is_running() && changes.changed().await.is_ok() {} };
         self.0.tasks.token().run_until_cancelled(timeout(wait, ended)).await;
+
         let jobs = self.clone();
         let key = id.to_owned();
         blocking(move || jobs.get(&key)).await
@@ -77,6 +79,7 @@ impl Jobs {
         if running.len() >= RUNS_MAX {
             return None;
         }
+
         let starts_scheduled = may_publish && !is_rehearsal && running.len() < SCHEDULED_MAX;
         let is_due = |job: &JobEntry| starts_scheduled && job.is_due(now) && !self.is_stopped(job);
         let job = entries
@@ -84,6 +87,7 @@ impl Jobs {
             .filter(|job| !running.contains_key(&job.id))
             .filter(|job| job.requests > 0 || is_due(job))
             .min_by_key(|job| (job.requests == 0, job.next_at))?;
+
         let handle = self.handle();
         running.insert(job.id.clone(), handle.clone());
         Some((job.clone(), handle))

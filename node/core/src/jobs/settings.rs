@@ -94,6 +94,7 @@ impl JobAccess {
         {
             return Err(format!("the name \"{name}\" may have only letters, digits, - and _"));
         }
+
         if let Some((name, _)) = folders.iter().find(|(_, root)| root.is_relative()) {
             return Err(format!("the folder {name} needs an absolute path"));
         }
@@ -105,6 +106,7 @@ impl JobAccess {
         for credential in credentials {
             credential.check(&self.data)?;
         }
+
         self.secrets.extend(self.settings.secret_files().map(|file| self.data.join(file)));
         Ok(self)
     }

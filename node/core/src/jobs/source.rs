@@ -206,17 +206,20 @@ pub fn suggested_name(job: &NewJob) -> String {
         .unwrap_or_default()
         .trim_end_matches('/')
         .trim_end_matches("/items");
+
     let last =
         words.nth(1).map_or(place.rsplit(['/', ':']).next(), |table| table.rsplit('.').next());
     let last =
         form_urlencoded::parse(last.unwrap_or_default().as_bytes()).next().unwrap_or_default().0;
     let last = last
         .replace(|character: char| !character.is_alphanumeric() && !"._- ".contains(character), "");
+
     let is_extension = |end: &str| !end.is_empty() && !end.contains(' ');
     let (stem, end) =
         last.rsplit_once('.').filter(|(_, end)| is_extension(end)).unwrap_or((&last, "csv"));
     let end =
         if is_pxweb(&job.from) { "px" } else { Api::of_url(&job.from).map_or(end, |_| "csv") };
+
     let stem = stem.trim_matches(['-', '_', '.', ' ']);
     // A file name has a limit in bytes, which 60 characters can exceed.
     let (stem, _) = stem.split_at(stem.floor_char_boundary(120));

@@ -239,11 +239,13 @@ impl LinkChecker {
         if followed.as_ref().is_some_and(is_known) {
             return Ok(());
         }
+
         let wanted =
             self.publisher.blocking(move |publisher| declared_links(publisher, is_on)).await?;
         let _exclusive = self.applying.write().await;
         let links = self.links.clone();
         let gone = blocking(move || links.follow(wanted, now).map_err(PublishError::Disk)).await?;
+
         let obsolete = self.links.obsolete_files(&gone);
         let linked = obsolete.iter().map(|(dataset, file)| (*dataset, file.name.clone()));
         self.publisher.retire_linked(linked.collect()).await?;

@@ -51,6 +51,7 @@ impl Founding {
             review_by: now.after(REVIEWED_AFTER + LASTING_RULES_MARK),
             issued_at: now,
         })?;
+
         let federation = charter.federation();
         let founding = MotionId::founding(&charter.id());
         let vote = Vote::sign(council_key, &federation, founding, true, now);

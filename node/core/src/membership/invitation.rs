@@ -119,6 +119,7 @@ impl Invitation {
         if rest.len() > BYTES_MAX {
             return Err(InvitationError::Missing);
         }
+
         let (federation, query) = rest.split_once('?').unwrap_or((rest, ""));
         let federation = parse(federation.as_bytes()).next().map(|(name, _)| name.into_owned());
         let federation = federation.filter(|name| is_name(name)).ok_or(InvitationError::Missing)?;
@@ -126,6 +127,7 @@ impl Invitation {
         if is_hexadecimal && (CUT_ID_MIN..ID_DIGITS).contains(&federation.len()) {
             return Err(InvitationError::Truncated { digits: federation.len() });
         }
+
         let mut invitation = Self {
             home: CurrentFederation::new(Membership::parse(&federation)),
             name: String::new(),

@@ -155,6 +155,7 @@ impl Joined {
         let stop = from + run.len();
         let inside = self.gaps.iter().map(|(at, _)| *at).filter(|at| (from + 1..stop).contains(at));
         let ends: Vec<usize> = inside.chain([stop]).collect();
+
         let after_last = |mark: &str| run.rfind(mark).map(|at| from + at + mark.len());
         let decode = |end: usize| {
             Invitation::decode(self.slice(from, end).trim_end_matches(['.', ':', '!', '?']))
@@ -163,6 +164,7 @@ impl Joined {
             let least = after_last("?name=").unwrap_or(from);
             return decode(self.end_without_address(from, least, &ends));
         };
+
         // Prose makes an address invalid, so the longest valid reading is the whole invitation.
         let least =
             ["/p2p/", "/tcp/"].into_iter().filter_map(after_last).fold(last_peer, usize::max);

@@ -74,10 +74,12 @@ impl States {
         if browser.is_empty() || !blake3::Hash::from_hex(mac).is_ok_and(|mac| mac == expected) {
             return Err(SignInError::UnknownState);
         }
+
         let issued_at = body.split('.').nth(1).and_then(|millis| millis.parse().ok());
         if now.since(Timestamp::from_millis(issued_at.unwrap_or_default())) >= STATE_LIFETIME {
             return Err(SignInError::ExpiredState);
         }
+
         let mut used = self.used.lock();
         if used.iter().any(|one| one.as_bytes() == expected.as_bytes()) {
             return Err(SignInError::UsedState);

@@ -32,6 +32,7 @@ pub(super) fn read(response: &HttpResponse) -> Result<IssuedTokens, SignInError>
         (Some(error), None) => shown(error),
         (None, _) => format!("its token endpoint returned {status} and no tokens"),
     };
+
     if status == StatusCode::UNAUTHORIZED || error.is_some_and(|one| CLIENT_ERRORS.contains(&one)) {
         return Err(SignInError::ClientRejected(reason));
     }
@@ -41,6 +42,7 @@ pub(super) fn read(response: &HttpResponse) -> Result<IssuedTokens, SignInError>
     if !status.is_success() || !body.is_object() {
         return Err(SignInError::Unavailable(reason));
     }
+
     let missing = || SignInError::InvalidToken("the provider sent none".to_owned());
     Ok(IssuedTokens {
         id_token: text("id_token").ok_or_else(missing)?.to_owned(),

@@ -43,6 +43,7 @@ impl Freshness {
         if view.summary.agency != index.own() {
             return Some(Self::Unconfirmed(deadline.expected_at));
         }
+
         let checked_at = SourceChecks::gather(index, jobs, now).get(view.summary.id, file);
         let deadline = checked_at.map_or(deadline, |at| deadline.renewed(at));
         Some(match checked_at {

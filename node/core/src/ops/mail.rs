@@ -132,6 +132,7 @@ impl Mailer {
         let message = Message::builder().from(self.from.clone()).to(to.clone()).subject(subject);
         let message = message.message_id(Some(id)).raw_header(automatic);
         let message = message.singlepart(SinglePart::plain(text)).map_err(|it| it.to_string())?;
+
         let sent = transport.send(&message).map(drop);
         let sent = sent.map_err(|error| {
             format!("cannot send e-mail to {}: {:.300}", to.email, error.to_string())
@@ -176,6 +177,7 @@ impl Mailer {
             state.changed_since.insert(address, changed_since);
             return;
         }
+
         // `send` turns a failure into a problem.
         if let Err(error) = self.send(&self.transport, to, digest.subject, digest.text) {
             tracing::warn!("{error}; will retry");

@@ -217,11 +217,13 @@ impl Webhook {
         let message = for_chat(&message);
         let body = json!({ "type": kind, "timestamp": since, "text": message, "data": data });
         let body = body.to_string();
+
         let seconds = at.as_millis() / 1_000;
         let mut headers = vec![("webhook-id", id.to_owned())];
         headers.push(("webhook-timestamp", seconds.to_string()));
         let signed = self.secret.as_ref().map(|secret| signature(secret, id, seconds, &body));
         headers.extend(signed.map(|signed| ("webhook-signature", signed)));
+
         let networks = self.networks.clone();
         let deadline = Instant::now() + LIMITS.document;
         let web = Web::new(&self.address, networks, LIMITS, deadline, stop.clone(), None);
@@ -411,11 +413,13 @@ impl Dispatcher {
             let known = self.known.entry(notice.id.clone());
             known.or_insert(DeliveryState::new(now, false)).observe(notice, now);
         }
+
         let waiting: BTreeSet<&String> =
             notices.iter().map(|it| &it.id).chain(unconfirmed).collect();
         for (_, known) in self.known.iter_mut().filter(|(id, _)| !waiting.contains(id)) {
             known.gone_at.get_or_insert(now);
         }
+
         // An entry stays for as long as the end of its problem has to be announced.
         let finished =
             |known: &DeliveryState| if known.announced.is_none() { known.gone_at } else { None };

@@ -156,6 +156,7 @@ impl Index {
             }
         }
         found.sort_by_cached_key(|(id, profile, ..)| (profile.name.to_lowercase(), *id));
+
         let tallies = self.parts.search.tallies().map_err(IndexError::Search)?;
         let datasets = |id: &AgencyId| tallies.of(Some(id)).map_or(0, |tally| tally.datasets);
         let confirmed =
@@ -166,6 +167,7 @@ impl Index {
             AgencySort::Confirmed => found.sort_by_key(|(_, _, it, _)| Reverse(confirmed(it))),
             AgencySort::State => found.sort_by_key(|(.., state)| Reverse(*state)),
         }
+
         let (page, next) = page_of_agencies(found, |(id, ..)| *id, request.after, request.limit)?;
         let agencies = page.into_iter().map(|(id, profile, catalogue, state)| {
             self.summary_of(profile, &catalogue, state, datasets(&id))

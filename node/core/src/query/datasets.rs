@@ -153,6 +153,7 @@ impl Index {
         query.filters = with_default_kinds(query.filters, &SEARCHED_KINDS);
         let Findings { hits, values, words, .. } =
             self.parts.search.find(&query).map_err(refused)?;
+
         let datasets = self.summaries_of(&hits.ids)?;
         let facets = self.named_facets(hits.facets)?;
         let page = SearchPage {
@@ -176,6 +177,7 @@ impl Index {
         if after.is_none() && !self.await_search()? {
             return Err(IndexError::Rebuilding { behind: self.search_behind()? });
         }
+
         let mut query = self.query(request)?;
         query.after = None;
         if query.filters.is_empty() {
@@ -184,6 +186,7 @@ impl Index {
             query.filters = query.filters.with(Term::Kind, kinds);
         }
         query.filters = with_default_kinds(query.filters, &SEARCHED_KINDS);
+
         let part = Part { after, limit: query.limit, ..Part::default() };
         let found = self.parts.search.list(&query, part).map_err(refused)?;
         Ok(SearchPage {
@@ -284,6 +287,7 @@ impl Index {
         else {
             return Err(IndexError::NotFound(shown(name)));
         };
+
         let triples = description.triples().count() as u64;
         let related = self.related(record, &resource)?;
         let earlier = self.parts.reader.versions(record)?.into_iter();

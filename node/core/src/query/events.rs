@@ -156,6 +156,7 @@ impl Index {
         self.demand_ready()?;
         let through = self.last_change()?;
         let end = through.saturating_sub(SCANNED_BACK_MAX);
+
         let mut before = through;
         let mut seen = BTreeSet::new();
         let mut events = Vec::new();

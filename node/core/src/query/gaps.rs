@@ -262,6 +262,7 @@ impl Index {
         let known = members.chain(live.throttled.keys()).chain(&live.withheld);
         agencies.extend(known.map(|agency| (*agency, None)));
         agencies.extend(catalogues.iter().map(|held| (held.id(), Some(&**held))));
+
         let gaps = agencies.into_iter().filter_map(|(agency, held)| {
             let reason = if agency == self.own() {
                 live.is_recovering().then_some(GapReason::CatchingUp)

@@ -84,6 +84,7 @@ impl Index {
                 is_published && consent.accepts != copy.copy.map(|(_, published)| published);
             return Ok(consent.other != *agency || is_earlier);
         }
+
         // Nobody can consent if the former publisher's records are gone.
         let has_record = self.reader().newest(&original)?.is_some();
         let is_withdrawn = has_record && !is_published;

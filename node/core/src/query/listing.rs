@@ -185,6 +185,7 @@ impl Index {
         if first > 1 && first <= reader.first_change()? {
             return Ok(None);
         }
+
         let mut changed = Vec::new();
         let mut through = first.saturating_sub(1);
         loop {
@@ -196,6 +197,7 @@ impl Index {
             }
             through = last.number;
         }
+
         changed.sort_unstable();
         changed.dedup();
         Ok(Some(changed))

@@ -318,6 +318,7 @@ impl Index {
         if words.is_empty() {
             return Ok((Vec::new(), Vec::new()));
         }
+
         let search = SearchRequest {
             words: words.to_owned(),
             matching: Matching::Most,
@@ -334,6 +335,7 @@ impl Index {
         };
         notes.retain(|found| found.note.iri != note.iri);
         notes.truncate(SUGGESTIONS_MAX);
+
         let is_inquiry = matches!(note.kind, NoteKind::Request | NoteKind::Question);
         let mut datasets = if is_inquiry { self.search(&search)?.datasets } else { Vec::new() };
         datasets.truncate(SUGGESTIONS_MAX);

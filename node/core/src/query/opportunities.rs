@@ -72,6 +72,7 @@ impl Index {
         in_themes.retain(|note| {
             note.agency != own && note.subjects.iter().all(|it| it.kind == SubjectKind::Theme)
         });
+
         let group = self.peer_group(&own)?;
         Ok(Opportunities {
             has_datasets: insight.is_some_and(|it| it.datasets > 0),

@@ -58,6 +58,7 @@ impl Index {
                 .then(|| (*node, name.unwrap_or_else(|| agency.short()), view.clone()))
         });
         let mut named: Vec<_> = named.collect();
+
         // A node that was rebuilt from its agency's keys has a new id.
         let running = named.iter().filter(|(.., it)| !it.is_down && it.host.is_some());
         let running: BTreeSet<AgencyId> = running.filter_map(|(.., it)| it.agency).collect();
@@ -94,6 +95,7 @@ impl Index {
             let wanted = leaves.len().div_ceil(LEAVES_PER_HUB).max(REPLICAS_TARGET);
             roles.hub_hosts_wanted = wanted.min(hubs.len() + leaves.len());
         }
+
         roles.role = topology.is_hub.map(|is_hub| role_name(is_hub).to_owned());
         roles.hubs = hubs
             .into_iter()

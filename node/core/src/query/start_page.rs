@@ -87,6 +87,7 @@ impl Index {
         let found = self.search(&SearchRequest { limit: 1, ..SearchRequest::default() })?;
         let themes = found.facets.into_iter().find(|facet| facet.name == Term::Theme.name());
         let themes = themes.map_or_default(|facet| facet.values);
+
         let tallies = self.parts.search.tallies().map_err(IndexError::Search)?;
         let datasets =
             |agency: Option<&AgencyId>| tallies.of(agency).map_or(0, |tally| tally.datasets);
@@ -97,6 +98,7 @@ impl Index {
             .iter()
             .filter(|one| one.member.is_none_or(|id| datasets(Some(&id)) == 0))
             .count();
+
         let news =
             self.caches.news.get(self.now()?, today, || self.find_news(today).map(Arc::new))?;
         Ok(StartPage {

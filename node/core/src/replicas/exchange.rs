@@ -153,6 +153,7 @@ impl Exchange {
         agencies.retain(|id| ours.get(id) != theirs.get(id) && reader.catalogue(id).is_some());
         // A peer shows no digests to a node that may not read.
         agencies.extend(theirs.is_empty().then(|| self.index.own()));
+
         let mut signatures = 0;
         for agency in agencies {
             let bundle = reader.removals().of(&agency).map_or_default(|set| set.bundle_of(kind));

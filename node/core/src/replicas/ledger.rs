@@ -243,6 +243,7 @@ impl Ledger {
             let kept = kept.filter_map(|number| self.removed.get_key_value(&number));
             asked.extend(kept.take(CHALLENGES_MAX));
         }
+
         let position = asked.iter().map(|(_, removed)| removed.position).max()?;
         let files = asked.iter().map(|(_, removed)| removed.edition.file).collect();
         let numbers = asked.iter().map(|(number, _)| **number).collect();

@@ -241,6 +241,7 @@ impl Follower {
         let reader = shared.index.reader();
         let (catalogues, last) = reader.catalogues_through();
         let changes = self.changes(reader, last)?;
+
         let none = BTreeSet::new();
         let mut is_current = true;
         for catalogue in &catalogues {
@@ -253,6 +254,7 @@ impl Follower {
                 is_current &= self.update(shared, catalogue, changed, is_own_whole)?;
             }
         }
+
         if self.is_own {
             self.record_removals(shared)?;
         }
@@ -279,6 +281,7 @@ impl Follower {
         if changes.len() != count || changes.last().is_some_and(|change| change.number != last) {
             return Ok(None);
         }
+
         let mut changed: BTreeMap<AgencyId, BTreeSet<EntityId>> = BTreeMap::new();
         for change in changes {
             changed.entry(change.agency).or_default().insert(change.entity);
@@ -361,6 +364,7 @@ impl Follower {
         if self.unrecorded.is_empty() || !shared.state().complete.contains(&shared.own) {
             return Ok(());
         }
+
         let own_files = shared.publisher.own_files();
         let mut datasets = Vec::new();
         for dataset in &self.unrecorded {
@@ -377,6 +381,7 @@ impl Follower {
             }
             datasets.push((*dataset, editions));
         }
+
         let position = shared.index.own_position()?.unwrap_or_default();
         let signed = shared.index.reader().removals().of(&shared.own);
         shared.ledger().update(datasets, signed.as_deref(), position, now());
@@ -399,6 +404,7 @@ impl Follower {
             agencies.filter_map(|(agency, it)| Some((agency, it.offer.as_ref()?)))
         };
         let is_covered = |agency: &AgencyId| (*agency == shared.own) == self.is_own;
+
         let mut state = shared.state();
         let all = state.offers.iter().filter(|(agency, _)| !is_covered(agency)).chain(followed());
         let offers: Offers = all.map(|(agency, offer)| (*agency, offer.clone())).collect();
@@ -409,6 +415,7 @@ impl Follower {
             state.planner.set_offers(Arc::clone(&offers), now());
             state.offers = offers;
         }
+
         let offers = Arc::clone(&state.offers);
         drop(state);
         let offering = offers.iter().map(|(agency, _)| *agency).filter(|it| *it != shared.own);
@@ -452,6 +459,7 @@ fn changed_datasets(
     if changed.len() > LOOKUPS_MAX && cost > catalogue.live_count {
         return Ok(None);
     }
+
     let has_removals = reader.removals().of(&agency).is_some();
     for entity in changed {
         // A removal may have left only the remainder of the list, and that may be gone by now.

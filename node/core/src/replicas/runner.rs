@@ -133,6 +133,7 @@ impl Runner {
             };
             (planner.step(now(), is_complete), planner.next_wake())
         };
+
         let (changes, transfers): (Vec<Action>, Vec<Action>) = actions
             .into_iter()
             .partition(|action| matches!(action, Action::Delete { .. } | Action::Reassign { .. }));
@@ -145,6 +146,7 @@ impl Runner {
                 done.send(()).ok();
             }
         }
+
         self.shared.steps.send_replace(());
         let sleep = wake_at.map_or(SLEEP_MAX, |at| at.since(now()));
         sleep.clamp(SLEEP_MIN, SLEEP_MAX)

@@ -211,6 +211,7 @@ impl Shared {
             return Vec::new();
         }
         listings::refresh_for_peer(self);
+
         let is_starting = |state: &mut State| !state.has_stepped;
         let mut state = self.state();
         self.first_step.wait_while_for(&mut state, is_starting, STARTUP_WAIT);
@@ -218,6 +219,7 @@ impl Shared {
             return Vec::new();
         }
         drop(state);
+
         let reply = |challenge: &Challenge| {
             let decided = self.state().planner.reply(from, challenge, now());
             decided.unwrap_or_else(|| self.prove(challenge))
@@ -237,6 +239,7 @@ impl Shared {
         if *chunk >= Proof::chunks(bytes) {
             return Reply::Absent;
         }
+
         let place = if key.agency == self.own { Place::Own } else { Place::Replicas };
         let proof = self.files(place).piece(&key.file, Proof::piece_of(*chunk)).and_then(|piece| {
             let proof = piece.and_then(|it| Proof::build(&it.leaves, bytes, *chunk, &it.bytes));

@@ -57,6 +57,7 @@ impl HealthReporter<'_> {
                 data: to_json(one),
             }
         });
+
         let unanswered = report.applications.iter().filter(|one| one.refused.is_none());
         let applications = unanswered.map(|one| Notice {
             id: format!("application-{}", one.agency),
@@ -66,6 +67,7 @@ impl HealthReporter<'_> {
             since: one.since,
             data: to_json(one),
         });
+
         let mut all: Vec<Notice> = motions.chain(applications).collect();
         all.sort_by_key(|notice| core::cmp::Reverse(notice.since));
         all

@@ -110,6 +110,7 @@ impl<'a> ReplicaReporter<'a> {
             let name = self.names.agency(agency)?;
             file.others.push(ReplicaCandidate::new(*agency, name, state.word().to_owned()));
         }
+
         let shortfall = shortfall_of(status);
         file.replicas = count(status.holders.len());
         file.checked_at = status.checked_at;
@@ -222,6 +223,7 @@ impl<'a> ReplicaReporter<'a> {
         files.retain(|file| shortfall_of(&file.status).is_some());
         let page =
             request.page(files, |file| Cursor::new(rank(file), Some(file.dataset), file.key));
+
         let mut list = ShortfallList::default();
         list.target = count(REPLICAS_TARGET);
         list.total = page.total;
@@ -285,6 +287,7 @@ impl<'a> ReplicaReporter<'a> {
         let views =
             former.iter().filter_map(|former| former.view(&[removal.dataset], &[removal.file]));
         listed.former_federations.extend(views);
+
         let mut party = |agency: &AgencyId, at: Option<Timestamp>| {
             self.names.agency(agency).map(|name| RemovalParty::new(*agency, name, at))
         };

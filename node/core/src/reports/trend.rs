@@ -86,6 +86,7 @@ impl Trend {
         };
         let today = today.max(*last);
         let period = Period::from_days(today.number().saturating_sub(first.number()));
+
         let mut begins = Vec::new();
         let mut begin = period.begin(today);
         for _ in 0..ROWS_MAX {
@@ -96,6 +97,7 @@ impl Trend {
             begin = period.before(begin);
         }
         begins.reverse();
+
         let ends = begins.iter().skip(1).copied().map(Some).chain([None]);
         let rows = begins.iter().zip(ends).filter_map(|(begin, end)| row(&days, *begin, end));
         Self { period, rows: rows.collect() }

@@ -98,10 +98,12 @@ pub fn serve_contents(mut arguments: impl Iterator<Item = std::ffi::OsString>) -
         Some(json) => json.ok().and_then(|json| serde_json::from_slice(&json).ok()),
     };
     let Some(how) = how else { return ExitCode::FAILURE };
+
     let allowance = arguments
         .next()
         .map_or(Ok(Allowance::SMALL), |json| serde_json::from_str(&json.to_string_lossy()));
     let Ok(allowance) = allowance else { return ExitCode::FAILURE };
+
     let open = || {
         let file = File::from(io::stdin().as_fd().try_clone_to_owned()?);
         io::Result::Ok((file.metadata()?.len(), DataFile(file)))
@@ -156,6 +158,7 @@ pub(super) async fn run_worker(
     let mut command = tokio::process::Command::from(command);
     command.kill_on_drop(true);
     command.stdin(input).stdout(output).stderr(Stdio::piped());
+
     let mut child = command.spawn().map_err(ReadError::NotStarted)?;
     let said = said(&mut child).await;
     let status = child.wait().await.map_err(ReadError::NotStarted)?;

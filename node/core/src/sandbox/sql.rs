@@ -96,6 +96,7 @@ fn serve(engine: impl FnOnce(&str, &[(String, TableFile)]) -> Staged) -> io::Res
         .collect::<Result<_, _>>()?;
     let Task { sql, tables, memory_bytes, processor_seconds } =
         serde_json::from_reader(io::stdin().lock())?;
+
     confine(Limits { memory_bytes, processor_seconds })?;
     let open = |((name, range, copies), file)| {
         Ok((name, TableFile::open(Arc::<CheckedFile>::clone(file), range)?.with_copies(copies)))
@@ -105,6 +106,7 @@ fn serve(engine: impl FnOnce(&str, &[(String, TableFile)]) -> Staged) -> io::Res
     if files.iter().any(|file| file.is_damaged()) {
         return Err(Damaged::Content.into());
     }
+
     let mut out = io::BufWriter::new(io::stdout().lock());
     match result {
         Err(error) => serde_json::to_writer(&mut out, &Head::Err(error))?,

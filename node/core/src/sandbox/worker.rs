@@ -52,10 +52,12 @@ impl Pipes {
             Place::File { .. } => self.receive(FrameKind::Body)?,
             Place::Address { .. } => Vec::new(),
         };
+
         let web = ProxiedWeb(RefCell::new(self));
         let read = reading::read_skipping(&task, &file, &web);
         let ProxiedWeb(pipes) = web;
         let mut pipes = pipes.into_inner();
+
         match read {
             Ok(None) => pipes.send(FrameKind::Unchanged, &[])?,
             Ok(Some(reading)) => {

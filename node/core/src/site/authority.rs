@@ -49,6 +49,7 @@ impl Authority {
         let swedish = line("authority", settings.authority.as_deref())?;
         let english = line("authority_en", settings.authority_en.as_deref())?;
         let complaints = line("complaints", settings.complaints.as_deref())?;
+
         let mut authority = Self::default();
         if let Some(name) = swedish {
             if complaints.is_none() {

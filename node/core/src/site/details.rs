@@ -116,6 +116,7 @@ impl Field {
         if text.is_empty() {
             return if self == Self::Name { Err(Fault::Missing) } else { Ok(None) };
         }
+
         let value = match self {
             Self::Name | Self::Welcome | Self::TilesCredit => Some(text),
             Self::OrganisationNumber => Some(organisation_number(&text)?),

@@ -37,6 +37,7 @@ pub fn statement(agency: &AgencyId, details: &Details) -> Result<Statement, Desc
     let licence = details.get(Field::Licence);
     let email = details.get(Field::Email);
     let catalogue = (licence == Some(national::CC0)).then(|| catalogue_iri(agency));
+
     let properties = [
         (
             term::FOAF_MBOX,
@@ -48,6 +49,7 @@ pub fn statement(agency: &AgencyId, details: &Details) -> Result<Statement, Desc
         (term::DCTERMS_IDENTIFIER, number.map(Object::plain)),
         (term::DCTERMS_TYPE, kind.map(Object::Iri)),
     ];
+
     let triples = properties.into_iter().filter_map(|(predicate, object)| {
         Some((Node::Iri(iri.clone()), predicate.to_owned(), object?))
     });

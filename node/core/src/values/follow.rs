@@ -149,11 +149,13 @@ impl Follower {
         if !has_same_rules || self.datasets.is_empty() {
             return Ok(all());
         }
+
         let changes = index.reader().changes_after(seen.last_change, CHANGES_MAX)?;
         let has_gap = changes.first().is_some_and(|first| first.number > seen.last_change + 1);
         if has_gap || changes.len() >= CHANGES_MAX {
             return Ok(all());
         }
+
         let changed: BTreeSet<EntityId> = changes.iter().map(|change| change.entity).collect();
         let datasets = self.datasets.iter();
         let datasets =

@@ -151,10 +151,12 @@ impl Ledger {
             stored.into_iter().chain(editions.first())
         });
         let sources: Vec<Source> = wanted.cloned().collect();
+
         let before = self.datasets.remove(&named.dataset).unwrap_or_default();
         let (mut files, gone): (Vec<_>, Vec<_>) =
             before.into_iter().partition(|(source, _)| sources.contains(source));
         self.forget(gone);
+
         for source in sources {
             let account = self.accounts.entry(source.account()).or_default();
             if account.files < FILES_OF_AGENCY_MAX && files.iter().all(|it| it.0 != source) {

@@ -129,6 +129,7 @@ impl Council {
         if !list.members.is_empty() {
             charter_with_seat(&self.index.live_federation(), &self.council_key())?;
         }
+
         let _turn = self.acting.lock().await;
         let before = self.expected()?.members;
         for entry in &mut list.members {
@@ -140,6 +141,7 @@ impl Council {
                 })
                 .and_then(|it| it.used_for);
         }
+
         self.save_expected(&list)?;
         went_back::release(&self.keys().folder, data_folder::EXPECTED_MEMBERS)
             .map_err(|error| self.file_error(error))?;

@@ -131,6 +131,7 @@ impl Council {
         if is_here && !self.index.driver_status().peers.is_empty() {
             return Err(MembershipError::There(to.clone()).into());
         }
+
         // Records that have not been republished here are still in the previous federation.
         let pending = Carry::pending(&self.place.folder)?;
         let goes_back = pending.as_ref().is_some_and(|it| it.from() == to);

@@ -132,6 +132,7 @@ impl Council {
         let charter = charter_with_seat(&federation, &key)?;
         let is_forced = matches!(new, NewMotion::Amend { anyway: true, .. });
         let (decision, reason) = self.decision(&federation, charter, new, now)?;
+
         if let Decision::Amend(next) = &decision {
             self.ensure_seats_can_vote(&federation, next)?;
             let equal = federation.equal_motion(&key.public(), &decision);
@@ -286,6 +287,7 @@ pub(super) fn support(
     {
         super::own_card::REASON.clone_into(&mut reason);
     }
+
     let motion = federation.propose(key, decision, reason, now).map_err(not_proposed)?;
     let id = motion.id();
     // The motion counts as the mover's vote on the current council. A separate vote shows that its

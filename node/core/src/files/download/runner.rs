@@ -228,6 +228,7 @@ impl<'a> Runner<'a> {
             }
             Ok(found)
         };
+
         for checked in blocking(scan).await? {
             self.transfer.resume(checked);
         }

@@ -45,6 +45,7 @@ pub(super) fn refused<'a>(
         web.get(&Request { address: &address, accept, bytes_max, known: None })
     };
     let show = |(site, id): (&str, &str)| ask(site, &format!("package_show?id={id}"));
+
     let missing = missing.iter().filter_map(|(id, iri)| Some((*id, package(source, iri)?)));
     let missing: Vec<_> = missing.collect();
     let Some((_, (site, _))) = missing.first() else { return Vec::new() };
@@ -52,6 +53,7 @@ pub(super) fn refused<'a>(
     if listed.map_or_else(|| ask(site, "status_show"), show).is_err() {
         return Vec::new();
     }
+
     let is_refused = |package| matches!(show(package), Err(FetchError::Status { status: 403, .. }));
     missing.iter().filter(|(_, package)| is_refused(*package)).map(|(id, _)| *id).collect()
 }

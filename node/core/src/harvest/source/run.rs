@@ -590,6 +590,7 @@ impl Attempt<'_> {
         let mut private = self.private(reading);
         let beside = self.publisher.shares().beside(&entry.id);
         private.extend(entry.share.intersection(dropped).filter(|entity| !beside.contains(entity)));
+
         let kept: BTreeMap<EntityId, RecordKind> = entry
             .share
             .iter()
@@ -600,6 +601,7 @@ impl Attempt<'_> {
             .iter()
             .filter(|(entity, kind)| **kind == RecordKind::Dataset && held.kind(entity).is_none());
         let new_datasets = new.count() as u64;
+
         let answer = shrink_guard::HarvestedEntries { kept: &kept, entries, new_datasets };
         let time = self.publisher.time_bounds(self.begun.started_at);
         let grace = entry.grace();

@@ -169,6 +169,7 @@ fn suspicion(
     if doubted.is_empty() {
         return None;
     }
+
     let lost = datasets(doubted.iter().filter_map(|id| answer.kept.get(id)));
     let before = datasets(answer.kept.values());
     let after = datasets(answer.entries.values());

@@ -134,6 +134,7 @@ fn move_into_place(folder: &Path) -> Result<(), KeyFileError> {
     if !coming.exists() {
         return Ok(());
     }
+
     refuse_damaged_keys(&coming, folder)?;
     let place = || -> io::Result<()> {
         for entry in fs::read_dir(&coming)? {

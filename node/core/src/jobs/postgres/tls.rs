@@ -39,6 +39,7 @@ pub(super) fn connector(trust: &Trust, access: &JobAccess) -> Result<MakeRustlsC
             })?,
         None => access.outbound.authorities().map(|der| der.to_vec().into()).collect(),
     };
+
     let mut roots = RootCertStore::empty();
     roots.add_parsable_certificates(trusted.iter().cloned());
     let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
@@ -49,6 +50,7 @@ pub(super) fn connector(trust: &Trust, access: &JobAccess) -> Result<MakeRustlsC
         checks_name: trust.checks_name,
         algorithms: provider.signature_verification_algorithms,
     };
+
     let tls = rustls::ClientConfig::builder_with_provider(provider);
     let tls = tls.with_safe_default_protocol_versions().map_err(io::Error::other)?;
     let tls = tls.dangerous().with_custom_certificate_verifier(Arc::new(verifier));

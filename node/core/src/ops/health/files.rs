@@ -173,6 +173,7 @@ fn trash(check: &FileCheck, say: Localiser) -> Observation {
     if check.trashed == 0 {
         return say.good("Papperskorgen är tom.", "The trash is empty.");
     }
+
     let count = check.trashed;
     let kilobytes = check.trashed_bytes.div_ceil(1_000);
     let text = say.of(

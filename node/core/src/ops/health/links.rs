@@ -11,6 +11,7 @@ pub(crate) fn observe(survey: &mut Survey, links: &Links, say: Localiser) {
     closed.retain(|link| link.is_gone || link.successor.is_some());
     let all = closed.len();
     let found = closed.iter().filter(|it| it.successor.is_some()).count();
+
     let text = say.of(
         format!(
             "Länkar till PxWeb version 1 som inte fungerar: {all}. Det finns förslag på en länk i \

@@ -198,6 +198,7 @@ fn old_keys(
     if !receipt.map_or(is_older, |receipt| receipt.key != keys.key.to_string()) {
         return None;
     }
+
     let cause = say.of(
         "Den senaste säkerhetskopian gjordes före nyckelbytet. En webbplats som återställs från \
          den kan inte publicera.",

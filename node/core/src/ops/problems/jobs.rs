@@ -43,6 +43,7 @@ fn find(job: &JobHealth, say: Localiser) -> Vec<Problem> {
     if let Some(fault) = &job.fault {
         return vec![of_job(fault)];
     }
+
     let mut found = Vec::new();
     // A full dataset is one problem, however many files it keeps out.
     let mut full = None;

@@ -84,6 +84,7 @@ pub(crate) fn find(
     let datasets = cache.get(index)?;
     let time = index.clock().bounds(now);
     let checks = SourceChecks::gather(index, jobs, now);
+
     let shown = datasets.iter().filter(|dataset| !index.hidden().hides(&dataset.id));
     let problems = shown.filter_map(|dataset| {
         if time.is_future(dataset.edition_at) {

@@ -97,6 +97,7 @@ fn suspicious(source: &Source, say: Localiser) -> Option<Problem> {
     let id = &source.id;
     let name = name(source);
     let count = waiting.datasets;
+
     let cause = say.of(
         format!("Ovanligt många datamängder har försvunnit från källan {name}: {count}."),
         format!("Unusually many datasets have disappeared from the source {name}: {count}."),

@@ -57,10 +57,12 @@ impl Recorder {
         if day != Day::of(time.latest) {
             return Ok(RETRY);
         }
+
         let state = (day.to_string(), self.index.last_change().map_err(io::Error::other)?);
         if self.seen.as_ref() == Some(&state) {
             return Ok(PERIOD);
         }
+
         let (since, held) = self.history.counted();
         let indexed = self.index.demand_ready().and_then(|()| self.index.await_search());
         if matches!(indexed, Ok(false)) {
@@ -71,6 +73,7 @@ impl Recorder {
             Err(IndexError::Rebuilding { .. } | IndexError::Recovering { .. }) => return Ok(RETRY),
             Err(error) => return Err(io::Error::other(error)),
         }
+
         self.index.keep_finished_months(time.earliest)?;
         self.seen = Some(state);
         Ok(PERIOD)

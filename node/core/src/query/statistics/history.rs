@@ -128,6 +128,7 @@ impl History {
             None
         });
         let bytes = bytes.unwrap_or_default();
+
         let mut days = Days::new();
         let mut lines = 0_usize;
         let mut reached = None;
@@ -143,6 +144,7 @@ impl History {
                 }
             }
         }
+
         drop_oldest(&mut days);
         let stored = Mutex::new(StoredHistory { days, lines, counted: reached });
         Self { inner: Arc::new(Inner { file: Some(file.to_owned()), stored }) }

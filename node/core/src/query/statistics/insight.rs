@@ -79,6 +79,7 @@ impl Index {
             let churn = lately.get(&Some(id)).copied().unwrap_or_default();
             agencies.push(agency_insight(id, self.profile_of(&catalogue)?.name, &tally, churn));
         }
+
         order(&mut agencies, sort);
         let total = agencies.len() as u64;
         let (agencies, next) =

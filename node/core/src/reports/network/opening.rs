@@ -180,6 +180,7 @@ pub(super) fn absences(comparison: &Comparison<'_>) -> Vec<String> {
             format!("Figures from an earlier month are used for {names}."),
         ));
     }
+
     let members = sources.members.iter().zip(&after.totals);
     let absent =
         members.filter(|(member, totals)| totals.is_none() && member.belonged_in(period.last));

@@ -254,6 +254,7 @@ impl RulePlan {
             Scope::Dataset(dataset) => copy.dataset == Some(dataset),
         });
         replicas.set_rule(scope, self.rule).await?;
+
         let remaining = replicas.copies();
         let keys: BTreeSet<_> = remaining.iter().map(|copy| copy.key).collect();
         let deleted: Vec<&HeldCopy> =
@@ -265,6 +266,7 @@ impl RulePlan {
             });
             self.warnings.extend(is_held_for_other.then_some(SAME_BYTES));
         }
+
         let mut report = ReplicaRuleReport::default();
         report.subject = self.subject;
         report.rule = self.rule.and_then(word);
