@@ -235,10 +235,12 @@ impl<'a> MarkFinder<'a> {
     /// Reads a value by its own text or IRI, and by its labels.
     fn statement(&self, reading: ValueKind, value: &Object) -> Option<Hold> {
         let properties = self.subject(value).into_iter().flat_map(|subject| &subject.properties);
-        let labels =
-            properties.filter(|property| LABELS.contains(&&*local_name(&property.predicate)));
-        let labels = labels.flat_map(|property| &property.objects).filter_map(Object::text);
-        let labels: Vec<(Mark, &str)> = labels.map(|text| (reading.mark(text), text)).collect();
+        let label_texts = properties
+            .filter(|property| LABELS.contains(&&*local_name(&property.predicate)))
+            .flat_map(|property| &property.objects)
+            .filter_map(Object::text);
+        let labels: Vec<(Mark, &str)> =
+            label_texts.map(|text| (reading.mark(text), text)).collect();
         let label_mark = Mark::of_translations(labels.iter().map(|(mark, _)| *mark));
         let label = labels.into_iter().find(|(mark, _)| Some(*mark) == label_mark);
 
@@ -271,13 +273,16 @@ pub fn is_marked(description: &Description) -> bool {
 /// Returns the warning about an entry with a mark that needs a review.
 pub(crate) fn notice(description: &Description) -> Option<Notice> {
     let mut finder = MarkFinder::new(description);
-    let own = finder.hold(finder.entity(), "");
-    if own.as_ref().is_some_and(Hold::is_explicit) {
+    let entry_hold = finder.hold(finder.entity(), "");
+    if entry_hold.as_ref().is_some_and(Hold::is_explicit) {
         return None;
     }
+
     let distributions = finder.distributions().into_iter();
-    let below = distributions.filter_map(|distribution| finder.hold(Some(distribution), ""));
-    let unclear = own.into_iter().chain(below).find(|hold| !hold.is_explicit())?;
+    let distribution_holds =
+        distributions.filter_map(|distribution| finder.hold(Some(distribution), ""));
+    let unclear =
+        entry_hold.into_iter().chain(distribution_holds).find(|hold| !hold.is_explicit())?;
     let title = finder.objects(term::DCTERMS_TITLE).first().and_then(Object::text);
     Some(Notice::new(&UNCLEAR, title.unwrap_or(description.iri())).with(unclear.text))
 }
@@ -303,7 +308,9 @@ impl Marks {
             let mut finder = MarkFinder::new(&description);
             let iri = description.iri().to_owned();
             let hold = finder.hold(finder.entity(), "its catalogue or series");
-            marked.extend(hold.map(|hold| (iri.clone(), hold)));
+            if let Some(hold) = hold {
+                marked.push((iri.clone(), hold));
+            }
 
             for parent in finder.parents() {
                 members.entry(parent.to_owned()).or_default().insert(iri.clone());
@@ -345,23 +352,26 @@ impl Marks {
         let mut held = BTreeMap::new();
         for distribution in finder.distributions() {
             let own_hold = finder.hold(Some(distribution), "the distribution");
-            let service_hold =
+            let service_holds =
                 distribution.objects(term::DCAT_ACCESS_SERVICE).iter().map(|service| {
                     let published = service.text().and_then(|iri| self.holds.get(iri).cloned());
                     strictest([published, finder.hold(finder.subject(service), "")])
                 });
-            let service_hold = strictest(service_hold).map(|hold| hold.at(SERVICE));
+            let service_hold = strictest(service_holds).map(|hold| hold.at(SERVICE));
             let hold = strictest([dataset_hold.clone(), service_hold, own_hold]);
 
-            let urls = [term::DCAT_DOWNLOAD_URL, term::DCAT_ACCESS_URL];
-            let urls = urls.into_iter().flat_map(|property| distribution.objects(property));
+            let url_properties = [term::DCAT_DOWNLOAD_URL, term::DCAT_ACCESS_URL];
+            let urls =
+                url_properties.into_iter().flat_map(|property| distribution.objects(property));
             for url in urls.filter_map(|url| web_address(url.text()?)) {
                 let serving = services.iter().map(|(hold, endpoints)| {
                     let is_served = endpoints.iter().any(|endpoint| url.starts_with(endpoint));
                     is_served.then(|| (*hold).clone().at(SERVICE))
                 });
-                let found = strictest(serving.chain([held.remove(&*url), hold.clone()]));
-                held.extend(found.map(|hold| (url.into_owned(), hold)));
+                let url_hold = strictest(serving.chain([held.remove(&*url), hold.clone()]));
+                if let Some(url_hold) = url_hold {
+                    held.insert(url.into_owned(), url_hold);
+                }
             }
         }
         held

@@ -73,8 +73,8 @@ pub fn check(imported: &Imported, source: &[u8], options: CheckOptions) -> Vec<F
 pub fn report(imported: &Imported, source: &[u8], options: CheckOptions) -> CheckReport {
     let findings = check(imported, source, options);
     let count = |severity| {
-        let found = findings.iter().filter(|finding| finding.severity == severity);
-        import::count(found.count())
+        let with_severity = findings.iter().filter(|finding| finding.severity == severity);
+        import::count(with_severity.count())
     };
     let datasets = imported.entries.iter().filter(|entry| entry.kind == RecordKind::Dataset);
     CheckReport {
@@ -107,14 +107,12 @@ pub fn description(
         findings.extend(validator.high_value(kind));
     }
 
-    let reported: BTreeSet<_> = findings
-        .iter()
-        .map(|found: &Finding| (found.subject.clone(), found.path.clone()))
-        .collect();
+    let location = |finding: &Finding| (finding.subject.clone(), finding.path.clone());
+    let reported: BTreeSet<_> = findings.iter().map(location).collect();
     let european = shapes::violations(description)
         .filter(|violation| options.profile == Profile::DcatAp || !violation.is_swedish_usage())
         .map(|violation| validator.shape(violation, options.profile));
-    let is_new = |found: &Finding| !reported.contains(&(found.subject.clone(), found.path.clone()));
+    let is_new = |finding: &Finding| !reported.contains(&location(finding));
     findings.extend(european.filter(is_new));
     findings.into_iter().collect()
 }
@@ -272,22 +270,23 @@ fn has_value(object: &Object) -> bool {
 
 /// Finds catalogues that list nothing. The membership triples are in the members' descriptions.
 fn empty_catalogues(imported: &Imported, language: Language) -> Vec<Finding> {
-    let lists =
+    let membership_properties =
         [term::DCAT_DATASET, term::DCAT_SERVICE, term::DCAT_CATALOG, term::DCTERMS_HAS_PART];
-    let listing: BTreeSet<&str> = imported
+    let with_members: BTreeSet<&str> = imported
         .entries
         .iter()
         .flat_map(|entry| entry.description.triples())
-        .filter(|(_, predicate, _)| lists.contains(predicate))
+        .filter(|(_, predicate, _)| membership_properties.contains(predicate))
         .filter_map(|(subject, ..)| subject.iri())
         .collect();
+
     let FindingText { message, why, remedy } = words::EMPTY_CATALOGUE.sentences(language);
     imported
         .entries
         .iter()
         .filter(|entry| entry.kind == RecordKind::Catalogue)
         .map(|entry| entry.description.iri())
-        .filter(|iri| !listing.contains(iri))
+        .filter(|iri| !with_members.contains(iri))
         .map(|iri| Finding {
             severity: Severity::Error,
             rule: "catalogue-dataset".to_owned(),

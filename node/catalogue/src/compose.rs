@@ -194,6 +194,7 @@ impl Composer {
         if name.is_none() && email.is_none() {
             return Ok(());
         }
+
         let contact =
             self.part(dataset, term::DCAT_CONTACT_POINT, term::VCARD_ORGANIZATION, "contact");
         if let Some(name) = name {
@@ -249,19 +250,19 @@ fn invalid(field: &'static str, value: &str, expected: &'static str) -> ComposeE
 
 /// Returns the non-empty texts, trimmed and with validated language tags.
 fn texts(field: &'static str, texts: &[Text]) -> Result<Vec<Text>, ComposeError> {
-    texts
-        .iter()
-        .filter_map(|text| Some((given(Some(&text.text))?, given(text.language.as_deref()))))
-        .map(|(text, language)| {
-            let language = language
-                .map(|tag| {
-                    crate::rdf::language_tag(tag)
-                        .ok_or_else(|| invalid(field, tag, "a language tag such as sv or en"))
-                })
-                .transpose()?;
-            Ok(Text { text: text.to_owned(), language })
-        })
-        .collect()
+    let mut validated = Vec::new();
+    for typed in texts {
+        let Some(text) = given(Some(&typed.text)) else { continue };
+        let language = match given(typed.language.as_deref()) {
+            Some(tag) => {
+                let invalid_tag = || invalid(field, tag, "a language tag such as sv or en");
+                Some(crate::rdf::language_tag(tag).ok_or_else(invalid_tag)?)
+            }
+            None => None,
+        };
+        validated.push(Text { text: text.to_owned(), language });
+    }
+    Ok(validated)
 }
 
 fn required(field: &'static str, given: &[Text]) -> Result<Vec<Text>, ComposeError> {
@@ -297,6 +298,7 @@ pub fn web_url(typed: &str) -> Option<String> {
         let has_valid_host = iri.authority().is_some_and(|host| !host.contains('%'));
         (has_valid_host && !is_list && !typed.contains(char::is_control)).then_some(iri)
     })?;
+
     let is_web = ["http", "https"].iter().any(|scheme| iri.scheme().eq_ignore_ascii_case(scheme));
     let has_host = iri.authority().is_some_and(|authority| !authority.is_empty());
     (is_web && has_host).then(|| iri.into_inner())

@@ -363,14 +363,12 @@ fn is_date(object: &Object) -> bool {
 /// Returns whether a value is an organisation IRI of the national portal or, formerly, the national
 /// library. A unit may follow the ten digits after a hyphen.
 fn is_organisation(object: &Object) -> bool {
-    ORGANISATIONS.iter().any(|start| {
-        let rest = iri_of(object).and_then(|iri| iri.strip_prefix(start));
-        rest.is_some_and(|rest| {
-            let (number, after) = rest.split_at_checked(10).unwrap_or_default();
-            number.len() == 10
-                && number.bytes().all(|byte| byte.is_ascii_digit())
-                && (after.is_empty() || after.starts_with('-'))
-        })
+    let Some(iri) = iri_of(object) else { return false };
+
+    ORGANISATIONS.iter().filter_map(|prefix| iri.strip_prefix(prefix)).any(|rest| {
+        let (number, unit) = rest.split_at_checked(10).unwrap_or_default();
+        let is_number = number.len() == 10 && number.bytes().all(|byte| byte.is_ascii_digit());
+        is_number && (unit.is_empty() || unit.starts_with('-'))
     })
 }
 

@@ -56,8 +56,9 @@ impl<'a> PlainFinding<'a> {
         let plain = |text: &'a str| Some(text).filter(is_plain);
 
         // Such a finding's message ends with the faulty value, and makes sense without it.
-        let start = if has_property { finding.message.split_once(": ") } else { None };
-        let message = plain(&finding.message).or_else(|| plain(start?.0));
+        let message_and_value = if has_property { finding.message.split_once(": ") } else { None };
+        let without_value = message_and_value.map(|(message, _)| message);
+        let message = plain(&finding.message).or_else(|| plain(without_value?));
         Self {
             message: message.unwrap_or(TECHNICAL_FINDING.text(language)),
             why: plain(&finding.why).unwrap_or_default(),

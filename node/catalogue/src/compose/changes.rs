@@ -60,6 +60,7 @@ pub fn lost_properties(changes: &DescriptionChanges) -> Vec<String> {
     losses.into_iter().filter(|(_, lost)| *lost > 0).map(|(name, _)| name.to_owned()).collect()
 }
 
+/// Counts the values that are reachable from the entity, each with its property path.
 fn values(description: &Description) -> Counts {
     let mut counts = Counts::new();
     let mut visited = BTreeSet::from([description.entity()]);

@@ -215,9 +215,8 @@ impl<'a> Editor<'a> {
         for text in &changed {
             let language = text.language.as_deref();
             // `en` replaces `en-gb`, unless the dataset has both. A removal names its tag exactly.
-            if given(Some(&text.text)).is_none()
-                || earlier.iter().any(|old| tag_of(old) == language)
-            {
+            let is_removal = given(Some(&text.text)).is_none();
+            if is_removal || earlier.iter().any(|old| tag_of(old) == language) {
                 values.retain(|old| tag_of(old) != language);
             } else {
                 values.retain(|old| base_language(tag_of(old)) != base_language(language));

@@ -74,19 +74,22 @@ struct Identifiers<'a>(HashMap<&'a str, &'a str>);
 impl<'a> Identifiers<'a> {
     /// Uses each dataset's own identifier if it is unique, and otherwise its IRI.
     fn of(data: &[&'a Description]) -> Self {
-        let own = |one: &&'a Description| {
-            let stated = one.entity_objects(term::DCTERMS_IDENTIFIER);
+        let stated_identifier = |description: &&'a Description| {
+            let stated = description.entity_objects(term::DCTERMS_IDENTIFIER);
             stated.iter().find_map(Object::text).filter(|text| !text.trim().is_empty())
         };
+
         let mut users: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
-        for one in data {
-            for name in own(one).into_iter().chain([one.iri()]) {
-                users.entry(name).or_default().insert(one.iri());
+        for description in data {
+            for name in stated_identifier(description).into_iter().chain([description.iri()]) {
+                users.entry(name).or_default().insert(description.iri());
             }
         }
-        let is_only = |name: &&str| users.get(name).is_some_and(|users| users.len() == 1);
-        let named =
-            data.iter().map(|description| (description.iri(), own(description).filter(is_only)));
+
+        let is_unique = |name: &&str| users.get(name).is_some_and(|users| users.len() == 1);
+        let named = data.iter().map(|description| {
+            (description.iri(), stated_identifier(description).filter(is_unique))
+        });
         Self(named.map(|(iri, name)| (iri, name.unwrap_or(iri))).collect())
     }
 

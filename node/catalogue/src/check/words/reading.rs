@@ -99,11 +99,15 @@ fn not_public(counts: [u64; 4], language: Language) -> String {
             words("resurser som inte är offentliga", "private, draft or deleted resources"),
         ],
     ];
-    let counted = counts.into_iter().zip(names).filter(|(count, _)| *count > 0);
-    let parts = counted.map(|(count, [one, many])| {
-        format!("{count} {}", if count == 1 { one } else { many }.text(language))
-    });
-    parts.collect::<Vec<_>>().join("; ")
+
+    let mut parts = Vec::new();
+    for (count, [singular, plural]) in counts.into_iter().zip(names) {
+        if count > 0 {
+            let name = if count == 1 { singular } else { plural };
+            parts.push(format!("{count} {}", name.text(language)));
+        }
+    }
+    parts.join("; ")
 }
 
 /// Returns the display name of the property from which an entity's IRI was derived.

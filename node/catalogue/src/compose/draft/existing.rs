@@ -124,10 +124,10 @@ impl Existing {
                     !self.written.contains(self.respelled(&triple))
                 };
                 let overflow = |object: &Object| {
-                    let found = self.read.overflow.iter();
-                    let mut found =
-                        found.filter(|extra| extra.has(node, &property.predicate, object));
-                    found.next().map(|extra| match number {
+                    let mut overflows = self.read.overflow.iter();
+                    let extra =
+                        overflows.find(|extra| extra.has(node, &property.predicate, object))?;
+                    Some(match number {
                         Some(number) => format!("d{number}.{}", extra.field),
                         None => extra.field.to_owned(),
                     })
@@ -150,19 +150,20 @@ impl Existing {
 
     /// Returns a value as shortened display text. A node is shown as a list of its own values.
     fn words(&self, object: &Object) -> Text {
-        let inside = object.as_node().into_iter().flat_map(|node| {
-            let all = self.description.triples().filter(move |(subject, ..)| **subject == node);
-            all.filter_map(|(.., value)| match value {
+        let node_values = object.as_node().into_iter().flat_map(|node| {
+            let triples = self.description.triples().filter(move |(subject, ..)| **subject == node);
+            triples.filter_map(|(.., value)| match value {
                 Object::Literal(literal) => Some(literal.text.as_str()),
                 Object::Iri(iri) => iri.strip_prefix("mailto:").or(iri.strip_prefix("tel:")),
                 Object::Blank(_) => None,
             })
         });
-        let inside: Vec<&str> = inside.collect();
-        let text = if inside.is_empty() {
+        let node_texts: Vec<&str> = node_values.collect();
+
+        let text = if node_texts.is_empty() {
             object.text().unwrap_or("…").to_owned()
         } else {
-            inside.join(", ")
+            node_texts.join(", ")
         };
         Text { text: truncated(&text, KEPT_CHARS_MAX), language: tag_of(object).map(str::to_owned) }
     }
@@ -176,13 +177,17 @@ impl Existing {
         let (written, faults) = self.write(draft, new_publisher);
 
         let is_preexisting = |fault: &FieldFault| {
-            let of = |draft, fault: &FieldFault| (typed(draft, &fault.field), fault.fault);
-            self.faults.iter().any(|old| of(&self.read.draft, old) == of(draft, fault))
+            let text_and_fault =
+                |draft, fault: &FieldFault| (typed(draft, &fault.field), fault.fault);
+            self.faults
+                .iter()
+                .any(|old| text_and_fault(&self.read.draft, old) == text_and_fault(draft, fault))
         };
         let faults: Vec<_> = faults.into_iter().filter(|fault| !is_preexisting(fault)).collect();
         if !faults.is_empty() {
             return Err(EditError::Fields(faults));
         }
+
         let fits = |(subject, predicate, object): &&Triple| {
             !self.read.overflow.iter().any(|extra| extra.has(subject, predicate, object))
         };
@@ -191,6 +196,7 @@ impl Existing {
         if removed.is_empty() && added.is_empty() {
             return Ok(self.description.clone());
         }
+
         let stale_properties = self.stale_properties(draft);
         let is_kept = |triple: &Triple| {
             let (subject, predicate, object) = triple;
@@ -201,12 +207,10 @@ impl Existing {
                 && !is_filled
                 && !stale_properties.contains(&(subject.clone(), predicate.as_str()))
         };
-        let kept = self.description.owned_triples();
-        let all = kept.filter(is_kept).chain(added.iter().map(|triple| (*triple).clone()));
-        canonical_description(
-            self.description.iri(),
-            prune_unreachable(&self.description, all.collect()),
-        )
+
+        let kept = self.description.owned_triples().filter(is_kept);
+        let triples = kept.chain(added.iter().map(|triple| (*triple).clone())).collect();
+        canonical_description(self.description.iri(), prune_unreachable(&self.description, triples))
     }
 
     /// Converts a draft of this dataset to triples and validation errors.
@@ -258,17 +262,19 @@ impl Existing {
 /// already unreachable are kept.
 pub(crate) fn prune_unreachable(
     description: &Description,
-    all: BTreeSet<Triple>,
+    triples: BTreeSet<Triple>,
 ) -> BTreeSet<Triple> {
     let entity = description.entity();
-    let before = reachable(&entity, description.triples().map(|(s, _, o)| (s, o)));
-    let now = reachable(&entity, all.iter().map(|(s, _, o)| (s, o)));
-    let apart: BTreeSet<&Node> =
+    let reachable_before = reachable(&entity, description.triples().map(|(s, _, o)| (s, o)));
+    let reachable_now = reachable(&entity, triples.iter().map(|(s, _, o)| (s, o)));
+    let earlier_subjects: BTreeSet<&Node> =
         description.subjects().iter().map(|subject| &subject.name).collect();
-    let is_reachable = |(subject, ..): &Triple| {
-        now.contains(subject) || (apart.contains(subject) && !before.contains(subject))
+
+    let is_kept = |(subject, ..): &Triple| {
+        reachable_now.contains(subject)
+            || (earlier_subjects.contains(subject) && !reachable_before.contains(subject))
     };
-    all.into_iter().filter(is_reachable).collect()
+    triples.into_iter().filter(is_kept).collect()
 }
 
 /// Returns the distribution's node, the field's name and its input. Unlike the index, the node is

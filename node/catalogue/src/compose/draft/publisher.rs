@@ -173,6 +173,7 @@ pub fn with_publisher(
     if typed == old {
         return Ok(description);
     }
+
     let node = match &old.node {
         Some(node) if typed.number == old.number || is_named_by(node, &typed.number) => {
             node.clone()
@@ -180,6 +181,7 @@ pub fn with_publisher(
         _ if typed.number.is_empty() => Node::Iri(agency_iri.to_owned()),
         _ => Node::Iri(format!("{ORGANISATION}{}", typed.number)),
     };
+
     let entity = description.entity();
     let is_replaced = |(subject, predicate, _): &Triple| {
         (*subject == entity && predicate == term::DCTERMS_PUBLISHER)
@@ -190,6 +192,7 @@ pub fn with_publisher(
     let facts = old.edited(&typed, &description).into_iter();
     triples.extend(facts.map(|(predicate, object)| (node.clone(), predicate, object)));
     triples.insert((entity.clone(), term::DCTERMS_PUBLISHER.to_owned(), object_of(&node)));
+
     // The former publisher stays if another property, such as the creator, refers to it.
     let before = reachable(&entity, description.triples().map(|(s, _, o)| (s, o)));
     let after = reachable(&entity, triples.iter().map(|(s, _, o)| (s, o)));

@@ -123,9 +123,9 @@ impl<'a> Reader<'a> {
         match (texts.pop_first(), texts.is_empty()) {
             (None, _) => String::new(),
             (Some(Some(text)), true) if values::given(&text).is_some() => {
-                let written = values::value(text.trim(), read).0;
+                let (value, _) = values::value(text.trim(), read);
                 for (published, object) in found {
-                    let written = (subject.clone(), predicate.to_owned(), written.clone());
+                    let written = (subject.clone(), predicate.to_owned(), value.clone());
                     self.record_spelling(subject, published, object, written);
                 }
                 text
@@ -150,9 +150,10 @@ impl<'a> Reader<'a> {
         typed: impl Fn(&str) -> String,
         read: impl Fn(&str) -> Result<Object, Fault>,
     ) -> String {
-        let objects = self.objects(place.0, place.1);
-        let found: Vec<_> = objects.iter().map(|object| (place.1, object)).collect();
-        self.single_value(place, &found, typed, read)
+        let (subject, predicate, _) = place;
+        let objects = self.objects(subject, predicate);
+        let values: Vec<_> = objects.iter().map(|object| (predicate, object)).collect();
+        self.single_value(place, &values, typed, read)
     }
 
     /// Returns the field text for one language. Untagged text counts as Swedish if no text is
@@ -163,10 +164,11 @@ impl<'a> Reader<'a> {
         language: &'static str,
         chars_max: usize,
     ) -> String {
-        let objects = self.objects(place.0, place.1);
+        let (subject, predicate, _) = place;
+        let objects = self.objects(subject, predicate);
         let in_language = |wanted: Option<&str>| {
-            let found = objects.iter().filter(|object| language_of(object) == wanted);
-            found.map(|object| (place.1, object)).collect::<Vec<_>>()
+            let matching = objects.iter().filter(|object| language_of(object) == wanted);
+            matching.map(|object| (predicate, object)).collect::<Vec<_>>()
         };
 
         let mut found = in_language(Some(language));
@@ -191,11 +193,13 @@ impl<'a> Reader<'a> {
         self.read.draft.keywords_en = self.keywords("en");
     }
 
+    /// Returns the keywords in a language, one on each line. Untagged keywords count as Swedish if
+    /// none is tagged as Swedish.
     fn keywords(&mut self, language: &str) -> String {
         let entity = self.entity.clone();
         let objects = self.objects(&entity, term::DCAT_KEYWORD);
-        let has_none = !objects.iter().any(|object| language_of(object) == Some(language));
-        let in_language = (!has_none || language != "sv").then_some(language);
+        let has_tagged = objects.iter().any(|object| language_of(object) == Some(language));
+        let in_language = (has_tagged || language != "sv").then_some(language);
         let mut words = Vec::new();
         for object in objects.iter().filter(|object| language_of(object) == in_language) {
             let Some(word) = object.text().filter(|word| values::is_single_keyword(word)) else {
@@ -284,15 +288,16 @@ impl<'a> Reader<'a> {
 
         let Some(period) = self.single_node(term::DCTERMS_TEMPORAL, "period_start") else { return };
         let description = self.description;
-        let mut end = |predicate, other, field| {
+        let mut read_date = |predicate, alternative, field| {
             let values_of = |property| {
                 description.objects(&period, property).iter().map(move |date| (property, date))
             };
-            let found: Vec<_> = values_of(predicate).chain(values_of(other)).collect();
-            self.single_value((&period, predicate, field), &found, typed, values::date)
+            let dates: Vec<_> = values_of(predicate).chain(values_of(alternative)).collect();
+            self.single_value((&period, predicate, field), &dates, typed, values::date)
         };
-        let start = end(term::DCAT_START_DATE, term::SCHEMA_START_DATE, "period_start");
-        let end = end(term::DCAT_END_DATE, term::SCHEMA_END_DATE, "period_end");
+
+        let start = read_date(term::DCAT_START_DATE, term::SCHEMA_START_DATE, "period_start");
+        let end = read_date(term::DCAT_END_DATE, term::SCHEMA_END_DATE, "period_end");
         self.read.draft.period_start = start;
         self.read.draft.period_end = end;
         self.read.parts.period = Some(period);
@@ -329,8 +334,8 @@ impl<'a> Reader<'a> {
                 && !text.contains("://")
             {
                 text.clone_into(&mut self.read.draft.place_other);
-                let written = values::value(text, values::name).0;
-                let written = (node.clone(), term::SKOS_PREF_LABEL.to_owned(), written);
+                let (label, _) = values::value(text, values::name);
+                let written = (node.clone(), term::SKOS_PREF_LABEL.to_owned(), label);
                 self.record_spelling(&node, term::SKOS_PREF_LABEL, name, written);
                 self.read.parts.place = Some(node);
                 return;
@@ -382,28 +387,32 @@ impl<'a> Reader<'a> {
             self.read.draft.distributions.push(distribution);
             self.read.parts.distributions.push(node);
         }
-        let own = self.licence(&entity);
-        self.read.parts.has_licence = !own.0.is_empty();
-        self.share_licence(own);
+
+        let (licence, licence_other) = self.licence(&entity);
+        self.read.parts.has_licence = !licence.is_empty();
+        self.share_licence((licence, licence_other));
     }
 
     /// Fills the dataset's licence field with its own licence, or with one that all distributions
     /// share. Distributions with that licence get an empty field.
-    fn share_licence(&mut self, own: (String, String)) {
-        let of = |distribution: &DraftDistribution| {
+    fn share_licence(&mut self, dataset_licence: (String, String)) {
+        let licence_of = |distribution: &DraftDistribution| {
             (distribution.licence.clone(), distribution.licence_other.clone())
         };
         let draft = &mut self.read.draft;
-        let shared = match draft.distributions.first().map(of) {
-            Some(first) if own.0.is_empty() => {
-                let is_shared =
-                    draft.distributions.iter().all(|distribution| of(distribution) == first);
-                if is_shared { first } else { own }
+        let shared = match draft.distributions.first().map(licence_of) {
+            Some(first) if dataset_licence.0.is_empty() => {
+                let is_shared = draft
+                    .distributions
+                    .iter()
+                    .all(|distribution| licence_of(distribution) == first);
+                if is_shared { first } else { dataset_licence }
             }
-            _ => own,
+            _ => dataset_licence,
         };
+
         for distribution in
-            draft.distributions.iter_mut().filter(|distribution| of(distribution) == shared)
+            draft.distributions.iter_mut().filter(|distribution| licence_of(distribution) == shared)
         {
             distribution.licence.clear();
             distribution.licence_other.clear();

@@ -350,10 +350,9 @@ impl Writer<'_> {
         used: &mut Vec<Node>,
     ) -> Node {
         let dataset = self.dataset.clone();
-        let existing = self.target.parts.distributions.iter();
-        let mut existing =
-            existing.filter(|node| name_of(node) == distribution.node && !used.contains(node));
-        let existing = existing.next().cloned();
+        let mut nodes = self.target.parts.distributions.iter();
+        let existing =
+            nodes.find(|node| name_of(node) == distribution.node && !used.contains(node)).cloned();
 
         let first = distribution_name([
             &distribution.access_url,
