@@ -46,14 +46,15 @@ impl Bounds {
 
     /// Returns the bounding box of `points`, if they are valid degrees.
     fn around(points: &[(f64, f64)]) -> Option<Self> {
-        let (first, rest) = points.split_first()?;
-        let mut bounds = Self { west: first.0, south: first.1, east: first.0, north: first.1 };
+        let (&(west, south), rest) = points.split_first()?;
+        let mut bounds = Self { west, south, east: west, north: south };
         for (longitude, latitude) in rest {
             bounds.west = bounds.west.min(*longitude);
             bounds.east = bounds.east.max(*longitude);
             bounds.south = bounds.south.min(*latitude);
             bounds.north = bounds.north.max(*latitude);
         }
+
         let in_degrees = bounds.west >= -180.0
             && bounds.east <= 180.0
             && bounds.south >= -90.0
@@ -93,7 +94,9 @@ fn json_points(value: &Value, points: &mut Vec<(f64, f64)>) {
         }
         Value::Array(items) => match items.as_slice() {
             [Value::Number(longitude), Value::Number(latitude), ..] => {
-                points.extend(longitude.as_f64().zip(latitude.as_f64()));
+                if let (Some(longitude), Some(latitude)) = (longitude.as_f64(), latitude.as_f64()) {
+                    points.push((longitude, latitude));
+                }
             }
             items => items.iter().for_each(|item| json_points(item, points)),
         },
@@ -123,25 +126,34 @@ fn wkt_points(text: &str, points: &mut Vec<(f64, f64)>) -> Option<()> {
     Some(())
 }
 
+/// Adds all points of a WKT geometry.
 fn add(geometry: &Wkt<f64>, points: &mut Vec<(f64, f64)>) {
-    let mut all = |coords: &[Coord<f64>]| points.extend(coords.iter().map(|at| (at.x, at.y)));
+    let mut add_coords =
+        |coords: &[Coord<f64>]| points.extend(coords.iter().map(|coord| (coord.x, coord.y)));
     match geometry {
-        Wkt::Point(point) => all(point.coord().map_or_default(core::slice::from_ref)),
-        Wkt::LineString(line) => all(line.coords()),
-        Wkt::Polygon(polygon) => polygon.rings().iter().for_each(|ring| all(ring.coords())),
+        Wkt::Point(point) => add_coords(point.coord().map_or_default(core::slice::from_ref)),
+        Wkt::LineString(line) => add_coords(line.coords()),
+        Wkt::Polygon(polygon) => polygon.rings().iter().for_each(|ring| add_coords(ring.coords())),
         Wkt::MultiPoint(many) => {
-            many.points().iter().filter_map(|point| point.coord()).for_each(|at| {
-                all(core::slice::from_ref(at));
-            });
+            for coord in many.points().iter().filter_map(|point| point.coord()) {
+                add_coords(core::slice::from_ref(coord));
+            }
         }
         Wkt::MultiLineString(many) => {
-            many.line_strings().iter().for_each(|line| all(line.coords()));
+            for line in many.line_strings() {
+                add_coords(line.coords());
+            }
         }
         Wkt::MultiPolygon(many) => {
-            let rings = many.polygons().iter().flat_map(Polygon::rings);
-            rings.for_each(|ring| all(ring.coords()));
+            for ring in many.polygons().iter().flat_map(Polygon::rings) {
+                add_coords(ring.coords());
+            }
         }
-        Wkt::GeometryCollection(many) => many.geometries().iter().for_each(|one| add(one, points)),
+        Wkt::GeometryCollection(many) => {
+            for member in many.geometries() {
+                add(member, points);
+            }
+        }
     }
 }
 

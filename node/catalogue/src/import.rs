@@ -267,10 +267,12 @@ fn split_entries<E>(
     if entities.is_empty() && !has_private {
         return Err(ImportError::NoDatasets { found: split::found_instead(&graph) });
     }
+
     let parts = split::split(&graph, &entities)?;
     let mut not_carried = parts.not_carried(&graph);
     not_carried.triples = not_carried.triples.saturating_add(left_out.triples);
     not_carried.subjects.extend(left_out.subjects);
+
     let mut entries = Vec::new();
     let mut unclear = Vec::new();
     let mut skipped = parts.too_large.clone();
@@ -286,6 +288,7 @@ fn split_entries<E>(
         unclear.extend(crate::access::notice(&entry.description));
         entries.push((graph.iri(part.entity), keep(entry)));
     }
+
     entries.sort_by_key(|(iri, _)| *iri);
     let iris = entries.iter().filter_map(|(iri, _)| *iri);
     crate::inventory::refuse_reserved(iris, graph.annotations.format)?;
@@ -297,6 +300,7 @@ fn split_entries<E>(
         not_carried,
         warnings,
     };
+
     let notices = inspect::notices(&graph, &entities, &parts);
     graph.annotations.extend(Notice::first_of_each_kind(unclear));
     graph.annotations.extend(notices);

@@ -132,10 +132,10 @@ pub(crate) fn refuse_reserved<'a>(
     format: Option<&str>,
 ) -> Result<(), ParseError> {
     let reserved = iris.find(|iri| format != Some(FORMAT) && row::is_row(iri));
-    reserved.map_or(Ok(()), |iri| {
-        let message = format!("the IRI {} is reserved for inventories", problems::excerpt(iri));
-        Err(ParseError::new(None, message, "give the entry another IRI"))
-    })
+    let Some(iri) = reserved else { return Ok(()) };
+
+    let message = format!("the IRI {} is reserved for inventories", problems::excerpt(iri));
+    Err(ParseError::new(None, message, "give the entry another IRI"))
 }
 
 /// Replaces an inventory's rows with new datasets. Other imports are returned as they are.

@@ -246,8 +246,8 @@ impl Entity<'_> {
     fn temporal(&self, periods: &[Period]) -> Option<String> {
         let period = periods.iter().find(|period| period.start.is_some() || period.end.is_some());
         let Some(Period { start, end }) = period else {
-            let texts_of = self.description.objects(&self.node, term::DCTERMS_TEMPORAL);
-            let literal = texts_of.iter().find(|texts_of| matches!(texts_of, Object::Literal(_)));
+            let values = self.description.objects(&self.node, term::DCTERMS_TEMPORAL);
+            let literal = values.iter().find(|value| matches!(value, Object::Literal(_)));
             return literal.and_then(Object::text).map(str::to_owned);
         };
         let or_open = |day: &Option<String>| day.clone().unwrap_or_default();

@@ -64,6 +64,7 @@ pub fn taken_over(
     Description::new(original.iri(), triples)
 }
 
+/// Returns whether a publisher has the agency's IRI, or identifies the same organisation.
 fn is_agency(
     description: &Description,
     publisher: &Object,
@@ -77,8 +78,10 @@ fn is_agency(
         }
         None => Vec::from_iter(Text::of(publisher)),
     };
-    let own = Organisation::of_agency(&agency.name, number, agency.kind.as_deref());
-    text == agency.iri || Organisation::of_agency(&names, Some(text), None).is_same_body(&own)
+
+    let organisation = Organisation::of_agency(&agency.name, number, agency.kind.as_deref());
+    text == agency.iri
+        || Organisation::of_agency(&names, Some(text), None).is_same_body(&organisation)
 }
 
 /// Returns the triples that give an entry an agent in a role.

@@ -135,6 +135,7 @@ impl<'a> BlankTrees<'a> {
         content
     }
 
+    /// Hashes the statements about a blank node, regardless of their order.
     fn hash(&mut self, blank: u32, depth: u32) -> Option<Hash> {
         let name = Node::Blank(blank);
         let mut statements: Vec<Vec<u8>> = Vec::new();

@@ -126,7 +126,9 @@ impl Export {
         let mut high_value = Vec::new();
         for (description, shared) in descriptions.iter().zip(shared) {
             let service = self.table_api(&document, description.iri(), shared, &mut services);
-            if let Some((main, service)) = main.zip(service.as_ref()) {
+            if let Some(main) = main
+                && let Some(service) = &service
+            {
                 services.say(main, term::DCAT_SERVICE, iri(service));
             }
             if is_high_value(description, &Node::Iri(description.iri().to_owned())) {
@@ -148,9 +150,11 @@ impl Export {
             self.agency.kind.as_deref(),
         );
 
-        let named = document.triples().filter(|triple| triple.1 == term::DCTERMS_PUBLISHER);
-        let mut aliases: BTreeSet<String> =
-            named.filter_map(|triple| Some(triple.2.as_node()?.iri()?.to_owned())).collect();
+        let mut aliases: BTreeSet<String> = document
+            .triples()
+            .filter(|(_, predicate, _)| *predicate == term::DCTERMS_PUBLISHER)
+            .filter_map(|(.., publisher)| Some(publisher.as_node()?.iri()?.to_owned()))
+            .collect();
         aliases.retain(|publisher| {
             // A department can have an IRI of its own at the portal.
             if official.is_some() && publisher.starts_with(ORGANISATION) {
@@ -219,10 +223,10 @@ impl Export {
         let mut added = Document::default();
         let catalogues = document.instances(term::DCAT_CLASS_CATALOG);
         let contact = format!("urn:dela:{}:contact", self.agency.id);
-        let modified = descriptions
+        let modified_dates = descriptions
             .iter()
             .flat_map(|description| document.values(description.iri(), term::DCTERMS_MODIFIED));
-        let modified = modified.max_by_key(|date| date.text().and_then(vocabulary::moment));
+        let modified = modified_dates.max_by_key(|date| date.text().and_then(vocabulary::moment));
         for entry in descriptions.iter().map(Description::iri).chain(catalogues.iter().copied()) {
             let is_catalogue = catalogues.contains(&entry);
             let is_own = document
@@ -248,7 +252,7 @@ impl Export {
         }
 
         if let Some(email) = &self.email
-            && added.triples().any(|triple| triple.1 == term::DCAT_CONTACT_POINT)
+            && added.triples().any(|(_, predicate, _)| predicate == term::DCAT_CONTACT_POINT)
         {
             let email = files::segment(email).replace("%40", "@");
             added.say(&contact, term::RDF_TYPE, iri(term::VCARD_ORGANIZATION));

@@ -215,14 +215,19 @@ impl Structure {
         let mut structure = Self::default();
         for description in descriptions {
             let types = description.entity_objects(term::RDF_TYPE);
-            let is = |class: &str| types.iter().any(|found| found.text() == Some(class));
-            let is_data = is(term::DCAT_CLASS_DATASET) || is(term::DCAT_DATASET_SERIES);
-            if is(term::DCAT_CLASS_CATALOG) && !is_data && !is(term::DCAT_DATA_SERVICE) {
+            let has_class = |class: &str| types.iter().any(|stated| stated.text() == Some(class));
+            let is_data =
+                has_class(term::DCAT_CLASS_DATASET) || has_class(term::DCAT_DATASET_SERIES);
+            if has_class(term::DCAT_CLASS_CATALOG)
+                && !is_data
+                && !has_class(term::DCAT_DATA_SERVICE)
+            {
                 structure.catalogues.insert(description.iri().to_owned(), BTreeSet::new());
             } else {
                 structure.entries.insert(description.iri().to_owned(), !is_data);
             }
         }
+
         for (subject, predicate, object) in document.triples() {
             let (Some(subject), Object::Iri(object)) = (subject.iri(), object) else { continue };
             if predicate == term::DCTERMS_PUBLISHER {

@@ -105,8 +105,8 @@ struct Translation<'a, 'b> {
 impl<'a> Translation<'a, '_> {
     /// Translates the triples of one subject.
     fn subject(&mut self, input: &[Triple<'a>]) {
-        for triple in input {
-            let find: fn(&str) -> Option<String> = match &*triple.1 {
+        for triple @ (subject, predicate, object) in input {
+            let standard_iri: fn(&str) -> Option<String> = match &**predicate {
                 term::DCTERMS_FORMAT => vocabulary::file_type,
                 term::DCAT_MEDIA_TYPE | DCAT_COMPRESS_FORMAT | DCAT_PACKAGE_FORMAT => {
                     vocabulary::media_type
@@ -117,8 +117,8 @@ impl<'a> Translation<'a, '_> {
                 term::DCAT_THEME => theme,
                 _ => |_| None,
             };
-            match triple.2.text().and_then(find) {
-                Some(iri) => self.push(triple.0.clone(), triple.1.clone(), Object::Iri(iri)),
+            match object.text().and_then(standard_iri) {
+                Some(iri) => self.push(subject.clone(), predicate.clone(), Object::Iri(iri)),
                 None => self.value(triple),
             }
         }
@@ -137,8 +137,10 @@ impl<'a> Translation<'a, '_> {
             .filter_map(|(.., object)| object.text())
             .filter_map(vocabulary::media_type)
             .collect();
-        if let (Some((subject, ..)), 1, Some(only)) =
-            (input.first(), values(term::DCTERMS_FORMAT).count(), formats.into_iter().next())
+
+        if values(term::DCTERMS_FORMAT).count() == 1
+            && let Some((subject, ..)) = input.first()
+            && let Some(only) = formats.into_iter().next()
         {
             self.push(subject.clone(), Cow::Borrowed(term::DCAT_MEDIA_TYPE), Object::Iri(only));
         }

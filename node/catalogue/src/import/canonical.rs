@@ -99,6 +99,7 @@ fn with_blank_nodes(graph: &Graph, triples: &[[TermId; 3]]) -> Vec<[TermId; 3]> 
     triples.iter().filter(|triple| touches(triple)).copied().collect()
 }
 
+/// Converts triples to an RDF dataset, in which each blank node is labelled with its term ID.
 fn dataset(graph: &Graph, triples: &[[TermId; 3]]) -> Dataset {
     let blank = |term: TermId| BlankNode::new_unchecked(format!("b{term}"));
     let mut dataset = Dataset::new();

@@ -251,9 +251,11 @@ fn form(document: &Document) -> Option<Form> {
         Format::RdfXml | Format::JsonLd => None,
         _ => {
             let path = document.address.split(['?', '#']).next().unwrap_or_default();
-            let named = document.media_type.as_deref().and_then(Format::from_media_type);
-            let named = named.or_else(|| Format::from_file_name(path));
-            named.filter(|format| !matches!(format, Format::RdfXml | Format::JsonLd)).map(Form::Rdf)
+            let by_media_type = document.media_type.as_deref().and_then(Format::from_media_type);
+            let stated = by_media_type.or_else(|| Format::from_file_name(path));
+            stated
+                .filter(|format| !matches!(format, Format::RdfXml | Format::JsonLd))
+                .map(Form::Rdf)
         }
     }
 }

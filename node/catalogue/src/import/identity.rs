@@ -73,21 +73,23 @@ pub(super) fn name(
         _ => None,
     };
 
-    let own = |entity: TermId| {
+    let unique_key = |entity: TermId| {
         KEYS.iter()
             .zip(&keys)
             .find_map(|(key, values)| Some((key.name, values.unique(entity)?.to_owned())))
             .or_else(|| (only_catalogue == Some(entity)).then(|| ("catalogue", String::new())))
     };
+
     let mut contents = HashMap::new();
-    for entity in unnamed.iter().filter(|entity| own(**entity).is_none()) {
+    for entity in unnamed.iter().filter(|entity| unique_key(**entity).is_none()) {
         contents.insert(*entity, subjects.content(*entity, entities)?);
     }
+
     let mut names = HashMap::new();
     let mut twins: HashMap<(&str, &str), u32> = HashMap::new();
     let mut remarks = Vec::new();
     for entity in &unnamed {
-        let (from, value) = own(*entity).unwrap_or_else(|| {
+        let (from, value) = unique_key(*entity).unwrap_or_else(|| {
             let shared = KEYS
                 .iter()
                 .zip(&keys)
@@ -181,12 +183,12 @@ impl<'a> Subjects<'a> {
     fn values(&self, key: &Key, entities: &[TermId]) -> Values {
         let mut found = Values::default();
         for entity in entities {
-            let of: Vec<TermId> = if key.of_distributions {
+            let subjects: Vec<TermId> = if key.of_distributions {
                 self.objects(*entity, term::DCAT_DISTRIBUTION).collect()
             } else {
                 vec![*entity]
             };
-            let values: BTreeSet<String> = of
+            let values: BTreeSet<String> = subjects
                 .into_iter()
                 .flat_map(|subject| {
                     key.properties.iter().flat_map(move |name| self.objects(subject, name))

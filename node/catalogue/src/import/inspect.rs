@@ -111,12 +111,15 @@ pub(super) fn locate(annotations: &mut Annotations, file: &[u8]) {
 /// Returns the IRI of a resource, or its title if the file gives it no IRI.
 fn name(graph: &Graph, node: TermId) -> String {
     let title = || {
-        let is_title = |triple: &&[TermId; 3]| graph.iri(triple[1]) == Some(term::DCTERMS_TITLE);
-        graph.term(graph.triples_of(node).iter().find(is_title)?[2]).text()
+        let is_title =
+            |[_, predicate, _]: &&[TermId; 3]| graph.iri(*predicate) == Some(term::DCTERMS_TITLE);
+        let [.., title] = graph.triples_of(node).iter().find(is_title)?;
+        graph.term(*title).text()
     };
+
     let iri = graph.term(node).text();
-    let own = iri.filter(|iri| !iri.starts_with("urn:dela:"));
-    let name = own.or_else(title).or(iri).unwrap_or_default();
+    let stated_iri = iri.filter(|iri| !iri.starts_with("urn:dela:"));
+    let name = stated_iri.or_else(title).or(iri).unwrap_or_default();
     rdf::shown(name.strip_prefix(INVENTORY).unwrap_or(name)).into_owned()
 }
 
@@ -164,8 +167,8 @@ fn shared(graph: &Graph, entities: &Entities) -> impl Iterator<Item = Notice> {
     let ids = graph.find(&properties);
     let [title, description, identifier, distribution] =
         properties.map(|iri| ids.get(iri).copied());
-    let distributions = graph.ids().iter().filter(|triple| Some(triple[1]) == distribution);
-    let distributions = distributions.map(|triple| triple[2]).filter(|node| !graph.is_blank(*node));
+    let links = graph.ids().iter().filter(|[_, predicate, _]| Some(*predicate) == distribution);
+    let distributions = links.map(|[.., object]| *object).filter(|node| !graph.is_blank(*node));
     let nodes: BTreeSet<TermId> =
         entities.iter().map(|(node, _)| node).chain(distributions).collect();
 
@@ -177,15 +180,17 @@ fn shared(graph: &Graph, entities: &Entities) -> impl Iterator<Item = Notice> {
     })
 }
 
+/// Returns two different texts that a property has in the same language.
 fn two_in_one_language<'a>(
     graph: &'a Graph,
     triples: &[[TermId; 3]],
     property: Option<TermId>,
 ) -> Option<(&'a str, &'a str)> {
     let mut first: HashMap<Option<&str>, &str> = HashMap::new();
-    triples.iter().filter(|triple| Some(triple[1]) == property).find_map(|[.., object]| {
-        let Object::Literal(literal) = graph.term(*object) else { return None };
-        let language = tag_of(graph.term(*object));
+    let statements = triples.iter().filter(|[_, predicate, _]| Some(*predicate) == property);
+    statements.map(|[.., object]| *object).find_map(|object| {
+        let Object::Literal(literal) = graph.term(object) else { return None };
+        let language = tag_of(graph.term(object));
         let text = Some(literal.text.trim()).filter(|text| !text.is_empty())?;
         let earlier = *first.entry(language).or_insert(text);
         (earlier != text).then_some((earlier, text))
@@ -217,9 +222,10 @@ fn of_terms(graph: &Graph, parts: &SplitGraph) -> Vec<Notice> {
         let mut reported = Vec::new();
         for [_, predicate, object] in &part.triples {
             let about = |kind| Notice::new(kind, name(graph, part.entity));
-            if is_checked
+            let is_first_use = is_checked
                 .get_mut(*predicate as usize)
-                .is_some_and(|checked| !core::mem::replace(checked, true))
+                .is_some_and(|checked| !core::mem::replace(checked, true));
+            if is_first_use
                 && let Some(iri) = graph.iri(*predicate).filter(|iri| !rdf::is_xml_name(iri))
                 && !iri.starts_with(INVENTORY)
             {

@@ -144,7 +144,11 @@ pub(super) fn whole(bytes: &[u8], options: &ImportOptions) -> Result<Page, Impor
     } else {
         let items = page.items();
         let total = page.paging.total;
-        if !total.map_or_else(|| page.paging.has_other_pages(), |total| items < total) {
+        let is_partial = match total {
+            Some(total) => items < total,
+            None => page.paging.has_other_pages(),
+        };
+        if !is_partial {
             return Ok(page);
         }
         let share = total.map_or_default(|total| format!("{items}/{total}"));
@@ -153,6 +157,7 @@ pub(super) fn whole(bytes: &[u8], options: &ImportOptions) -> Result<Page, Impor
             Remark::new(Noticed::OnePage { next: String::new() }, share),
         )
     };
+
     if !options.is_whole {
         return Err(error);
     }

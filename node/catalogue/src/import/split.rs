@@ -172,6 +172,7 @@ impl<'a> Walk<'a> {
             }
             starts.push(at);
         }
+
         let mut walk = Self {
             graph,
             entities,
@@ -188,6 +189,7 @@ impl<'a> Walk<'a> {
         walk
     }
 
+    /// Finds the catalogue records whose primary topic is an entity.
     fn find_records(&mut self) {
         let ids = self.graph.find(&[FOAF_PRIMARY_TOPIC, term::RDF_TYPE, term::DCAT_CATALOG_RECORD]);
         let id = |iri| ids.get(iri).copied();
@@ -208,6 +210,7 @@ impl<'a> Walk<'a> {
         }
     }
 
+    /// Assigns each triple by which a catalogue lists a member to that member.
     fn find_membership(&mut self) {
         let mut members: HashMap<TermId, Vec<TermId>> = HashMap::new();
         for (entity, records) in &self.records {
@@ -215,6 +218,7 @@ impl<'a> Walk<'a> {
                 members.entry(*record).or_default().push(*entity);
             }
         }
+
         let predicates: Vec<TermId> = self.graph.find(&MEMBERSHIP).into_values().collect();
         for (catalogue, kind) in self.entities.iter() {
             if kind != RecordKind::Catalogue {
@@ -250,6 +254,7 @@ impl<'a> Walk<'a> {
         for subject in &to_do {
             self.take(*subject, entity);
         }
+
         while let Some(subject) = to_do.pop() {
             for triple in self.triples_of(subject) {
                 if subject == entity && self.listed.contains(triple) {

@@ -106,14 +106,14 @@ pub(super) fn split<'a>(
     let mut rest = cell.trim_start_matches(is_gap);
     while !rest.is_empty() {
         let mut candidates = ends(rest).take(LABEL_PARTS_MAX);
-        let first = candidates.next().unwrap_or(rest.len());
-        let label = candidates.filter(|end| rest.get(..*end).is_some_and(&is_label)).last();
+        let first_end = candidates.next().unwrap_or(rest.len());
+        let label_end = candidates.filter(|end| rest.get(..*end).is_some_and(&is_label)).last();
         let is_whole = |value: &&&str| {
             let after = rest.strip_prefix(**value);
             after.is_some_and(|after| after.is_empty() || after.starts_with(['\n', ';']))
         };
-        let known = published.iter().filter(is_whole).map(|value| value.len()).max();
-        let end = label.max(known).unwrap_or(first).max(first);
+        let published_end = published.iter().filter(is_whole).map(|value| value.len()).max();
+        let end = label_end.max(published_end).unwrap_or(first_end).max(first_end);
         let (value, after) = rest.split_at_checked(end)?;
         values.push(value.trim());
         if values.len() > VALUES_MAX {

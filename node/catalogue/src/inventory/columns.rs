@@ -249,8 +249,11 @@ pub(super) fn recognise(header: &str) -> Option<Heading> {
     let is_filler = |word: &&str| ["pa", "in", "dct", "dcterms", "dcat"].contains(word);
     let rest = words.iter().map(String::as_str);
     let rest: String = rest.filter(|word| !is_language(word) && !is_filler(word)).collect();
-    let unprefixed =
-        || find(name.split_once(':').filter(|(prefix, _)| prefix.starts_with("dc"))?.1);
+    let unprefixed = || {
+        let (_, local_name) =
+            name.split_once(':').filter(|(prefix, _)| prefix.starts_with("dc"))?;
+        find(local_name)
+    };
     let first_line = || find(name.lines().next()?);
     let heading = find(&rest).or_else(unprefixed).or_else(first_line)?;
 

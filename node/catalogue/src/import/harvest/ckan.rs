@@ -47,7 +47,7 @@ pub(super) fn harvest(
     address: &str,
     redirected: &str,
 ) -> Result<Option<Page>, HarvestError> {
-    let Some((mut scope, original)) = Scope::of(redirected).zip(Scope::of(address)) else {
+    let (Some(mut scope), Some(original)) = (Scope::of(redirected), Scope::of(address)) else {
         return Ok(None);
     };
     if address != redirected {
@@ -317,6 +317,7 @@ fn check_filter(
         let hint = "check its spelling on the site's search page";
         return Err(refusal(site, &filter.shown(), "matches no dataset", hint));
     }
+
     let Some(wanted) = &filter.organization else { return Ok(()) };
     let is_other = |package: &Value| {
         let Some(organization) = package.get("organization") else { return false };

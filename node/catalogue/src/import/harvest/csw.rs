@@ -122,12 +122,12 @@ pub(super) fn refuse_incomplete(
     annotations: &Annotations,
 ) -> Result<(), HarvestError> {
     let notice = annotations.notices().iter().find(|notice| *notice.kind == warnings::INCOMPLETE);
-    notice.map_or(Ok(()), |notice| {
-        Err(HarvestError::Answer {
-            address: address.to_owned(),
-            what: format!("did not deliver all its records: {}", notice.detail),
-            hint: "ask the catalogue's operator to repair the records or to rebuild the index",
-        })
+    let Some(notice) = notice else { return Ok(()) };
+
+    Err(HarvestError::Answer {
+        address: address.to_owned(),
+        what: format!("did not deliver all its records: {}", notice.detail),
+        hint: "ask the catalogue's operator to repair the records or to rebuild the index",
     })
 }
 

@@ -54,7 +54,10 @@ pub(super) fn follow(
 ) -> Result<(Page, Option<Document>), HarvestError> {
     let mut first = Some(first);
     for _ in 0..ATTEMPTS_MAX {
-        let response = first.take().map_or_else(|| session.response(address, ACCEPT), Ok)?;
+        let response = match first.take() {
+            Some(response) => response,
+            None => session.response(address, ACCEPT)?,
+        };
         let page = response.with_links(super::document_page(&response.document, options)?);
         let starts_late = page.paging.has_earlier_page();
         if starts_late && page.paging.total.is_none() {
@@ -208,9 +211,9 @@ impl Progress {
     fn add(&mut self, page: &Page) {
         let graph = &page.graph;
         let items = page.items();
-        let subjects = graph.ids().chunk_by(|[one, ..], [other, ..]| one == other);
-        let subjects = subjects.filter_map(|triples| graph.iri(triples.first()?[0]));
-        let subjects: HashSet<String> = subjects.map(str::to_owned).collect();
+        let by_subject = graph.ids().chunk_by(|[left, ..], [right, ..]| left == right);
+        let subject_iris = by_subject.filter_map(|triples| graph.iri(triples.first()?[0]));
+        let subjects: HashSet<String> = subject_iris.map(str::to_owned).collect();
         let is_empty = items == 0 && subjects.is_subset(&self.subjects);
         self.empty_pages = if is_empty { self.empty_pages + 1 } else { 0 };
         self.items = self.items.saturating_add(items);
@@ -244,8 +247,9 @@ fn link(page: &Page, address: &str, requested: &str) -> Result<Option<String>, H
     let mut next = rebased(next, address, requested)?;
     if Url::new(&next).position().is_some() {
         for (name, value) in Url::new(requested).parameters() {
-            let is_kept =
-                Url::new(&next).parameters().any(|kept| kept.0 == name && kept.1 == value);
+            let is_kept = Url::new(&next)
+                .parameters()
+                .any(|(next_name, next_value)| next_name == name && next_value == value);
             if FILTERS.contains(&&*name) && !is_kept {
                 next = Url::new(&next).with(&name, &value);
             }

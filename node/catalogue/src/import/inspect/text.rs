@@ -77,7 +77,10 @@ pub(super) fn damage(text: &str, signs: Signs) -> Option<(&'static NoticeKind, &
 
     if text.is_ascii() {
         let may_be_lost = signs.question_marks && text.contains('?');
-        return Some((&LOST_CHARACTERS, may_be_lost.then(|| word(has_question_mark))??));
+        if !may_be_lost {
+            return None;
+        }
+        return Some((&LOST_CHARACTERS, word(has_question_mark)?));
     }
 
     // The UTF-8 of Latin letters and punctuation begins with one of these when it is misread.
@@ -88,8 +91,11 @@ pub(super) fn damage(text: &str, signs: Signs) -> Option<(&'static NoticeKind, &
     }
 
     let is_lost = (signs.replacements && text.contains('\u{FFFD}')) || text.contains("ï¿½");
+    if !is_lost {
+        return None;
+    }
     let has_mark = |word: &str| word.contains('\u{FFFD}') || word.contains("ï¿½");
-    Some((&LOST_CHARACTERS, is_lost.then(|| word(has_mark))??))
+    Some((&LOST_CHARACTERS, word(has_mark)?))
 }
 
 /// Returns whether a word is UTF-8 that was read as Windows-1252, or as a DOS or Mac encoding.

@@ -259,6 +259,7 @@ impl Reader {
                 self.map.add_text(dataset, term::DCAT_KEYWORD, name)?;
             }
         }
+
         let path = path.member("theme");
         if let Some(theme) = fields.get("theme") {
             for theme in listed(theme).as_ref().unwrap_or(theme).items() {
@@ -267,6 +268,7 @@ impl Reader {
                 }
             }
         }
+
         for group in fields.items("groups") {
             let Some(name) = group.text_of("name") else { continue };
             let title = group.text_of("title").or_else(|| group.text_of("display_name"));
@@ -367,10 +369,10 @@ impl Reader {
         for (name, value) in fields.own.iter().chain(&fields.extras) {
             let tables = [table, &CONTACT, &AGENT];
             let used = tables.iter().any(|table| {
-                let is = |(known, property, _): &Field| {
-                    known == name && fields.counts(table, known, property)
+                let maps_field = |(mapped, property, _): &Field| {
+                    mapped == name && fields.counts(table, mapped, property)
                 };
-                table.iter().any(is)
+                table.iter().any(maps_field)
             });
             if used || DERIVED.contains(name) || IN_NODES.contains(name) || empty(value) {
                 continue;

@@ -301,9 +301,9 @@ impl Reader {
             let Some(text) = self.map.text(item, ValueType::Either, path) else { continue };
             match text.split_once('/') {
                 Some((start, end)) if !start.starts_with('R') && !end.contains('/') => {
-                    let some =
+                    let bound =
                         |text: &str| Some(text.trim().to_owned()).filter(|text| !text.is_empty());
-                    self.map.period(node, some(start).as_deref(), some(end).as_deref())?;
+                    self.map.period(node, bound(start).as_deref(), bound(end).as_deref())?;
                 }
                 _ => {
                     self.map.add_text(node, term::DCTERMS_TEMPORAL, &text)?;

@@ -126,6 +126,7 @@ impl Feed {
         Ok(self.links.clone())
     }
 
+    /// Stores an activity as the current version of its entity, unless a later one is known.
     fn take(
         &mut self,
         page: &NamedGraphs,

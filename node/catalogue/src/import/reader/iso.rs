@@ -169,16 +169,22 @@ impl Collection {
         {
             self.references.push((node, term::DCAT_IN_SERIES, normalised(parent)));
         }
+
         for served in record.about.all("operatesOn") {
             let linked = served.attribute("href").map(Url::new).and_then(|url| {
                 let id = url.parameters().find(|(name, _)| name.eq_ignore_ascii_case("id"));
-                let last = || Some((*url.origin_and_segments()?.1.last()?).to_owned());
-                id.map(|(_, id)| id.into_owned()).or_else(last)
+                let last_segment = || {
+                    let (_, segments) = url.origin_and_segments()?;
+                    Some((*segments.last()?).to_owned())
+                };
+                id.map(|(_, id)| id.into_owned()).or_else(last_segment)
             });
             // `uuidref` may hold the identifier of the data instead of that of its record.
             let keys = linked.as_deref().into_iter().chain(served.attribute("uuidref"));
             let best = keys.map(normalised).min_by_key(|key| !key.starts_with("urn:uuid:"));
-            self.references.extend(best.map(|key| (node, term::DCAT_SERVES_DATASET, key)));
+            if let Some(key) = best {
+                self.references.push((node, term::DCAT_SERVES_DATASET, key));
+            }
         }
     }
 

@@ -35,10 +35,13 @@ impl Paging {
             }
         }
         for link in links.map_or_default(Value::items) {
-            if let Some((relation, target)) = link.text_of("rel").zip(link.text_of("href")) {
+            if let Some(relation) = link.text_of("rel")
+                && let Some(target) = link.text_of("href")
+            {
                 paging.add_link(relation, target);
             }
         }
+
         // Some APIs count only the page itself, so a count that fits does not overrule a link.
         paging.total = paging.total.filter(|total| *total > items);
         paging

@@ -24,17 +24,24 @@ pub(super) enum Hidden {
 
 /// Returns why a package, resource, tag, group or extra is not public, if it is not.
 pub(super) fn hidden(entry: &Value) -> Option<Hidden> {
-    let own = entry.members().iter().filter_map(|(name, value)| by_field(name, value));
+    let by_fields = entry.members().iter().filter_map(|(name, value)| by_field(name, value));
+
     let extras = entry.get("extras");
-    let listed = extras.map_or_default(Value::items).iter();
-    let listed = listed.filter(|extra| extra.text_of("state") != Some("deleted"));
-    let listed = listed.filter_map(|extra| {
-        extra.text_of("key").or_else(|| extra.text_of("name")).zip(extra.get("value"))
-    });
+    let listed_extras = extras
+        .map_or_default(Value::items)
+        .iter()
+        .filter(|extra| extra.text_of("state") != Some("deleted"))
+        .filter_map(|extra| {
+            let name = extra.text_of("key").or_else(|| extra.text_of("name"))?;
+            Some((name, extra.get("value")?))
+        });
     // Older dumps have the extras as an object.
-    let keyed = extras.map_or_default(Value::members).iter();
-    let extras = listed.chain(keyed.map(|(name, value)| (name.as_str(), value)));
-    own.chain(extras.filter_map(|(name, value)| by_extra(name, value))).next()
+    let members = extras.map_or_default(Value::members).iter();
+    let keyed_extras = members.map(|(name, value)| (name.as_str(), value));
+    let by_extras =
+        listed_extras.chain(keyed_extras).filter_map(|(name, value)| by_extra(name, value));
+
+    by_fields.chain(by_extras).next()
 }
 
 fn by_field(name: &str, value: &Value) -> Option<Hidden> {

@@ -39,7 +39,7 @@ fn linked_code(statement: &Element, lists: &[&str]) -> Option<String> {
 
 /// Returns the access rights of a record, if it states any.
 pub(super) fn rights(record: &Record<'_>, has_licence: bool) -> Option<Access> {
-    let mut constraints = record.root.all("identificationInfo/*/resourceConstraints/*");
+    let constraints = record.root.all("identificationInfo/*/resourceConstraints/*");
     let has_no_limitations = constraints
         .iter()
         .flat_map(|constraint| constraint.all("useLimitation|otherConstraints"))
@@ -48,9 +48,13 @@ pub(super) fn rights(record: &Record<'_>, has_licence: bool) -> Option<Access> {
         });
     let context = Context { record, has_no_limitations, has_licence };
     let of_resource = constraints.iter().filter_map(|element| context.constraint(element)).max();
+
     // An open record may describe closed data, so its own constraints can only restrict.
-    constraints = record.root.all("metadataConstraints/*");
-    let of_record = constraints.iter().flat_map(|it| codes(it)).filter(|it| *it != Access::Public);
+    let record_constraints = record.root.all("metadataConstraints/*");
+    let of_record = record_constraints
+        .iter()
+        .flat_map(|constraint| codes(constraint))
+        .filter(|access| *access != Access::Public);
     of_resource.max(of_record.max())
 }
 
@@ -94,6 +98,7 @@ fn of_mark(mark: Mark, text: &str) -> Option<Access> {
 }
 
 impl Context<'_> {
+    /// Returns the strictest access that the codes and statements of a constraint express.
     fn constraint(&self, constraint: &Element) -> Option<Access> {
         let is_other = |code: &&str| code.eq_ignore_ascii_case("otherRestrictions");
         let has_other = constraint.values_at("accessConstraints").iter().any(is_other);
@@ -102,10 +107,12 @@ impl Context<'_> {
             has_other || constraint.value_at("accessConstraints|useConstraints").is_none();
         let statements =
             constraint.all("useLimitation|otherConstraints|userNote|handlingDescription");
+
         let is_stated = |element: &&Element| element.value().or_else(|| element.anchor()).is_some();
         let is_unexplained =
             has_other && !self.has_no_limitations && !statements.iter().any(is_stated);
         let unexplained = is_unexplained.then(|| Access::Unclear("otherRestrictions".to_owned()));
+
         let stated = statements.into_iter().filter_map(|element| {
             self.statement(element, is_about_access && element.name == "otherConstraints")
         });

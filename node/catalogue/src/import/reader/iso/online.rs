@@ -89,7 +89,8 @@ fn link(record: &Record<'_>, resource: &Element, url: String, stated: Option<&st
     let service = if exported.is_some() { None } else { service };
     let file_format = exported.or_else(|| {
         let (_, segments) = parts.origin_and_segments()?;
-        media_type(segments.last()?.rsplit_once('.')?.1)
+        let (_, extension) = segments.last()?.rsplit_once('.')?;
+        media_type(extension)
     });
     let is_data =
         file_format.as_deref().is_some_and(|format| ![HTML, "application/pdf"].contains(&format));
@@ -124,11 +125,14 @@ fn export_format(url: &Url<'_>) -> Option<String> {
         let found = url.parameters().find(|(name, _)| name.eq_ignore_ascii_case(wanted));
         found.map(|(_, value)| value.to_lowercase())
     };
-    parameter("request").filter(|request| request == "getfeature")?;
+    if parameter("request")? != "getfeature" {
+        return None;
+    }
+
     let format = parameter("outputFormat")?;
-    media_type(
-        ["csv", "geojson", "json", "zip", "gpkg"].into_iter().find(|name| format.contains(name))?,
-    )
+    let extension =
+        ["csv", "geojson", "json", "zip", "gpkg"].into_iter().find(|name| format.contains(name))?;
+    media_type(extension)
 }
 
 /// Returns the media type for the name or the extension of a file format.

@@ -40,7 +40,9 @@ impl Owners {
             .map(|name| (fold(name), *name))
             .collect();
         for (folded, name) in distinct {
-            self.seen.entry(folded).or_insert_with(|| (shorten(name.to_owned()), 0)).1 += 1;
+            let (_, records) =
+                self.seen.entry(folded).or_insert_with(|| (shorten(name.to_owned()), 0));
+            *records += 1;
         }
         let names = owners.iter().flatten().map(|name| fold(name));
         let matching: Vec<String> = names.filter(|name| self.wanted.contains_key(name)).collect();
@@ -81,7 +83,8 @@ impl Owners {
         let words = || self.wanted.keys().flat_map(|name| name.split(' '));
         let mut owners: Vec<_> = self.seen.iter().collect();
         owners.sort_by_cached_key(|(folded, (_, records))| {
-            core::cmp::Reverse((words().filter(|word| folded.contains(word)).count(), *records))
+            let shared_words = words().filter(|word| folded.contains(word)).count();
+            core::cmp::Reverse((shared_words, *records))
         });
         let listed = owners.iter().take(LISTED_MAX);
         let mut names: Vec<_> =

@@ -75,8 +75,9 @@ impl<'a> Record<'a> {
     pub(super) fn new(root: &'a Element) -> Option<Self> {
         let about = root.all("identificationInfo/*").into_iter().next()?;
         let code = root.value_at("language").or_else(|| root.value_at("defaultLocale/*/language"));
-        let locale = |it: &'a Element| {
-            Some((it.attribute("id")?, tag(it.value_at("languageCode|language")?)?))
+        let locale = |element: &'a Element| {
+            let id = element.attribute("id")?;
+            Some((id, tag(element.value_at("languageCode|language")?)?))
         };
         let locales = root.all("locale|defaultLocale|otherLocale/*");
         let locales = locales.into_iter().filter_map(locale).collect();
@@ -103,14 +104,17 @@ impl<'a> Record<'a> {
     /// Returns the text of a property, once in each language.
     pub(super) fn texts(&self, property: &Element) -> Vec<Text> {
         let main = property.children.iter().map(|child| (child.text(), self.language.clone()));
-        let translations = property.all("PT_FreeText/textGroup/*").into_iter().map(|it| {
-            let locale = it.attribute("locale").unwrap_or_default().trim_start_matches('#');
+        let translations = property.all("PT_FreeText/textGroup/*").into_iter().map(|translation| {
+            let locale =
+                translation.attribute("locale").unwrap_or_default().trim_start_matches('#');
             let stated = self.locales.get(locale).cloned();
-            (it.text(), stated.or_else(|| tag(locale.trim_start_matches("locale-"))))
+            (translation.text(), stated.or_else(|| tag(locale.trim_start_matches("locale-"))))
         });
+
         let mut languages = BTreeSet::new();
-        let all = main.chain(translations).map(|(text, language)| (clean(text), language));
-        all.filter(|(text, language)| !text.is_empty() && languages.insert(language.clone()))
+        let cleaned = main.chain(translations).map(|(text, language)| (clean(text), language));
+        cleaned
+            .filter(|(text, language)| !text.is_empty() && languages.insert(language.clone()))
             .collect()
     }
 
@@ -136,14 +140,18 @@ impl<'a> Record<'a> {
                     let names = party.all("organisationName|name");
                     let name = self.texts_at(party, "organisationName|name");
                     let emails = party.values_at("contactInfo/*/address/*/electronicMailAddress");
-                    parties.extend((!name.is_empty()).then(|| Party {
+                    if name.is_empty() {
+                        continue;
+                    }
+
+                    parties.push(Party {
                         role,
                         name,
                         anchor: names.into_iter().find_map(Element::anchor),
                         email: emails.into_iter().find_map(email),
                         telephone: party.value_at("contactInfo/*/phone/*/voice"),
                         is_for_metadata,
-                    }));
+                    });
                 }
             }
         }
