@@ -204,16 +204,16 @@ impl Config {
     /// Returns the host and port of the proxy for peers.
     pub fn proxy(&self) -> Result<Option<String>, ConfigError> {
         let Some(url) = &self.proxy else { return Ok(None) };
-        let place = url.strip_prefix("http://").map(|rest| rest.trim_end_matches('/'));
-        let is_place = |place: &&str| {
-            let (host, port) = place.rsplit_once(':').unwrap_or_default();
-            let is_plain = |c: char| c.is_ascii_graphic() && !"/?#@".contains(c);
+        let is_plain = |c: char| c.is_ascii_graphic() && !"/?#@".contains(c);
+        let is_host_and_port = |address: &str| {
+            let (host, port) = address.rsplit_once(':').unwrap_or_default();
             !host.is_empty() && host.chars().all(is_plain) && port.parse::<u16>().is_ok()
         };
-        let place = place
-            .filter(is_place)
-            .ok_or_else(|| ConfigError::BadProxy(dela_outbound::without_password(url)))?;
-        Ok(Some(place.to_owned()))
+
+        match url.strip_prefix("http://").map(|rest| rest.trim_end_matches('/')) {
+            Some(address) if is_host_and_port(address) => Ok(Some(address.to_owned())),
+            _ => Err(ConfigError::BadProxy(dela_outbound::without_password(url))),
+        }
     }
 
     /// Returns the trusted reverse proxies.

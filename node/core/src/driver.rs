@@ -638,7 +638,8 @@ impl Driver {
         self.is_status_stale = true;
         match event {
             Event::Changed { agency, records, from } => {
-                if let Some((peer, age)) = from.zip(self.replica.head_age(&agency, self.clock.time))
+                if let Some(peer) = from
+                    && let Some(age) = self.replica.head_age(&agency, self.clock.time)
                 {
                     self.network.note_delivery(peer, age);
                 }

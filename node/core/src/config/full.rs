@@ -176,14 +176,15 @@ impl FullConfig {
     /// Returns the files with the node's own secrets.
     fn secret_files(&self) -> impl Iterator<Item = PathBuf> {
         let Self { base, outbound, oidc, mail, .. } = self;
-        let files = [
+        let optional_files = [
             &base.webhook.secret_file,
             &oidc.client_secret_file,
             &outbound.proxy_credentials_file,
             &mail.password_file,
         ];
-        let files =
-            files.into_iter().flatten().chain(outbound.credentials.iter().map(|it| &it.file));
+        let credential_files = outbound.credentials.iter().map(|credential| &credential.file);
+
+        let files = optional_files.into_iter().flatten().chain(credential_files);
         files.map(|file| base.data.join(file)).chain(base.passphrase_file.clone())
     }
 
@@ -192,10 +193,12 @@ impl FullConfig {
     #[doc(hidden)]
     pub fn outside_files(&self) -> Vec<PathBuf> {
         let Self { base, outbound, jobs, .. } = self;
-        let named = [&base.site.logo, &base.site.texts, &outbound.ca_file].into_iter().flatten();
-        let named = named.chain(jobs.secret_files()).map(|file| base.data.join(file));
+        let optional_files = [&base.site.logo, &base.site.texts, &outbound.ca_file];
+        let configured = optional_files.into_iter().flatten().chain(jobs.secret_files());
+        let mut files: Vec<PathBuf> = configured.map(|file| base.data.join(file)).collect();
+        files.extend(self.secret_files());
+
         let resolved = |path: &Path| path.canonicalize().unwrap_or_else(|_| path.to_owned());
-        let mut files: Vec<PathBuf> = named.chain(self.secret_files()).collect();
         files.retain(|file| !resolved(file).starts_with(resolved(&base.data)));
         files.sort();
         files.dedup();

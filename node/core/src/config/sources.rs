@@ -129,10 +129,12 @@ pub fn unknown_variables() -> Option<String> {
     let unknown = variables.iter().filter(|(key, _)| !is_setting(key.as_str()));
     let mut names: Vec<String> =
         unknown.map(|(key, _)| format!("DELA_{}", key.as_str().to_ascii_uppercase())).collect();
+    if names.is_empty() {
+        return None;
+    }
+
     names.sort();
-    (!names.is_empty()).then(|| {
-        format!("ignoring environment variables that match no setting: {}", names.join(", "))
-    })
+    Some(format!("ignoring environment variables that match no setting: {}", names.join(", ")))
 }
 
 /// The `DELA_*` variables that belong to the client or the tests.

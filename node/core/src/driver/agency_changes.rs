@@ -44,16 +44,20 @@ impl Driver {
         let with_same_rules = last.filter(|last| {
             Arc::ptr_eq(&last.council, &self.council) && Arc::ptr_eq(&last.policy, &self.policy)
         });
-        let changes =
-            with_same_rules.map(|last| self.reader.changes_after(last.change, CHANGES_MAX));
-        let agencies: BTreeSet<AgencyId> = match changes.transpose()? {
+        let changes = match with_same_rules {
+            Some(last) => Some(self.reader.changes_after(last.change, CHANGES_MAX)?),
+            None => None,
+        };
+        let agencies: BTreeSet<AgencyId> = match changes {
             Some(changes) if changes.len() < CHANGES_MAX => {
                 changes.iter().map(|change| change.agency).collect()
             }
             _ => self.reader.catalogues().iter().map(|catalogue| catalogue.id()).collect(),
         };
 
-        agencies.into_iter().try_for_each(|agency| self.check_agency(agency, is_first_check))?;
+        for agency in agencies {
+            self.check_agency(agency, is_first_check)?;
+        }
         self.check_dropped_listers()
     }
 

@@ -243,7 +243,8 @@ impl Driver {
         let removals = self.reader.removals();
         let own = self.replica.own_agency();
         for id in removals.agencies().iter().filter(|id| Some(**id) != own) {
-            if let Some((set, catalogue)) = removals.of(id).zip(self.reader.catalogue(id))
+            if let Some(set) = removals.of(id)
+                && let Some(catalogue) = self.reader.catalogue(id)
                 && catalogue.agency.preferred(set.agency()).is_gt()
             {
                 removals.change(&catalogue.agency, |set| set.rekey(&catalogue.agency, false));
@@ -298,7 +299,8 @@ impl Driver {
         let bytes: u64 = self.replica.catalogues().map(|catalogue| catalogue.bytes).sum();
         let pause = Duration::from_secs(bytes / BYTES_PER_PAUSE_SECOND);
         let due_at = *self.eraser.due.get_or_insert(now + GRACE);
-        let is_due = due_at <= now && self.eraser.last.is_none_or(|last| last + pause <= now);
+        let has_paused = self.eraser.last.is_none_or(|last| last + pause <= now);
+        let is_due = due_at <= now && has_paused;
         Ok(is_due.then_some(urgency))
     }
 
@@ -363,8 +365,8 @@ impl Driver {
             data_folder::empty_damaged_files(removals.data_folder())?;
         }
 
-        let left = LeftFederation::all(removals.data_folder());
-        left.iter().try_for_each(|left| self.erase_in(left, &sets))
+        let left_federations = LeftFederation::all(removals.data_folder());
+        left_federations.iter().try_for_each(|federation| self.erase_in(federation, &sets))
     }
 
     /// Erases removed editions from the store of a federation that the node has left. The agency's

@@ -61,6 +61,7 @@ impl Driver {
             return;
         }
         self.failures.reported_at = Some(Instant::now());
+
         let saved =
             if self.failures.has_unsaved_applications { self.save_applications() } else { Ok(()) };
         self.failures.has_unsaved_applications = saved.is_err();

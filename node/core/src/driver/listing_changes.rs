@@ -40,10 +40,10 @@ impl Driver {
         for (mark, publisher) in after.entries() {
             let is_changed = match before.publisher(&mark.entry) {
                 Some(former) => former.name != publisher.name || former.origin != publisher.origin,
-                None => self
-                    .reader
-                    .newest_position(&agency, &mark.entry)
-                    .is_some_and(|at| Some(at) < after.marked_at(&mark.entry)),
+                None => {
+                    let newest = self.reader.newest_position(&agency, &mark.entry);
+                    newest.is_some_and(|signed_at| Some(signed_at) < after.marked_at(&mark.entry))
+                }
             };
             if is_changed {
                 changed.push((agency, mark.entry));
@@ -69,10 +69,11 @@ impl Driver {
             return Ok(());
         }
 
-        let entries = present
-            .iter()
-            .flat_map(|(agency, marks)| marks.entries().map(|(mark, _)| (**agency, mark.entry)));
-        let entries: Vec<_> = entries.collect();
+        let mut entries = Vec::new();
+        for (agency, marks) in present {
+            entries.extend(marks.entries().map(|(mark, _)| (*agency, mark.entry)));
+        }
+
         self.listed.announced.retain(|agency, _| self.reader.catalogue(agency).is_some());
         self.announce(&entries)
     }

@@ -433,7 +433,10 @@ impl Council {
                     (None, None) => return Err(CouncilError::NotMember("nobody".to_owned())),
                 };
                 let before = federation.member(&card.id());
-                if before.is_some_and(|it| it.standing == Standing::Member && it.card == card) {
+                let is_admitted = before.is_some_and(|member| {
+                    member.standing == Standing::Member && member.card == card
+                });
+                if is_admitted {
                     return Err(CouncilError::SoAlready(card.statement().name.clone(), "a member"));
                 }
                 (Decision::Admit { card, generation: 0 }, reason)
@@ -521,11 +524,12 @@ impl Council {
             let member = federation.member(&card.id()).filter(|member| member.card == *card);
             member.is_some_and(|member| member.standing == Standing::Resigned)
         };
-        let is_good =
+        let is_admissible =
             |card: &Card| card.statement().federation == federation.id() && !has_resigned(card);
-        self.card_of(federation, text, is_good).map_err(|error| {
-            let old = self.card_of(federation, text, |_| true);
-            old.map_or(error, |card| CouncilError::NewCardNeeded(card.statement().name.clone()))
+        self.card_of(federation, text, is_admissible).map_err(|error| {
+            let outdated = self.card_of(federation, text, |_| true);
+            outdated
+                .map_or(error, |card| CouncilError::NewCardNeeded(card.statement().name.clone()))
         })
     }
 
@@ -540,6 +544,7 @@ impl Council {
         let mut cards: Vec<&Card> = applications.iter().map(|(card, _)| card).collect();
         cards.extend(federation.members().map(|(_, member)| &member.card));
         cards.retain(|card| is_eligible(card));
+
         let id = find_by_prefix(
             "applicant or member",
             text,
@@ -589,13 +594,14 @@ fn recovery_keys(new: NewKey) -> Result<Option<RecoveryKeys>, CouncilError> {
         return Ok(Some(RecoveryKeys::none()));
     }
 
-    let read = |text: &String| {
-        let bytes = HEXLOWER_PERMISSIVE.decode(text.trim().as_bytes()).ok();
-        let bytes = bytes.and_then(|bytes| <[u8; PublicKey::BYTES]>::try_from(bytes).ok());
+    let parse_key = |text: &String| {
+        let decoded = HEXLOWER_PERMISSIVE.decode(text.trim().as_bytes()).ok();
+        let bytes = decoded.and_then(|bytes| <[u8; PublicKey::BYTES]>::try_from(bytes).ok());
         let key = bytes.and_then(|bytes| PublicKey::from_bytes(&bytes).ok());
         key.ok_or_else(|| CouncilError::NotAKey(text.chars().take(80).collect()))
     };
-    let keys: Vec<PublicKey> = keys.iter().map(read).collect::<Result<_, _>>()?;
+    let keys: Vec<PublicKey> = keys.iter().map(parse_key).collect::<Result<_, _>>()?;
+
     let more_than_half = u8::try_from(keys.len() / 2 + 1).unwrap_or(u8::MAX);
     let threshold = new.recovery_threshold.unwrap_or(more_than_half);
     let recovery = RecoveryKeys::new(threshold, keys).map_err(IdentityError::from)?;

@@ -41,10 +41,12 @@ impl Council {
         dry_run: bool,
         now: Timestamp,
     ) -> Result<Admissions, CouncilError> {
-        if !dry_run && self.index.live_federation().open_motions().any(|it| it.admitted().is_some())
+        if !dry_run
+            && self.index.live_federation().open_motions().any(|motion| motion.admitted().is_some())
         {
             self.ensure_has_acts().await?;
         }
+
         let _turn = self.acting.lock().await;
         let council = self.clone();
         let (result, acts) = spawn_blocking(move || {
@@ -52,6 +54,7 @@ impl Council {
             let mut result = Admissions::default();
             let cards = council.select(&federation, &new, &mut result)?;
             let (ids, acts) = council.sign_admissions(&federation, cards, &new.reason, now)?;
+
             let after = preview(&federation, &acts)?;
             let states: Vec<_> = ids.iter().filter_map(|id| after.motion(id)).collect();
             result.motions = report::motions(&after, &states);
@@ -59,6 +62,7 @@ impl Council {
             Ok::<_, CouncilError>((result, acts))
         })
         .await??;
+
         if !dry_run {
             self.take(&acts).await?;
         }
@@ -92,12 +96,19 @@ impl Council {
         let opposed = federation.motions().into_iter().filter_map(|state| {
             let has_signed = |is_for| federation.signed_at(state.motion, &key, is_for).is_some();
             if let Some(card) = state.motion.admitted() {
-                let left = state.council.statement().seats.len() - state.seats_against.len();
-                return (has_signed(false) || left < state.needed).then(|| card.id());
+                let possible_votes =
+                    state.council.statement().seats.len() - state.seats_against.len();
+                let is_voted_down = possible_votes < state.needed;
+                return (has_signed(false) || is_voted_down).then(|| card.id());
             }
-            let counts =
+
+            let is_binding =
                 state.seats_for.len() >= state.needed || (has_signed(true) && !has_signed(false));
-            if counts { federation.refused_by(&state.motion.statement().decision) } else { None }
+            if is_binding {
+                federation.refused_by(&state.motion.statement().decision)
+            } else {
+                None
+            }
         });
         opposed.collect()
     }
@@ -108,17 +119,19 @@ impl Council {
         let applicants = self.applicants(federation);
         let opposed = self.opposed(federation);
         let waiting = applicants.values().filter(|card| !opposed.contains(&card.id()));
+
         let mut holders: BTreeMap<String, Vec<AgencyId>> = BTreeMap::new();
         for card in federation.members().map(|(_, member)| &member.card).chain(waiting) {
             for mark in marks(card) {
                 holders.entry(mark).or_default().push(card.id());
             }
         }
-        let other = |card: &Card| {
-            let mut same = marks(card).filter_map(|mark| holders.get(&mark)).flatten();
-            same.find(|id| **id != card.id()).copied()
+
+        let duplicate_of = |card: &Card| {
+            let mut with_same_mark = marks(card).filter_map(|mark| holders.get(&mark)).flatten();
+            with_same_mark.find(|id| **id != card.id()).copied()
         };
-        applicants.values().filter_map(|card| Some((card.id(), other(card)?))).collect()
+        applicants.values().filter_map(|card| Some((card.id(), duplicate_of(card)?))).collect()
     }
 
     /// Returns the applicants that a seat could mistake for another agency.
@@ -139,13 +152,14 @@ impl Council {
         }
 
         let mut applicants = self.applicants(federation);
-        let known: Vec<AgencyId> =
+        let candidates: Vec<AgencyId> =
             applicants.keys().chain(federation.members().map(|(id, _)| id)).copied().collect();
         let mut named = Vec::new();
         for text in &new.agencies {
-            let whole = text.parse().ok().filter(|id| known.contains(id));
-            let agency =
-                whole.map_or_else(|| find_by_prefix("applicant", text, known.clone()), Ok)?;
+            let agency = match text.parse::<AgencyId>() {
+                Ok(id) if candidates.contains(&id) => id,
+                _ => find_by_prefix("applicant", text, candidates.clone())?,
+            };
             match federation.member(&agency) {
                 None => named.push(agency),
                 Some(member) if member.standing == Standing::Member => result.members.push(agency),

@@ -46,8 +46,9 @@ impl Council {
     fn redirects_end(&self) -> Result<Option<Sentence>, IndexError> {
         let statements = self.index.handovers(&self.index.own())?;
         // The URLs of a specification redirect without its former author's records.
-        let is_dataset_consent =
-            |it: &&Handover| it.copy.is_none() && !SpecificationBody::is_iri(&it.iri);
+        let is_dataset_consent = |handover: &&Handover| {
+            handover.copy.is_none() && !SpecificationBody::is_iri(&handover.iri)
+        };
         let count = statements.iter().filter(is_dataset_consent).count();
         Ok((count > 0).then(|| Sentence {
             swedish: format!(
@@ -86,9 +87,10 @@ impl Council {
     fn standing_after(&self, agency: AgencyId, motion: &MotionView) -> Option<Sentence> {
         let federation = self.index.live_federation();
         // A preview is not among the motions.
-        let is_new_card = federation
-            .motion(&motion.id)
-            .map_or(motion.reason == own_card::REASON, |it| federation.is_new_card(it.motion));
+        let is_new_card =
+            federation.motion(&motion.id).map_or(motion.reason == own_card::REASON, |state| {
+                federation.is_new_card(state.motion)
+            });
         let name = &motion.name;
         if !is_new_card {
             let quota = federation.charter()?.statement().records_max;
@@ -106,17 +108,16 @@ impl Council {
             });
         }
 
-        (is_new_card && federation.member(&agency)?.standing != Standing::Member).then(|| {
-            Sentence {
-                swedish: format!(
-                    "Beslutet ändrar bara uppgifterna om {name}, som förblir avstängd eller \
+        let stays_excluded = federation.member(&agency)?.standing != Standing::Member;
+        stays_excluded.then(|| Sentence {
+            swedish: format!(
+                "Beslutet ändrar bara uppgifterna om {name}, som förblir avstängd eller \
                      utesluten. Att anta organisationen igen är ett eget beslut."
-                ),
-                english: format!(
-                    "This only changes the details of {name}, which stays suspended or revoked. \
+            ),
+            english: format!(
+                "This only changes the details of {name}, which stays suspended or revoked. \
                      To readmit it, admit it by its name once this motion has passed."
-                ),
-            }
+            ),
         })
     }
 
@@ -125,13 +126,16 @@ impl Council {
         let other = match federation.member(&agency) {
             None => *self.duplicates(&federation).get(&agency)?,
             Some(member) => {
-                let own: Vec<String> = marks(&member.card).collect();
+                let own_marks: Vec<String> = marks(&member.card).collect();
                 let mut others = federation
                     .members()
-                    .filter(|(id, it)| **id != agency && it.standing == Standing::Member);
-                *others.find(|(_, it)| marks(&it.card).any(|mark| own.contains(&mark)))?.0
+                    .filter(|(id, other)| **id != agency && other.standing == Standing::Member);
+                let (id, _) = others
+                    .find(|(_, other)| marks(&other.card).any(|mark| own_marks.contains(&mark)))?;
+                *id
             }
         };
+
         let other = other.short();
         Some(Sentence {
             swedish: format!(

@@ -75,6 +75,7 @@ fn validate(list: &mut ExpectedMembers) -> Result<(), CouncilError> {
     if list.members.len() > APPLICATIONS_MAX {
         return Err(refused(format!("the list has more than {APPLICATIONS_MAX} entries")));
     }
+
     let mut seen = BTreeSet::new();
     for (entry, number) in list.members.iter_mut().zip(1..) {
         entry.name = entry.name.trim().to_owned();
@@ -133,13 +134,11 @@ impl Council {
         let _turn = self.acting.lock().await;
         let before = self.expected()?.members;
         for entry in &mut list.members {
-            entry.used_for = before
-                .iter()
-                .find(|it| {
-                    it.organisation_number == entry.organisation_number
-                        || (it.domain == entry.domain && it.name == entry.name)
-                })
-                .and_then(|it| it.used_for);
+            let same_entry = before.iter().find(|old| {
+                old.organisation_number == entry.organisation_number
+                    || (old.domain == entry.domain && old.name == entry.name)
+            });
+            entry.used_for = same_entry.and_then(|old| old.used_for);
         }
 
         self.save_expected(&list)?;
@@ -160,16 +159,18 @@ impl Council {
         let applicants = self.applicants(federation);
         let motions = federation.motions();
         let opposed = self.opposed(federation);
-        let supported = motions.iter().filter(|it| {
+        let supported = motions.iter().filter(|state| {
             // A motion that expired with its council is made again.
-            Some(it.council) == federation.charter()
-                && federation.signed_at(it.motion, &key.public(), true).is_some()
+            Some(state.council) == federation.charter()
+                && federation.signed_at(state.motion, &key.public(), true).is_some()
         });
 
-        let decided = (federation.members().map(|(_, member)| &member.card))
-            .chain(supported.filter_map(|it| it.motion.admitted()))
-            .chain(opposed.iter().filter_map(|agency| applicants.get(agency)));
-        let mut decided: BTreeSet<_> = decided.map(identity_of).collect();
+        let member_cards = federation.members().map(|(_, member)| &member.card);
+        let supported_cards = supported.filter_map(|state| state.motion.admitted());
+        let opposed_cards = opposed.iter().filter_map(|agency| applicants.get(agency));
+        let mut decided: BTreeSet<_> =
+            member_cards.chain(supported_cards).chain(opposed_cards).map(identity_of).collect();
+
         let numbers: BTreeSet<String> = decided.iter().map(|(_, number)| number.clone()).collect();
         // Agencies may share a domain if the list has each of them.
         for entry in &list.members {
@@ -181,7 +182,7 @@ impl Council {
             let (domain, number) = identity_of(card);
             !domains.contains(&domain)
                 && !numbers.contains(&number)
-                && list.members.iter().any(|it| matches(it, card))
+                && list.members.iter().any(|entry| matches(entry, card))
         };
         applicants.into_values().filter(is_eligible).collect()
     }
@@ -194,7 +195,7 @@ impl Council {
         let domains = self.domains.clone();
         let check_domain =
             move |card: &Card| domains.check(card.id(), &card.statement().domain, now()).ok();
-        while live.wait_for(|it| it.recovery.is_none()).await.is_ok() {
+        while live.wait_for(|status| status.recovery.is_none()).await.is_ok() {
             self.wait_for_acts().await;
             let seen = self.index.applications();
             let checked = self.admit_expected(&mut tried, check_domain.clone()).await;
@@ -202,9 +203,10 @@ impl Council {
             if matches!(checked, Ok(true)) {
                 continue;
             }
+
             tokio::select! {
                 () = self.expecting.notified() => tried.clear(),
-                () = live.wait_for(|it| it.applications != seen).map(drop) => {
+                () = live.wait_for(|status| status.applications != seen).map(drop) => {
                     // Applications come in bursts.
                     sleep(Duration::from_secs(1)).await;
                 }
@@ -245,16 +247,19 @@ impl Council {
         let federation = self.index.live_federation();
         let mut list = self.expected()?;
         let mut cards = self.eligible(&federation, &list);
-        cards.retain(|card| proven.iter().flatten().any(|it| it.has_same_details(card)));
+        cards.retain(|card| proven.iter().flatten().any(|checked| checked.has_same_details(card)));
         cards.retain(|card| {
             let entry = list.members.iter_mut().find(|entry| matches(entry, card));
-            entry.map(|entry| entry.used_for = Some(card.id())).is_some()
+            let Some(entry) = entry else { return false };
+            entry.used_for = Some(card.id());
+            true
         });
 
         if !cards.is_empty() {
             self.save_expected(&list)?;
             tracing::info!(applicants = cards.len(), "voting for expected members");
-            self.take(&self.sign_admissions(&federation, cards, REASON, now())?.1).await?;
+            let (_, acts) = self.sign_admissions(&federation, cards, REASON, now())?;
+            self.take(&acts).await?;
         }
         Ok(true)
     }

@@ -38,9 +38,10 @@ impl Council {
         }
 
         let record = self.index.record(name)?;
-        let specification = record.specification().map(|it| (it.iri(&record.agency()), it.title));
-        let campaign = || CampaignBody::of(&record).map(|it| (it.iri(), it.title));
-        let notice = || NoticeBody::of(&record).map(|it| (it.iri(), it.title));
+        let specification =
+            record.specification().map(|body| (body.iri(&record.agency()), body.title));
+        let campaign = || CampaignBody::of(&record).map(|body| (body.iri(), body.title));
+        let notice = || NoticeBody::of(&record).map(|body| (body.iri(), body.title));
         if let Some((iri, title)) = specification.or_else(campaign).or_else(notice) {
             let id = record.entity();
             let agency = record.agency();
@@ -71,10 +72,11 @@ impl Council {
         spawn_state_change(async move {
             let _turn = council.changing.lock().await;
             let mut list = council.index.hidden().list();
-            list.hidden.retain(|one| one.id != entry.id);
+            list.hidden.retain(|other| other.id != entry.id);
             if list.hidden.len() >= HIDDEN_MAX {
                 return Err(CouncilError::HidesTooMany);
             }
+
             list.hidden.push(entry.clone());
             council.save_hidden(list.clone()).await?;
             council.index.hidden().replace(&list);
@@ -96,7 +98,8 @@ impl Council {
             let _turn = council.changing.lock().await;
             let before = council.index.hidden().list();
             let mut list = before.clone();
-            list.hidden.retain(|one| one.id != entry.id);
+            list.hidden.retain(|other| other.id != entry.id);
+
             council.index.hidden().replace(&list);
             council.reindex(&entry).await?;
             if let Err(error) = council.save_hidden(list).await {

@@ -24,12 +24,14 @@ impl Council {
         let Some(member) = federation.member(&self.index.own()) else { return false };
         let listed = member.card.statement();
         let keys = self.keys();
-        member.standing == Standing::Member
-            && (listed.name != keys.name()
-                || listed.council_key != keys.council.public()
-                || listed.organisation_number
-                    != keys.card.organisation_number.as_deref().unwrap_or_default()
-                || listed.domain != keys.card.domain.as_deref().unwrap_or_default())
+        let number = keys.card.organisation_number.as_deref().unwrap_or_default();
+        let domain = keys.card.domain.as_deref().unwrap_or_default();
+
+        let has_changed = listed.name != keys.name()
+            || listed.council_key != keys.council.public()
+            || listed.organisation_number != number
+            || listed.domain != domain;
+        member.standing == Standing::Member && has_changed
     }
 
     /// Returns whether the member list has a council key that this node lacks.
@@ -87,15 +89,17 @@ impl Council {
         if seat.agency != own || member.standing != Standing::Member || !is_current {
             return Ok(());
         }
+
         if self.has_outdated_card() {
             let card = Some(self.card(false, now)?);
             let admit = NewMotion::Admit { agency: None, card, reason: REASON.to_owned() };
             self.move_motion(admit, now).await?;
         }
+
         let name = self.own_name();
         if seat.name != name {
-            let name = (charter.name == seat.name).then_some(name);
-            let amend = seat_amendment(vec![own.to_string()], name, false, REASON);
+            let federation_name = (charter.name == seat.name).then_some(name);
+            let amend = seat_amendment(vec![own.to_string()], federation_name, false, REASON);
             self.move_motion(amend, now).await?;
         }
         Ok(())

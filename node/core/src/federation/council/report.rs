@@ -43,7 +43,7 @@ impl Council {
             }
         };
 
-        let view = |(id, member): (&AgencyId, &Member)| {
+        let member_view = |(id, member): (&AgencyId, &Member)| {
             let domain = &member.card.statement().domain;
             self::member(&federation, id, member, self.domains.last(id, domain))
         };
@@ -65,12 +65,12 @@ impl Council {
                 is_member: federation.admittance(&own) == Admittance::Full,
                 refused: refused(&federation, &own),
             },
-            members: federation.members().map(view).collect(),
+            members: federation.members().map(member_view).collect(),
             motions,
             applications: applications.iter().map(application).collect(),
             charters: federation
                 .charters()
-                .map(|(one, _)| self::charter(&federation, one))
+                .map(|(charter, _)| self::charter(&federation, charter))
                 .collect(),
             rivals: federation.rivals().iter().copied().collect(),
         }
@@ -132,13 +132,16 @@ fn charter(federation: &Federation, charter: &Charter) -> CharterView {
     let statement = charter.statement();
     let is_first = statement.number == 1;
     let founding = federation.founding_votes();
+    let has_voted_to_found = |seat: &Seat| {
+        founding.iter().any(|(voter, vote)| voter.agency == seat.agency && vote.is_for())
+    };
     let seat = |seat: &Seat| SeatView {
         agency: seat.agency,
         name: seat.name.clone(),
         key: seat.key.to_string(),
-        has_founded: is_first
-            .then(|| founding.iter().any(|(by, vote)| by.agency == seat.agency && vote.is_for())),
+        has_founded: is_first.then(|| has_voted_to_found(seat)),
     };
+
     CharterView {
         id: charter.id(),
         name: statement.name.clone(),

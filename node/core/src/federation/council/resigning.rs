@@ -60,20 +60,21 @@ impl Council {
             return Err(CouncilError::Open);
         }
 
-        let is_in =
+        let is_listed =
             |member: &&Member| matches!(member.standing, Standing::Member | Standing::Suspended);
-        let member = federation.member(&own).filter(is_in);
+        let member = federation.member(&own).filter(is_listed);
         let member =
             member.ok_or(CouncilError::NothingToLeave("this node's agency is not a member"))?;
-        if !federation.members().any(|(id, member)| *id != own && is_in(&member)) {
+        if !federation.members().any(|(id, member)| *id != own && is_listed(&member)) {
             return Err(CouncilError::NothingToLeave("the federation has no other members"));
         }
         if member.card.statement().council_key != key.public() {
             return Err(CouncilError::OtherKey);
         }
 
-        let seat = federation.charter().filter(|charter| charter.seat(&key.public()).is_some());
-        let (amendment, mut acts) = match seat {
+        let charter_with_own_seat =
+            federation.charter().filter(|charter| charter.seat(&key.public()).is_some());
+        let (amendment, mut acts) = match charter_with_own_seat {
             None => (None, Vec::new()),
             Some(charter) => match remaining_seats(&federation, charter, &own) {
                 seats if seats.is_empty() && !new.anyway => return Err(CouncilError::LastSeat),

@@ -89,11 +89,12 @@ fn addresses_to_invite_to(
 impl Council {
     /// Returns an invitation to this federation.
     pub fn invitation(&self) -> InvitationText {
-        let mut hubs = self.index.member_nodes();
-        let node = self.index.driver_status().node;
-        hubs.retain(|(id, _, view)| *id != node && view.is_proven);
-        hubs.sort_by_key(|(.., view)| view.is_down);
-        let hubs: Vec<String> = hubs.into_iter().filter_map(|(.., view)| view.address).collect();
+        let mut nodes = self.index.member_nodes();
+        let own_node = self.index.driver_status().node;
+        nodes.retain(|(id, _, view)| *id != own_node && view.is_proven);
+        nodes.sort_by_key(|(.., view)| view.is_down);
+        let hubs: Vec<String> = nodes.into_iter().filter_map(|(.., view)| view.address).collect();
+
         let mut own = self.index.driver_status().addresses.clone();
         if self.index.topology().is_hub == Some(false) && !hubs.is_empty() {
             own.clear();
@@ -206,7 +207,11 @@ impl Council {
         if is_blank {
             return Ok(());
         }
-        live.reason().map_or(Ok(()), |reason| Err(CouncilError::NotWhole(reason)))
+
+        match live.reason() {
+            Some(reason) => Err(CouncilError::NotWhole(reason)),
+            None => Ok(()),
+        }
     }
 }
 

@@ -32,7 +32,7 @@ impl Council {
         let mut seen = None;
         let reporter = ROUTINE_ACTS.reporter();
         while live
-            .wait_for(|it| it.recovery.is_none() && Some(it.council.digest()) != seen)
+            .wait_for(|status| status.recovery.is_none() && Some(status.council.digest()) != seen)
             .await
             .is_ok()
         {
@@ -42,6 +42,7 @@ impl Council {
             seen = Some(federation.digest());
             let submitted = self.submit_due_acts(&federation).await;
             drop(turn);
+
             if let Some(pause) = reporter.record(submitted) {
                 let changed = live.wait_for(|live| Some(live.council.digest()) != seen);
                 tokio::time::timeout(pause, changed).await.ok();
@@ -57,11 +58,12 @@ impl Council {
             let card = self.keys().card(federation.id(), now());
             acts.extend(card.ok().and_then(|card| federation.reclaim_seat(&card)));
         }
-        acts.extend(
-            federation.sign_due_votes(&key, now()).into_iter().map(|it| Act::Vote(it).encode()),
-        );
+        for vote in federation.sign_due_votes(&key, now()) {
+            acts.push(Act::Vote(vote).encode());
+        }
         let renewals = self.due_renewals(federation);
         acts.extend(renewals.iter().flatten().map(Act::encode));
+
         if !acts.is_empty() {
             self.submit(acts).await?;
         }

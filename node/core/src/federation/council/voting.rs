@@ -89,8 +89,8 @@ impl Council {
     /// does not know which amendments its seat has supported since.
     async fn ensure_current(&self) -> Result<(), CouncilError> {
         let mut live = self.index.live();
-        let confirmed =
-            live.wait_for(|it| it.recovery.is_none() || it.council.members().count() < 2);
+        let confirmed = live
+            .wait_for(|status| status.recovery.is_none() || status.council.members().count() < 2);
         if tokio::time::timeout(CONFIRMED_WITHIN, confirmed).await.is_ok() {
             return self.ensure_has_acts().await;
         }
@@ -153,10 +153,11 @@ impl Council {
         federation: &Federation,
         next: &Charter,
     ) -> Result<(), CouncilError> {
-        let is_seated =
-            |key| federation.charter().is_some_and(|it| federation.seat_of(it, key).is_some());
-        let mut seats = next.statement().seats.iter().filter(|seat| !is_seated(&seat.key));
-        match seats.find(|seat| self.index.has_lost_key(seat)) {
+        let is_seated = |key| {
+            federation.charter().is_some_and(|charter| federation.seat_of(charter, key).is_some())
+        };
+        let mut new_seats = next.statement().seats.iter().filter(|seat| !is_seated(&seat.key));
+        match new_seats.find(|seat| self.index.has_lost_key(seat)) {
             None => Ok(()),
             Some(seat) => Err(refused(format!(
                 "{} has new keys, and could not vote with the council key that this charter names; \
@@ -193,8 +194,10 @@ impl Council {
         let state = find(&federation, &new.motion)?;
         let id = state.motion.id();
         let next = proposed(state.motion);
-        let seat =
-            [state.council].into_iter().chain(next).find_map(|it| federation.seat_of(it, &key));
+        let seat = [state.council]
+            .into_iter()
+            .chain(next)
+            .find_map(|charter| federation.seat_of(charter, &key));
         let agency = seat.ok_or(CouncilError::NoSeat)?.agency;
         let mut supporters = state.seats_for.iter().chain(&state.next_for);
         if !new.is_for && supporters.any(|(seat, _)| seat.agency == agency) {
@@ -230,7 +233,9 @@ impl Council {
         if ends.is_empty() || (is_lasting && self.index.outdated_members().is_empty()) {
             return Ok(());
         }
-        let named: Vec<String> = ends.iter().map(|it| format!("{} {}", it.kind, it.name)).collect();
+
+        let named: Vec<String> =
+            ends.iter().map(|ended| format!("{} {}", ended.kind, ended.name)).collect();
         let scope = if is_lasting { " (at nodes of release 0.2.0)" } else { "" };
         Err(CouncilError::Ends(named.join(", ") + scope))
     }
@@ -278,12 +283,14 @@ pub(super) fn support(
     charter_with_seat(federation, key)?;
     let decision = federation.ranked(&key.public(), decision);
     if let Some(motion) = federation.equal_motion(&key.public(), &decision) {
-        let is_new = federation.signed_at(motion, &key.public(), true).is_none();
-        return Ok((motion.id(), Vec::from_iter(is_new.then(|| vote(motion.id())))));
+        let has_voted = federation.signed_at(motion, &key.public(), true).is_some();
+        let acts = if has_voted { Vec::new() } else { vec![vote(motion.id())] };
+        return Ok((motion.id(), acts));
     }
+
     if let Decision::Admit { card, generation } = &decision
         && reason.is_empty()
-        && federation.member(&card.id()).is_some_and(|it| it.generation == *generation)
+        && federation.member(&card.id()).is_some_and(|member| member.generation == *generation)
     {
         super::own_card::REASON.clone_into(&mut reason);
     }
