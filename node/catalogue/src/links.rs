@@ -57,17 +57,21 @@ pub fn links(resource: &Resource) -> Vec<Link<'_>> {
 
     // Releases up to 0.4.0 followed only each distribution's first URL. Its file keeps its name, by
     // which programs and removals know it, so only other first URLs can make that name ambiguous.
-    let mut all = BTreeMap::<String, BTreeSet<String>>::new();
-    let mut firsts = all.clone();
+    let mut all_urls = BTreeMap::<String, BTreeSet<String>>::new();
+    let mut first_urls = all_urls.clone();
     for (link, is_first) in &links {
-        for named in [&mut all].into_iter().chain(is_first.then_some(&mut firsts)) {
-            named.entry(link.file_name.clone()).or_default().insert(link.address.clone());
+        all_urls.entry(link.file_name.clone()).or_default().insert(link.address.clone());
+        if *is_first {
+            first_urls.entry(link.file_name.clone()).or_default().insert(link.address.clone());
         }
     }
+
     for (link, _) in &mut links {
-        let rivals =
-            firsts.get(&link.file_name).filter(|addresses| addresses.contains(&link.address));
-        if rivals.or(all.get(&link.file_name)).is_some_and(|addresses| addresses.len() > 1) {
+        let rivals = first_urls
+            .get(&link.file_name)
+            .filter(|addresses| addresses.contains(&link.address))
+            .or(all_urls.get(&link.file_name));
+        if rivals.is_some_and(|addresses| addresses.len() > 1) {
             let hash = blake3::hash(link.address.as_bytes()).to_hex();
             link.file_name = file_name(link, &format!("-{:.8}", hash.as_str()));
         }
@@ -83,6 +87,7 @@ pub(crate) fn destinations(distribution: &Distribution) -> Vec<(String, LeadsTo)
         let leads_to = leads_to(distribution, &address, is_download);
         address.get(..4)?.eq_ignore_ascii_case("http").then(|| (address.into_owned(), leads_to))
     };
+
     let downloads = distribution.download_url.iter().filter_map(|raw| destination(raw, true));
     let downloads: Vec<_> = downloads.take(DOWNLOADS_MAX).collect();
     if downloads.is_empty() {

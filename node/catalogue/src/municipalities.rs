@@ -138,16 +138,18 @@ pub fn of_label(label: &str) -> Option<&'static Municipality> {
 /// Finds the municipality at a longitude and latitude. Near a border it may be the neighbour.
 pub fn at(position: (f64, f64)) -> Option<&'static Municipality> {
     let (x, y) = position;
-    let near = all().iter().filter(|one| {
-        let Bounds { west, south, east, north } = one.bounds;
+    let near = all().iter().filter(|municipality| {
+        let Bounds { west, south, east, north } = municipality.bounds;
         (west - 3.0 * MARGIN_DEGREES..=east + 3.0 * MARGIN_DEGREES).contains(&x)
             && (south - MARGIN_DEGREES..=north + MARGIN_DEGREES).contains(&y)
     });
-    near.clone().find(|candidate| candidate.contains(position)).or_else(|| {
-        let distances = near.map(|candidate| (candidate.distance(position), candidate));
-        let nearest = distances.min_by(|one, other| one.0.total_cmp(&other.0));
-        nearest.filter(|(distance, _)| *distance <= MARGIN_DEGREES).map(|(_, candidate)| candidate)
-    })
+    if let Some(containing) = near.clone().find(|candidate| candidate.contains(position)) {
+        return Some(containing);
+    }
+
+    let distances = near.map(|candidate| (candidate.distance(position), candidate));
+    let (distance, nearest) = distances.min_by(|(left, _), (right, _)| left.total_cmp(right))?;
+    (distance <= MARGIN_DEGREES).then_some(nearest)
 }
 
 /// Decodes a line of the generated files: an encoded polyline of longitudes and latitudes, in
@@ -159,11 +161,14 @@ pub fn decode_line(text: &str) -> Vec<(f64, f64)> {
         f64::from(if value & 1 == 1 { !(value >> 1) } else { value >> 1 })
     });
     let mut steps = steps.fuse();
+
     let mut line = Vec::new();
-    let mut last = (0.0, 0.0);
+    let mut longitude = 0.0;
+    let mut latitude = 0.0;
     while let (Some(east), Some(north)) = (steps.next(), steps.next()) {
-        last = (last.0 + east, last.1 + north);
-        line.push((last.0 / 1_000.0, last.1 / 1_000.0));
+        longitude += east;
+        latitude += north;
+        line.push((longitude / 1_000.0, latitude / 1_000.0));
     }
     line
 }

@@ -158,8 +158,10 @@ impl Organisation {
         let stated = by_number.or(by_type);
         let is_other_body = stated == Some(None) || municipalities::is_separate_body(name);
         let named = if is_other_body { None } else { Self::area_of(name, stated.flatten()) };
+
         let is_department = named.as_ref().is_some_and(|(_, is_department)| *is_department);
         let area = named.map(|(area, _)| area);
+
         let unit = identifier.and_then(|text| split_unit(text).1).map(fold);
         let key = match &area {
             Some(Area { code: Some(code), .. }) => code.clone(),
@@ -243,13 +245,13 @@ impl Organisation {
     /// Returns whether two are one organisation, or departments of one. The first of these that both
     /// have decides: the area that they govern, their numbers, an equal IRI, and their names.
     pub fn is(&self, other: &Self) -> bool {
-        if let Some((own, others)) = self.area.as_ref().zip(other.area.as_ref()) {
-            return own.is(others);
+        if let (Some(area), Some(other_area)) = (&self.area, &other.area) {
+            return area.is(other_area);
         }
-        if let Some((own, others)) = self.number.as_ref().zip(other.number.as_ref()) {
+        if let (Some(number), Some(other_number)) = (&self.number, &other.number) {
             // A member states its number without a suffix.
             let shares_name = || self.names.iter().any(|name| other.names.contains(name));
-            return own == others && (self.unit == other.unit || shares_name());
+            return number == other_number && (self.unit == other.unit || shares_name());
         }
         if self.iri.is_some() && self.iri == other.iri {
             return true;
@@ -281,13 +283,18 @@ impl Organisation {
     pub fn group(all: &[&Self]) -> Vec<usize> {
         let mut firsts: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
         let mut groups = Vec::with_capacity(all.len());
-        for (index, one) in all.iter().enumerate() {
-            let identifiers = one.number.iter().chain(&one.iri).chain([&one.key]).chain(&one.names);
+        for (index, organisation) in all.iter().enumerate() {
+            let identifiers = organisation
+                .number
+                .iter()
+                .chain(&organisation.iri)
+                .chain([&organisation.key])
+                .chain(&organisation.names);
             let candidates = identifiers.clone().filter_map(|text| firsts.get(text.as_str()));
             let first = candidates
                 .flatten()
                 .copied()
-                .find(|first| all.get(*first).is_some_and(|other| other.is(one)))
+                .find(|first| all.get(*first).is_some_and(|other| other.is(organisation)))
                 .unwrap_or(index);
 
             for text in identifiers {

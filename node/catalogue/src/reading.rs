@@ -311,6 +311,7 @@ impl Task {
         let skipped = annotations.skipped.iter().map(|error| self.about_skipped(error));
         report.warnings.splice(..0, skipped.take(LISTED_MAX / 10).chain(notices()));
         report.warnings.truncate(LISTED_MAX);
+
         if let Some(check) = check {
             check.format.clone_from(&report.format);
             // The notices precede the other warnings, so that the limit does not hide them.
@@ -357,7 +358,9 @@ impl Task {
         // Rows are checked when they have become datasets.
         let has_rows = imported.entries.iter().any(inventory::is_row);
         let report = |profile| check::report(&imported, source, options(profile));
-        let check = self.check.map(|it| if has_rows { CheckReport::default() } else { report(it) });
+        let check = self
+            .check
+            .map(|profile| if has_rows { CheckReport::default() } else { report(profile) });
         self.build_reading(imported.keeping(|entry| self.keep(&entry)), check, validators)
     }
 

@@ -45,7 +45,9 @@ pub fn allows(file: &[u8], path: &str) -> bool {
             let token = value.split(|byte| !is_token(byte)).next().unwrap_or_default();
             is_own |= token.eq_ignore_ascii_case(AGENT);
             is_common |= value == b"*";
-            own = own.or(is_own.then_some(None));
+            if is_own && own.is_none() {
+                own = Some(None);
+            }
         } else if is_allow || key.eq_ignore_ascii_case(b"disallow") {
             has_rules = true;
             let verdict = match_length(value, &path).map(|length| (length, is_allow));

@@ -41,11 +41,11 @@ pub(super) fn exported(graph: &Graph, field: Field) -> String {
     match lines.first() {
         None if field == Field::Licence => line(graph, &graph.dataset(), field),
         None => String::new(),
-        Some(one)
-            if lines.iter().all(|other| other == one)
-                && (one.is_empty() || !ADDRESSES.contains(&field)) =>
+        Some(first)
+            if lines.iter().all(|other| other == first)
+                && (first.is_empty() || !ADDRESSES.contains(&field)) =>
         {
-            one.clone()
+            first.clone()
         }
         Some(_) => {
             let lines = lines.iter().map(|line| if line.is_empty() { NONE } else { line });
@@ -61,6 +61,7 @@ struct Wanted<'a> {
     format: Option<&'a str>,
 }
 
+/// Applies a row's edited URLs, formats and licences to the distributions.
 pub(super) fn apply(editor: &mut Editor<'_>) {
     if FIELDS.iter().all(|field| editor.edited(*field).is_none()) {
         return;

@@ -113,19 +113,19 @@ pub(super) fn shown(
         values::predicates(field).iter().flat_map(|predicate| graph.objects(node, predicate));
     let words =
         |object: &Object| Some((object.clone(), values::show(graph, field, object, language)?));
-    let mut all: Vec<_> = objects.filter(is_shown).filter_map(words).collect();
+    let mut shown_values: Vec<_> = objects.filter(is_shown).filter_map(words).collect();
 
     if let Some(main) = &main {
-        all.sort_by_key(
+        shown_values.sort_by_key(
             |(object, _)| !matches!(object, Object::Literal(literal) if literal.kind == *main),
         );
     }
     if field == Field::ContactName {
         // A contact without a name is published with its address as the name.
         let email = first(graph, node, Field::ContactEmail, language);
-        all.retain(|(_, name)| *name != email);
+        shown_values.retain(|(_, name)| *name != email);
     }
-    all
+    shown_values
 }
 
 /// Returns the form in which any spelling of a value is equal, or `None` if there is no value.
@@ -150,8 +150,8 @@ pub(super) fn exported(graph: &Graph, field: Field, language: Language) -> Strin
         let parts = graph.parts(part.predicate);
         parts.first().map_or_default(|node| first(graph, node, field, language))
     } else if LISTS.contains(&field) {
-        let all = shown(graph, &dataset, field, language).into_iter().map(|(_, words)| words);
-        all.collect::<Vec<_>>().join("; ")
+        let texts = shown(graph, &dataset, field, language).into_iter().map(|(_, text)| text);
+        texts.collect::<Vec<_>>().join("; ")
     } else {
         first(graph, &dataset, field, language)
     };
@@ -204,8 +204,9 @@ impl<'a> Context<'a> {
         let mut properties = vec![(term::RDF_TYPE, Object::Iri(term::FOAF_AGENT.to_owned()))];
         let iri = if let Some(agency) = agency {
             properties.extend(agency.name.iter().map(|name| (term::FOAF_NAME, name.to_object())));
-            properties
-                .extend(agency.kind.clone().map(|kind| (term::DCTERMS_TYPE, Object::Iri(kind))));
+            if let Some(kind) = &agency.kind {
+                properties.push((term::DCTERMS_TYPE, Object::Iri(kind.clone())));
+            }
             agency.iri.clone()
         } else {
             let name = name?;
@@ -372,8 +373,9 @@ impl<'a> Editor<'a> {
             Field::Format if !known.contains(&value) => values::joined_formats(value),
             _ => vec![value],
         };
-        let values = values.map(|all| all.into_iter().flat_map(parts).collect::<Vec<_>>());
-        let values = values.filter(|all| all.len() <= VALUES_MAX);
+        let values = values
+            .map(|values| values.into_iter().flat_map(parts).collect::<Vec<_>>())
+            .filter(|values| values.len() <= VALUES_MAX);
         self.context.budget.spend_values(values.as_ref().map_or(VALUES_MAX, Vec::len));
         values.unwrap_or_else(|| {
             self.problems.cell(self.row, field, CellFault::TooManyValues.with(&[&VALUES_MAX]));
@@ -497,14 +499,15 @@ impl<'a> Editor<'a> {
     /// High-value datasets and their distributions must cite the regulation.
     fn set_legislation(&mut self) {
         let dataset = self.graph.dataset();
-        let [was, is] = [self.before, &self.graph]
+        let [was_high_value, is_high_value] = [self.before, &self.graph]
             .map(|graph| !graph.objects(&dataset, term::DCATAP_HVD_CATEGORY).is_empty());
         let old = self.before.parts(term::DCAT_DISTRIBUTION);
         let regulation = Object::Iri(HIGH_VALUE_REGULATION.to_owned());
         for node in self.graph.parts(term::DCAT_DISTRIBUTION).iter().chain([&dataset]) {
-            if is && (!was || (*node != dataset && !old.contains(node))) {
+            let is_new_distribution = || *node != dataset && !old.contains(node);
+            if is_high_value && (!was_high_value || is_new_distribution()) {
                 self.graph.add(node, term::DCATAP_APPLICABLE_LEGISLATION, regulation.clone());
-            } else if was && !is {
+            } else if was_high_value && !is_high_value {
                 self.graph.remove(node, term::DCATAP_APPLICABLE_LEGISLATION, &regulation);
             }
         }

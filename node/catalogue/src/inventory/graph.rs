@@ -85,6 +85,7 @@ impl Graph {
         node
     }
 
+    /// Returns a blank node with a higher number than all that are in use.
     pub(super) fn unused_blank(&self) -> Node {
         let objects = self.subjects.values().flatten().filter_map(|(_, object)| match object {
             Object::Blank(number) => Some(number.saturating_add(1)),
@@ -131,14 +132,18 @@ impl Graph {
         let parts = before.reachable(vec![before.dataset()]);
         let others = before.subjects.keys().filter(|subject| !parts.contains(subject));
         let mut kept = self.reachable(others.cloned().chain([self.dataset()]).collect());
+
         // A catalogue lists the dataset even if the dataset no longer refers to the catalogue.
         let dataset = object_of(&self.dataset());
         let lists = |(predicate, object): &(String, Object)| {
             predicate == term::DCAT_DATASET && *object == dataset
         };
-        let catalogues = self.subjects.iter().filter(|(_, all)| all.iter().any(lists));
+        let catalogues =
+            self.subjects.iter().filter(|(_, properties)| properties.iter().any(lists));
         kept.extend(catalogues.map(|(subject, _)| subject.clone()));
-        self.subjects.retain(|subject, all| kept.contains(subject) && !all.is_empty());
+
+        self.subjects
+            .retain(|subject, properties| kept.contains(subject) && !properties.is_empty());
     }
 
     pub(super) fn triples(&self) -> impl Iterator<Item = Triple> {

@@ -154,8 +154,8 @@ impl<'a> Register<'a> {
 
         self.claimed.insert(iri.clone(), row.number);
         for lookup in entry.into_iter().flat_map(lookups) {
-            if let Some(all) = self.unclaimed.get_mut(&lookup) {
-                all.remove(iri.as_str());
+            if let Some(iris) = self.unclaimed.get_mut(&lookup) {
+                iris.remove(iri.as_str());
             }
         }
         if !row.is_private() {
@@ -196,9 +196,11 @@ pub(super) fn assign<'a>(
     for (identity, row) in ordered {
         if row.is_private() {
             let target = identity.and_then(|(field, text)| register.claim(row, field, text).ok());
-            private.extend(
-                target.filter(|target| target.published.is_some()).map(|target| (row, target)),
-            );
+            if let Some(target) = target
+                && target.published.is_some()
+            {
+                private.push((row, target));
+            }
             continue;
         }
 
@@ -256,7 +258,11 @@ fn report_shifts(assignment: &Assignment<'_>, published: &Published, problems: &
     for (row, target) in all().filter(|(row, _)| row.value(Field::Iri).is_none()) {
         let Some((field, text)) = title(row) else { continue };
         let Some((owner, is_renamed)) = lost.get(&key(field, text)) else { continue };
-        if target.published.map_or(*is_renamed, |own| !keeps_title(row, own)) {
+        let is_shifted = match target.published {
+            Some(dataset) => !keeps_title(row, dataset),
+            None => *is_renamed,
+        };
+        if is_shifted {
             let shown = |identifier: Option<&str>| excerpt(identifier.unwrap_or("none"));
             let published = shown(texts(owner, term::DCTERMS_IDENTIFIER).next());
             let why = CellFault::Shifted.with(&[&published, &shown(row.value(Field::Identifier))]);

@@ -80,9 +80,9 @@ impl Row {
 
     pub(super) fn write(self, builder: &mut Builder) -> Result<(), ParseError> {
         let row = builder.iri(format!("{ROW}{}", self.number));
-        let [is, class] =
+        let [rdf_type, class] =
             [term::RDF_TYPE, term::DCAT_CLASS_DATASET].map(|iri| builder.iri(iri.to_owned()));
-        builder.add([row, is, class])?;
+        builder.add([row, rdf_type, class])?;
         for (field, Cell { column, text }) in self.cells {
             let column = data_encoding::HEXLOWER.encode(column.as_bytes());
             let predicate = builder.iri(format!("{CELL}{}:{column}", field.key()));

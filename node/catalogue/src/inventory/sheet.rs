@@ -120,6 +120,7 @@ fn is_inventory(headings: &[(usize, Heading)], unknown: usize) -> bool {
 }
 
 impl<'a> Sheet<'a> {
+    /// Finds the first row near the top of a table that has the headers of an inventory.
     fn find(table: &'a Table) -> Option<Self> {
         (0..table.row_numbers().len().min(HEAD_ROWS_MAX)).find_map(|header| {
             let cells = table.row(header).take(HEAD_COLUMNS_MAX).enumerate();
@@ -322,22 +323,21 @@ impl<'a> Sheet<'a> {
 
     fn refuse_doubts(&self, tables: &[Table]) -> Result<(), ParseError> {
         // Rows are measured against the first one, which means something only for the header.
-        let own = self.table.warnings().iter();
-        let own = own.filter(|warning| {
+        let of_sheet = self.table.warnings().iter().filter(|warning| {
             warning.is_any_of(&DOUBTS) || warning.is(WarningCode::RowsUneven) && self.header == 0
         });
-        let of_file = tables.iter().flat_map(Table::warnings);
-        let Some(doubt) =
-            own.chain(of_file.filter(|warning| warning.is(WarningCode::TablesLeftOut))).next()
-        else {
-            return Ok(());
-        };
+        let of_file = tables
+            .iter()
+            .flat_map(Table::warnings)
+            .filter(|warning| warning.is(WarningCode::TablesLeftOut));
+        let Some(doubt) = of_sheet.chain(of_file).next() else { return Ok(()) };
         let message = format!("{PARTLY_READ}. {}", doubt.message.english);
         let hint =
             "nothing was changed; check the file in a spreadsheet program, and save it again";
         Err(ParseError::new(None, message.trim_end_matches('.'), hint))
     }
 
+    /// Reports other sheets, hidden cells and a guessed encoding.
     fn report_surroundings(&self, tables: &[Table], annotations: &mut Annotations) {
         let is_template = |name: &str| {
             let has =

@@ -202,7 +202,7 @@ fn address(text: &str) -> Option<Object> {
 /// A place that is not in the vocabulary is returned as its name.
 pub(super) fn parse(field: Field, text: &str, tag: &LiteralKind) -> Result<Object, CellFault> {
     let known = || concept(field, text).map(Object::Iri);
-    let url = || text.contains("://").then(|| address(text)).flatten();
+    let url = || if text.contains("://") { address(text) } else { None };
     let literal = |kind: &LiteralKind| {
         let mut object = Object::plain(text);
         if let Object::Literal(literal) = &mut object {
@@ -286,7 +286,9 @@ pub(super) fn show(
             .filter(|key| !["", vocabulary::OTHER].contains(&&**key)),
         (Field::ContactEmail, _) => raw.strip_prefix("mailto:").map(str::to_owned),
         (Field::ContactPhone, _) => raw.strip_prefix("tel:").map(str::to_owned),
-        (_, Some(all)) => (all.find)(raw).map(|concept| concept.label(language.tag()).to_owned()),
+        (_, Some(terms)) => {
+            (terms.find)(raw).map(|concept| concept.label(language.tag()).to_owned())
+        }
         (_, None) => None,
     };
     Some(tidy(words.as_deref().unwrap_or(raw))).filter(|text| !text.is_empty())

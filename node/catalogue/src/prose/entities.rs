@@ -24,11 +24,11 @@ pub(super) fn decoded(text: &str) -> Cow<'_, str> {
         decoded.push_str(before);
         let end = after.bytes().take(NAME_BYTES_MAX).position(|byte| byte == b';');
         let name = end.and_then(|end| after.get(..end));
-        if let Some((character, length)) =
-            name.and_then(|name| Some((character(name)?, name.len() + 1)))
+        if let Some(name) = name
+            && let Some(character) = character(name)
         {
             decoded.push(character);
-            rest = after.get(length..).unwrap_or_default();
+            rest = after.get(name.len() + 1..).unwrap_or_default();
         } else {
             decoded.push('&');
             rest = after;
@@ -50,7 +50,8 @@ fn character(name: &str) -> Option<char> {
         };
     }
     let index = NAMED_ENTITIES.binary_search_by_key(&name.as_bytes(), |(name, _)| name).ok()?;
-    NAMED_ENTITIES.get(index)?.1.chars().next()
+    let (_, replacement) = NAMED_ENTITIES.get(index)?;
+    replacement.chars().next()
 }
 
 #[cfg(test)]

@@ -210,12 +210,17 @@ fn charset(media_type: &str) -> Option<&str> {
 pub(super) fn declared_encoding(bytes: &[u8]) -> Option<Range<usize>> {
     let head = bytes.trim_ascii_start();
     let offset = bytes.len() - head.len();
-    head.strip_prefix(b"<?xml")?;
-    let head = head.get(..head.iter().take(DECLARATION_BYTES_MAX).position(|b| *b == b'>')?)?;
+    if !head.starts_with(b"<?xml") {
+        return None;
+    }
+
+    let end = head.iter().take(DECLARATION_BYTES_MAX).position(|byte| *byte == b'>')?;
+    let head = head.get(..end)?;
     let quote_after = |from: usize| {
         Some(from + head.get(from..)?.iter().position(|byte| matches!(byte, b'"' | b'\''))?)
     };
-    let start = quote_after(head.windows(8).position(|window| window == b"encoding")?)? + 1;
+    let attribute = head.windows("encoding".len()).position(|window| window == b"encoding")?;
+    let start = quote_after(attribute)? + 1;
     Some(offset + start..offset + quote_after(start)?)
 }
 

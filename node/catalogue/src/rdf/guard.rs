@@ -207,10 +207,9 @@ pub(super) fn sniff(bytes: &[u8]) -> Format {
     let terms = first.trim_end_matches(['.', ' ', '\t']);
     let is_line_format = first.ends_with('.') && first.matches('<').count() >= 2;
     let predicate = first.split_whitespace().nth(1).unwrap_or_default();
-    if !is_line_format
-        || !predicate.starts_with('<')
-        || !(first.starts_with('<') || first.starts_with("_:"))
-    {
+    let has_subject = first.starts_with('<') || first.starts_with("_:");
+    let is_statement = is_line_format && has_subject && predicate.starts_with('<');
+    if !is_statement {
         return if opens_graph(text) { Format::TriG } else { Format::Turtle };
     }
 

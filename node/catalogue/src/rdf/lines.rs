@@ -38,16 +38,18 @@ pub(crate) fn find<'a>(
     for (row, bytes) in source.split(|byte| *byte == b'\n').enumerate() {
         line = u64::try_from(row).unwrap_or(u64::MAX).saturating_add(1).max(line);
         for (name, before) in delimited(bytes) {
-            if let Some(place) = places.get_mut(name) {
+            if let Some((_, best_rank, best_line)) = places.get_mut(name) {
                 let rank = if describes(before) { 2 } else { 1 };
-                if rank > place.1 {
-                    place.1 = rank;
-                    place.2 = line;
+                if rank > *best_rank {
+                    *best_rank = rank;
+                    *best_line = line;
                 }
             }
         }
     }
-    places.into_values().filter(|place| place.1 > 0).map(|place| (place.0, place.2)).collect()
+
+    let occurring = places.into_values().filter(|(_, rank, _)| *rank > 0);
+    occurring.map(|(name, _, line)| (name, line)).collect()
 }
 
 /// Returns whether the text before a name marks it as a subject: nothing (Turtle), `rdf:about=`

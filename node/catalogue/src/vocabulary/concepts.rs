@@ -43,13 +43,13 @@ pub(super) fn read(vocabulary: &str) -> Vec<Concept> {
     let lines = TABLE.lines().filter(|line| !line.starts_with('#'));
     let concept = |line: &'static str| {
         let mut parts = line.split('\t');
-        let is_of_it = parts.next() == Some(vocabulary);
+        let is_in_vocabulary = parts.next() == Some(vocabulary);
         let code = parts.next()?;
         let swedish = parts.next()?;
         let english = parts.next()?;
         let other_code = parts.next().filter(|code| !code.is_empty());
         let annex_section = parts.next().and_then(|section| section.parse().ok());
-        is_of_it.then_some(Concept { code, swedish, english, other_code, annex_section })
+        is_in_vocabulary.then_some(Concept { code, swedish, english, other_code, annex_section })
     };
     lines.filter_map(concept).collect()
 }

@@ -231,29 +231,32 @@ fn is_code(text: &str) -> bool {
     (1..=24).contains(&text.len()) && text.bytes().all(|c| c.is_ascii_alphanumeric() || c == b'_')
 }
 
-fn known(way: &str) -> Option<&'static str> {
+/// Returns the key of the format with this spelling.
+fn known(spelling: &str) -> Option<&'static str> {
     static KEYS: LazyLock<HashMap<String, &str>> = LazyLock::new(|| {
-        let each = |Known(key, ways): &Known| {
-            let ways = ways.iter().map(|way| (*way).to_owned()).chain([squeezed(key)]);
-            ways.map(|way| (way, *key)).collect::<Vec<_>>()
-        };
-        KNOWN.iter().flat_map(each).collect()
+        let mut keys = HashMap::new();
+        for Known(key, spellings) in KNOWN.iter() {
+            keys.extend(spellings.iter().map(|spelling| ((*spelling).to_owned(), *key)));
+            keys.insert(squeezed(key), *key);
+        }
+        keys
     });
-    KEYS.get(way).copied()
+    KEYS.get(spelling).copied()
 }
 
 /// Returns the first format that a text names: `.shp, .dbf, .prj`, `Excel-fil`, and
 /// `tsvtxt`, where a program has joined a list.
 fn among(text: &str) -> Option<&'static str> {
-    let found = |word: &str| if AMBIGUOUS.contains(&word) { None } else { known(word) };
+    let unambiguous_key = |word: &str| if AMBIGUOUS.contains(&word) { None } else { known(word) };
     let mut words = text.split(|c: char| !c.is_alphanumeric()).map(squeezed);
     let joined = || {
-        let all = squeezed(text);
-        let all = NONE.iter().find_map(|none| all.strip_prefix(none)).unwrap_or(&all).to_owned();
-        let mut ends = all.char_indices().map(|(end, _)| all.split_at(end));
-        ends.find_map(|(first, rest)| known(rest).and_then(|_| found(first)))
+        let letters = squeezed(text);
+        let list =
+            NONE.iter().find_map(|none| letters.strip_prefix(none)).unwrap_or(&letters).to_owned();
+        let mut splits = list.char_indices().map(|(end, _)| list.split_at(end));
+        splits.find_map(|(first, rest)| known(rest).and_then(|_| unambiguous_key(first)))
     };
-    words.find_map(|word| found(&word)).or_else(joined)
+    words.find_map(|word| unambiguous_key(&word)).or_else(joined)
 }
 
 #[cfg(test)]

@@ -52,7 +52,9 @@ impl Names {
             }
             let start = format!("{vocabulary}\t{code}\t");
             let aliases = ALIASES.lines().filter_map(|line| line.strip_prefix(&start));
-            aliases.flat_map(|list| list.split(',')).for_each(|name| names.add(name, concept));
+            for name in aliases.flat_map(|list| list.split(',')) {
+                names.add(name, concept);
+            }
         }
         names
     }

@@ -60,11 +60,15 @@ fn difference(typed: &str, name: &str) -> Option<usize> {
         3..8 => 1,
         _ => 2,
     };
-    let errors = (longer - shorter <= errors_max).then(|| edit_distance(typed, name));
-    errors.filter(|errors| *errors <= errors_max).or_else(|| {
-        let is_part = shorter >= PART_CHARS_MIN && (name.contains(typed) || typed.contains(name));
-        is_part.then_some(3 + longer - shorter)
-    })
+    if longer - shorter <= errors_max {
+        let errors = edit_distance(typed, name);
+        if errors <= errors_max {
+            return Some(errors);
+        }
+    }
+
+    let is_part = shorter >= PART_CHARS_MIN && (name.contains(typed) || typed.contains(name));
+    is_part.then_some(3 + longer - shorter)
 }
 
 /// Counts the insertions, deletions, replacements and swaps of neighbours between two texts.
@@ -111,8 +115,10 @@ pub fn organisation_number(text: &str) -> Option<String> {
     let last = text.rsplit(['/', '#', ':']).next()?;
     let folded = fold(last);
     let number = folded.strip_prefix("se").unwrap_or(&folded);
+
+    let has_country_prefix = number.len() < folded.len();
     let digits = match number.len() {
-        12 if number.len() < folded.len() => number.strip_suffix("01")?,
+        12 if has_country_prefix => number.strip_suffix("01")?,
         12 => number.strip_prefix("16")?,
         _ => number,
     };

@@ -218,8 +218,9 @@ fn json_message(value: &Value) -> Option<&str> {
     match value {
         Value::String(text) => Some(text),
         Value::Array(items) => items.iter().find_map(json_message),
-        Value::Object(fields) => MESSAGES.split(' ').find_map(|known| {
-            json_message(fields.iter().find(|(name, _)| name.eq_ignore_ascii_case(known))?.1)
+        Value::Object(fields) => MESSAGES.split(' ').find_map(|wanted| {
+            let (_, field) = fields.iter().find(|(name, _)| name.eq_ignore_ascii_case(wanted))?;
+            json_message(field)
         }),
         Value::Null | Value::Bool(_) | Value::Number(_) => None,
     }

@@ -295,11 +295,11 @@ fn longest_chain(terms: &HashMap<String, Term>) -> Option<usize> {
     for _ in 0..=CHAIN_MAX {
         let mut has_grown = false;
         for (name, term) in terms {
-            let longest = term.by.iter().flat_map(|text| {
+            let dependencies = term.by.iter().flat_map(|text| {
                 let prefix = text.trim_start_matches(':').split(':').next().unwrap_or_default();
                 [text.as_str(), prefix].into_iter().filter(|by| by != name)
             });
-            let longest = longest.filter_map(|by| lengths.get(by)).max().copied().unwrap_or(0);
+            let longest = dependencies.filter_map(|by| lengths.get(by)).max().copied().unwrap_or(0);
             let length = longest + 1 + term.own.chain;
             if lengths.get(name.as_str()).is_some_and(|known| *known < length) {
                 lengths.insert(name, length);
@@ -307,7 +307,8 @@ fn longest_chain(terms: &HashMap<String, Term>) -> Option<usize> {
             }
         }
         if !has_grown {
-            return lengths.into_values().max().or(Some(0)).filter(|longest| *longest <= CHAIN_MAX);
+            let longest = lengths.into_values().max().unwrap_or(0);
+            return (longest <= CHAIN_MAX).then_some(longest);
         }
     }
     None

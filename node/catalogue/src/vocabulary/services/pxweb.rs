@@ -48,7 +48,8 @@ impl<'a> PxWebRoute<'a> {
                 && language.chars().all(|c| c.is_ascii_alphabetic() || c == '-')
         };
 
-        let (application, rest) = parts.split_at_checked(parts.windows(3).position(is_start)?)?;
+        let route_start = parts.windows(3).position(is_start)?;
+        let (application, rest) = parts.split_at_checked(route_start)?;
         let (api, [_database, .., table]) = rest.split_at_checked(3)? else { return None };
         let language = *api.last()?;
         let table = *table;
