@@ -122,9 +122,11 @@ async fn page(app: App, request: &PageRequest, failure: Failure, is_staff: bool)
         _ if failure.can_repeat => Masthead::from(request),
         _ => Masthead::from(request).without_language_link(),
     };
+
     // The index is left alone if it may be the thing that failed or is overloaded.
-    if failure.error.status().is_client_error() && !matches!(kind, Kind::WrongHost | Kind::Timeout)
-    {
+    let may_use_index = failure.error.status().is_client_error()
+        && !matches!(kind, Kind::WrongHost | Kind::Timeout);
+    if may_use_index {
         // This layer is outside the rate limits, so all error pages count as one client.
         let client = Client::at(Ipv4Addr::UNSPECIFIED.into());
         let context = RequestContext { client, limits: Arc::clone(&app.limits) };
@@ -170,6 +172,7 @@ fn find_withdrawn(
         if record.kind() != RecordKind::Withdrawal || record.issued_at() != at {
             continue;
         }
+
         let reads_trash = is_staff && agency == app.index.own();
         let trash = if reads_trash { app.publisher.trash().ok() } else { None };
         let files = trash.into_iter().flat_map(|trash| trash.files);

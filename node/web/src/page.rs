@@ -41,7 +41,8 @@ impl FromRequestParts<App> for PageRequest {
         let mut query = parts.uri.query().unwrap_or_default().to_owned();
         let lang = Parameters::read(&query).and_then(|mut parameters| parameters.one("lang"));
         let lang = lang.ok().flatten();
-        let mut here = parts.uri.path_and_query().map_or("/", |found| found.as_str()).to_owned();
+
+        let mut here = parts.uri.path_and_query().map_or("/", |path| path.as_str()).to_owned();
         if names_streets(&query) && !asks_for_streets(&query, &parts.headers) {
             query = without_parameter(&query, STREETS.0);
             here = format!("{}?{query}", parts.uri.path());

@@ -170,15 +170,20 @@ async fn show(
     submission: Submission,
     error: Option<Words>,
 ) -> Response {
-    let proof = app.inbox.as_ref().map(|inbox: &Inbox| inbox.form(client_ip(), now()));
-    let proof = proof.ok_or_else(inbox_closed);
+    let proof = app
+        .inbox
+        .as_ref()
+        .map(|inbox: &Inbox| inbox.form(client_ip(), now()))
+        .ok_or_else(inbox_closed);
     let response = request.show_parsed(app, proof, move |index, frame, proof| {
-        let about = submission.about.first().and_then(|name| index.subject_named(name).ok());
-        let about = about.map(|iri| index.subject_of(&iri)).transpose()?;
-        let notice = others_dataset(index, frame, submission.about.first())?;
-        let notice = notice.map_or_default(|view| publisher_notice(frame, &view));
+        let subject_name = submission.about.first();
+        let subject_iri = subject_name.and_then(|name| index.subject_named(name).ok());
+        let about = subject_iri.map(|iri| index.subject_of(&iri)).transpose()?;
+        let dataset = others_dataset(index, frame, subject_name)?;
+        let notice = dataset.map_or_default(|view| publisher_notice(frame, &view));
         Ok(page(frame, &submission, (about.as_ref(), &notice), &proof, error))
     });
+
     let response = mark_private(response.await);
     if error.is_some() { with_status(response, StatusCode::UNPROCESSABLE_ENTITY) } else { response }
 }

@@ -159,6 +159,7 @@ impl FromRequest<App> for Submitted {
         if !app.sessions.is_open(&signed.key) {
             return Err(signed_out(signed.language()));
         }
+
         let names = ["id", "dataset", "motion", "agency"].map(|name| fields.one(name));
         if let Some(name) = names.into_iter().find(|name| !name.is_empty()) {
             signed.about.set_target(name);

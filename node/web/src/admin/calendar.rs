@@ -95,11 +95,13 @@ pub(super) fn strip(ui: &AdminUi<'_>, calendar: &Calendar) -> Html {
     } }
 }
 
+/// Shows a period and its state, leaving out the part of its label that `row` repeats.
 fn cell(ui: &AdminUi<'_>, period: &CalendarPeriod<'_>, row: &str) -> Html {
     let label = period_label(period.days);
-    let first = if row.is_empty() { None } else { label.split('/').next() };
-    let short =
-        first.and_then(|first| first.strip_prefix(row)?.strip_prefix('-')).unwrap_or(&label);
+    let start = if row.is_empty() { None } else { label.split('/').next() };
+    let within_row = start.and_then(|start| start.strip_prefix(row)?.strip_prefix('-'));
+    let short = within_row.unwrap_or(&label);
+
     let files: Vec<&str> = period.parts.iter().map(|part| part.file.as_str()).collect();
     let is_whole = period.state == PeriodState::Whole;
     html! { li class=(period.state.name()) title=(files.join(", ")) {

@@ -50,7 +50,7 @@ fn page(
     let fields = Fields { language: ui.language(), faults: &[], kept: &[] };
 
     let specifications = index.specifications()?;
-    let options: Vec<_> = specifications
+    let labels: Vec<_> = specifications
         .iter()
         .map(|specification| {
             let label =
@@ -58,7 +58,7 @@ fn page(
             (specification.id.to_string(), label)
         })
         .collect();
-    let options: Vec<_> = options.iter().map(|(id, label)| (id.as_str(), label.as_str())).collect();
+    let options: Vec<_> = labels.iter().map(|(id, label)| (id.as_str(), label.as_str())).collect();
     let chosen = options.iter().find(|(id, _)| *id == new.specification).or(options.first());
 
     let main = html! {
@@ -108,17 +108,14 @@ async fn announce(app: App, Submitted { signed, fields }: Submitted) -> PageResu
     new.description = text("description");
     new.deadline = text("deadline");
     new.municipalities = fields.one("municipalities") == "yes";
+
     let id = app.specification(&new.specification).await?.id;
     let language = signed.language();
     match app.publisher.announce_campaign(id, new.clone(), language).await {
         Err(PublishError::Dataset { message, hint }) => {
             let shown = signed.show(app, move |index, ui| {
-                page(
-                    index,
-                    ui,
-                    &new,
-                    Some(&format!("{}: {message}; {hint}.", ui.text(msg::NOT_ANNOUNCED))),
-                )
+                let error = format!("{}: {message}; {hint}.", ui.text(msg::NOT_ANNOUNCED));
+                page(index, ui, &new, Some(&error))
             });
             Ok(with_status(shown.await, StatusCode::UNPROCESSABLE_ENTITY))
         }

@@ -76,8 +76,8 @@ impl Action {
             }
             "quota" => {
                 let digits = fields.one("records").chars().filter(|c| !c.is_whitespace());
-                let records_max = digits.collect::<String>().parse();
-                let records_max = records_max.map_err(|_| invalid("number"))?;
+                let number: String = digits.collect();
+                let records_max = number.parse().map_err(|_| invalid("number"))?;
                 Self::Motion(NewMotion::Quota { agency, records_max, reason })
             }
             "amend" => Self::Motion(amendment(fields, reason)),
@@ -105,10 +105,12 @@ impl Action {
                 Impact::Resigned(council.foresee_resignation(NewResignation::default(), now())?)
             }
             Self::Hide { names, reason } => {
-                let mut found = names.iter().map(|name| council.to_hide(name, reason, now()));
+                // The first name that can be hidden is used. If none can, the first error is returned.
+                let mut attempts = names.iter().map(|name| council.to_hide(name, reason, now()));
                 let unknown = || IndexError::BadName(String::new()).into();
-                let first = found.next().unwrap_or_else(|| Err(unknown()));
-                Impact::Hidden(first.or_else(|error| found.find_map(Result::ok).ok_or(error))?)
+                let first = attempts.next().unwrap_or_else(|| Err(unknown()));
+                let entry = first.or_else(|error| attempts.find_map(Result::ok).ok_or(error))?;
+                Impact::Hidden(entry)
             }
         })
     }
@@ -277,10 +279,10 @@ fn page(ui: &AdminUi<'_>, name: &str, fields: &Fields, preview: &Preview, impact
         (preview.text)
         (ui.form(&format!("{PATH}/{name}"), &[], &html! {
             @for (name, value) in parameters { input type="hidden" name=(name) value=(value); }
-            @if let Some(whose) = impact.typed() {
+            @if let Some(name_to_type) = impact.typed() {
                 p.warning role="note" { "⚠ " (ui.text(msg::NOT_UNDONE)) }
                 div.field {
-                    label for="typed" { (ui.text(msg::TYPE_NAME)) " " strong { (whose) } }
+                    label for="typed" { (ui.text(msg::TYPE_NAME)) " " strong { (name_to_type) } }
                     @if is_wrong {
                         p.error #typed-error { span aria-hidden="true" { "⚠ " } (ui.text(msg::TYPED_WRONG)) }
                     }
@@ -439,10 +441,10 @@ fn deciding(ui: &AdminUi<'_>, motion: &MotionView) -> Html {
 
 /// Lists the differences between two charters.
 fn changes(ui: &AdminUi<'_>, before: &CharterView, after: &CharterView) -> Html {
-    let lacking = |these: &CharterView, those: &CharterView| {
-        let sits = |agency| these.seats.iter().any(|seat| seat.agency == agency);
-        let names = those.seats.iter().filter(|seat| !sits(seat.agency));
-        names.map(|seat| seat.name.clone()).collect::<Vec<String>>().join(", ")
+    let seats_added = |from: &CharterView, to: &CharterView| {
+        let had_seat = |agency| from.seats.iter().any(|seat| seat.agency == agency);
+        let added = to.seats.iter().filter(|seat| !had_seat(seat.agency));
+        added.map(|seat| seat.name.clone()).collect::<Vec<String>>().join(", ")
     };
     let thresholds_of = |charter: &CharterView| {
         let seats = charter.seats.len();
@@ -455,8 +457,8 @@ fn changes(ui: &AdminUi<'_>, before: &CharterView, after: &CharterView) -> Html 
     let rows = [
         (general::FEDERATION_NAME, if_changed(&before.name, &after.name)),
         (msg::PURPOSE, if_changed(&before.purpose, &after.purpose)),
-        (msg::SEATS_NEW, lacking(before, after)),
-        (msg::SEATS_GONE, lacking(after, before)),
+        (msg::SEATS_NEW, seats_added(before, after)),
+        (msg::SEATS_GONE, seats_added(after, before)),
         (msg::THRESHOLDS, thresholds),
     ];
 

@@ -96,6 +96,7 @@ async fn save(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let dataset = fields.one("dataset");
     let name = fields.one("name");
     let id = own_dataset(&app, dataset, language).await?;
+
     let rules = Rule::ALL.iter().map(|rule| rule.name().to_owned());
     let (enforce, relax): (Vec<_>, Vec<_>) = rules.partition(|rule| fields.one(rule) == "yes");
     app.publisher.change_contract(id, vec![name.to_owned()], &relax, &enforce).await?;

@@ -52,13 +52,14 @@ impl Caution {
     pub(super) fn all(description: &Description, language: Language) -> Vec<Self> {
         let resource = Resource::of(description);
         let has_no_licence = resource.license.is_empty()
-            && resource.distribution.iter().all(|it| it.license.is_empty());
-        let all = [
+            && resource.distribution.iter().all(|distribution| distribution.license.is_empty());
+
+        let cautions = [
             (Self::IdentityNumber, identity_numbers::warning(description, language).is_some()),
             (Self::NoLicence, has_no_licence && !is_restricted(description)),
             (Self::Restricted, is_restricted(description)),
         ];
-        all.into_iter().filter_map(|(caution, applies)| applies.then_some(caution)).collect()
+        cautions.into_iter().filter_map(|(caution, applies)| applies.then_some(caution)).collect()
     }
 
     const fn name(self) -> &'static str {
@@ -140,11 +141,12 @@ pub(super) async fn form(app: App, signed: SignedIn) -> PageResult {
             (None, None) => (SavedDraft::blank(index, ui.frame.site())?, None),
         };
 
-        let outcome = is_checked.then(|| saved.outcome(index, ui.language())).transpose()?;
-        let faults = match outcome {
-            Some(Outcome::Faults(faults)) => faults,
-            _ => Vec::new(),
-        };
+        let faults =
+            if is_checked && let Outcome::Faults(faults) = saved.outcome(index, ui.language())? {
+                faults
+            } else {
+                Vec::new()
+            };
 
         let existing = existing.as_ref();
         let kept = existing.map_or_default(|(_, editable)| editable.kept(&saved.draft));
@@ -292,8 +294,10 @@ pub(super) async fn preview(app: App, signed: SignedIn) -> PageResult {
     let own_files = app.publisher.own_files().clone();
     let make = move |index: &Index, ui: &AdminUi<'_>| -> Result<Html, ApiError> {
         let id = EntityId::of(&index.own(), description.iri());
-        let named = DatasetFiles::new(id, title_of(&description), own_files.uploaded(&id)?);
-        let trashed = Some(named).filter(|it| !it.files.is_empty() && is_restricted(&description));
+        let uploaded = DatasetFiles::new(id, title_of(&description), own_files.uploaded(&id)?);
+        let loses_files = !uploaded.files.is_empty() && is_restricted(&description);
+        let trashed = loses_files.then_some(uploaded);
+
         // A restricted dataset is shown and scored without files.
         let files = if is_restricted(&description) { Vec::new() } else { saved.files(index)? };
         let trashed = trashed.as_slice();
@@ -363,9 +367,6 @@ pub(super) async fn publish(app: App, submitted: Submitted) -> PageResult {
         workspace.published = Some((draft.clone(), report.id));
     });
     signed.about.set_target(report.id);
-    confirmation(
-        language,
-        if report.change.is_some() { "published" } else { "unchanged" },
-        report.id,
-    )
+    let outcome = if report.change.is_some() { "published" } else { "unchanged" };
+    confirmation(language, outcome, report.id)
 }

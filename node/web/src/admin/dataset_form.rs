@@ -177,8 +177,12 @@ fn folded_sections(fields: &Fields<'_>, shown: &FormView<'_>, main: Language) ->
     let mut open_fields: Vec<&str> =
         fields.faults.iter().map(|fault| fault.field.as_str()).collect();
     open_fields.push(shown.linked);
-    open_fields.extend((is_new && draft.publisher_name.trim().is_empty()).then_some("issuer"));
-    open_fields.extend((has_files && is_restricted(draft)).then_some("access"));
+    if is_new && draft.publisher_name.trim().is_empty() {
+        open_fields.push("issuer");
+    }
+    if has_files && is_restricted(draft) {
+        open_fields.push("access");
+    }
 
     let fold = |id: &str, title: Words, values: &[&str], inside: Html| {
         let values: Vec<&str> =
@@ -196,14 +200,17 @@ fn folded_sections(fields: &Fields<'_>, shown: &FormView<'_>, main: Language) ->
 
     let themes = draft.themes.iter().filter_map(|code| vocabulary::theme(code));
     let themes: Vec<&str> = themes.map(|theme| theme.label(tag)).collect();
-    let access = sections::ACCESS_RIGHTS.iter().find(|(code, ..)| *code == draft.access_rights);
-    let access = access.map_or("", |(_, label, _)| fields.text(*label));
-    let kind = vocabulary::PUBLISHER_TYPES.iter().find(|kind| kind.code == draft.publisher_type);
-    let kind = kind.map_or("", |kind| kind.label(tag));
-    let files = shown.files.iter().map(|file| file.name.as_str());
-    let places: Vec<&str> = files
-        .chain(draft.distributions.iter().map(|distribution| &*distribution.access_url))
-        .collect();
+    let access_right =
+        sections::ACCESS_RIGHTS.iter().find(|(code, ..)| *code == draft.access_rights);
+    let access = access_right.map_or("", |(_, label, _)| fields.text(*label));
+    let publisher_type =
+        vocabulary::PUBLISHER_TYPES.iter().find(|kind| kind.code == draft.publisher_type);
+    let kind = publisher_type.map_or("", |kind| kind.label(tag));
+
+    let file_names = shown.files.iter().map(|file| file.name.as_str());
+    let urls = draft.distributions.iter().map(|distribution| &*distribution.access_url);
+    let places: Vec<&str> = file_names.chain(urls).collect();
+
     let period = format!("{} – {}", draft.period_start, draft.period_end);
     let period = if period == " – " { "" } else { &period };
     let other = main.other();

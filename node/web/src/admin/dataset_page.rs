@@ -112,7 +112,8 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
             @if used.uses.total() > 0 { p { (usage_link(ui.frame, used, ("dataset", &id.to_string()))) } }
             @else if this_month == 0 { p { (ui.text(msg::NOT_USED)) } }
         };
-        Ok(ui.around(ui.frame.title(&view.summary.title).0, "/share/datasets", &main))
+        let (title, _) = ui.frame.title(&view.summary.title);
+        Ok(ui.around(title, "/share/datasets", &main))
     };
     Ok(signed.show(app, make).await)
 }
@@ -213,7 +214,7 @@ pub(super) fn list(ui: &AdminUi<'_>, view: &DatasetView, copies: &[FileReplicas]
         @if view.files.is_empty() { p { (ui.text(msg::NO_FILES)) } } @else {
             ul.own.own-files { @for file in &view.files { li {
                 @let newest = file.newest();
-                @let held = copies.iter().find(|held| newest.is_some_and(|it| it.file == held.edition));
+                @let held = newest.and_then(|edition| copies.iter().find(|held| edition.file == held.edition));
                 div {
                     a href=(files::address(view, file)) { (file.name) }
                     @if let Some(table) = newest.and_then(|edition| edition.tables.first()) {

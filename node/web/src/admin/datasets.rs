@@ -63,8 +63,10 @@ pub(super) async fn list(app: App, signed: SignedIn) -> Response {
             };
 
             let id: Option<EntityId> = id.parse().ok();
-            let followed = id.map(|id| index.specifications_of(&index.own(), &id)).transpose()?;
-            let followed = followed.unwrap_or_default();
+            let followed = match id {
+                Some(id) => index.specifications_of(&index.own(), &id)?,
+                None => Vec::new(),
+            };
             let mut campaigns = index.campaigns_for_own()?;
             campaigns.retain(|campaign| {
                 followed
@@ -204,17 +206,17 @@ fn waiting(ui: &AdminUi<'_>, waiting: &[Postponed]) -> Html {
     }
 }
 
-fn pending(ui: &AdminUi<'_>, one: &Postponed) -> Html {
+fn pending(ui: &AdminUi<'_>, withdrawal: &Postponed) -> Html {
     let button = |path: &str, name: Words, class: &str| {
-        ui.form(path, &[("id", &one.id)], &html! {
-            button class=(class) type="submit" { (ui.text(name)) span.hidden { " " (one.title) } }
+        ui.form(path, &[("id", &withdrawal.id)], &html! {
+            button class=(class) type="submit" { (ui.text(name)) span.hidden { " " (withdrawal.title) } }
         })
     };
     html! {
         div {
-            strong { (one.title) }
+            strong { (withdrawal.title) }
             div {
-                @if let PostponedState::Failed(why) = &one.state {
+                @if let PostponedState::Failed(why) = &withdrawal.state {
                     (ui.text(msg::FAILED)) (technical::english(ui.language(), [why.as_str()]))
                 } @else {
                     (ui.text(msg::INTERRUPTED))

@@ -92,15 +92,17 @@ pub(super) struct SavedDrafts(Vec<SavedDraft>);
 impl SavedDrafts {
     /// Saves a draft and returns its id. A draft with an unknown id gets a new, random one.
     pub(super) fn keep(&mut self, mut saved: SavedDraft) -> Result<String, getrandom::Error> {
-        if !self.0.iter().any(|known| known.id == saved.id) || saved.id.is_empty() {
+        if !self.0.iter().any(|draft| draft.id == saved.id) || saved.id.is_empty() {
             let mut bytes = [0; 8];
             getrandom::fill(&mut bytes)?;
             saved.id = HEXLOWER.encode(&bytes);
         }
-        let known = self.0.iter().position(|known| known.id == saved.id);
-        let known = known.map(|place| self.0.remove(place));
+
+        let position = self.0.iter().position(|draft| draft.id == saved.id);
+        let earlier = position.map(|position| self.0.remove(position));
         // The form does not include the file, so the one that was saved earlier is kept.
-        saved.file = saved.file.or(known.and_then(|known| known.file));
+        saved.file = saved.file.or(earlier.and_then(|draft| draft.file));
+
         if self.0.len() >= DRAFTS_MAX {
             self.0.remove(0);
         }

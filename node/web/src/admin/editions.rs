@@ -86,7 +86,7 @@ pub(super) async fn kept_page(app: App, signed: SignedIn) -> PageResult {
         let view = index.dataset(&DatasetName::Id(id))?;
         let file = view.files.iter().find(|file| file.name == name).ok_or_else(page_not_found)?;
         let mut kept = publisher.kept_editions(id)?;
-        kept.retain(|(own, _)| *own == name);
+        kept.retain(|(file_name, _)| *file_name == name);
         let has_room = kept.len() < KEPT_EDITIONS_MAX;
 
         let mut seen = BTreeSet::new();
@@ -96,7 +96,7 @@ pub(super) async fn kept_page(app: App, signed: SignedIn) -> PageResult {
             @if !done.is_empty() { (ui.success(SAVED)) }
             p { (ui.text(KEEP_TEXT)) }
             @if !has_room { p.notice { (ui.text(KEEP_LIMIT)) } }
-            ul.own { @for edition in file.editions.iter().filter(|it| seen.insert(it.file)) { li {
+            ul.own { @for edition in file.editions.iter().filter(|edition| seen.insert(edition.file)) { li {
                 @let is_kept = kept.iter().any(|(_, hash)| *hash == edition.file);
                 div {
                     a href={ (address(&view, file)) "?edition=" (edition.file) } { (moment(edition.issued_at)) }

@@ -211,6 +211,7 @@ pub(super) async fn show_review(
             (id.to_owned(), String::new())
         }
     };
+
     if let Some(upload) = file.upload().cloned() {
         let uploads = app.publisher.uploads().clone();
         let name = file.name().to_owned();
@@ -218,6 +219,7 @@ pub(super) async fn show_review(
         let remind = move || uploads.remind_of(&upload, &name, &dataset);
         run_blocking(move || remind().map_err(|error| ApiError::internal(&error))).await?;
     }
+
     let is_unplaced = matches!(target, Chosen::Draft(""));
     let step = next_step(app, Chosen::from_fields(&dataset, &draft), &file, is_unplaced).await?;
     redirect_to(signed.language(), &step)
@@ -244,11 +246,9 @@ pub(super) async fn next_step(
         {
             return Ok((updating::PATH, vec![("draft", id)]));
         }
-        first_step(
-            &app.index,
-            if is_draft { Chosen::Draft(&id) } else { Chosen::Dataset(&id) },
-            &file,
-        )
+
+        let target = if is_draft { Chosen::Draft(&id) } else { Chosen::Dataset(&id) };
+        first_step(&app.index, target, &file)
     })
     .await
 }

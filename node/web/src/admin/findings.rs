@@ -85,14 +85,15 @@ pub(super) fn published(language: Language, description: &Description, form: &Fo
 }
 
 fn listed_by_severity(language: Language, findings: &[Finding], form: Option<&Form<'_>>) -> Html {
-    let of = |severity| {
-        let of_severity = findings.iter().filter(|found| found.severity == severity);
-        let mut found: Vec<&Finding> = of_severity.collect();
-        found.sort_by_key(|found| rank(&found.rule));
-        found
+    let ranked = |severity| {
+        let mut matching: Vec<&Finding> =
+            findings.iter().filter(|finding| finding.severity == severity).collect();
+        matching.sort_by_key(|finding| rank(&finding.rule));
+        matching
     };
-    let errors = of(Severity::Error);
-    let warnings = of(Severity::Warning);
+    let errors = ranked(Severity::Error);
+    let warnings = ranked(Severity::Warning);
+
     html! {
         @if findings.is_empty() { p.done { "✓ " (msg::NO_FINDINGS.text(language)) } }
         @if !errors.is_empty() {

@@ -57,12 +57,10 @@ pub(super) async fn refused(
     error: ApiError,
 ) -> Response {
     let status = error.status();
-    let opened = typed.one("agency").parse::<AgencyId>().map_or_default(|it| it.short());
+    let opened = typed.one("agency").parse::<AgencyId>().map_or_default(|agency| agency.short());
     let state = State { opened, error: Some(error), action, typed, ..State::default() };
-    with_status(
-        signed.show(app, move |index, ui| Ok(all(ui, index, &council, &state))).await,
-        status,
-    )
+    let response = signed.show(app, move |index, ui| Ok(all(ui, index, &council, &state))).await;
+    with_status(response, status)
 }
 
 /// The page's content, apart from the council.
@@ -99,7 +97,7 @@ fn all(ui: &AdminUi<'_>, index: &Index, council: &Council, state: &State) -> Htm
 
     let open = report.motions.iter().filter(|motion| motion.progress == MotionProgress::Open);
     let mut open: Vec<&MotionView> = open.collect();
-    let count = open.len();
+    let open_count = open.len();
     let amendments = open.iter().filter(|motion| motion.charter.is_some()).count();
 
     // The table of applicants shows the votes on them, and links to each motion.
@@ -107,7 +105,7 @@ fn all(ui: &AdminUi<'_>, index: &Index, council: &Council, state: &State) -> Htm
         let is_listed = |application: &ApplicationView| {
             Some(application.agency) == motion.agency && application.agency.short() != opened
         };
-        count <= shown::SHOWN_MAX
+        open_count <= shown::SHOWN_MAX
             || motion.kind != MotionKind::Admit
             || !report.applications.iter().any(is_listed)
     });
@@ -133,11 +131,11 @@ fn all(ui: &AdminUi<'_>, index: &Index, council: &Council, state: &State) -> Htm
         (applicants::section(ui, report, &council.duplicate_applicants(), may_move))
         section #motions {
             h2 { (text(msg::MOTIONS)) }
-            @if count == 0 { p { (text(msg::NO_MOTIONS)) } }
-            @if count > open.len() {
-                p { a href="#applications" { (text(msg::APPLICANTS)) ": " (count - open.len()) } }
+            @if open_count == 0 { p { (text(msg::NO_MOTIONS)) } }
+            @if open_count > open.len() {
+                p { a href="#applications" { (text(msg::APPLICANTS)) ": " (open_count - open.len()) } }
             }
-            @for one in open { (motion(ui, council, report, one, amendments > 1)) }
+            @for open_motion in open { (motion(ui, council, report, open_motion, amendments > 1)) }
         }
         @if may_move {
             section #members {
@@ -206,14 +204,17 @@ fn done(ui: &AdminUi<'_>, report: &CouncilReport, done: &str) -> Html {
     }
 }
 
+/// Describes this agency's standing in the federation.
 fn own(report: &CouncilReport) -> Words {
-    let own = report.members.iter().find(|one| one.agency == report.own.agency);
+    let own = report.members.iter().find(|member| member.agency == report.own.agency);
     if own.is_some_and(|own| own.standing == StandingView::Resigned) {
         return msg::HAS_LEFT;
     }
     match (report.own.has_seat, report.own.is_member) {
         (true, _) => msg::HAS_SEAT,
-        (false, true) if report.motions.iter().any(|one| has_vote(report, one)) => msg::GETS_SEAT,
+        (false, true) if report.motions.iter().any(|motion| has_vote(report, motion)) => {
+            msg::GETS_SEAT
+        }
         (false, true) => msg::IS_MEMBER,
         (false, false) => msg::IS_STRANGER,
     }
@@ -250,6 +251,7 @@ fn button(ui: &AdminUi<'_>, name: Words, about: &str, class: &str) -> Html {
     }
 }
 
+/// Offers to sign the charter, unless this agency has signed it.
 fn founding(ui: &AdminUi<'_>, report: &CouncilReport) -> Html {
     let seats = report.charter.iter().flat_map(|charter| &charter.seats);
     let has_signed = seats
@@ -318,7 +320,7 @@ fn ask_domain(ui: &AdminUi<'_>, id: &str, domain: &str, name: &str) -> Html {
 /// Shows the forms for each member, or in a large federation for the one that is chosen.
 fn members(ui: &AdminUi<'_>, members: &[MemberView], state: &State) -> Html {
     let is_few = members.len() <= shown::SHOWN_MAX;
-    let names = members.iter().map(|one| (one.name.as_str(), one.agency));
+    let names = members.iter().map(|listed| (listed.name.as_str(), listed.agency));
     html! {
         @if !is_few {
             form action={ (PATH) "#members" } {
@@ -327,8 +329,8 @@ fn members(ui: &AdminUi<'_>, members: &[MemberView], state: &State) -> Html {
                 p { (button(ui, msg::MAKE_PROPOSAL, "", "button second")) }
             }
         }
-        @for one in members.iter().filter(|one| is_few || one.agency.short() == state.opened) {
-            (member(ui, one, state))
+        @for listed in members.iter().filter(|listed| is_few || listed.agency.short() == state.opened) {
+            (member(ui, listed, state))
         }
     }
 }
@@ -344,27 +346,27 @@ fn choose_agency(ui: &AdminUi<'_>, name: &str, mut agencies: Vec<(&str, AgencyId
     })
 }
 
-fn member(ui: &AdminUi<'_>, one: &MemberView, state: &State) -> Html {
-    let id = one.agency.to_string();
+fn member(ui: &AdminUi<'_>, member: &MemberView, state: &State) -> Html {
+    let id = member.agency.to_string();
     let text = |words| ui.text(words);
-    let is_member = matches!(one.standing, StandingView::Member | StandingView::Suspended);
+    let is_member = matches!(member.standing, StandingView::Member | StandingView::Suspended);
     let typed = |action| state.typed(action, &id);
-    let readmit = html! { (reason(ui, &format!("admit-{id}"), typed("admit"))) p { (button(ui, msg::ADMIT, &one.name, "button second")) } };
+    let readmit = html! { (reason(ui, &format!("admit-{id}"), typed("admit"))) p { (button(ui, msg::ADMIT, &member.name, "button second")) } };
 
     html! {
-        details open[one.agency.short() == state.opened] {
+        details open[member.agency.short() == state.opened] {
             summary {
-                (one.name) " · " (shown::standing(ui.frame, one)) " "
-                span.quiet { code { (one.agency.short()) } } " "
-                (shown::domain(ui.frame, &one.domain, one.domain_check.as_ref()))
+                (member.name) " · " (shown::standing(ui.frame, member)) " "
+                span.quiet { code { (member.agency.short()) } } " "
+                (shown::domain(ui.frame, &member.domain, member.domain_check.as_ref()))
             }
-            h3 { (text(msg::ABOUT_MEMBER)) " " (one.name) " " span.quiet { code { (one.agency.short()) } } }
-            (ask_domain(ui, &id, &one.domain, &one.name))
-            @if matches!(one.standing, StandingView::Suspended | StandingView::Revoked) {
+            h3 { (text(msg::ABOUT_MEMBER)) " " (member.name) " " span.quiet { code { (member.agency.short()) } } }
+            (ask_domain(ui, &id, &member.domain, &member.name))
+            @if matches!(member.standing, StandingView::Suspended | StandingView::Revoked) {
                 (ask(ui, "admit", &[("agency", &id)], &readmit))
             }
-            @if one.standing == StandingView::Member { (suspend(ui, one, &id, typed("suspend"))) }
-            @if is_member { (quota(ui, one, &id, typed("quota"))) (revoke(ui, one, &id, typed("revoke"))) }
+            @if member.standing == StandingView::Member { (suspend(ui, member, &id, typed("suspend"))) }
+            @if is_member { (quota(ui, member, &id, typed("quota"))) (revoke(ui, member, &id, typed("revoke"))) }
         }
     }
 }

@@ -34,7 +34,7 @@ const CHECKS: Words = words("Kontroller", "Checks");
 const SEE: Words = words("Läs mer och åtgärda under", "For details and actions, see");
 
 pub(super) async fn page(app: App, signed: SignedIn) -> Response {
-    let recipients = app.mailer.as_ref().map(|it| it.recipients().join(", "));
+    let recipients = app.mailer.as_ref().map(|mailer| mailer.recipients().join(", "));
     let is_sent = signed.param("done") == "mail";
     let examined = app.clone();
     let report =
@@ -114,7 +114,8 @@ fn details(
         }
         @if is_cut || hint.is_some() {
             (technical::folded(ui.language(), &html! {
-                @for text in is_cut.then_some(message).into_iter().chain(hint) { (technical::with_code(text)) }
+                @if is_cut { (technical::with_code(message)) }
+                @if let Some(hint) = hint { (technical::with_code(hint)) }
             }))
         }
     }

@@ -125,8 +125,9 @@ async fn list(app: App, signed: SignedIn) -> Response {
             @if done == "too-late" { p.warning role="alert" { (ui.text(SUPERSEDED)) } }
             @if done == "held-again" { p.warning role="alert" { (ui.text(HELD_AGAIN)) } }
             @if pending.is_empty() { p { (ui.text(NONE)) } }
-            @for one in pending.iter().take(LISTED) {
-                (entry(ui, one, Some(&publisher.dataset_title(one.file().0))))
+            @for edition in pending.iter().take(LISTED) {
+                @let (dataset, _) = edition.file();
+                (entry(ui, edition, Some(&publisher.dataset_title(dataset))))
             }
             @if pending.len() > LISTED { p { (ui.text(MORE)) } }
         };
@@ -212,7 +213,7 @@ pub(super) fn of_dataset(
     view: &DatasetView,
 ) -> Result<Sections, ApiError> {
     let dataset = view.summary.id;
-    let all = publisher.review().pending_editions()?;
+    let pending_editions = publisher.review().pending_editions()?;
     let settings = publisher.guard_settings(&dataset)?;
     let choices = [
         ("hold", HOLD_UPLOADS, settings.holds_uploads),
@@ -220,7 +221,7 @@ pub(super) fn of_dataset(
     ];
 
     let pending = html! {
-        @for edition in all.iter().filter(|edition| edition.file().0 == dataset) { (entry(ui, edition, None)) }
+        @for edition in pending_editions.iter().filter(|edition| edition.file().0 == dataset) { (entry(ui, edition, None)) }
     };
 
     let guard = html! {
@@ -253,6 +254,7 @@ async fn set_guard(app: App, Submitted { signed, fields }: Submitted) -> PageRes
     let id = own_dataset(&app, dataset, language).await?;
     let [hold, shrink] = ["hold", "shrink"].map(|name| Some(fields.one(name) == "yes"));
     app.publisher.set_guard(id, hold, shrink).await?;
+
     let mut answers = ClosedPeriods::NAMED.into_iter();
     if let Some((_, answer)) = answers.find(|(name, _)| *name == fields.one("closed")) {
         app.publisher.answer_closed_periods(id, answer).await?;
@@ -353,7 +355,8 @@ fn decided(
 ) -> PageResult {
     match outcome {
         Ok(pending) => {
-            signed.about.file(pending.file().1);
+            let (_, name) = pending.file();
+            signed.about.file(name);
             redirect(signed.language(), PATH, [("done", done(&pending))], "")
         }
         Err(error) => failed(signed, error),

@@ -97,13 +97,14 @@ fn fingerprint(report: &ImportReport) -> Fingerprint {
 /// Shows the forms for importing from a file or a URL.
 pub(super) async fn form(app: App, signed: SignedIn) -> Response {
     let fault = signed.param("fault");
-    let failed = app.with_workspace(&signed.key, |workspace| {
+    let last_failure = app.with_workspace(&signed.key, |workspace| {
         let staged = workspace.import.as_ref()?;
         Some((staged.name.clone(), staged.fault.clone()?))
     });
-    let failed = if fault == "unreadable" { failed.flatten() } else { None };
-    let typed = app.with_workspace(&signed.key, |workspace| workspace.typed.address.clone());
-    let typed = if fault == "address" { typed.unwrap_or_default() } else { String::new() };
+    let failed = if fault == "unreadable" { last_failure.flatten() } else { None };
+
+    let last_address = app.with_workspace(&signed.key, |workspace| workspace.typed.address.clone());
+    let typed = if fault == "address" { last_address.unwrap_or_default() } else { String::new() };
     signed.show(app, move |_, ui| Ok(form_page(ui, &fault, &typed, failed))).await
 }
 
@@ -310,9 +311,13 @@ fn evict_imports(app: &App, now: Timestamp) {
         if is_expired(workspace, now) {
             workspace.import = None;
         }
-        let staged = workspace.import.as_ref().filter(|staged| staged.reading.is_some());
-        times.extend(staged.map(|staged| staged.at));
+        if let Some(staged) = &workspace.import
+            && staged.reading.is_some()
+        {
+            times.push(staged.at);
+        }
     });
+
     times.sort_unstable();
     while times.len() >= STAGED_MAX {
         let oldest = times.remove(0);
@@ -464,25 +469,25 @@ fn more(ui: &AdminUi<'_>, staged: &StagedImport) -> Html {
         |rule: &'static str| report.warnings.iter().filter(move |warning| warning.rule == rule);
     let warning = ui.text(crate::i18n::admin::IDENTITY_NUMBER);
     let mut of_inventory: Vec<_> =
-        report.warnings.iter().filter(|found| found.rule.starts_with("inventory-")).collect();
+        report.warnings.iter().filter(|finding| finding.rule.starts_with("inventory-")).collect();
     // Rows that are held matter more than columns that are not imported.
-    of_inventory.sort_by_key(|found| found.rule == "inventory-unknown-column");
+    of_inventory.sort_by_key(|finding| finding.rule == "inventory-unknown-column");
 
     html! {
-        @for found in of_rule(RULE_UNCLEAR) { p.warning { (found.subject) ": " (found.message) ". " (found.remedy) } }
-        @for found in of_inventory.into_iter().take(INVENTORY_WARNINGS_SHOWN) {
+        @for finding in of_rule(RULE_UNCLEAR) { p.warning { (finding.subject) ": " (finding.message) ". " (finding.remedy) } }
+        @for finding in of_inventory.into_iter().take(INVENTORY_WARNINGS_SHOWN) {
             p.warning {
-                (found.message)
-                @if let Some(row) = found.line { " (" (ui.text(general::ROW)) " " (row) ")" }
-                ". " (found.remedy)
+                (finding.message)
+                @if let Some(row) = finding.line { " (" (ui.text(general::ROW)) " " (row) ")" }
+                ". " (finding.remedy)
             }
         }
-        @for found in of_rule(dela_core::publish::descriptions::identity_numbers::RULE) {
-            @let change = report.changes.iter().find(|it| it.iri == found.subject && !it.title.is_empty());
-            p.warning { (change.map_or(&found.subject, |change| &change.title)) ": " (warning) }
+        @for finding in of_rule(dela_core::publish::descriptions::identity_numbers::RULE) {
+            @let change = report.changes.iter().find(|change| change.iri == finding.subject && !change.title.is_empty());
+            p.warning { (change.map_or(&finding.subject, |change| &change.title)) ": " (warning) }
         }
-        @for found in of_rule("ckan-not-public") { p.warning { (found.message) } }
-        @for found in of_rule("kept-by-source") { div.warning { (findings::remark(ui.language(), found, None)) } }
+        @for finding in of_rule("ckan-not-public") { p.warning { (finding.message) } }
+        @for finding in of_rule("kept-by-source") { div.warning { (findings::remark(ui.language(), finding, None)) } }
         @if report.not_carried.triples > 0 {
             details {
                 summary {

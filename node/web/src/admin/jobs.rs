@@ -202,9 +202,11 @@ fn query_field(ui: &AdminUi<'_>, job: &NewJob) -> Html {
     controls(ui).area(line.hint(msg::QUERY_HINT).required(), 5)
 }
 
+/// Reads a job's settings from a form. An empty field is left unset.
 fn typed(fields: &auth::Fields) -> NewJob {
-    let text =
-        |name| Some(fields.one(name).trim().replace("\r\n", "\n")).filter(|it| !it.is_empty());
+    let text = |name| {
+        Some(fields.one(name).trim().replace("\r\n", "\n")).filter(|value| !value.is_empty())
+    };
     let mut job = NewJob::default();
     job.from = text("from").unwrap_or_default();
     job.file = text("file").unwrap_or_default();
@@ -214,6 +216,7 @@ fn typed(fields: &auth::Fields) -> NewJob {
     job
 }
 
+/// Shows a job's page. `refused` has the settings that were just rejected, and the error.
 fn one(ui: &AdminUi<'_>, job: &Job, log: &JobLog, refused: Option<&(NewJob, JobError)>) -> Html {
     let id = &job.id;
     let file = job.label();

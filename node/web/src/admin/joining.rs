@@ -67,23 +67,31 @@ impl Candidates {
         table: &TableSchema,
         followed: &[Arc<Specification>],
     ) -> Result<Self, ApiError> {
-        let all = index.specifications()?.into_iter();
-        let mut ranked: Vec<_> = all
-            .filter(|one| followed.iter().all(|known| known.id != one.id))
-            .map(|one| {
-                let mapping = one.definition.mapping(table);
-                (mapping.is_likely(&one.definition), mapping.matched.len(), one)
-            })
-            .collect();
+        let mut ranked: Vec<(bool, usize, Arc<Specification>)> = Vec::new();
+        for candidate in index.specifications()? {
+            if followed.iter().any(|specification| specification.id == candidate.id) {
+                continue;
+            }
+            let mapping = candidate.definition.mapping(table);
+            let is_likely = mapping.is_likely(&candidate.definition);
+            ranked.push((is_likely, mapping.matched.len(), candidate));
+        }
         ranked.sort_by_key(|(is_likely, matched, _)| Reverse((*is_likely, *matched)));
         ranked.truncate(OFFERED_MAX);
+
         let likely = ranked.iter().filter(|(is_likely, ..)| *is_likely && followed.is_empty());
         let mut suggested = Vec::new();
-        for (_, matched, one) in likely.take(SUGGESTED_MAX) {
-            let datasets = index.specification_summary(one)?.datasets;
-            suggested.push(Suggestion { specification: one.clone(), matched: *matched, datasets });
+        for (_, matched, candidate) in likely.take(SUGGESTED_MAX) {
+            let datasets = index.specification_summary(candidate)?.datasets;
+            suggested.push(Suggestion {
+                specification: candidate.clone(),
+                matched: *matched,
+                datasets,
+            });
         }
-        Ok(Self { suggested, offered: ranked.into_iter().map(|(.., one)| one).collect() })
+
+        let offered = ranked.into_iter().map(|(.., candidate)| candidate).collect();
+        Ok(Self { suggested, offered })
     }
 
     /// Shows each suggestion with the control that `action` returns for it.
@@ -176,19 +184,19 @@ impl Following {
     /// Shows the checks and the suggestions, within the form of the review.
     pub(super) fn panel(&self, ui: &AdminUi<'_>) -> Html {
         let Self { followed, candidates } = self;
-        let open = |one: &Specification, text: Words| {
-            let text = html! { (ui.text(text)) span.hidden { " " (one.title) } };
-            html! { p { (review::button(ui, "button second", &format!("specification:{}", one.id), &text)) } }
+        let open = |specification: &Specification, text: Words| {
+            let text = html! { (ui.text(text)) span.hidden { " " (specification.title) } };
+            html! { p { (review::button(ui, "button second", &format!("specification:{}", specification.id), &text)) } }
         };
         html! {
             @if !followed.is_empty() || !candidates.offered.is_empty() {
                 div.following #following tabindex="-1" {
-                    @for (one, check) in followed {
-                        h3 { (ui.text(msg::FOLLOWS)) " " (one.title) }
-                        (report::show(ui, one, check))
-                        (open(one, msg::MAP_COLUMNS))
+                    @for (specification, check) in followed {
+                        h3 { (ui.text(msg::FOLLOWS)) " " (specification.title) }
+                        (report::show(ui, specification, check))
+                        (open(specification, msg::MAP_COLUMNS))
                     }
-                    (candidates.suggestions(ui, |one| open(one, msg::SEE_FIT)))
+                    (candidates.suggestions(ui, |specification| open(specification, msg::SEE_FIT)))
                     @if !candidates.offered.is_empty() {
                         details {
                             summary { (ui.text(msg::CHOOSE)) }

@@ -194,9 +194,9 @@ pub(super) fn redirect<'a>(
 ) -> PageResult {
     let address = url::with_query(path, pairs.into_iter().chain([("lang", language.tag())]));
     let hash = if fragment.is_empty() { String::new() } else { format!("#{fragment}") };
-    let place = HeaderValue::from_str(&format!("{address}{hash}"));
-    let place = place.map_err(|_| Rejection::with(StatusCode::INTERNAL_SERVER_ERROR))?;
-    Ok((StatusCode::SEE_OTHER, [(LOCATION, place)]).into_response())
+    let location = HeaderValue::from_str(&format!("{address}{hash}"))
+        .map_err(|_| Rejection::with(StatusCode::INTERNAL_SERVER_ERROR))?;
+    Ok((StatusCode::SEE_OTHER, [(LOCATION, location)]).into_response())
 }
 
 /// Responds with an HTML fragment, for the script to insert.

@@ -60,11 +60,13 @@ fn page(ui: &AdminUi<'_>, list: &LinkList, closed: &[ClosedLink], is_fetching: b
 
     let closed: BTreeMap<_, _> =
         closed.iter().map(|link| ((link.dataset, link.address.as_str()), link)).collect();
-    let troubled = list.links.iter().filter_map(|link| {
-        let closed = closed.get(&(link.dataset, link.address.as_str())).copied();
-        (needs_somebody(link.state) || closed.is_some()).then_some((link, closed))
-    });
-    let troubled: Vec<_> = troubled.collect();
+    let mut troubled = Vec::new();
+    for link in &list.links {
+        let closure = closed.get(&(link.dataset, link.address.as_str())).copied();
+        if needs_somebody(link.state) || closure.is_some() {
+            troubled.push((link, closure));
+        }
+    }
 
     let bytes = |bytes: u64| size(ui.language(), &bytes.to_string()).unwrap_or_else(|| "0".into());
     let main = html! {

@@ -234,13 +234,14 @@ fn rename_form(
 }
 
 fn change_of(fields: &Fields) -> TableChange {
-    let all = |wanted: &str| -> Vec<String> {
+    let values_of = |wanted: &str| -> Vec<String> {
         fields
             .pairs()
             .filter(|(name, _)| *name == wanted)
             .map(|(_, value)| value.to_owned())
             .collect()
     };
+
     let mut change = TableChange::default();
     change.table = Some(fields.one("table").trim().to_owned());
     if calendar::read_answer(fields, &mut change) {
@@ -248,15 +249,17 @@ fn change_of(fields: &Fields) -> TableChange {
     }
     match fields.one("do") {
         "dissolve" => change.dissolve = true,
-        "separate" => change.separate = all("file"),
+        "separate" => change.separate = values_of("file"),
         _ => {
             // Only the files that the form showed as parts can leave, so a newer one stays.
-            change.add = all("file");
+            change.add = values_of("file");
             change.separate =
-                all("was").into_iter().filter(|file| !change.add.contains(file)).collect();
-            change.drop_patterns = all("pattern");
-            change.rename =
-                all("old").into_iter().map(|old| (old, fields.one("new").to_owned())).collect();
+                values_of("was").into_iter().filter(|file| !change.add.contains(file)).collect();
+            change.drop_patterns = values_of("pattern");
+            change.rename = values_of("old")
+                .into_iter()
+                .map(|old| (old, fields.one("new").to_owned()))
+                .collect();
         }
     }
     change

@@ -141,8 +141,8 @@ fn note_form(
         "" => None,
         name => Some(index.subject_of(&index.subject_named(name)?)?),
     };
-    let asked = answered.as_ref().and_then(|subject| subject.id.as_ref()?.parse().ok());
-    let asked = asked.and_then(|name| index.note(&name).ok());
+    let answered_name = answered.as_ref().and_then(|subject| subject.id.as_ref()?.parse().ok());
+    let asked = answered_name.and_then(|name| index.note(&name).ok());
     let question =
         asked.as_ref().and_then(|view| ui.language().choose_text(&view.summary.note.text));
 

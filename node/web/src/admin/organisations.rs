@@ -99,6 +99,7 @@ async fn confirm(app: App, submitted: Submitted) -> PageResult {
     submitted.fields.one("member").clone_into(&mut answer.member);
     answer.organisation = Some(submitted.fields.one("listed").to_owned());
     answer.deny = submitted.fields.one("answer") != "same";
+
     let publisher = app.publisher.clone();
     let result = run_to_completion(async move { publisher.confirm_member(answer).await }).await;
     let done =
@@ -259,8 +260,8 @@ fn progress(ui: &AdminUi<'_>, files: &ListedFiles) -> Html {
                 @for (label, count) in counts {
                     div { dt { (ui.text(label)) } dd { (ui.language().number(count)) } }
                 }
-                @for (label, used, most) in budgets {
-                    div { dt { (ui.text(label)) } dd { (bytes(used)) " " (ui.text(general::OF)) " " (bytes(most)) } }
+                @for (label, used, limit) in budgets {
+                    div { dt { (ui.text(label)) } dd { (bytes(used)) " " (ui.text(general::OF)) " " (bytes(limit)) } }
                 }
             }
         }

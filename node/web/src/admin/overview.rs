@@ -62,8 +62,8 @@ fn overview(app: &App, ui: &AdminUi<'_>, uploads: Vec<Html>, done: &str) -> Html
     let steps = details.and_then(|details| details.first_steps(has_sources));
     let file = entrance::form(ui.frame, ui.csrf_token, Chosen::Draft(""), done == "none");
 
-    let problems = app.reporter().problems(ui.language()).ok().map(|found| found.list);
-    let found = problems.as_deref().unwrap_or_default();
+    let problems = app.reporter().problems(ui.language()).ok().map(|report| report.list);
+    let known_problems = problems.as_deref().unwrap_or_default();
     let mut waiting = council
         .as_ref()
         .map_or_default(|(council, report)| decisions(ui, report, council.awaiting_own()));
@@ -72,16 +72,17 @@ fn overview(app: &App, ui: &AdminUi<'_>, uploads: Vec<Html>, done: &str) -> Html
     let questions = questions(app, ui);
     let questions_shown = questions.len();
     waiting.extend(questions);
-    let suggested = suggestions::for_overview(app, ui, found);
+    let suggested = suggestions::for_overview(app, ui, known_problems);
     waiting.extend(suggestions::messages(ui, &suggested));
     let unanswered = app.reporter().unanswered_since(ui.holder.role).len();
-    let rows = waiting.len() + found.len().min(health::problems::ON_OVERVIEW_MAX);
+    let rows = waiting.len() + known_problems.len().min(health::problems::ON_OVERVIEW_MAX);
 
     // Until there is data, the first steps come first and have the file chooser.
     let is_new = steps.is_some_and(|steps| !steps.has_data);
-    let guide = details
-        .zip(steps)
-        .map_or_default(|(details, steps)| first_steps::guide(ui, details, steps, &file));
+    let guide = match (details, steps) {
+        (Some(details), Some(steps)) => first_steps::guide(ui, details, steps, &file),
+        _ => html! {},
+    };
 
     let main = html! {
         h1 { (ui.text(places::TO_DO)) }
@@ -97,7 +98,7 @@ fn overview(app: &App, ui: &AdminUi<'_>, uploads: Vec<Html>, done: &str) -> Html
                 @if unanswered > questions_shown {
                     p { a href=(ui.path(notes::PATH)) { (ui.text(moderation::ASKED)) ": " (unanswered) } }
                 }
-                (suggestions::first(ui, &suggested, found, ROWS_MAX.saturating_sub(rows), is_new))
+                (suggestions::first(ui, &suggested, known_problems, ROWS_MAX.saturating_sub(rows), is_new))
                 @if let Some((_, report)) = &council { (membership(ui, report)) }
             }
             @if !is_new { div {
@@ -122,13 +123,11 @@ fn questions(app: &App, ui: &AdminUi<'_>) -> Vec<Html> {
     // While the index is unavailable, that is among the problems.
     let wanted =
         NotesRequest::newest(&[NoteKind::Question], 1).about([profile_iri(&app.index.own())]);
-    let asked = app.index.notes(&wanted.unanswered()).map_or_default(|list| list.notes);
-    let asked = asked.iter().map(|question| {
-        (
-            PUBLIC_QUESTION,
-            ui.frame.title(&question.note.title).0,
-            ui.path_with("/share/note", [("answers", &*question.id.to_string())]),
-        )
+    let unanswered = app.index.notes(&wanted.unanswered()).map_or_default(|list| list.notes);
+    let asked = unanswered.iter().map(|question| {
+        let (title, _) = ui.frame.title(&question.note.title);
+        let href = ui.path_with("/share/note", [("answers", &*question.id.to_string())]);
+        (PUBLIC_QUESTION, title, href)
     });
 
     let row = |(tag, title, href): (Words, &str, String)| {

@@ -66,7 +66,7 @@ fn seen(language: Language, resource: &Resource, has_file: bool) -> Html {
             p.quiet { (msg::NO_DISTRIBUTIONS.text(language)) }
         }
         ul.distributions {
-            @for one in &resource.distribution { li { (distribution(language, one)) } }
+            @for entry in &resource.distribution { li { (distribution(language, entry)) } }
         }
         dl {
             @for (name, values) in facts(language, resource) {
@@ -80,20 +80,20 @@ fn seen(language: Language, resource: &Resource, has_file: bool) -> Html {
     }
 }
 
-fn distribution(language: Language, one: &Distribution) -> Html {
+fn distribution(language: Language, entry: &Distribution) -> Html {
     let preferred = language.preferred();
-    let title = Text::in_languages(&one.title, &preferred);
-    let addresses = one.download_url.iter().chain(&one.access_url);
+    let title = Text::in_languages(&entry.title, &preferred);
+    let addresses = entry.download_url.iter().chain(&entry.access_url);
     let mut addresses: Vec<&String> = addresses.collect();
     addresses.dedup();
     html! {
         div.distribution {
             div {
                 h3 { (title.unwrap_or(msg::DISTRIBUTION.text(language))) }
-                @if let Some(text) = Text::in_languages(&one.description, &preferred) { p { (text) } }
+                @if let Some(text) = Text::in_languages(&entry.description, &preferred) { p { (text) } }
                 p.tags {
-                    @for format in &one.format { span.tag { (vocabulary::format(format).label) } }
-                    @for raw in &one.license {
+                    @for format in &entry.format { span.tag { (vocabulary::format(format).label) } }
+                    @for raw in &entry.license {
                         span.tag.licence { (vocabulary::licence(raw).label) }
                     }
                 }
@@ -119,12 +119,8 @@ fn facts(language: Language, resource: &Resource) -> Vec<(Words, Vec<String>)> {
         .filter_map(|agent| Text::in_languages(&agent.name, &preferred).map(str::to_owned));
     let contacts = resource.contact_point.iter().map(|contact| {
         let names = contact.name.iter().filter(|name| !contact.email.contains(name));
-        names
-            .chain(&contact.email)
-            .chain(&contact.telephone)
-            .map(String::as_str)
-            .collect::<Vec<_>>()
-            .join(", ")
+        let details = names.chain(&contact.email).chain(&contact.telephone);
+        details.map(String::as_str).collect::<Vec<_>>().join(", ")
     });
 
     let day = |text: &Option<String>| text.clone().into_iter().collect::<Vec<_>>();

@@ -264,11 +264,12 @@ pub(super) async fn remove(app: App, Submitted { signed, fields }: Submitted) ->
     let edition = others.pop();
     let name = fields.one("name");
     let is_personal_data = fields.one("personal_data") == "yes";
+
     // A review of the shared file holds a copy of it.
     app.for_each_workspace(|workspace| {
-        workspace
-            .files
-            .retain(|(of, file)| of != dataset || file.name() != name || file.upload().is_some());
+        workspace.files.retain(|(reviewed, file)| {
+            reviewed != dataset || file.name() != name || file.upload().is_some()
+        });
     });
     let request = RemovalRequest { dataset: id, name: name.to_owned(), edition, is_personal_data };
 
@@ -278,14 +279,15 @@ pub(super) async fn remove(app: App, Submitted { signed, fields }: Submitted) ->
         let publisher = &app.publisher;
         let always = Precondition::default();
         for other in others {
-            let one = RemovalRequest { edition: Some(other), ..request.clone() };
-            publisher.remove_if(&always, one, disposal).await?;
+            let single = RemovalRequest { edition: Some(other), ..request.clone() };
+            publisher.remove_if(&always, single, disposal).await?;
         }
         Ok::<_, CommitError>(
             Box::pin(publisher.remove_and_go_back(request, disposal, language)).await?,
         )
     };
     let report = run_to_completion(remove).await?;
+
     let done = match &report {
         report if report.is_pending => "removal-pending",
         report if report.is_in_trash => "trashed",
@@ -293,9 +295,12 @@ pub(super) async fn remove(app: App, Submitted { signed, fields }: Submitted) ->
         _ => "taken-back",
     };
     let since = report.backups.first().map(|oldest| oldest.made_at.as_millis().to_string());
-    let pairs = [("dataset", dataset), ("done", done)].into_iter();
+    let mut pairs = vec![("dataset", dataset), ("done", done)];
+    if let Some(since) = &since {
+        pairs.push(("backups", since.as_str()));
+    }
     let page = if is_personal_data { PATH } else { files::PATH };
-    redirect(language, page, pairs.chain(since.as_deref().map(|since| ("backups", since))), "")
+    redirect(language, page, pairs, "")
 }
 
 /// Resumes the link that delivered a removed file.

@@ -43,12 +43,15 @@ pub(super) async fn page(app: App, signed: SignedIn) -> Response {
         let mut reporter = services.replica_reporter(ui.language())?;
         let overview = reporter.overview(now())?;
         let short = reporter.worst_shortfalls(FILES_SHOWN)?;
+
         let request = PageRequest { after: None, limit: FILES_SHOWN };
         let filter = RemovalFilter { dataset: None, is_unconfirmed: true };
         // Unconfirmed removals are listed even if newer, confirmed ones would fill the list.
         let unconfirmed = reporter.removals(filter, &request)?.removals;
         let mut removed = reporter.removals(RemovalFilter::default(), &request)?;
-        removed.removals.retain(|it| unconfirmed.iter().all(|other| other.edition != it.edition));
+        removed
+            .removals
+            .retain(|removal| unconfirmed.iter().all(|other| other.edition != removal.edition));
         removed.removals = unconfirmed.into_iter().chain(removed.removals).collect();
         let main = html! {
             h1 { (ui.text(general::COPIES_OF_FILES)) }
@@ -95,7 +98,8 @@ fn the_rest(ui: &AdminUi<'_>, (shown, total): (usize, u64), command: &str) -> Ht
 
 fn own_files(ui: &AdminUi<'_>, overview: &ReplicaOverview, short: &ShortfallList) -> Html {
     let own = &overview.own;
-    let reasons = Shortfall::ALL.into_iter().filter(|it| own.shortfalls.contains_key(it.word()));
+    let reasons =
+        Shortfall::ALL.into_iter().filter(|reason| own.shortfalls.contains_key(reason.word()));
     html! {
         section #ours {
             h2 { (ui.text(msg::OURS)) }
@@ -196,7 +200,7 @@ fn removal(ui: &AdminUi<'_>, removal: &FileRemoval) -> Html {
             @for former in &removal.former_federations {
                 div { (ui.text(if former.is_delivered { FORMER_REACHED } else { FORMER_WAITING })) }
             }
-            @if removal.former_federations.is_empty() && groups.iter().all(|(_, it)| it.is_empty()) {
+            @if removal.former_federations.is_empty() && groups.iter().all(|(_, agencies)| agencies.is_empty()) {
                 div { (ui.text(msg::NOBODY_TO_ASK)) }
             }
         }
@@ -266,8 +270,8 @@ pub(super) async fn copies(app: App, signed: SignedIn) -> Response {
     let agency = signed.param("agency");
     let after = signed.param("after");
     let shown = signed.show(app, move |index, ui| {
-        let id = (!agency.is_empty()).then(|| index.agency_named(&agency)).transpose()?;
-        let after = (!after.is_empty()).then(|| after.parse::<Cursor>()).transpose()?;
+        let id = if agency.is_empty() { None } else { Some(index.agency_named(&agency)?) };
+        let after = if after.is_empty() { None } else { Some(after.parse::<Cursor>()?) };
         let request = PageRequest { after, limit: COPIES_SHOWN };
         let list = services.replica_reporter(ui.language())?.copies(id, &request)?;
         Ok(copies_page(ui, &list, &agency))

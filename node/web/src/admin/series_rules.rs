@@ -80,14 +80,14 @@ pub(super) fn of_dataset(
     for series in SeriesFinder::new(&app.index, dataset, &view.files, &folder_files)?.all() {
         let Some(name) = series.files.last() else { continue };
         let address = ui.path_with(PATH, [("dataset", id.as_str()), ("name", name)]);
-        let own: Vec<&str> =
+        let exposed_here: Vec<&str> =
             series.files.iter().filter(|file| exposed.contains(file)).map(String::as_str).collect();
         let rules = redactor.series_rules(dataset, &series)?.rules;
 
         alerts.push(html! {
-            @if !own.is_empty() {
+            @if !exposed_here.is_empty() {
                 div.errors role="alert" {
-                    p { (ui.text(EXPOSED)) " " (own.join(", ")) }
+                    p { (ui.text(EXPOSED)) " " (exposed_here.join(", ")) }
                     (ui.form(PATH, &[("dataset", &id), ("name", name), ("do", &"apply")], &ui.button(APPLY, name)))
                 }
             }

@@ -49,8 +49,8 @@ struct SourcePage {
 /// Lists the sources.
 pub(super) async fn list(app: App, signed: SignedIn) -> Response {
     let mut listed = SourcePage { shown: Vec::new(), after: 0, total: 0 };
-    if let Some(all) = app.scheduler.as_ref().map(Scheduler::sources) {
-        let sources = all.list();
+    if let Some(registry) = app.scheduler.as_ref().map(Scheduler::sources) {
+        let sources = registry.list();
         let wanted = signed.param("id");
         let place = sources.iter().position(|source| source.id == wanted);
         let after = place.map(|place| place - place % PAGE_SOURCES);
@@ -58,9 +58,9 @@ pub(super) async fn list(app: App, signed: SignedIn) -> Response {
         listed.total = sources.len();
         for source in sources.into_iter().skip(listed.after).take(PAGE_SOURCES) {
             listed.shown.push(ShownSource {
-                is_incomplete: all.is_incomplete(&source.id),
-                listing: all.listing(&source.id),
-                source: all.with_files(source),
+                is_incomplete: registry.is_incomplete(&source.id),
+                listing: registry.listing(&source.id),
+                source: registry.with_files(source),
             });
         }
     }
@@ -204,7 +204,7 @@ fn failure(ui: &AdminUi<'_>, error: &SourceError) -> Html {
     } else {
         failures::SOURCE_REJECTED
     };
-    let findings = error.findings.iter().map(|found| found.message.as_str());
+    let findings = error.findings.iter().map(|finding| finding.message.as_str());
     let messages = [error.reason.as_str()].into_iter().chain(findings).chain(error.hint.as_deref());
     html! {
         div.warning {

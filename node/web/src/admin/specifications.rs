@@ -80,7 +80,7 @@ fn listed(index: &Index) -> Result<Vec<Listed>, ApiError> {
         {
             let mut participants = index.participants(&specification)?;
             let datasets = participants.len();
-            participants.retain(|one| one.named.agency == own);
+            participants.retain(|participant| participant.named.agency == own);
             listed.push(Listed { specification, datasets, own: participants });
         }
     }

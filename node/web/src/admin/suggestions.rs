@@ -81,16 +81,18 @@ pub(super) fn first(
     room: usize,
     has_first_steps: bool,
 ) -> Html {
-    let is_further = |one: &&Suggestion| {
-        !(has_first_steps && matches!(one.action, Action::Import | Action::Share))
+    let is_further = |advised: &&Suggestion| {
+        !(has_first_steps && matches!(advised.action, Action::Import | Action::Share))
     };
-    let is_listed =
-        |id: &String| problems.iter().take(problems::ON_OVERVIEW_MAX).any(|it| it.id == *id);
-    let advice = all.iter().filter(|one| !one.action.is_message());
-    let open =
-        advice.filter(|one| !one.is_dismissed && !one.problem.as_ref().is_some_and(is_listed));
+    let is_listed = |id: &String| {
+        problems.iter().take(problems::ON_OVERVIEW_MAX).any(|problem| problem.id == *id)
+    };
+    let advice = all.iter().filter(|advised| !advised.action.is_message());
+    let open = advice.filter(|advised| {
+        !advised.is_dismissed && !advised.problem.as_ref().is_some_and(is_listed)
+    });
     html! {
-        @if all.iter().any(|one| is_further(&one)) {
+        @if all.iter().any(|advised| is_further(&advised)) {
             ul.own #suggestions {
                 @for suggestion in open.take(ON_OVERVIEW.min(room)).filter(is_further) { (item(ui, suggestion, "/share")) }
             }
@@ -108,11 +110,11 @@ async fn list(app: App, signed: SignedIn) -> Response {
     let from: usize = signed.param("from").parse().unwrap_or_default();
     let shown = signed.show(app.clone(), move |_, ui| {
         let all = all(&app, ui.language())?;
-        let (dismissed, open): (Vec<_>, Vec<_>) = all.iter().skip(from).take(PER_PAGE).partition(|it| it.is_dismissed);
+        let (dismissed, open): (Vec<_>, Vec<_>) = all.iter().skip(from).take(PER_PAGE).partition(|entry| entry.is_dismissed);
         let next = from.saturating_add(PER_PAGE);
         let main = html! {
             h1 { (ui.text(TITLE)) }
-            @if all.iter().all(|it| it.is_dismissed) { p { (ui.text(NONE)) } }
+            @if all.iter().all(|entry| entry.is_dismissed) { p { (ui.text(NONE)) } }
             ul.own #suggestions { @for suggestion in open { (item(ui, suggestion, PATH)) } }
             @if !dismissed.is_empty() {
                 h2 { (ui.text(DISMISSED)) }
@@ -204,11 +206,11 @@ async fn set_dismissed(app: App, submitted: Submitted, is_dismissed: bool) -> Pa
     let id = submitted.fields.one("suggestion").to_owned();
     let saved = run_blocking(move || {
         // It may have ended since the page was shown.
-        let Some(found) = all(&app, language)?.into_iter().find(|it| it.id == id) else {
+        let Some(suggestion) = all(&app, language)?.into_iter().find(|entry| entry.id == id) else {
             return Ok(());
         };
         app.reporter()
-            .set_dismissed(&found, is_dismissed)
+            .set_dismissed(&suggestion, is_dismissed)
             .map_err(|error| ApiError::internal_for_operator(&error))
     });
     saved.await?;

@@ -70,7 +70,10 @@ pub(super) async fn page(app: App, signed: SignedIn) -> Response {
     let make = move |_: &_, ui: &AdminUi<'_>| {
         let (entries, next) = read_log(&reader, after, ENTRIES_SHOWN)?;
         let tokens = reader.access.tokens();
-        let unused_links = tokens.sign_in_links().map_or(Ok(0), |links| links.count(now()));
+        let unused_links = match tokens.sign_in_links() {
+            Some(links) => links.count(now()),
+            None => Ok(0),
+        };
         let view = AccessView {
             tokens,
             users: signed_in::users(&reader).list(),

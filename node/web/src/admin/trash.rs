@@ -99,9 +99,9 @@ fn page(
         @if let Some(text) = success { (ui.success(text)) }
         p { (ui.text(if files.is_empty() { EMPTY } else { TEXT })) }
         @for (dataset, ids) in groups {
-            @let own: Vec<_> = ids.iter().filter_map(|id| files.iter().find(|file| file.id == *id)).collect();
+            @let grouped: Vec<_> = ids.iter().filter_map(|id| files.iter().find(|file| file.id == *id)).collect();
             @let dataset = dataset.to_string();
-            (group(ui, &dataset, &own, failure(&dataset)))
+            (group(ui, &dataset, &grouped, failure(&dataset)))
         }
         @for file in files {
             @let is_grouped = groups.iter().any(|(_, ids)| ids.contains(&file.id));
@@ -212,7 +212,7 @@ fn entry(ui: &AdminUi<'_>, file: &TrashedFile, is_grouped: bool, failure: &str) 
                     p { (ui.delete_button(DELETE_FOR_GOOD, &name)) }
                 }))
             }
-            @if let Some((dataset, name)) = file.dataset.zip(file.name.as_ref()) {
+            @if let Some(dataset) = file.dataset && let Some(name) = &file.name {
                 (super::removal::personal_data(ui, &dataset.to_string(), name))
             }
         }

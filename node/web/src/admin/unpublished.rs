@@ -41,11 +41,14 @@ pub(super) fn open_in(app: &App, signed: &SignedIn) -> OpenUploads {
 
 /// Returns the rows. Reads the disk.
 pub(super) fn rows(app: &App, ui: &AdminUi<'_>, open: &OpenUploads) -> Result<Vec<Html>, ApiError> {
-    let mut all =
+    let uploads =
         app.publisher.uploads().unpublished().map_err(|error| ApiError::internal(&error))?;
-    all.retain(|_| ui.may_open(DISCARD_PATH));
+    if !ui.may_open(DISCARD_PATH) {
+        return Ok(Vec::new());
+    }
+
     let mut rows = Vec::new();
-    for file in all.iter().take(LISTED) {
+    for file in uploads.iter().take(LISTED) {
         let (href, label) = match open.iter().find(|(upload, _)| *upload == file.upload) {
             Some((_, draft)) if !draft.is_empty() => {
                 (ui.path_with(updating::PATH, [("draft", draft.as_str())]), general::CONTINUE)
@@ -64,8 +67,8 @@ pub(super) fn rows(app: &App, ui: &AdminUi<'_>, open: &OpenUploads) -> Result<Ve
             }))
         } });
     }
-    if all.len() > LISTED {
-        rows.push(html! { li.quiet { (ui.text(MORE)) " " (all.len() - LISTED) } });
+    if uploads.len() > LISTED {
+        rows.push(html! { li.quiet { (ui.text(MORE)) " " (uploads.len() - LISTED) } });
     }
     Ok(rows)
 }

@@ -94,7 +94,8 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
     let file = waiting(&app, &signed, &draft)?;
     // The to-do list leads here with any file, so that nobody passes the question unasked.
     let step = files::next_step(&app, Chosen::Draft(&draft), &file, true).await?;
-    if step.0 != PATH {
+    let (next_path, _) = &step;
+    if *next_path != PATH {
         return files::redirect_to(signed.language(), &step);
     }
 

@@ -125,6 +125,7 @@ impl WaitingFile {
             ..
         } = about.clone();
         options.file.replaces = placement.replaced();
+
         let plan = publisher.prepare(EditionSource::New(received), options).await?;
         let uploads = publisher.uploads().clone();
         let name = name.to_owned();
@@ -267,7 +268,11 @@ impl WaitingFile {
         let read = self.schemas.get(table)?;
         let mut schema = read.clone();
         if !is_misfit(read) {
-            let stated = self.corrections.iter().flatten().find(|one| one.source == read.source);
+            let stated = self
+                .corrections
+                .iter()
+                .flatten()
+                .find(|correction| correction.source == read.source);
             if let Some(stated) = stated {
                 schema.dialect = stated.dialect.clone();
             } else if read.status != Status::Confirmed && self.read.contents.schema.is_some() {
@@ -503,6 +508,7 @@ impl WaitingFile {
         Ok(Acceptance::Changed(Box::new(self.reviewing(plan, schemas).await?)))
     }
 
+    /// Returns whether `read` has the same file, first rows and chart as the file under review.
     fn looks_like(&self, read: &ReadFile) -> bool {
         let rows = |read: &ReadFile| {
             let main = read.edition.tables.first();

@@ -29,8 +29,8 @@ pub(super) async fn page(app: App, signed: SignedIn) -> Response {
     let data = app.reporter().folder.path().map(ToOwned::to_owned);
     let index = app.index.clone();
     let shown = signed.show(app, move |_, ui| {
-        let flag = data.as_deref().map(WentBack::read).transpose();
-        let flag = flag.map_err(|error| ApiError::internal(&error))?.unwrap_or_default();
+        let stored = data.as_deref().map(WentBack::read).transpose();
+        let flag = stored.map_err(|error| ApiError::internal(&error))?.unwrap_or_default();
         let [cause, remedy] = describe(&flag, ui.language());
         let silence = describe_silence(&index, ui.language());
         let is_held_for_twin = index.live().borrow().is_held_for_twin();

@@ -42,13 +42,13 @@ pub(crate) fn name(language: Language, table: &OpenTable, aggregate: &Aggregate)
     if let Some(divisor) = &aggregate.divisor {
         return format!("{} per {}", title(&aggregate.column), title(divisor));
     }
-    let link = match aggregate.function {
+
+    let preposition = match aggregate.function {
         Function::Count | Function::Distinct => msg::IN,
         _ => general::OF,
     };
     let function = function_name(aggregate.function).text(language);
-    let link = link.text(language);
-    format!("{function} {link} {}", title(&aggregate.column))
+    format!("{function} {} {}", preposition.text(language), title(&aggregate.column))
 }
 
 /// Gives a filter on an aggregate that aggregate's name, for display.

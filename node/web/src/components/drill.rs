@@ -95,13 +95,16 @@ impl Drill {
         if chart.step.is_some() || !is_column(&chart.along) {
             return Vec::new();
         }
-        let fixed = chart.only.iter().filter(|(key, _)| is_column(key));
-        let mut fixed: Vec<_> = fixed.map(|(key, value)| (equal_to(key), value.clone())).collect();
+
+        let fixed_columns = chart.only.iter().filter(|(key, _)| is_column(key));
+        let mut fixed: Vec<_> =
+            fixed_columns.map(|(key, value)| (equal_to(key), value.clone())).collect();
         if chart.operation == Operation::Sum
             && let Some(column) = &chart.measure
         {
             fixed.push((TOTAL.to_owned(), column.clone()));
         }
+
         let of_label = |label: &String| {
             if !is_value(label) {
                 return Self::default();

@@ -77,7 +77,9 @@ impl MapState {
             ApiError::new(Kind::BadRequest, "_map is not a view of the map", hint)
         };
         let view = text.map(|text| View::parse(&text).ok_or_else(invalid)).transpose()?;
-        let has_streets = question.take(STREETS.0).is_some_and(|value| value == STREETS.1);
+
+        let (streets, enabled) = STREETS;
+        let has_streets = question.take(streets).is_some_and(|value| value == enabled);
         let place = question.take(PLACE).and_then(|place| place.parse().ok());
         let file = question.file.as_deref().map(|file| ("_file", file));
         let query_bytes = url::query(question.non_empty_pairs().chain(file)).len();

@@ -68,16 +68,16 @@ impl Ranking {
 
     /// Returns it with large amounts rounded for reading.
     pub(crate) fn rounded(&self, language: Language) -> Self {
-        let largest =
-            self.bars.iter().filter_map(|it| it.value).fold(0.0, |most, it| it.abs().max(most));
+        let values = self.bars.iter().filter_map(|bar| bar.value);
+        let largest = values.fold(0.0, |largest, value| value.abs().max(largest));
         let mut rounded = self.clone();
         // A text with a unit, such as a percentage, is not a plain amount.
-        for bar in rounded
-            .bars
-            .iter_mut()
-            .filter(|it| it.text.ends_with(|last: char| last.is_ascii_digit()))
-        {
-            if let Some(text) = bar.value.and_then(|value| for_reading(language, value, largest)) {
+        for bar in &mut rounded.bars {
+            let is_plain = bar.text.ends_with(|last: char| last.is_ascii_digit());
+            if is_plain
+                && let Some(text) =
+                    bar.value.and_then(|value| for_reading(language, value, largest))
+            {
                 bar.text = text;
             }
         }

@@ -87,17 +87,15 @@ impl Figure {
             Self::Cross(table) => return Some(table.numbers(language)),
             Self::Lines(caption) => return Some(numbers_of_lines(caption, language)),
         };
-        let width = 2 + usize::from(ranking.bars.iter().any(|it| !it.note.is_empty()));
+
+        let has_notes = ranking.bars.iter().any(|bar| !bar.note.is_empty());
+        let width = if has_notes { 3 } else { 2 };
         let [labels, values] = ranking.headings.clone();
+        let headings = [labels, values, NOTE.text(language).to_owned()];
         let rows =
-            ranking.bars.iter().map(|it| [it.label.clone(), plain(it.value), it.note.clone()]);
-        Some(
-            [[labels, values, NOTE.text(language).to_owned()]]
-                .into_iter()
-                .chain(rows)
-                .map(|it| it.into_iter().take(width).collect())
-                .collect(),
-        )
+            ranking.bars.iter().map(|bar| [bar.label.clone(), plain(bar.value), bar.note.clone()]);
+        let table = [headings].into_iter().chain(rows);
+        Some(table.map(|row| row.into_iter().take(width).collect()).collect())
     }
 }
 
@@ -112,7 +110,9 @@ fn numbers_of_lines(caption: &Caption, language: Language) -> Vec<Vec<String>> {
 
     let mut headings = vec![along.clone()];
     headings.extend(series.iter().map(|line| caption.series_name(line)));
-    headings.extend(has_notes.then(|| NOTE.text(language).to_owned()));
+    if has_notes {
+        headings.push(NOTE.text(language).to_owned());
+    }
 
     let mut rows = vec![headings];
     for (place, label) in labels.iter().enumerate() {
@@ -164,8 +164,10 @@ fn line_chart<'a>(
         );
         Some(format!("{name}. {ends}"))
     });
-    let series = chart.series.iter().zip(names);
-    let series = series.map(|(line, label)| chart::Series { label, values: line.values.clone() });
+
+    let named_lines = chart.series.iter().zip(names);
+    let series =
+        named_lines.map(|(line, label)| chart::Series { label, values: line.values.clone() });
     chart::Chart {
         id,
         title,

@@ -159,7 +159,7 @@ fn contacts(frame: &Frame, agency: Option<&AgencySummary>) -> Html {
     let named = profile.map_or_default(|profile| &*profile.contact_point);
     let homepage = agency.and_then(|agency| agency.homepage.as_deref());
     html! {
-        @for one in named.iter().take(CONTACTS_SHOWN) { div.contact { (contact(one)) } }
+        @for entry in named.iter().take(CONTACTS_SHOWN) { div.contact { (contact(entry)) } }
         @if let Some(homepage) = homepage { p { (external_link::address(homepage)) } }
         @if named.is_empty() && homepage.is_none() { p { (frame.text(msg::NO_CONTACT)) } }
     }

@@ -228,7 +228,7 @@ fn contact(frame: &Frame, agency: &AgencySummary, profile: &AgencyProfile) -> Ht
                     (frame.fact(msg::LANDING_PAGE, external_link::address(page)))
                 }
                 @if let Some((begin, end)) =
-                    profile.organisation_number.as_deref().and_then(|all| all.split_at_checked(6))
+                    profile.organisation_number.as_deref().and_then(|number| number.split_at_checked(6))
                 {
                     dt { (frame.text(msg::ORGANISATION_NUMBER)) }
                     dd { (begin) "-" (end) }

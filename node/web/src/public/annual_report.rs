@@ -38,16 +38,16 @@ const GAP: u64 = 10;
 /// The latter needs more than a few datasets, and more than one column.
 fn columns(year: &AnnualReport, language: Language) -> Option<(Words, Vec<Column>)> {
     let (title, columns): (Words, Vec<Column>) = if year.is_used() {
-        let months = year.uses.months.iter().map(|one| {
-            let name = month(language, &one.month);
+        let months = year.uses.months.iter().map(|period| {
+            let name = month(language, &period.month);
             let name = name.split(' ').next().unwrap_or_default().to_owned();
-            (name, (one.counted_by > 0).then(|| one.uses.total()))
+            (name, (period.counted_by > 0).then(|| period.uses.total()))
         });
         (msg::CHART_USES, months.collect())
     } else {
         let years = &year.insight.changed_in;
         let last = years.get(years.len().saturating_sub(YEARS_SHOWN)..).unwrap_or_default();
-        let years = last.iter().map(|one| (one.year.to_string(), Some(one.datasets)));
+        let years = last.iter().map(|period| (period.year.to_string(), Some(period.datasets)));
         (msg::CHART_YEARS, years.collect())
     };
     let is_drawn = columns.iter().filter(|(_, value)| value.is_some_and(|value| value > 0));
@@ -214,16 +214,16 @@ fn figures(frame: &Frame, year: &AnnualReport) -> Html {
 }
 
 fn themes(frame: &Frame, report: &InsightReport) -> Html {
-    let most = report.themes.values.first().map_or(0, |one| one.datasets);
+    let largest = report.themes.values.first().map_or(0, |theme| theme.datasets);
     html! {
-        @if most > 0 {
+        @if largest > 0 {
             section {
                 h3 { (frame.text(msg::ABOUT)) }
                 ul {
-                    @for one in report.themes.values.iter().take(DATASETS_SHOWN) {
+                    @for theme in report.themes.values.iter().take(DATASETS_SHOWN) {
                         li.theme {
-                            span { (one.label) } (chart::bar(one.datasets, most))
-                            span.number { (frame.language.number(one.datasets)) }
+                            span { (theme.label) } (chart::bar(theme.datasets, largest))
+                            span.number { (frame.language.number(theme.datasets)) }
                         }
                     }
                 }
@@ -287,15 +287,15 @@ fn note(frame: &Frame, one: &NoteSummary, beside: &str) -> Html {
 }
 
 fn known(frame: &Frame, year: &AnnualReport) -> Html {
-    let beside = |one: &NoteSummary| match &one.note.benefit {
+    let beside = |summary: &NoteSummary| match &summary.note.benefit {
         Some(benefit) => format!("{} {}", benefit.value, benefit.unit),
-        None => one.note.creator.clone().unwrap_or_else(|| one.agency_name.clone()),
+        None => summary.note.creator.clone().unwrap_or_else(|| summary.agency_name.clone()),
     };
     html! {
         @if !year.known.is_empty() {
             section {
                 h3 { (frame.text(msg::KNOWN)) }
-                ul { @for one in &year.known { (note(frame, one, &beside(one))) } }
+                ul { @for summary in &year.known { (note(frame, summary, &beside(summary))) } }
             }
         }
     }

@@ -74,8 +74,8 @@ pub(crate) async fn page(app: App, id: PathId, request: PageRequest) -> PageResu
 
 fn show(frame: &Frame, progress: &CampaignProgress, after: usize) -> Html {
     let CampaignProgress { campaign, joined, missing, outside, describing, listed, .. } = progress;
-    let count = |label, all: &[CampaignParty]| {
-        figure(frame.text(label), &number(frame, all.len()), &html! {})
+    let count = |label, parties: &[CampaignParty]| {
+        figure(frame.text(label), &number(frame, parties.len()), &html! {})
     };
     let absent: Vec<_> = outside
         .iter()

@@ -197,12 +197,13 @@ pub(crate) fn domain(frame: &Frame, text: &str, check: Option<&DomainCheck>) -> 
 }
 
 fn applicants(frame: &Frame, applications: &[ApplicationView]) -> Html {
-    let waiting: Vec<_> = applications.iter().filter(|one| one.refused.is_none()).collect();
+    let waiting: Vec<_> =
+        applications.iter().filter(|application| application.refused.is_none()).collect();
     html! {
         @if !waiting.is_empty() {
             section #applicants {
                 h2 { (frame.text(msg::APPLICANTS)) }
-                ul { @for one in waiting { li { (applicant(frame, one)) } } }
+                ul { @for application in waiting { li { (applicant(frame, application)) } } }
             }
         }
     }
@@ -308,12 +309,12 @@ fn votes(frame: &Frame, name: Words, votes: &[VoteView], needed: Option<u64>) ->
 }
 
 fn decided(frame: &Frame, report: &CouncilReport, outcomes: &MotionOutcomes) -> Html {
-    let ended = || report.motions.iter().filter(|one| one.progress != MotionProgress::Open);
+    let ended = || report.motions.iter().filter(|entry| entry.progress != MotionProgress::Open);
     html! {
         @if ended().next().is_some() {
             section {
                 h2 { (frame.text(msg::DECIDED)) }
-                @for one in ended().rev().take(SHOWN_MAX) { (motion(frame, one, outcomes.of(one))) }
+                @for entry in ended().rev().take(SHOWN_MAX) { (motion(frame, entry, outcomes.of(entry))) }
                 (more_motions(frame, ended().count()))
             }
         }

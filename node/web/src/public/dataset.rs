@@ -216,8 +216,8 @@ pub(crate) fn licences(language: Language, resource: &Resource) -> Vec<StatedLic
 fn stated(language: Language, raw: &str) -> Option<StatedLicence> {
     let licence = vocabulary::licence(raw);
     let is_own = licence.key == OTHER;
-    let address = if is_own { None } else { vocabulary::licence_iri(raw) };
-    let address = address.or_else(|| Some(url::followable(raw)?.into_owned()));
+    let standard_iri = if is_own { None } else { vocabulary::licence_iri(raw) };
+    let address = standard_iri.or_else(|| Some(url::followable(raw)?.into_owned()));
     let label = if is_own && address.is_none() {
         licence.label
     } else {
@@ -356,16 +356,16 @@ fn codes(frame: &Frame, resource: &Resource) -> Html {
 
 /// Returns the keywords in the preferred language, or all of them if there are none in it.
 fn keywords<'a>(resource: &'a Resource, preferred: [&str; 2]) -> Vec<&'a str> {
-    let speaks = |text: &&Text| {
+    let is_preferred = |text: &&Text| {
         text.language.as_deref().is_none_or(|tag| tag.split('-').next() == Some(preferred[0]))
     };
-    let mut found: Vec<&str> =
-        resource.keyword.iter().filter(speaks).map(|word| word.text.as_str()).collect();
-    if found.is_empty() {
-        found = resource.keyword.iter().map(|word| word.text.as_str()).collect();
+    let mut words: Vec<&str> =
+        resource.keyword.iter().filter(is_preferred).map(|word| word.text.as_str()).collect();
+    if words.is_empty() {
+        words = resource.keyword.iter().map(|word| word.text.as_str()).collect();
     }
-    found.truncate(24);
-    found
+    words.truncate(24);
+    words
 }
 
 pub(crate) fn contact(one: &Contact) -> Html {

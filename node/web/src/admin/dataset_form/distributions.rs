@@ -81,8 +81,8 @@ fn distribution(
     is_linked: bool,
 ) -> Html {
     let name = |part: &str| format!("d{number}.{part}");
-    let none = [("", fields.text(msg::NOT_STATED))];
-    let formats: Vec<_> = none.iter().copied().chain(FORMATS.map(|key| (key, key))).collect();
+    let not_stated = [("", fields.text(msg::NOT_STATED))];
+    let formats: Vec<_> = not_stated.iter().copied().chain(FORMATS.map(|key| (key, key))).collect();
     let heading = format!("{} {}", fields.text(msg::DISTRIBUTION), number + 1);
     let title = format!("title_{}", fields.language.tag());
     let [text, _] = distribution_texts(entry, fields.language);

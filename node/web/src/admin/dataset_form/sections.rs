@@ -58,10 +58,10 @@ pub(super) fn access(fields: &Fields<'_>, draft: &Draft, has_files: bool) -> Htm
 
 pub(super) fn time_and_place(fields: &Fields<'_>, draft: &Draft) -> Html {
     let tag = fields.language.tag();
-    let none = [("", fields.text(msg::NOT_STATED))];
-    let all =
+    let not_stated = [("", fields.text(msg::NOT_STATED))];
+    let listed =
         vocabulary::FREQUENCIES.iter().map(|frequency| (frequency.code, frequency.label(tag)));
-    let frequencies: Vec<_> = none.into_iter().chain(all).collect();
+    let frequencies: Vec<_> = not_stated.into_iter().chain(listed).collect();
     let periods =
         fields.kept("period_start").filter(|kept| kept.property == term::DCTERMS_TEMPORAL);
 
@@ -98,8 +98,8 @@ pub(super) fn time_and_place(fields: &Fields<'_>, draft: &Draft) -> Html {
 }
 
 pub(super) fn contact(fields: &Fields<'_>, draft: &Draft) -> Html {
-    let contacts = fields.kept("contact_name");
-    let contacts = contacts.filter(|one| one.property == term::DCAT_CONTACT_POINT);
+    let contacts =
+        fields.kept("contact_name").filter(|kept| kept.property == term::DCAT_CONTACT_POINT);
     html! {
         @if let Some(kept) = contacts {
             (fields.unchanged("contact_name", msg::CONTACTS, kept))
@@ -157,7 +157,7 @@ pub(super) fn more(fields: &Fields<'_>, draft: &Draft) -> Html {
                     @let id = if number == 0 { "languages".to_owned() } else { format!("languages-{number}") };
                     div.choice {
                         input id=(id) type="checkbox" name="languages" value=(code)
-                            checked[draft.languages.iter().any(|known| known == code)];
+                            checked[draft.languages.iter().any(|chosen| chosen == code)];
                         label for=(id) { (fields.text(name)) }
                     }
                 }

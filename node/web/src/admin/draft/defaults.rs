@@ -70,25 +70,31 @@ impl Agency {
 
 /// Returns the fullest description of the agency itself among the publishers of its datasets.
 fn usual_publisher(index: &Index, agency: &Agency) -> Result<PublisherFields, ApiError> {
-    let mut best = (None, PublisherFields::default());
+    let mut best = PublisherFields::default();
+    let mut best_rank = None;
     for record in index.own_datasets()?.take(RECORDS_SEARCHED_MAX) {
         let record = record.map_err(IndexError::from)?;
         // An unreadable record is reported on its own page.
         let Ok(Some(description)) = record.description() else { continue };
-        let found = PublisherFields::of(&description);
-        let Some(found) = found.filter(|it| !it.name.is_empty() && it.reusable().is_some()) else {
+        let Some(publisher) = PublisherFields::of(&description) else { continue };
+        if publisher.name.is_empty() || publisher.reusable().is_none() {
             continue;
-        };
-        // An agency without a name cannot be told from the publishers of its own datasets.
-        let rank = Some([!found.number.is_empty(), !found.kind.is_empty()]);
-        if (agency.name.is_empty() || agency.is(&found)) && rank > best.0 {
-            best = (rank, found);
         }
-        if best.0 == Some([true; 2]) {
+
+        // An agency without a name cannot be told from the publishers of its own datasets.
+        let is_own = agency.name.is_empty() || agency.is(&publisher);
+        let rank = Some([!publisher.number.is_empty(), !publisher.kind.is_empty()]);
+        if is_own && rank > best_rank {
+            best = publisher;
+            best_rank = rank;
+        }
+
+        let is_complete = best_rank == Some([true; 2]);
+        if is_complete {
             break;
         }
     }
-    Ok(best.1)
+    Ok(best)
 }
 
 /// Returns the publisher that a new dataset has before the fields of its form are applied.

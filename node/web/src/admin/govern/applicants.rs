@@ -199,7 +199,7 @@ pub(in crate::admin) async fn review(
                     ul { @for motion in group { li {
                         input type="hidden" name="agency" value=[motion.agency];
                         strong { (motion.name) }
-                        @if let Some(application) = report.applications.iter().find(|it| Some(it.agency) == motion.agency) {
+                        @if let Some(application) = report.applications.iter().find(|candidate| Some(candidate.agency) == motion.agency) {
                             " " (application.organisation_number) " " (domain(ui, application))
                             br; code.id { (application.agency) }
                             @if duplicates.contains(&application.agency) { br; strong { (ui.text(msg::DUPLICATE)) } }
@@ -210,7 +210,7 @@ pub(in crate::admin) async fn review(
             @if !held_back.is_empty() {
                 h2 { (ui.text(msg::HELD_BACK)) }
                 p { (ui.text(msg::DUPLICATE)) }
-                ul { @for applicant in report.applications.iter().filter(|it| held_back.contains(&it.agency)) {
+                ul { @for applicant in report.applications.iter().filter(|candidate| held_back.contains(&candidate.agency)) {
                     li { strong { (applicant.name) } " " code { (applicant.agency.short()) } }
                 } }
             }

@@ -15,9 +15,9 @@ use crate::public::council as shown;
 pub(in crate::admin) const PATH: &str = "/share/federation/invite";
 
 pub(in crate::admin) async fn page(app: App, signed: SignedIn) -> Response {
-    let of = app.clone();
+    let node = app.clone();
     let make = move |_: &_, ui: &AdminUi<'_>| {
-        let invitation = of.council()?.invitation();
+        let invitation = node.council()?.invitation();
         let warning = match Reach::of(&invitation.peers) {
             Reach::Nowhere => Some(msg::OWN_REACH_NOWHERE),
             Reach::Machine => Some(msg::OWN_REACH_MACHINE),
@@ -26,7 +26,7 @@ pub(in crate::admin) async fn page(app: App, signed: SignedIn) -> Response {
         };
         let main = html! {
             h1 { (ui.text(msg::INVITE_TO)) " " (invitation.name) }
-            (unnamed(ui, &of))
+            (unnamed(ui, &node))
             @if let Some(warning) = warning {
                 p.warning #unreachable role="note" {
                     "⚠ " (ui.text(warning)) " " (ui.text(msg::OWN_REACH_REMEDY)) " "

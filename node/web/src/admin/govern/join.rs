@@ -48,9 +48,9 @@ pub(in crate::admin) async fn accept(
     signed: SignedIn,
     text: &str,
 ) -> PageResult<(SignedIn, Invitation)> {
-    let of = app.clone();
+    let node = app.clone();
     let pasted = text.to_owned();
-    let examined = run_blocking(move || Ok(examine(&of.council()?, &pasted)?));
+    let examined = run_blocking(move || Ok(examine(&node.council()?, &pasted)?));
     match examined.await? {
         Ok(invitation) => Ok((signed, invitation)),
         Err(error) => {

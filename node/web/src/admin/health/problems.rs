@@ -72,16 +72,17 @@ pub(super) fn all(ui: &AdminUi<'_>, problems: &[NodeProblem]) -> Html {
 
 /// Returns the URL and the label of the control that resolves a problem, if the user may use it.
 fn control(ui: &AdminUi<'_>, problem: &NodeProblem) -> Option<(String, Words)> {
-    let page = PAGES.into_iter().find(|(path, _)| Some(*path) == remedy_page(problem));
-    let page = page.or_else(|| page_for(problem.id.strip_prefix("health-")?));
+    let remedy = PAGES.into_iter().find(|(path, _)| Some(*path) == remedy_page(problem));
+    let page = remedy.or_else(|| page_for(problem.id.strip_prefix("health-")?));
     let dataset = if ui.may_open(files::PATH) { problem.dataset } else { None };
-    let of_dataset = dataset.map(|id| ui.path_with(files::PATH, [("dataset", &*id.to_string())]));
-    match (page, of_dataset) {
+    let dataset_url = dataset.map(|id| ui.path_with(files::PATH, [("dataset", &*id.to_string())]));
+
+    match (page, dataset_url) {
         (Some((held::PATH, _)), Some(href)) => Some((href, REVIEW)),
-        (Some((jobs::PATH, _)), Some(_)) => Some((
-            ui.path_with(jobs::PATH, [("id", problem.id.split('-').nth(1)?)]),
-            i18n::jobs::OPEN,
-        )),
+        (Some((jobs::PATH, _)), Some(_)) => {
+            let job_id = problem.id.split('-').nth(1)?;
+            Some((ui.path_with(jobs::PATH, [("id", job_id)]), i18n::jobs::OPEN))
+        }
         (None, Some(href)) => Some((href, DATASET)),
         _ => page.filter(|(path, _)| ui.may_open(path)).map(|(path, name)| (ui.path(path), name)),
     }

@@ -112,14 +112,15 @@ pub(super) fn read(fields: &Fields) -> Result<Answers, PublishError> {
     let mut answers = Answers::default();
     answers.replaces = fields.one("place").strip_prefix("replaces:").map(str::to_owned);
     answers.period.is_whole = [fields.one("place"), fields.one("extent")].contains(&"whole");
-    answers.period.period = fields.sent("period").map(|it| read_period(it.trim())).transpose()?;
+    answers.period.period =
+        fields.sent("period").map(|period| read_period(period.trim())).transpose()?;
     answers.ends_with_total = fields.one("total") == "yes";
 
     for (name, value) in fields.pairs() {
-        if let Some((heading, known)) =
-            name.strip_prefix(COLUMN_FIELD).zip(value.strip_prefix("same:"))
+        if let Some(heading) = name.strip_prefix(COLUMN_FIELD)
+            && let Some(existing) = value.strip_prefix("same:")
         {
-            answers.same_columns.push((known.to_owned(), heading.to_owned()));
+            answers.same_columns.push((existing.to_owned(), heading.to_owned()));
         }
     }
     Ok(answers)

@@ -178,8 +178,9 @@ pub(super) async fn begin(app: App, Submitted { signed, fields }: Submitted) -> 
 
 /// Shows the progress of the first run, and then leads to its review or back to the form.
 pub(super) async fn wait(app: App, signed: SignedIn) -> PageResult {
-    let run = app.with_workspace(&signed.key, |workspace| workspace.first_run.clone());
-    let mut run = run.flatten().ok_or_else(|| gone(signed.language()))?;
+    let first_run = app.with_workspace(&signed.key, |workspace| workspace.first_run.clone());
+    let mut run = first_run.flatten().ok_or_else(|| gone(signed.language()))?;
+
     tokio::time::timeout(WAIT, run.result.changed()).await.ok();
     let result = run.result.borrow().clone();
     match result {

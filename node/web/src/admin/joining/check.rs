@@ -24,9 +24,10 @@ type Slot = Arc<OnceCell<Arc<Report>>>;
 pub(in crate::admin) struct ReportCache(Mutex<Vec<([u8; 32], Slot)>>);
 
 impl ReportCache {
+    /// Returns the cache slot for a specification's digest. A new slot may evict the oldest.
     fn slot(&self, digest: [u8; 32]) -> Slot {
         let mut slots = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some((_, slot)) = slots.iter().find(|(known, _)| *known == digest) {
+        if let Some((_, slot)) = slots.iter().find(|(cached, _)| *cached == digest) {
             return Arc::clone(slot);
         }
         let slot = Slot::default();

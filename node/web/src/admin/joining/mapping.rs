@@ -130,6 +130,7 @@ pub(super) fn lists(ui: &AdminUi<'_>, definition: &Definition, table: &TableSche
     }
 }
 
+/// Shows the list that chooses the column for a term, with the unmatched columns first.
 fn list(
     ui: &AdminUi<'_>,
     (place, term): (usize, &Term),
@@ -154,7 +155,7 @@ fn list(
             label for=(name) {
                 // The report and the template use the name.
                 (term.name)
-                @if let Some(title) = term.title.as_ref().filter(|it| it.to_lowercase() != term.name.to_lowercase()) {
+                @if let Some(title) = term.title.as_ref().filter(|title| title.to_lowercase() != term.name.to_lowercase()) {
                     " – " (title)
                 }
                 @if term.is_required { " " span.quiet { "(" (ui.text(general::REQUIRED)) ")" } }

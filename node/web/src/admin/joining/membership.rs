@@ -67,15 +67,17 @@ pub(super) fn column_names(file: &DataFile) -> Vec<&str> {
 /// Returns the signed schema of a file's main table, or else one with the names in its outline.
 fn main_table(index: &Index, named: DatasetRef, file: &DataFile) -> Option<TableSchema> {
     let signed = edition_schema(index, named, &file.name, &file.newest()?.file).ok().flatten();
-    signed.and_then(|signed| signed.tables.into_iter().next()).or_else(|| {
-        let mut table = TableSchema::default();
-        for name in column_names(file) {
-            let mut column = ColumnSchema::default();
-            name.clone_into(&mut column.name);
-            table.columns.push(column);
-        }
-        Some(table).filter(|table| !table.columns.is_empty())
-    })
+    if let Some(table) = signed.and_then(|signed| signed.tables.into_iter().next()) {
+        return Some(table);
+    }
+
+    let mut table = TableSchema::default();
+    for name in column_names(file) {
+        let mut column = ColumnSchema::default();
+        name.clone_into(&mut column.name);
+        table.columns.push(column);
+    }
+    if table.columns.is_empty() { None } else { Some(table) }
 }
 
 /// A published dataset with its tables and specifications.
@@ -109,23 +111,28 @@ impl Membership {
 
     /// The section of a dataset's page of files.
     pub(in crate::admin) fn section(&self, ui: &AdminUi<'_>) -> Html {
-        let first = self.tables.first().map(|(name, _)| name.as_str());
-        let (action, text) =
-            if first.is_some() { (page::PATH, msg::SEE_FIT) } else { (JOIN_PATH, msg::FOLLOW) };
-        let suggest = |one: &Specification| self.open(ui, one, first.unwrap_or_default(), text);
+        let first_table = self.tables.first().map(|(name, _)| name.as_str());
+        let (action, text) = if first_table.is_some() {
+            (page::PATH, msg::SEE_FIT)
+        } else {
+            (JOIN_PATH, msg::FOLLOW)
+        };
+        let suggest = |specification: &Specification| {
+            self.open(ui, specification, first_table.unwrap_or_default(), text)
+        };
         html! {
             @if !self.followed.is_empty() || !self.candidates.offered.is_empty() {
                 section #specifications tabindex="-1" {
                     h2 { (ui.text(msg::SPECIFICATIONS)) }
                     @if self.may_be_imported { p.quiet { (ui.text(msg::IMPORT_MAY_UNDO)) } }
                     @if self.followed.is_empty() { p { (ui.text(msg::FOLLOWS_NONE)) } }
-                    @for one in &self.followed { (self.followed_one(ui, one)) }
+                    @for specification in &self.followed { (self.followed_one(ui, specification)) }
                     (self.candidates.suggestions(ui, suggest))
                     @if !self.candidates.offered.is_empty() {
                         details {
                             summary { (ui.text(msg::CHOOSE)) }
                             (ui.form(action, &[("dataset", &self.dataset)], &html! {
-                                input type="hidden" name="name" value=[first];
+                                input type="hidden" name="name" value=[first_table];
                                 (self.candidates.list(ui, "other-specification"))
                                 p { button.button.second type="submit" name="do" value="begin" { (ui.text(text)) } }
                             }))

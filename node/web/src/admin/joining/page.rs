@@ -160,8 +160,9 @@ async fn similar_files(
     run_blocking(move || {
         let columns = membership::column_names(&listed);
         let files = index.dataset(&dataset.parse::<DatasetName>()?)?.files.into_iter();
-        let files = files.filter(|it| it.name != listed.name);
-        Ok(files.filter(|it| membership::column_names(it) == columns).map(|it| it.name).collect())
+        let others = files.filter(|other| other.name != listed.name);
+        let similar = others.filter(|other| membership::column_names(other) == columns);
+        Ok(similar.map(|other| other.name).collect())
     })
     .await
 }
@@ -186,6 +187,7 @@ impl Mapped {
             let pairs = [target.pair(), ("specification", name), ("done", done)];
             Rejection::with(redirect(language, PATH, pairs, ""))
         };
+
         let digest = blake3::Hash::from(specification.digest).to_string();
         let is_current = is_mappable(&file)
             && review::is_current(&file, fields.one("shown"))
@@ -250,9 +252,11 @@ async fn decline(app: &App, signed: &SignedIn, target: Chosen<'_>) -> PageResult
     let language = signed.language();
     let mut file = review::find(app, signed, target).ok_or_else(|| gone(language))?;
     if file.is_shared_as_shown() {
-        app.with_workspace(&signed.key, |workspace| workspace.end_review(target.pair().1));
+        let (_, id) = target.pair();
+        app.with_workspace(&signed.key, |workspace| workspace.end_review(id));
         return redirect(language, files::PATH, [target.pair()], "specifications");
     }
+
     file.joins = None;
     if is_mappable(&file) && stated(app, signed, target).await?.is_empty() {
         let cleared = Box::pin(file.mapped(&app.publisher, mapping::clear)).await;

@@ -71,9 +71,10 @@ pub(in crate::admin) async fn save(
     app: App,
     Submitted { signed, fields }: Submitted,
 ) -> PageResult {
-    let found = own_note(&app, fields.one("id")).await?;
-    let note = edited(found.note, &fields, signed.language());
-    let mut why = None;
+    let published = own_note(&app, fields.one("id")).await?;
+    let note = edited(published.note, &fields, signed.language());
+
+    let mut refusal = None;
     if fields.one("anyway") == "yes" || PersonalData::in_note(&note).is_empty() {
         let publisher = app.publisher.clone();
         let sent = note.clone();
@@ -82,17 +83,18 @@ pub(in crate::admin) async fn save(
             Ok(_) => {
                 // An answer is shown below its question.
                 let is_answer = note.kind == NoteKind::Answer;
-                let question = if is_answer { found.subjects.first() } else { None };
+                let question = if is_answer { published.subjects.first() } else { None };
                 let shown = question.and_then(|question| question.id.clone());
-                let path = format!("/note/{}", shown.unwrap_or_else(|| found.id.to_string()));
+                let path = format!("/note/{}", shown.unwrap_or_else(|| published.id.to_string()));
                 return redirect(signed.language(), &path, [], "");
             }
-            Err(error) if error.status().is_client_error() => why = Some(error),
+            Err(error) if error.status().is_client_error() => refusal = Some(error),
             Err(error) => return Err(error.into()),
         }
     }
+
     signed.about.changed_nothing();
-    Ok(signed.show(app, move |_, ui| Ok(page(ui, found.id, &note, why.as_ref()))).await)
+    Ok(signed.show(app, move |_, ui| Ok(page(ui, published.id, &note, refusal.as_ref()))).await)
 }
 
 pub(in crate::admin) async fn withdraw(

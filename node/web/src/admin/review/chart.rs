@@ -91,18 +91,17 @@ fn answers<'a>(answer: impl Fn(&str) -> &'a str, fixed: usize) -> String {
 fn panel(form: &Form<'_>, read: &TableSchema) -> Html {
     let spec = current(form.file).unwrap_or_default();
     let drawn = form.main.map_or_default(TableFile::chart_columns);
-    let derived =
+    let chart_only =
         drawn.iter().filter(|(name, _)| read.columns.iter().all(|column| column.name != *name));
-    let derived = derived
-        .map(|(name, role)| (name, Some(*role), (*role == Role::Measure).then_some(Kind::Number)));
-    let own = read.columns.iter().enumerate().map(|(place, column)| {
-        (
-            &column.name,
-            form.main.and_then(|table| Some(table.fields().get(place)?.role())),
-            column.kind,
-        )
+    let derived = chart_only.map(|(name, role)| {
+        let kind = (*role == Role::Measure).then_some(Kind::Number);
+        (name, Some(*role), kind)
     });
-    let all: Vec<_> = derived.chain(own).collect();
+    let stored = read.columns.iter().enumerate().map(|(place, column)| {
+        let role = form.main.and_then(|table| Some(table.fields().get(place)?.role()));
+        (&column.name, role, column.kind)
+    });
+    let all: Vec<_> = derived.chain(stored).collect();
 
     let list = |none: Option<Words>, is_offered: &dyn Fn(Option<Role>, Option<Kind>) -> bool| {
         let columns = all.iter().filter(|(_, role, kind)| is_offered(*role, *kind));
@@ -121,7 +120,8 @@ fn panel(form: &Form<'_>, read: &TableSchema) -> Html {
     };
     let along = if spec.along.is_empty() { first_axis } else { &spec.along };
     let suggested = drawn.iter().find(|(_, role)| spec.along.is_empty() && *role == Role::Measure);
-    let measure = spec.measure.as_deref().or(suggested.map(|it| &*it.0)).unwrap_or_default();
+    let measure =
+        spec.measure.as_deref().or(suggested.map(|(name, _)| &**name)).unwrap_or_default();
     let operation = OPERATIONS.iter().find(|(_, operation, _)| *operation == spec.operation);
     let operation = operation.map_or("each", |(value, ..)| value);
     let operations = OPERATIONS.map(|(value, _, label)| (value, form.text(label)));
@@ -212,8 +212,9 @@ fn choose(schema: &mut TableSchema, before: &ChartSpec, fields: &Fields) -> Char
     // The column may exist only for charts. With an unknown one, the page says that nothing is drawn.
     let named = |field| {
         Some(fields.one(field).to_owned())
-            .filter(|it| (1..=CHART_TEXT_BYTES_MAX).contains(&it.len()))
+            .filter(|name| (1..=CHART_TEXT_BYTES_MAX).contains(&name.len()))
     };
+
     let mut spec = ChartSpec::default();
     spec.along = named("along").unwrap_or_default();
     spec.measure = named("measure");
@@ -225,8 +226,9 @@ fn choose(schema: &mut TableSchema, before: &ChartSpec, fields: &Fields) -> Char
         None => Operation::Each,
     };
     spec.only = fixed_values(&spec, before, fields);
+
     if let Some(measure) =
-        schema.columns.iter_mut().find(|it| Some(&it.name) == spec.measure.as_ref())
+        schema.columns.iter_mut().find(|column| Some(&column.name) == spec.measure.as_ref())
     {
         measure.meaning.role = Some(ColumnRole::Measure);
     }
@@ -238,13 +240,17 @@ fn choose(schema: &mut TableSchema, before: &ChartSpec, fields: &Fields) -> Char
 fn fixed_values(spec: &ChartSpec, before: &ChartSpec, fields: &Fields) -> BTreeMap<String, String> {
     let is_same =
         (&spec.along, &spec.by, spec.operation) == (&before.along, &before.by, before.operation);
-    let fixed = before.only.iter().enumerate().filter_map(|(number, (name, old))| {
+
+    let mut fixed = BTreeMap::new();
+    for (number, (name, old)) in before.only.iter().enumerate() {
         let value = fields.one(&format!("only-{number}"));
         let is_drawn = *name == spec.along || Some(name) == spec.by.as_ref();
         let applies = !value.is_empty() && !is_drawn && (is_same || value != old);
-        applies.then(|| (name.clone(), value.to_owned()))
-    });
-    fixed.collect()
+        if applies {
+            fixed.insert(name.clone(), value.to_owned());
+        }
+    }
+    fixed
 }
 
 /// Computes the charts to pick from, other than the one that is shown. It reads the disk.

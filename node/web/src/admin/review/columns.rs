@@ -77,11 +77,11 @@ fn list<T: Copy + PartialEq>(
     choices: &Choices<T>,
     stated: Option<T>,
 ) -> Html {
-    let value = choices.iter().find(|it| it.1 == stated).map_or("", |it| it.0);
-    form.fields().select(
-        Line::new(name, label, value),
-        &choices.iter().map(|it| (it.0, form.text(it.2))).collect::<Vec<_>>(),
-    )
+    let chosen = choices.iter().find(|(_, meaning, _)| *meaning == stated);
+    let value = chosen.map_or("", |(value, ..)| *value);
+    let options: Vec<_> =
+        choices.iter().map(|(value, _, text)| (*value, form.text(*text))).collect();
+    form.fields().select(Line::new(name, label, value), &options)
 }
 
 /// Returns the choice that was sent, or else `before`.
@@ -166,7 +166,9 @@ impl<'a> ColumnView<'a> {
     /// Returns the types to choose from.
     fn kinds(&self) -> Vec<(&'static str, Words)> {
         let mut kinds = Vec::new();
-        kinds.extend(self.kind().is_empty().then_some(("", NOT_STATED)));
+        if self.kind().is_empty() {
+            kinds.push(("", NOT_STATED));
+        }
         kinds.push(("text", msg::TEXT));
         if self.has_marks() {
             kinds.extend([
@@ -298,7 +300,8 @@ pub(super) fn panel(form: &Form<'_>, place: usize) -> Html {
 fn totals(form: &Form<'_>, shown: &ColumnView<'_>) -> Html {
     let values = shown.possible_totals();
     let is_stated = |value: &str| shown.schema.meaning.totals.iter().any(|total| total == value);
-    let is_likely = |value: &str| !is_stated(value) && shown.totals.iter().any(|it| it == value);
+    let is_likely =
+        |value: &str| !is_stated(value) && shown.totals.iter().any(|other| other == value);
     let has_more = shown.is_category() && shown.has_many_values();
 
     html! {
@@ -323,11 +326,11 @@ fn totals(form: &Form<'_>, shown: &ColumnView<'_>) -> Html {
         @if values.iter().any(|value| shown.is_suspected(value)) {
             fieldset.field {
                 legend { (form.text(msg::NOT_TOTALS)) }
-                div.choices { @for (number, value) in values.iter().enumerate().filter(|(_, it)| shown.is_suspected(it)) {
+                div.choices { @for (number, value) in values.iter().enumerate().filter(|(_, other)| shown.is_suspected(other)) {
                     @let id = shown.field(&format!("ordinary-{number}"));
                     div.choice {
                         input id=(id) type="checkbox" name=(id) value="yes"
-                            checked[shown.schema.meaning.not_totals.iter().any(|it| it == value)];
+                            checked[shown.schema.meaning.not_totals.iter().any(|other| other == value)];
                         label for=(id) { (cut(value)) }
                     }
                 } }
@@ -358,13 +361,18 @@ pub(super) fn apply(
     let mut places = BTreeSet::new();
     let mut with_panel = BTreeSet::new();
     for (name, _) in fields.pairs() {
-        let Some((place, part)) = name.strip_prefix('c').and_then(|it| it.split_once('-')) else {
+        let Some((place, part)) = name.strip_prefix('c').and_then(|rest| rest.split_once('-'))
+        else {
             continue;
         };
         let Ok(place) = place.parse::<usize>() else { continue };
         places.insert(place);
-        with_panel.extend((!matches!(part, "name" | "kind" | "unit")).then_some(place));
+        let is_panel_field = !matches!(part, "name" | "kind" | "unit");
+        if is_panel_field {
+            with_panel.insert(place);
+        }
     }
+
     let before = schema.columns.clone();
     for place in places {
         let Some(shown) = ColumnView::new(read, table, place) else { continue };
@@ -386,6 +394,7 @@ pub(super) fn apply(
             // An empty unit overrides the one in the file.
             column.unit = Some(unit);
         }
+
         let name = shortened(fields.one(&shown.field("name")));
         if name.is_empty() || name == shortened(&shown.schema.name) {
             continue;
@@ -498,7 +507,7 @@ fn set_totals(
     let not_totals = &mut column.meaning.not_totals;
     not_totals.retain(|value| !offered.contains(&value.as_str()));
     not_totals.extend(ticked("ordinary"));
-    not_totals.retain(|it| !totals.contains(it));
+    not_totals.retain(|other| !totals.contains(other));
 
     let typed = fields.one(&shown.field("total")).trim();
     if typed.is_empty() {
@@ -518,6 +527,7 @@ fn rename(schema: &mut TableSchema, place: usize, name: &str) {
     let header = column.header.take().unwrap_or_else(|| old.clone());
     column.header = Some(header).filter(|header| header != name);
     column.title = None;
+
     let mut uses: Vec<&mut String> = schema.primary_key.iter_mut().collect();
     if let ChartChoice::Chosen(spec) = &mut schema.chart {
         if let Some(value) = spec.only.remove(&old) {

@@ -15,7 +15,7 @@ fn stated(schema: &TableSchema) -> &str {
 }
 
 pub(super) fn field(form: &Form<'_>, schema: &TableSchema) -> Html {
-    let columns = form.table.map_or_default(|it| it.outline().columns_without_crs());
+    let columns = form.table.map_or_default(|table| table.outline().columns_without_crs());
     let automatic = (String::new(), form.text(msg::CRS_AUTOMATIC).to_owned());
     let systems = Crs::usual().map(|(crs, name)| (crs.to_string(), name));
     let options: Vec<_> = [automatic].into_iter().chain(systems).collect();

@@ -71,11 +71,13 @@ impl Edits {
             self.schemas = Some(Vec::new());
             return;
         }
+
         let Some(mut main) = file.editable_schema(0) else { return };
         if file.schemas.first().is_some_and(is_misfit) && file.chart.is_none() {
             // The chart was turned off because of the misfit, not by the publisher.
             main.chart = ChartChoice::Automatic;
         }
+
         let before = main.clone();
         chart::apply(&mut main, file, fields, &mut self.effect);
         let mut other = None;
@@ -96,11 +98,14 @@ impl Edits {
         if main == before && other.is_none() && new_main.is_none() && action != "reread" {
             return;
         }
+
         self.effect.needs_look |= new_main.is_some() || file.is_misfit();
         let edited = [Some(main.clone()).filter(|main| *main != before), other];
         let mut schemas = file.with_main(new_main.unwrap_or(main));
         for edited in edited.into_iter().flatten() {
-            if let Some(schema) = schemas.iter_mut().find(|it| it.source == edited.source) {
+            if let Some(schema) =
+                schemas.iter_mut().find(|existing| existing.source == edited.source)
+            {
                 *schema = edited;
             }
         }

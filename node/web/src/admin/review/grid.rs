@@ -45,6 +45,7 @@ pub(super) fn locate(file: &WaitingFile, finding: usize) -> Option<View> {
     let table = file.read.table_file(finding.table).ok()??;
     let place = table.fields().iter().position(|field| field.key() == key);
     let from = sheets.get(position)?.columns.iter().position(|column| column.place == place)?;
+
     let first_row = || {
         let values = table.values(key, VALUES_SEARCHED).ok()?;
         let value = values.into_iter().find(|value| may_be_identity_number(value))?;
@@ -107,16 +108,24 @@ fn tabs(form: &Form<'_>) -> Html {
 /// Names the columns of a sheet that will be public, or an earlier sheet that has the same.
 fn public_columns(form: &Form<'_>, position: usize, sheet: &Sheet) -> String {
     fn headers(sheet: &Sheet) -> Vec<&str> {
-        sheet.columns.iter().filter(|it| it.is_ticked).map(|it| it.header.as_str()).collect()
+        sheet
+            .columns
+            .iter()
+            .filter(|column| column.is_ticked)
+            .map(|column| column.header.as_str())
+            .collect()
     }
-    let own = headers(sheet);
+    let public_headers = headers(sheet);
     let mut earlier = form.sheets.iter().enumerate().take(position);
-    if let Some((at, same)) = earlier.find(|(_, other)| other.is_ticked && headers(other) == own) {
-        return format!("{} {}", form.text(msg::SAME_COLUMNS_AS), same.label(at));
+    if let Some((earlier_position, same)) =
+        earlier.find(|(_, other)| other.is_ticked && headers(other) == public_headers)
+    {
+        return format!("{} {}", form.text(msg::SAME_COLUMNS_AS), same.label(earlier_position));
     }
-    let mut names: Vec<String> = own.iter().take(COLUMNS_PER_PAGE).map(|name| cut(name)).collect();
-    if own.len() > COLUMNS_PER_PAGE {
-        names.push(format!("+{}", own.len() - COLUMNS_PER_PAGE));
+    let mut names: Vec<String> =
+        public_headers.iter().take(COLUMNS_PER_PAGE).map(|name| cut(name)).collect();
+    if public_headers.len() > COLUMNS_PER_PAGE {
+        names.push(format!("+{}", public_headers.len() - COLUMNS_PER_PAGE));
     }
     names.join(", ")
 }
@@ -165,11 +174,11 @@ fn grid(form: &Form<'_>, sheet: &Sheet) -> Result<Html, QueryError> {
 
     let mut cursor = stored.run(&Request::from(Query { after, limit, ..query }))?;
     let batch = cursor.next_batch()?;
-    let end = after + batch.as_ref().map_or(0, |it| it.places().len());
+    let end = after + batch.as_ref().map_or(0, |batch| batch.places().len());
     let total = cursor.total();
 
-    let body = batch.map(|batch| rows(form, sheet, stored, batch.table(), batch.places()));
-    let body = body.unwrap_or_default();
+    let body =
+        batch.map_or_default(|batch| rows(form, sheet, stored, batch.table(), batch.places()));
     let frame = form.ui.frame;
     let page_link = |after, label| form.link(View { after, ..form.view }, &form.text(label));
 
@@ -196,7 +205,7 @@ fn table(form: &Form<'_>, sheet: &Sheet, body: &Html) -> Html {
         let place = column.place?;
         if form.is_editable() { columns::controls(form, place) } else { None }
     };
-    let all: Vec<_> = shown_columns(form, sheet)
+    let shown: Vec<_> = shown_columns(form, sheet)
         .map(|(position, column)| (position, column, controls(column)))
         .collect();
 
@@ -207,7 +216,7 @@ fn table(form: &Form<'_>, sheet: &Sheet, body: &Html) -> Html {
                 thead {
                     tr {
                         th scope="col" { (form.text(msg::ROW_NUMBER)) }
-                        @for (position, column, controls) in &all {
+                        @for (position, column, controls) in &shown {
                             @let name = cut(&column.header);
                             th class=[has_finding(form, sheet, column).then_some("finding")] scope="col" {
                                 @if form.is_editable() { label {
@@ -224,7 +233,7 @@ fn table(form: &Form<'_>, sheet: &Sheet, body: &Html) -> Html {
                     }
                     @if form.is_editable() { tr.kinds {
                         td {}
-                        @for (_, column, controls) in &all { td {
+                        @for (_, column, controls) in &shown { td {
                             @if let Some(controls) = controls { (controls.reading) }
                             @else if !column.is_ticked { (form.text(msg::LEFT_OUT)) }
                         } }

@@ -97,9 +97,10 @@ fn letters(form: &Form<'_>, dialect: &Dialect) -> Html {
     }
     let list = |line: Line<'_>, choices: &[(&str, Words)]| {
         let is_listed = choices.iter().any(|(value, _)| *value == line.value);
-        let other = (!is_listed).then_some((line.value, msg::AS_NOW));
-        let all = other.iter().chain(choices).map(|(value, label)| (*value, form.text(*label)));
-        form.fields().select(line, &all.collect::<Vec<_>>())
+        let unlisted = (!is_listed).then_some((line.value, msg::AS_NOW));
+        let options =
+            unlisted.iter().chain(choices).map(|(value, label)| (*value, form.text(*label)));
+        form.fields().select(line, &options.collect::<Vec<_>>())
     };
     let delimiter = DELIMITERS.iter().find(|(_, mark, _)| Some(*mark) == dialect.delimiter);
     html! {
@@ -115,10 +116,12 @@ fn letters(form: &Form<'_>, dialect: &Dialect) -> Html {
 
 /// States the encoding and the delimiter.
 fn set_letters(schema: &mut TableSchema, read: &Dialect, fields: &Fields) {
-    let encoding = ENCODINGS.iter().find(|(label, _)| *label == fields.one("encoding"));
-    let encoding = encoding.map(|(label, _)| (*label).to_owned()).or_else(|| read.encoding.clone());
-    let delimiter = DELIMITERS.iter().find(|(name, ..)| *name == fields.one("delimiter"));
-    let delimiter = delimiter.map(|(_, mark, _)| *mark).or(read.delimiter);
+    let chosen_encoding = ENCODINGS.iter().find(|(label, _)| *label == fields.one("encoding"));
+    let encoding =
+        chosen_encoding.map(|(label, _)| (*label).to_owned()).or_else(|| read.encoding.clone());
+    let chosen_delimiter = DELIMITERS.iter().find(|(name, ..)| *name == fields.one("delimiter"));
+    let delimiter = chosen_delimiter.map(|(_, mark, _)| *mark).or(read.delimiter);
+
     if delimiter != read.delimiter {
         // The header was detected with the old delimiter, so it is detected again.
         *schema = layout_only(&schema.source, Dialect::default());
@@ -186,7 +189,7 @@ fn rows(form: &Form<'_>, dialect: &Dialect) -> Html {
     let head = table.outline().head();
     let chosen = RowChoices::from_dialect(dialect, head);
 
-    let text = |number: Option<usize>| number.map_or_default(|it| it.to_string());
+    let text = |number: Option<usize>| number.map_or_default(|number| number.to_string());
     let list = |name, label, value, none: Words, prefix: Words| {
         let row = |row: &HeadRow| (row.number.to_string(), row_label(form.text(prefix), row));
         let none = (String::new(), form.text(none).to_owned());
@@ -194,8 +197,8 @@ fn rows(form: &Form<'_>, dialect: &Dialect) -> Html {
         form.select(Line::new(name, label, &text(value)), &choices)
     };
 
-    let last = table.last_row().unwrap_or_default();
-    let last: Vec<String> = last.iter().take(LAST_ROW_CELLS).map(|cell| cut(cell)).collect();
+    let last_row = table.last_row().unwrap_or_default();
+    let last: Vec<String> = last_row.iter().take(LAST_ROW_CELLS).map(|cell| cut(cell)).collect();
     let footer = text(chosen.footer);
     html! {
         (list("header", msg::HEADER_ROW, chosen.header, msg::NO_HEADER, general::ROW_HEADING))

@@ -79,9 +79,14 @@ pub(in crate::admin) async fn show(app: App, signed: SignedIn) -> PageResult {
         let open = |table| file.read.table_file(table).ok().flatten();
         let table = sheets.get(view.sheet).and_then(|sheet| open(sheet.table?));
         let main = open(0);
-        let table = table.as_ref();
-        let main = main.as_ref();
-        let form = Form { ui, file: &file, view, sheets: &sheets, table, main };
+        let form = Form {
+            ui,
+            file: &file,
+            view,
+            sheets: &sheets,
+            table: table.as_ref(),
+            main: main.as_ref(),
+        };
         Ok(page(&form, Chosen::from_fields(&dataset, &draft), &parts, &following, &asked.done))
     };
     Ok(Box::pin(signed.show(app, make)).await)
@@ -225,7 +230,7 @@ fn facts(form: &Form<'_>) -> Html {
     html! {
         @if !form.file.is_unredactable() { p.tags {
             span.tag { (shared_files::format(form.file.name(), &edition.media_type).label) }
-            @if let Some((sheet, table)) = form.sheet().zip(form.table) {
+            @if let Some(sheet) = form.sheet() && let Some(table) = form.table {
                 span.tag {
                     @if form.sheets.len() > 1 { (sheet.label(form.view.sheet)) ": " }
                     (rows(frame, table.rows() as u64)) ", "

@@ -50,14 +50,15 @@ pub(super) async fn save(
         && dataset::has_description(fields)
     {
         let before = find_draft(app, signed, id).unwrap_or_default().draft;
-        let texts = [("title_sv", &before.title_sv), ("title_en", &before.title_en)];
-        let texts = texts.into_iter().chain([
+        let texts = [
+            ("title_sv", &before.title_sv),
+            ("title_en", &before.title_en),
             ("description_sv", &before.description_sv),
             ("description_en", &before.description_en),
-        ]);
-        let mut sent = texts.filter_map(|(name, old)| Some((fields.sent(name)?, old)));
+        ];
+        let mut sent = texts.into_iter().filter_map(|(name, old)| Some((fields.sent(name)?, old)));
         saved.has_new_texts = sent.any(|(new, old)| new.trim() != old.trim());
-        saved.edited_part = dataset::save_fields(app, signed, fields)?.1;
+        (_, saved.edited_part) = dataset::save_fields(app, signed, fields)?;
     }
     if !is_current(&saved.file, fields.one("shown")) {
         saved.effect.fault = Some(LOOK_AGAIN);
@@ -83,6 +84,7 @@ pub(super) async fn save(
             }
         }
     }
+
     if let Chosen::Dataset(dataset) = target
         && saved.file.rules() != before.rules()
     {
@@ -95,6 +97,7 @@ pub(super) async fn save(
     if saved.file.has_only_findings_of(&before) {
         saved.effect.keep(&["anyway"]);
     }
+
     super::scope::apply(&mut saved.file, fields);
     saved.file.unapplied = fields.only(&saved.effect.unapplied);
     store(app, signed, target, saved.file.clone());
@@ -128,7 +131,9 @@ impl Saved {
             self.effect.fault = is_asked.then_some("unanswered");
             return Ok(());
         };
-        let id = own_dataset(app, target.pair().1, signed.language()).await?;
+
+        let (_, dataset) = target.pair();
+        let id = own_dataset(app, dataset, signed.language()).await?;
         let placed = Box::pin(self.file.clone().placed(app, id, placement)).await;
         self.file = placed.map_err(|error| failed(signed, target, error))?;
         self.effect.needs_look = true;
@@ -156,12 +161,8 @@ impl Saved {
         let review = |view: View, last: Option<(&str, &str)>, anchor| {
             let parameters = view.parameters();
             let parameters = parameters.iter().map(|(name, value)| (*name, value.as_str()));
-            redirect(
-                language,
-                PATH,
-                [target.pair()].into_iter().chain(parameters).chain(last),
-                anchor,
-            )
+            let pairs = [target.pair()].into_iter().chain(parameters).chain(last);
+            redirect(language, PATH, pairs, anchor)
         };
         let done = |done| Some(("done", done));
 
@@ -181,13 +182,17 @@ impl Saved {
             return review(view, None, anchor);
         }
 
-        if let Some(finding) = action.strip_prefix(FINDING).and_then(|it| it.parse().ok()) {
+        if let Some(finding) = action.strip_prefix(FINDING).and_then(|number| number.parse().ok()) {
             let view = blocking(move || Ok(grid::locate(&self.file, finding))).await?;
             return review(view.unwrap_or_default(), None, grid::FIRST_MARK);
         }
 
-        let chosen = (action == "specification").then(|| fields.one("specification"));
-        if let Some(chosen) = chosen.or(action.strip_prefix("specification:")) {
+        let specification = if action == "specification" {
+            Some(fields.one("specification"))
+        } else {
+            action.strip_prefix("specification:")
+        };
+        if let Some(chosen) = specification {
             let pairs = [target.pair(), ("specification", chosen)];
             return redirect(language, joining::page::PATH, pairs, "");
         }

@@ -97,7 +97,8 @@ pub(super) fn all(file: &WaitingFile) -> Vec<Sheet> {
         sheets.push(Sheet { name: source.name.clone(), table, is_ticked, columns });
     }
 
-    for (table, schema) in unpaired.into_iter().filter_map(|at| Some((at, file.schemas.get(at)?))) {
+    for table in unpaired {
+        let Some(schema) = file.schemas.get(table) else { continue };
         let name = schema.source.clone();
         let columns = merged(&[], schema);
         sheets.push(Sheet { name, table: Some(table), is_ticked: true, columns });
@@ -166,8 +167,8 @@ fn apply_to_columns(
     fields: &Fields,
 ) -> usize {
     let mut left_out = 0;
-    for (position, column) in sheet.shown(view).filter_map(|at| Some((at, sheet.columns.get(at)?)))
-    {
+    for position in sheet.shown(view) {
+        let Some(column) = sheet.columns.get(position) else { continue };
         match (column.is_ticked, fields.sent(&column_tick(position)).is_some()) {
             (true, false) => {
                 leave_out(rules, &column.header);

@@ -31,8 +31,9 @@ pub(super) fn doubts(form: &Form<'_>, table: &TableFile) -> Html {
     // A sum that is refused has no doubts, and a table that cannot be read has its own message.
     let doubts = of_first_measure(table).unwrap_or_default();
     let column_of = |doubt: &Warning| {
-        let named = table.fields().iter().position(|it| Some(it.key()) == doubt.column.as_deref());
-        named.or_else(|| table.fields().iter().position(|it| it.role() == Role::Measure))
+        let named =
+            table.fields().iter().position(|field| Some(field.key()) == doubt.column.as_deref());
+        named.or_else(|| table.fields().iter().position(|field| field.role() == Role::Measure))
     };
     html! {
         @if !doubts.is_empty() {

@@ -38,6 +38,7 @@ pub(super) async fn leave_out(
     Box::pin(original.changed(publisher, Some(schemas), rules)).await
 }
 
+/// Returns the file's schemas, with one more footer row in the table of `source`.
 fn with_shorter_table(file: &WaitingFile, source: &str) -> Option<Vec<TableSchema>> {
     let is_only = file.schemas.len() == 1;
     let index = file.schemas.iter().position(|schema| is_only || schema.source == source)?;
@@ -46,6 +47,7 @@ fn with_shorter_table(file: &WaitingFile, source: &str) -> Option<Vec<TableSchem
     infer_texts_again(&mut schema);
     schema.dialect.footer_rows = Some(notes + 1);
     schema.dialect.footer_label = None;
+
     let mut schemas = file.with_main(file.editable_schema(0)?);
     *schemas.get_mut(index)? = schema;
     Some(schemas)

@@ -45,16 +45,17 @@ fn notable<'a>(
     let difference = if index == 0 { file.read.difference.as_ref() } else { None };
     let added = difference.map_or(&[][..], |difference| &difference.columns_added);
     let fields = table.fields().iter().enumerate();
-    let mut found = Vec::new();
+    let mut columns = Vec::new();
     for (index, field) in fields.filter(|(_, field)| field.column().kind() == Kind::Text) {
         let is_new = added.iter().any(|name| name == field.key() || name == field.column().name());
         let filled = table.run(&Request::from(filled(field)))?.total();
-        if filled > 0 && (is_new || filled * 2 < table.rows()) {
-            found.push(Notable { index, field, is_new, filled });
+        let is_sparse = filled * 2 < table.rows();
+        if filled > 0 && (is_new || is_sparse) {
+            columns.push(Notable { index, field, is_new, filled });
         }
     }
-    found.sort_by_key(|column| !column.is_new);
-    Ok(found)
+    columns.sort_by_key(|column| !column.is_new);
+    Ok(columns)
 }
 
 /// Lists the values of the notable columns in all tables of a file. Reads the disk.

@@ -78,14 +78,14 @@ impl View {
     /// Returns the parameters that differ from their defaults.
     pub(super) fn parameters(self) -> Vec<(&'static str, String)> {
         let positive = |number: usize| (number > 0).then(|| number.to_string());
-        let all = [
+        let parameters = [
             ("rows", positive(self.sheet)),
             ("filled", self.filled.map(|place| place.to_string())),
             ("after", positive(self.after)),
             ("from", positive(self.from)),
             ("view", self.panel.map(Panel::word)),
         ];
-        all.into_iter().filter_map(|(name, value)| Some((name, value?))).collect()
+        parameters.into_iter().filter_map(|(name, value)| Some((name, value?))).collect()
     }
 
     pub(super) fn query(self) -> String {

@@ -110,15 +110,16 @@ impl StagedSpecification {
         if self.title.is_empty() {
             self.faults.push(("title", text(msg::TITLE_MISSING)));
         }
-        for (field, typed, most) in [
+        for (field, typed, chars_max) in [
             ("title", &self.title, SPECIFICATION_TITLE_CHARS_MAX),
             ("description", &self.description, SPECIFICATION_DESCRIPTION_CHARS_MAX),
             ("version", &self.version, SPECIFICATION_VERSION_CHARS_MAX),
         ] {
-            if typed.chars().count() > most {
-                self.faults.push((field, format!("{} {most}", text(form::TOO_LONG))));
+            if typed.chars().count() > chars_max {
+                self.faults.push((field, format!("{} {chars_max}", text(form::TOO_LONG))));
             }
         }
+
         let is_address = |typed: &str| {
             let meant = address_meant(typed);
             meant.contains(':')
@@ -234,14 +235,14 @@ impl Upload {
             Definition::import(schema.as_bytes(), &aliases).map(Some)
         };
 
-        let read = blocking_large(move || Ok::<_, ApiError>(read())).await;
-        let read = read.map_err(|_| text(msg::TABLE_UNREADABLE))?;
-        let read = read.map_err(|refusal| {
+        let finished = blocking_large(move || Ok::<_, ApiError>(read())).await;
+        let imported = finished.map_err(|_| text(msg::TABLE_UNREADABLE))?;
+        let columns = imported.map_err(|refusal| {
             let sentences = [&refusal.message].into_iter().chain(&refusal.hint);
             sentences.map(|sentence| in_language(sentence, language)).collect::<Vec<_>>().join(" ")
         })?;
 
-        let (definition, warnings) = read.ok_or_else(|| text(msg::NO_SOURCE))?;
+        let (definition, warnings) = columns.ok_or_else(|| text(msg::NO_SOURCE))?;
         self.staged.definition = Some(Arc::new(definition));
         self.staged.warnings = warnings;
         Ok(())
@@ -258,11 +259,13 @@ pub(super) async fn submit(app: App, request: Request) -> PageResult {
         upload.staged.definition = Some(Arc::clone(&of.definition));
         upload.staged.of = Some(of);
     }
+
     let before = app.with_workspace(&signed.key, |workspace| workspace.specification.clone());
-    if let Some(before) = before.flatten().filter(|it| it.fingerprint() == upload.shown) {
+    if let Some(before) = before.flatten().filter(|staged| staged.fingerprint() == upload.shown) {
         upload.staged.definition = before.definition;
         upload.staged.warnings = before.warnings;
     }
+
     upload.staged.check_texts(language);
     let has_schema = upload.schema.is_some();
     if let Err(message) = Box::pin(upload.read_columns(&app, language)).await {

@@ -36,7 +36,10 @@ pub(super) async fn show(app: App, signed: SignedIn) -> PageResult {
         _ => StagedSpecification::revising(find_own(&app, &of).await?),
     };
     let make = move |index: &Index, ui: &AdminUi<'_>| {
-        let chosen = staged.definition.as_ref().map(|it| population::value_of(&it.population));
+        let chosen = staged
+            .definition
+            .as_ref()
+            .map(|definition| population::value_of(&definition.population));
         let form = Form { ui, staged: &staged };
         let population = form.population(index, &chosen.unwrap_or_default())?;
         Ok(form.page(&own_tables(index, ui)?, &population))
@@ -70,7 +73,7 @@ fn own_tables(index: &Index, ui: &AdminUi<'_>) -> Result<Vec<(String, String)>, 
         }
     }
 
-    tables.sort_by(|one, other| one.1.cmp(&other.1));
+    tables.sort_by(|(_, label), (_, other_label)| label.cmp(other_label));
     Ok(tables)
 }
 

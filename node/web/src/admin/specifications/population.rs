@@ -63,18 +63,15 @@ pub(super) fn options(
             files.retain(dela_protocol::edition::DataFile::has_table);
 
             // Without a file's name, the choice follows the dataset's table to next year's file.
-            let mut found = vec![(dataset.id.to_string(), label.clone())];
+            let mut choices = vec![(dataset.id.to_string(), label.clone())];
             if files.len() > 1 {
-                let named = files.iter().take(FILES_OFFERED).map(|file| {
-                    (
-                        format!("{} {}", dataset.id, file.name),
-                        format!("{label}: {}", cut(&file.name)),
-                    )
-                });
-                found.extend(named);
+                for file in files.iter().take(FILES_OFFERED) {
+                    let value = format!("{} {}", dataset.id, file.name);
+                    choices.push((value, format!("{label}: {}", cut(&file.name))));
+                }
             }
-            found.retain(|(value, _)| options.iter().all(|(known, _)| known != value));
-            options.extend(found);
+            choices.retain(|(value, _)| options.iter().all(|(listed, _)| listed != value));
+            options.extend(choices);
         }
     }
 

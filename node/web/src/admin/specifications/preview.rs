@@ -38,10 +38,8 @@ pub(super) async fn show(app: App, signed: SignedIn) -> PageResult {
     let language = signed.language();
     let is_changed = signed.param("done") == "look-again";
     let back = || redirect(language, draft::PATH, [("again", "1")], "errors");
-    let Some((draft, mut staged)) = staged(&app, &signed).and_then(|it| Some((it.draft()?, it)))
-    else {
-        return back();
-    };
+    let Some(mut staged) = staged(&app, &signed) else { return back() };
+    let Some(draft) = staged.draft() else { return back() };
 
     let publisher = app.publisher.clone();
     let planned = match blocking(move || publisher.plan_specification(&draft, language)).await {
@@ -57,7 +55,8 @@ pub(super) async fn show(app: App, signed: SignedIn) -> PageResult {
     };
 
     let make = move |index: &Index, ui: &AdminUi<'_>| {
-        let replaced = index.specifications()?.into_iter().find(|known| known.id == planned.id);
+        let replaced =
+            index.specifications()?.into_iter().find(|published| published.id == planned.id);
         let main = html! {
             h1 { (ui.text(msg::PREVIEW_TITLE)) }
             p { (ui.text(msg::PREVIEW_LEAD)) }

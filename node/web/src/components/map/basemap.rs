@@ -159,10 +159,16 @@ pub(super) fn add_names(view: &View, labels: &mut Labels, towns: usize) {
     if view.zoom < MUNICIPALITY_NAME_ZOOM_MIN || accuracy(view) == Accuracy::Hidden {
         return;
     }
-    for one in municipalities::all().iter().filter(|one| view.area().contains(project(one.centre)))
+    for municipality in municipalities::all()
+        .iter()
+        .filter(|municipality| view.area().contains(project(municipality.centre)))
     {
-        if !labels.has(one.name) {
-            labels.add(&one.name.to_uppercase(), view.pixel(project(one.centre)), Style::Region);
+        if !labels.has(municipality.name) {
+            labels.add(
+                &municipality.name.to_uppercase(),
+                view.pixel(project(municipality.centre)),
+                Style::Region,
+            );
         }
     }
 }

@@ -31,7 +31,7 @@ pub(super) fn show(frame: &Frame, data: &MapData, view: &View, links: &Links) ->
     let Some(marker) = data.tapped() else { return html! {} };
     let Target::Rows { rows, .. } = marker.target else { return html! {} };
     let name = notes::name(frame, marker);
-    let is_in_view = data.markers.iter().any(|one| data.is_tapped(one));
+    let is_in_view = data.markers.iter().any(|candidate| data.is_tapped(candidate));
     html! {
         section.place-card.high[marker.pixel.1 > view.size.1 / 2.0] tabindex="0" aria-label=(name) {
             p {

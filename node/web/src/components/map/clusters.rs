@@ -38,10 +38,10 @@ pub(super) fn spots(points: &mut [(u32, Point)]) -> impl Iterator<Item = Spot> {
     points.sort_unstable_by(|(row, a), (other, b)| {
         a.0.total_cmp(&b.0).then(a.1.total_cmp(&b.1)).then(row.cmp(other))
     });
-    points.chunk_by(|one, next| one.1 == next.1).filter_map(|same| {
-        let first = same.first()?;
-        let last = same.last()?;
-        Some(Spot { at: first.1, ends: [first.0, last.0], rows: same.len() })
+    points.chunk_by(|(_, at), (_, next)| at == next).filter_map(|same| {
+        let &(first_row, at) = same.first()?;
+        let &(last_row, _) = same.last()?;
+        Some(Spot { at, ends: [first_row, last_row], rows: same.len() })
     })
 }
 
@@ -106,6 +106,7 @@ pub(super) fn cells(view: &View, spots: impl Iterator<Item = Spot>) -> Vec<Clust
         let empty = || Cluster { pixel, area, places: 0, members: Vec::new() };
         cell.or_insert_with(empty).absorb(area, 1, &[spot]);
     }
+
     let mut cells: Vec<Cluster> = cells.into_values().collect();
     cells.sort_by_key(|cell| core::cmp::Reverse(cell.places));
     cells
@@ -126,8 +127,11 @@ pub(super) fn join(cells: &[Cluster], count_max: usize) -> Vec<Cluster> {
                 None => clusters.push(cell.clone()),
             }
         }
+
         if clusters.len() <= count_max.max(1) {
-            clusters.sort_by_key(|it| (whole(it.pixel.1 / SPACING_MIN), whole(it.pixel.0)));
+            clusters.sort_by_key(|cluster| {
+                (whole(cluster.pixel.1 / SPACING_MIN), whole(cluster.pixel.0))
+            });
             return clusters;
         }
         spacing *= 1.15;

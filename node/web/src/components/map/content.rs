@@ -161,6 +161,7 @@ impl MapData {
             *position = project(*position);
         }
         let spots: Vec<Point> = clusters::spots(&mut points).map(|spot| spot.at).collect();
+
         let closest = if state.has_streets { STREETS_FIT_ZOOM_MAX } else { FIT_ZOOM_MAX };
         let (whole, fitted) = fit(&spots, &shapes, closest).unzip();
         let mut data = Self {
@@ -172,6 +173,7 @@ impl MapData {
             place: state.place,
             ..Self::default()
         };
+
         let Some(view) = data.view else { return Ok(data) };
         let area = view.area();
         let outside = |area: Area| {
@@ -190,6 +192,7 @@ impl MapData {
         }
         let markers = joined.iter().map(|cluster| marker(locator, &view, cluster));
         data.markers = markers.collect::<Result<_, _>>()?;
+
         for (side, markers) in view.sides().iter().zip(&mut data.sides) {
             if data.outside > data.outside_sides {
                 let cells = clusters::cells(side, clusters::spots(&mut points));
@@ -198,6 +201,7 @@ impl MapData {
                 }
             }
         }
+
         if !data.is_chosen && data.outside > 0 {
             let strays = clusters::spots(&mut points).filter(|spot| !area.contains(spot.at));
             for spot in strays.take(STRAYS_MAX.min(count_max)) {
@@ -205,6 +209,7 @@ impl MapData {
                 data.strays.push(Marker { pixel: view.pixel(spot.at), places: 1, target });
             }
         }
+
         if !data.is_chosen && shapes.is_empty() && basemap::accuracy(&view) == Accuracy::Hidden {
             let mut spots: Vec<Spot> = clusters::spots(&mut points).collect();
             spots.sort_by_key(|spot| spot.ends);
@@ -228,6 +233,7 @@ impl MapData {
         let parts = || drawn().flat_map(|shape| &shape.parts);
         self.polygons = Path::new(view, parts().filter(|part| part.is_ring()), VERTICES_MAX);
         self.lines = Path::new(view, parts().filter(|part| !part.is_ring()), VERTICES_MAX);
+
         let are_few = drawn().count() <= FEW;
         let marked = shapes.iter().filter(|shape| are_few || !is_drawn(shape));
         points.extend(marked.map(|shape| (shape.row, shape.anchor())));

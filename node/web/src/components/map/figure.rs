@@ -48,8 +48,8 @@ pub(crate) fn figure(frame: &Frame, data: &MapData, links: Option<&Links>) -> Ht
     let has_links = links.is_some();
 
     let drill = data.regions.as_ref().and_then(Regions::drill);
-    let area_rows = drill.zip(links.filter(|links| links.window.is_none()));
-    let area_rows = area_rows.map(|((name, shared), links)| (name, links.rows_with(shared)));
+    let linked_drill = drill.zip(links.filter(|links| links.window.is_none()));
+    let area_rows = linked_drill.map(|((name, shared), links)| (name, links.rows_with(shared)));
 
     let map = html! {
         div.map-view id=[has_links.then_some("map-view")] {
@@ -297,8 +297,8 @@ fn scale(view: &View, labels: &mut Labels) -> Html {
     let right = width - side - 8.0;
     let bottom = height - 8.0;
     let corners = [(8.0, bottom), (right, bottom), (8.0, 24.0), (right, 24.0)];
-    let start = corners.into_iter().find(|corner| !labels.meets_marker(area_at(*corner)));
-    let start = start.unwrap_or((8.0, bottom));
+    let free_corner = corners.into_iter().find(|corner| !labels.meets_marker(area_at(*corner)));
+    let start = free_corner.unwrap_or((8.0, bottom));
     labels.taken.push(area_at(start));
 
     let (x1, y) = percentages(start, view.size);

@@ -45,6 +45,7 @@ pub(super) struct Labels {
     placed: Vec<Label>,
 }
 
+/// Estimates the width of a label from its letters.
 fn width(text: &str, style: Style) -> f64 {
     let of_letter = |letter: char| match letter {
         'i' | 'j' | 'l' | 'I' | ' ' | '.' | ',' | '\'' => 3.8,
@@ -53,7 +54,8 @@ fn width(text: &str, style: Style) -> f64 {
         _ if letter.is_uppercase() => 8.8,
         _ => 7.4,
     };
-    text.chars().map(of_letter).sum::<f64>() * if style == Style::Row { 1.1 } else { 1.0 }
+    let scale = if style == Style::Row { 1.1 } else { 1.0 };
+    text.chars().map(of_letter).sum::<f64>() * scale
 }
 
 impl Labels {
@@ -102,17 +104,23 @@ impl Labels {
             Style::Region => (&[(0.0, 0.0), (0.0, -1.0), (0.0, 1.0)], 10.0),
         };
 
-        let half = (width(&text, style) / 2.0, LINE_HEIGHT / 2.0);
-        let area = |side: &(f64, f64)| {
-            let x = at.0 + side.0 * (gap + half.0);
-            let y = at.1 + side.1 * (gap + half.1);
-            Area { least: (x - half.0, y - half.1), greatest: (x + half.0, y + half.1) }
+        let half_width = width(&text, style) / 2.0;
+        let half_height = LINE_HEIGHT / 2.0;
+        let area = |&(across, down): &(f64, f64)| {
+            let x = at.0 + across * (gap + half_width);
+            let y = at.1 + down * (gap + half_height);
+            Area {
+                least: (x - half_width, y - half_height),
+                greatest: (x + half_width, y + half_height),
+            }
         };
 
         if let Some(side) = sides.iter().find(|side| self.is_free(area(side))) {
             // Place names keep some distance, so that they spread over the map.
             self.taken.push(area(side).widened(if style == Style::Row { 0.5 } else { 3.0 }));
-            self.taken.extend(has_dot.then_some(dot));
+            if has_dot {
+                self.taken.push(dot);
+            }
             self.placed.push(Label { text, style, at, side: *side, gap, has_dot });
         }
     }

@@ -36,13 +36,18 @@ impl Links {
     pub(crate) fn new(language: &str, page: &str, question: &TableRequest) -> Self {
         let number = question.index().to_string();
         let mut pairs = vec![("lang", language)];
-        pairs.extend(question.file.as_deref().map(|file| ("_file", file)));
-        pairs.extend((question.index() > 0).then_some(("_table", number.as_str())));
+        if let Some(file) = question.file.as_deref() {
+            pairs.push(("_file", file));
+        }
+        if question.index() > 0 {
+            pairs.push(("_table", number.as_str()));
+        }
         pairs.extend(question.non_empty_pairs().filter(|(name, _)| *name == "_edition"));
-        let kept = question
+
+        let others = question
             .non_empty_pairs()
             .filter(|(name, _)| !["lang", "_edition", PARAMETER].contains(name));
-        let kept = kept.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
+        let kept = others.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
         Self { table: url::with_query(page, pairs), kept, ..Self::default() }
     }
 
@@ -80,9 +85,17 @@ impl Links {
         place: Option<u32>,
         anchor: &str,
     ) -> String {
-        let mut added = Vec::from_iter(view.map(|view| (PARAMETER.to_owned(), view.parameter())));
-        added.extend(has_streets.then(|| (STREETS.0.to_owned(), STREETS.1.to_owned())));
-        added.extend(place.map(|place| (PLACE.to_owned(), place.to_string())));
+        let mut added = Vec::new();
+        if let Some(view) = view {
+            added.push((PARAMETER.to_owned(), view.parameter()));
+        }
+        if has_streets {
+            let (name, value) = STREETS;
+            added.push((name.to_owned(), value.to_owned()));
+        }
+        if let Some(place) = place {
+            added.push((PLACE.to_owned(), place.to_string()));
+        }
         self.figure(&added, anchor)
     }
 
@@ -127,7 +140,7 @@ impl Links {
                 self.with([("_after".to_owned(), first.to_string())].iter(), "rows")
             }
             Target::Rows { filters, .. } => {
-                let is_replaced = |name: &str| filters.iter().any(|(own, _)| own == name);
+                let is_replaced = |name: &str| filters.iter().any(|(filtered, _)| filtered == name);
                 let kept =
                     self.kept.iter().filter(|(name, _)| name != "_after" && !is_replaced(name));
                 self.with(kept.chain(filters), "rows")

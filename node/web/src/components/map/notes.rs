@@ -47,15 +47,10 @@ pub(super) fn name(frame: &Frame, marker: &Marker) -> String {
 impl MapData {
     /// Returns its title and the sentences below it.
     pub(crate) fn texts(&self, frame: &Frame) -> (String, String) {
-        self.ranking().map_or_else(
-            || {
-                (
-                    counted(frame, self.places, msg::PLACES),
-                    self.selection.clone().unwrap_or_default(),
-                )
-            },
-            |it| (it.title.clone(), it.details.clone()),
-        )
+        if let Some(ranking) = self.ranking() {
+            return (ranking.title.clone(), ranking.details.clone());
+        }
+        (counted(frame, self.places, msg::PLACES), self.selection.clone().unwrap_or_default())
     }
 
     /// States what is not drawn and why, and how many rows were turned.
@@ -68,20 +63,25 @@ impl MapData {
             (counts.implausible, msg::IMPLAUSIBLE),
             (counts.turned, msg::TURNED),
         ];
-        let unplaced = self.regions.iter().filter(|it| !it.unplaced.is_empty()).map(|it| {
-            format!(
-                "{} {} ({}).",
+
+        let mut sentences = Vec::new();
+        for (count, text) in notes {
+            if count > 0 {
+                sentences.push(counted(frame, count, text));
+            }
+        }
+        if let Some(regions) = &self.regions
+            && !regions.unplaced.is_empty()
+        {
+            let count = regions.unplaced.len();
+            let labels = regions.unplaced.join(", ");
+            sentences.push(format!(
+                "{} {count} ({}).",
                 frame.text(msg::NOT_PLACED),
-                it.unplaced.len(),
-                shorten(&it.unplaced.join(", "), 200)
-            )
-        });
-        notes
-            .into_iter()
-            .filter(|it| it.0 > 0)
-            .map(|(count, text)| counted(frame, count, text))
-            .chain(unplaced)
-            .collect()
+                shorten(&labels, 200)
+            ));
+        }
+        sentences
     }
 
     /// Returns whether it would be dots on a blank ground without streets.

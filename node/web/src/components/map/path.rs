@@ -91,10 +91,12 @@ fn thin(lines: &mut Vec<(Vec<Point>, bool)>, tolerance: f64) {
         if let ([_, .., last], Some(end)) = (line.as_mut_slice(), end) {
             *last = end;
         }
-        line.len() > if *is_ring { 2 } else { 1 }
+        let vertices_min = if *is_ring { 3 } else { 2 };
+        line.len() >= vertices_min
     });
 }
 
+/// Appends a line to SVG path data, with each vertex relative to the previous one.
 fn write_line(data: &mut String, line: &[Point], is_ring: bool) {
     let mut last = (0, 0);
     for (index, (x, y)) in line.iter().enumerate() {
@@ -106,7 +108,9 @@ fn write_line(data: &mut String, line: &[Point], is_ring: bool) {
         }
         last = next;
     }
-    data.extend(is_ring.then_some('z'));
+    if is_ring {
+        data.push('z');
+    }
 }
 
 /// Clips a line by Sutherland and Hodgman's method. The parts outside follow the edge of `bounds`.
@@ -115,6 +119,7 @@ fn clip(line: &Line, bounds: Area) -> Vec<Point> {
     if bounds.contains(line.area.least) && bounds.contains(line.area.greatest) {
         return points;
     }
+
     // Each edge gives the distance of a point inside it.
     let edges: [&dyn Fn(Point) -> f64; 4] = [
         &|(x, _)| x - bounds.least.0,
@@ -131,7 +136,9 @@ fn clip(line: &Line, bounds: Area) -> Vec<Point> {
                 let part = inside(from) / (inside(from) - inside(to));
                 points.push((from.0 + part * (to.0 - from.0), from.1 + part * (to.1 - from.1)));
             }
-            points.extend((inside(to) >= 0.0).then_some(to));
+            if inside(to) >= 0.0 {
+                points.push(to);
+            }
         }
     }
     points

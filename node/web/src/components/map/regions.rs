@@ -47,18 +47,18 @@ pub(crate) fn are_municipalities<'a>(
     let count = labels.len();
     let heading = heading.to_lowercase();
     let sample: Vec<_> = labels.step_by(count.div_ceil(SAMPLE).max(1)).collect();
-    let found = sample.iter().filter(|label| municipalities::of_label(label).is_some()).count();
+    let matched = sample.iter().filter(|label| municipalities::of_label(label).is_some()).count();
 
     let is_stated = heading.contains("kommun") || heading.contains("municip");
     let has_codes = sample.iter().all(|label| {
         label.starts_with(|first: char| first.is_ascii_digit()) && label.contains(' ')
     });
 
-    found > 1
+    matched > 1
         && if is_stated || has_codes {
-            found * 2 >= sample.len()
+            matched * 2 >= sample.len()
         } else {
-            found * 10 >= sample.len() * 8 && (count > 100 || heading == "region")
+            matched * 10 >= sample.len() * 8 && (count > 100 || heading == "region")
         }
 }
 
@@ -97,10 +97,8 @@ impl MapData {
     ) -> Option<Self> {
         let mut by_code: BTreeMap<_, Vec<&Bar>> = BTreeMap::new();
         for bar in ranking.bars.iter().filter(|candidate| candidate.value.is_some()) {
-            by_code
-                .entry(locate(&bar.label).map(|municipality| municipality.code))
-                .or_default()
-                .push(bar);
+            let code = locate(&bar.label).map(|municipality| municipality.code);
+            by_code.entry(code).or_default().push(bar);
         }
 
         let mut placed = BTreeMap::new();
@@ -112,12 +110,8 @@ impl MapData {
             }
         }
 
-        let area = placed
-            .keys()
-            .filter_map(|code| BORDERS.get(code))
-            .flatten()
-            .map(|ring| ring.area)
-            .reduce(Area::and)?;
+        let rings = placed.keys().filter_map(|code| BORDERS.get(code)).flatten();
+        let area = rings.map(|ring| ring.area).reduce(Area::and)?;
         let view = state.view.unwrap_or_else(|| View::fitting(area, SIZE, 4.0, 7.0));
 
         let regions = Regions {
@@ -151,28 +145,26 @@ impl MapData {
     /// Returns each colour with its range of values.
     pub(crate) fn legend(&self, frame: &Frame) -> Vec<(&'static str, String)> {
         let Some(regions) = &self.regions else { return Vec::new() };
-        let classes = regions.classes.iter().map(|(low, high)| {
-            (
-                regions.colour(low),
-                if low.text == high.text {
-                    low.text.clone()
-                } else {
-                    format!("{} – {}", low.text, high.text)
-                },
-            )
-        });
+        let mut entries = Vec::new();
+        for (low, high) in &regions.classes {
+            let range = if low.text == high.text {
+                low.text.clone()
+            } else {
+                format!("{} – {}", low.text, high.text)
+            };
+            entries.push((regions.colour(low), range));
+        }
+
         let has_gaps = regions.ranking.bars.len() > regions.placed.len();
         let uncoloured = match (regions.is_selection, has_gaps) {
             (false, _) => msg::NO_VALUE,
             (true, false) => msg::NOT_SELECTED,
             (true, true) => msg::NOT_SELECTED_OR_NO_VALUE,
         };
-        classes
-            .chain(
-                (regions.placed.len() < BORDERS.len())
-                    .then(|| (NO_COLOUR, frame.text(uncoloured).to_owned())),
-            )
-            .collect()
+        if regions.placed.len() < BORDERS.len() {
+            entries.push((NO_COLOUR, frame.text(uncoloured).to_owned()));
+        }
+        entries
     }
 }
 
@@ -182,17 +174,17 @@ fn classes(mut bars: Vec<&Bar>) -> Vec<(Bar, Bar)> {
         one.value.unwrap_or_default().total_cmp(&other.value.unwrap_or_default())
     });
     if bars.chunk_by(|one, next| one.value == next.value).count() <= COLOURS.len() {
-        bars.dedup_by_key(|it| it.value);
+        bars.dedup_by_key(|bar| bar.value);
     }
+
     let mut rest = bars.as_slice();
     let mut classes = Vec::new();
-    for left in (1..=COLOURS.len()).rev() {
-        let Some((low, high)) = rest.first().zip(rest.get(rest.len().saturating_sub(1) / left))
-        else {
-            break;
-        };
+    for classes_left in (1..=COLOURS.len()).rev() {
+        let Some(low) = rest.first() else { break };
+        let Some(high) = rest.get(rest.len().saturating_sub(1) / classes_left) else { break };
         classes.push(((*low).clone(), (*high).clone()));
-        rest = rest.split_at(rest.partition_point(|it| it.value <= high.value)).1;
+        let class_size = rest.partition_point(|bar| bar.value <= high.value);
+        (_, rest) = rest.split_at(class_size);
     }
     classes
 }
@@ -205,6 +197,7 @@ impl Regions {
                 .find(|(stage, _)| bar.value == Some(*stage))
                 .map_or(NO_COLOUR, |(_, colour)| colour);
         }
+
         let class = self.classes.partition_point(|(_, high)| high.value < bar.value);
         let spread =
             (class * (COLOURS.len() - 1)).checked_div(self.classes.len().saturating_sub(1));
@@ -227,17 +220,16 @@ impl Regions {
         let area = view.area();
         let seen: Vec<_> = BORDERS
             .iter()
-            .filter(|(_, lines)| lines.iter().any(|it| it.area.meets(area)))
+            .filter(|(_, lines)| lines.iter().any(|line| line.area.meets(area)))
             .collect();
         // Large municipalities use what the small ones leave.
         let vertices_max = 2 * VERTICES_MAX / seen.len().max(100);
         let mut by_colour: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for (code, lines) in seen {
             let bar = self.placed.get(code);
-            by_colour
-                .entry(bar.map_or(NO_COLOUR, |it| self.colour(it)))
-                .or_default()
-                .push((bar, Path::at_least_a_dot(view, lines, vertices_max)));
+            let colour = bar.map_or(NO_COLOUR, |bar| self.colour(bar));
+            let path = Path::at_least_a_dot(view, lines, vertices_max);
+            by_colour.entry(colour).or_default().push((bar, path));
         }
         html! {
             @for (colour, shapes) in by_colour { g.regions fill=(colour) {

@@ -129,9 +129,9 @@ impl Caption {
 
     /// Returns its bars with their texts.
     pub(crate) fn ranking(&self) -> Ranking {
-        let values = self.chart.series.iter().flat_map(|one| one.values.iter().copied());
+        let values = self.chart.series.iter().flat_map(|series| series.values.iter().copied());
         let is_incomplete =
-            |index| self.chart.series.iter().any(|one| one.incomplete.contains(&index));
+            |index| self.chart.series.iter().any(|series| series.incomplete.contains(&index));
         let bar = |(index, (label, value)): (usize, (&String, _))| Bar {
             label: self.label(label),
             value,
@@ -234,8 +234,12 @@ impl Caption {
     pub(super) fn details(&self) -> String {
         let chart = &self.chart;
         let mut sentences = Vec::new();
-        sentences.extend(chart.is_automatic.then(|| self.text(msg::AUTOMATIC).to_owned()));
-        sentences.extend(chart.title.as_ref().map(|_| format!("{}.", self.subject())));
+        if chart.is_automatic {
+            sentences.push(self.text(msg::AUTOMATIC).to_owned());
+        }
+        if chart.title.is_some() {
+            sentences.push(format!("{}.", self.subject()));
+        }
         sentences.extend(self.list(msg::FILE_LINES, &chart.file_lines));
         if chart.operation == Operation::Each && self.grouped_rows.is_none() {
             sentences.push(self.text(msg::AS_IN_FILE).to_owned());
@@ -243,7 +247,7 @@ impl Caption {
 
         let mut fixed = [&*chart.only, &*chart.constants].concat();
         // A column that is masked in every row selects nothing.
-        fixed.retain(|it| it.1 != MASK || chart.only.contains(it));
+        fixed.retain(|pair| pair.1 != MASK || chart.only.contains(pair));
         sentences.extend(selection(self.language, &fixed, self.query.as_ref()));
 
         if !chart.units.is_empty() {
@@ -443,7 +447,7 @@ pub(crate) fn selection(
         value: value.clone(),
     });
     let mut conditions = Vec::new();
-    for filter in fixed.chain(query.iter().flat_map(|it| it.filters.clone())) {
+    for filter in fixed.chain(query.iter().flat_map(|query| query.filters.clone())) {
         let is_plain = heading(&filter.column).is_none()
             && matches!(filter.comparison, Comparison::Exact | Comparison::In);
         let text = if is_plain {
@@ -451,13 +455,20 @@ pub(crate) fn selection(
         } else {
             condition(language, &filter)
         };
-        conditions.extend((!conditions.contains(&text)).then_some(text));
+        if !conditions.contains(&text) {
+            conditions.push(text);
+        }
     }
-    let search = query.map(|it| it.search.trim()).filter(|it| !it.is_empty());
-    conditions
-        .extend(search.map(|it| format!("{} {}", msg::ROW_CONTAINS.text(language), name(it))));
-    (!conditions.is_empty())
-        .then(|| format!("{} {}.", msg::SELECTION.text(language), conditions.join("; ")))
+
+    let search = query.map_or("", |query| query.search.trim());
+    if !search.is_empty() {
+        conditions.push(format!("{} {}", msg::ROW_CONTAINS.text(language), name(search)));
+    }
+
+    if conditions.is_empty() {
+        return None;
+    }
+    Some(format!("{} {}.", msg::SELECTION.text(language), conditions.join("; ")))
 }
 
 /// Returns the name of a column, unless it has only a number.
@@ -524,7 +535,7 @@ fn name(text: &str) -> String {
 /// Returns the number of decimals to show: all of a cell or a sum, and about three significant
 /// digits of an average.
 fn decimals(chart: &Chart, operation: Operation) -> usize {
-    let values = || chart.series.iter().flat_map(|one| one.values.iter().copied().flatten());
+    let values = || chart.series.iter().flat_map(|series| series.values.iter().copied().flatten());
     let is_exact = |decimals: &usize| {
         values().all(|value| {
             let rounded: f64 = format!("{value:.decimals$}").parse().unwrap_or_default();

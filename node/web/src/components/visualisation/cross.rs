@@ -114,7 +114,7 @@ impl Source<'_> {
             let mut cells: Vec<String> = batch.table().row(row).map(str::to_owned).collect();
             let cell = cells.pop().unwrap_or_default();
             let is_incomplete =
-                batch.places().get(row).is_some_and(|it| measure.is_incomplete_at(*it));
+                batch.places().get(row).is_some_and(|place| measure.is_incomplete_at(*place));
             let texts =
                 aggregate_text(self.sheet, &measure, &cell).zip(plain_number(&measure, &cell));
             (cells, texts.map(|(shown, plain)| Amount { shown, plain, is_incomplete }))
@@ -178,13 +178,16 @@ impl Source<'_> {
 pub(crate) fn measure(listing: &Listing) -> Option<&Field> {
     let Request { query, groups, aggregates, .. } = &listing.request;
     // A filter on an aggregate would leave out cells that the totals include.
-    let filters_groups =
-        query.filters.iter().any(|filter| aggregates.iter().any(|it| it.key() == filter.column));
+    let filters_groups = query
+        .filters
+        .iter()
+        .any(|filter| aggregates.iter().any(|aggregate| aggregate.key() == filter.column));
     if groups.len() != 2 || filters_groups {
         return None;
     }
     let sorted_by = query.sort.as_ref().map(|(column, _)| column.as_str());
-    let is_amount = |it: &&Field| it.aggregate().is_some() && it.column().kind() == Kind::Number;
+    let is_amount =
+        |field: &&Field| field.aggregate().is_some() && field.column().kind() == Kind::Number;
     listing.fields.iter().filter(is_amount).min_by_key(|field| Some(field.key()) != sorted_by)
 }
 
@@ -280,27 +283,26 @@ impl CrossTable {
             return None;
         }
         let totals = self.columns.iter().map(|column| column.total.as_ref());
-        Some(
-            self.has_row_totals()
-                .then_some(self.total.as_ref())
-                .into_iter()
-                .chain(totals)
-                .collect(),
-        )
+        let corner = self.has_row_totals().then_some(self.total.as_ref());
+        Some(corner.into_iter().chain(totals).collect())
     }
 
     /// Returns all its numbers below their headings, with the decimal mark of a language.
     pub(crate) fn numbers(&self, language: Language) -> Vec<Vec<String>> {
         let mark = language.decimal_mark().to_string();
         let line = |label: &str, amounts: Vec<Option<&Amount>>| {
-            let number = |amount: Option<&Amount>| amount.map(|it| it.plain.replace('.', &mark));
+            let number =
+                |amount: Option<&Amount>| amount.map(|amount| amount.plain.replace('.', &mark));
             let numbers = amounts.into_iter().map(|amount| number(amount).unwrap_or_default());
             [label.to_owned()].into_iter().chain(numbers).collect()
         };
 
         let mut headings = vec![self.corner.clone()];
-        headings.extend(self.has_row_totals().then(|| self.total_name.to_owned()));
+        if self.has_row_totals() {
+            headings.push(self.total_name.to_owned());
+        }
         headings.extend(self.columns.iter().map(|column| column.label.clone()));
+
         let mut lines = vec![headings];
         lines.extend(self.rows.iter().enumerate().map(|(at, row)| line(&row.label, self.row(at))));
         lines.extend(self.column_totals().map(|totals| line(self.total_name, totals)));
@@ -319,15 +321,18 @@ impl CrossTable {
         let line = |label: Html, amounts: Vec<Option<&Amount>>| -> Vec<Cell> {
             let cell = |amount: Option<&Amount>| {
                 Cell::new(
-                    html! { @if let Some(it) = amount { (it.shown) @if it.is_incomplete { "*" } } },
+                    html! { @if let Some(amount) = amount { (amount.shown) @if amount.is_incomplete { "*" } } },
                 )
             };
             [Cell::new(label).heading()].into_iter().chain(amounts.into_iter().map(cell)).collect()
         };
 
         let mut columns = vec![Column::new(&self.corner, Flow::Text)];
-        columns.extend(self.has_row_totals().then(|| Column::new(self.total_name, Flow::Amount)));
+        if self.has_row_totals() {
+            columns.push(Column::new(self.total_name, Flow::Amount));
+        }
         columns.extend(self.columns.iter().map(|column| Column::new(label(column), Flow::Amount)));
+
         let shown = self.rows.iter().enumerate().take(self.rows_shown());
         let mut rows: Vec<_> = shown.map(|(at, row)| line(label(row), self.row(at))).collect();
         let totals = self.column_totals().map(|totals| line(html! { (self.total_name) }, totals));

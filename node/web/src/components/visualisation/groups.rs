@@ -129,7 +129,9 @@ fn lines(
     measure: &Field,
 ) -> Option<Chart> {
     let is_axis = |field: &Field| {
-        table.field(field.key()).is_some_and(|it| matches!(it.role(), Role::Time | Role::Scale))
+        table
+            .field(field.key())
+            .is_some_and(|source| matches!(source.role(), Role::Time | Role::Scale))
     };
     let (along, by) = match *keys {
         // No column has an empty key, so this asks for a single line.
@@ -154,7 +156,7 @@ fn lines(
     for row in (0..cells.rows()).filter(|row| groups.is_incomplete(measure, *row)) {
         let place = chart.labels.iter().position(|label| Some(&**label) == cell(along.key(), row));
         let line = chart.series.iter_mut().find(|line| line.name.as_deref() == cell(by, row));
-        if let Some((line, place)) = line.zip(place) {
+        if let (Some(line), Some(place)) = (line, place) {
             line.incomplete.push(place);
         }
     }
@@ -184,6 +186,7 @@ fn bars(
         bars.sort_by(|(_, one), (_, other)| other.total_cmp(one));
     }
     bars.truncate(bars_shown(found));
+
     let columns = keys.iter().filter_map(|field| Some((*field, groups.column(field.key())?)));
     let columns: Vec<_> = columns.collect();
     let label = |row: usize| {
@@ -194,11 +197,13 @@ fn bars(
         cut(&parts.collect::<Vec<_>>().join(" – "))
     };
     let names = keys.iter().map(|field| sheet.title(field));
+
     let mut series = ChartSeries::default();
     series.values = bars.iter().map(|(_, value)| Some(*value)).collect();
     let incomplete =
         bars.iter().enumerate().filter(|(_, (row, _))| answer.is_incomplete(measure, *row));
     series.incomplete = incomplete.map(|(bar, _)| bar).collect();
+
     let mut chart = Chart::default();
     chart.along =
         cut(&names.collect::<Vec<_>>().join(&format!(" {} ", general::AND.text(language))));
@@ -215,7 +220,7 @@ fn bars(
         let parts = columns.iter().map(|(field, column)| {
             let group = aggregate::group_of(&sheet.table, answer.request, field)?;
             let value =
-                Some(column.value(row)).filter(|it| it.chars().count() <= KEPT_CHARS_MAX)?;
+                Some(column.value(row)).filter(|value| value.chars().count() <= KEPT_CHARS_MAX)?;
             Some(aggregate::drill(field, group, value))
         });
         parts.collect::<Option<_>>().map_or_default(Drill::of_all)

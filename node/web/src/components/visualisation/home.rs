@@ -27,7 +27,9 @@ impl Home {
         }
         let is_home = |value: &&str| {
             let may_be = value.contains(self.0.name) || value.contains(self.0.code);
-            may_be && municipalities::of_label(value).is_some_and(|it| self.has_code(it.code))
+            may_be
+                && municipalities::of_label(value)
+                    .is_some_and(|municipality| self.has_code(municipality.code))
         };
         values.iter().copied().find(is_home)
     }
@@ -40,15 +42,15 @@ impl Home {
         values: &[&str],
         draw: impl FnOnce(&[&str], &Wish<'_>) -> Result<Option<Chart>, E>,
     ) -> Result<Option<Chart>, E> {
-        let own = chart.by.as_deref().and_then(|by| self.among(by, values));
+        let home = chart.by.as_deref().and_then(|by| self.among(by, values));
         let names: Option<Vec<&str>> =
             chart.series.iter().map(|line| line.name.as_deref()).collect();
-        let (Some(own), Some(mut names)) = (own, names) else { return Ok(None) };
-        if chart.found <= names.len() || names.contains(&own.trim()) {
+        let (Some(home), Some(mut names)) = (home, names) else { return Ok(None) };
+        if chart.found <= names.len() || names.contains(&home.trim()) {
             return Ok(None);
         }
         names.pop();
-        names.push(own);
+        names.push(home);
 
         let how = match chart.operation {
             Operation::Sum => How::Sum,

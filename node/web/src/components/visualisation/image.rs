@@ -186,9 +186,8 @@ impl Canvas {
                 rect x=(pixels(start)) y=(pixels(self.bottom)) width=(pixels(end - start)) height="16" fill=(STROKES[0].0) {}
                 text x=(pixels(end + 8.0)) y=(pixels(self.bottom + SMALL)) { (bar.text) }
             });
-            for line in
-                [&bar.label, &bar.note].into_iter().flat_map(|it| wrap(it, NAMES_WIDTH / SMALL))
-            {
+            let texts = [&bar.label, &bar.note];
+            for line in texts.into_iter().flat_map(|text| wrap(text, NAMES_WIDTH / SMALL)) {
                 self.parts.push(html! {
                     text x=(MARGIN + NAMES_WIDTH) y=(pixels(self.bottom + SMALL)) text-anchor="end" { (line) }
                 });

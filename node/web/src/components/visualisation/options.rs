@@ -125,7 +125,7 @@ impl ChartOptions {
     }
 
     pub(crate) fn wish(&self) -> Wish<'_> {
-        let given = |name| self.pairs().find(|(one, _)| *one == name).map(|(_, value)| value);
+        let given = |name| self.pairs().find(|(key, _)| *key == name).map(|(_, value)| value);
         let how = match given("_how") {
             _ if given("_measure") == Some(NONE) => Some(How::Count),
             Some("each") => Some(How::Each),

@@ -110,10 +110,10 @@ pub(crate) fn rows(frame: &Frame, difference: &Difference, limit: usize) -> Html
     );
 
     let counts = difference.counts;
-    let partial_count = |label, shown: usize, all: usize| {
+    let partial_count = |label, shown: usize, total: usize| {
         let label = frame.text(label);
         let of = frame.text(general::OF);
-        html! { @if shown < all { " " (label) " " (shown) " " (of) " " (number(frame, all)) "." } }
+        html! { @if shown < total { " " (label) " " (shown) " " (of) " " (number(frame, total)) "." } }
     };
 
     html! {

@@ -216,10 +216,10 @@ fn extension(address: &str) -> Option<String> {
     let place = path.split_once("://").map_or(path, |(_, place)| place);
     let (_, path) = place.split_once('/')?;
     let (name, extension) = path.rsplit('/').next()?.rsplit_once('.')?;
-    let is_one = !name.is_empty()
+    let is_extension = !name.is_empty()
         && (1..=8).contains(&extension.len())
         && extension.chars().all(char::is_alphanumeric);
-    is_one.then(|| extension.to_ascii_lowercase())
+    is_extension.then(|| extension.to_ascii_lowercase())
 }
 
 /// Returns whether an address ends in the name of a web page.
@@ -271,7 +271,7 @@ fn text_arguments(texts: &[&str]) -> (String, String, Option<Words>) {
     let literal = |name: &&str| serde_json::Value::from(*name).to_string();
     let names: Vec<String> = texts.iter().map(literal).collect();
     let each =
-        |end: &str| names.iter().map(|it| format!("{it}{end}")).collect::<Vec<_>>().join(", ");
+        |end: &str| names.iter().map(|name| format!("{name}{end}")).collect::<Vec<_>>().join(", ");
     let python = format!(",\n    dtype={{{}}}", each(": str"));
     (python, format!(",\n  colClasses = c({})", each(" = \"character\"")), None)
 }

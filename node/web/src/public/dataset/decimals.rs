@@ -100,8 +100,8 @@ impl Decimals {
             let is_measure =
                 stated.is_some_and(|declared| declared.meaning.role == Some(ColumnRole::Measure));
             let is_quantity =
-                quantities.as_ref().map_or(is_measure || !column.unit.is_empty(), |all| {
-                    all.contains(&column.name.as_str())
+                quantities.as_ref().map_or(is_measure || !column.unit.is_empty(), |names| {
+                    names.contains(&column.name.as_str())
                 });
 
             let numbers = values.filter_map(|value| Number::parse(value, mark?));
@@ -120,11 +120,8 @@ impl Decimals {
         let converted = style.and_then(|style| {
             // A number without a comma or a point has one reading.
             let mark = style.mark.or_else(|| (!value.contains(['.', ','])).then_some('.'))?;
-            Some(
-                Number::parse(value, mark)?
-                    .filled(style.decimals)
-                    .show(self.language, style.is_quantity),
-            )
+            let number = Number::parse(value, mark)?.filled(style.decimals);
+            Some(number.show(self.language, style.is_quantity))
         });
         converted.map_or(Cow::Borrowed(value), Cow::Owned)
     }
@@ -195,7 +192,7 @@ impl Decimals {
             return Ok(None);
         }
         let Some(number) = Number::typed(typed, self.language) else { return Ok(None) };
-        let Some(written) = self.written(table, &number)?.filter(|it| it != typed) else {
+        let Some(written) = self.written(table, &number)?.filter(|written| written != typed) else {
             return Ok(None);
         };
         let fields = table.fields().iter().take(COLUMNS_SEARCHED);

@@ -88,8 +88,9 @@ fn in_order<'v>(frame: &Frame, view: &'v DatasetView) -> Vec<&'v Distribution> {
 pub(super) fn code(frame: &Frame, view: &DatasetView) -> Html {
     let resource = &view.resource;
     let origins = Origins::of(view);
-    let format = resource.conforms_to.iter().map(|standard| vocabulary::format(standard).key);
-    let format = format.into_iter().find(|key| !key.is_empty() && key != vocabulary::OTHER);
+    let mut standards =
+        resource.conforms_to.iter().map(|standard| vocabulary::format(standard).key);
+    let format = standards.find(|key| !key.is_empty() && key != vocabulary::OTHER);
     let of_endpoint =
         |url: &String| (url.clone(), examples(frame, url, format.as_deref().unwrap_or("API")));
 
@@ -238,52 +239,52 @@ fn name(frame: &Frame, one: &Distribution) -> String {
         .unwrap_or_else(|| frame.text(general::UNTITLED).to_owned())
 }
 
-fn distribution(frame: &Frame, one: &Distribution) -> Html {
+fn distribution(frame: &Frame, entry: &Distribution) -> Html {
     let preferred = frame.language.preferred();
-    let name = name(frame, one);
-    let formats = formats(one);
-    let title = Text::in_languages(&one.title, &preferred);
+    let name = name(frame, entry);
+    let formats = formats(entry);
+    let title = Text::in_languages(&entry.title, &preferred);
     html! {
             div.distribution {
                 div {
                     h3 { (name) }
-                    @if let Some(title) = title && is_table_api(one) { p { (title) } }
-                    @if let Some(text) = Text::in_languages(&one.description, &preferred) { (prose(text)) }
+                    @if let Some(title) = title && is_table_api(entry) { p { (title) } }
+                    @if let Some(text) = Text::in_languages(&entry.description, &preferred) { (prose(text)) }
                     p.tags {
                         @for format in &formats { span.tag { (format.label) } }
-                        @for licence in one.license.iter().filter_map(|raw| stated(frame.language, raw)) {
+                        @for licence in entry.license.iter().filter_map(|raw| stated(frame.language, raw)) {
                             (chip(frame, &licence))
                         }
-                        @if let Some(size) = one.byte_size.as_deref().and_then(|raw| size(frame.language, raw)) {
+                        @if let Some(size) = entry.byte_size.as_deref().and_then(|raw| size(frame.language, raw)) {
                             span.quiet { (size) }
                         }
-                        @for page in one.page.iter().filter_map(|page| url::followable(page)).take(1) {
+                        @for page in entry.page.iter().filter_map(|page| url::followable(page)).take(1) {
                             a href=(page) rel="external noopener" { (frame.text(msg::DOCUMENTATION)) }
                         }
                     }
     }
-                div.actions { (actions(frame, one, &name)) }
+                div.actions { (actions(frame, entry, &name)) }
             }
         }
 }
 
-fn actions(frame: &Frame, one: &Distribution, name: &str) -> Html {
+fn actions(frame: &Frame, entry: &Distribution, name: &str) -> Html {
     let downloads: Vec<_> =
-        one.download_url.iter().filter_map(|url| url::followable(url)).collect();
-    let others = one.access_url.iter().filter(|url| !one.download_url.contains(url));
-    let dead = one.download_url.iter().chain(&one.access_url);
+        entry.download_url.iter().filter_map(|url| url::followable(url)).collect();
+    let others = entry.access_url.iter().filter(|url| !entry.download_url.contains(url));
+    let urls = entry.download_url.iter().chain(&entry.access_url);
     let dead =
-        dead.filter(|url| url::followable(url).is_none()).map(|url| vocabulary::written(url));
+        urls.filter(|url| url::followable(url).is_none()).map(|url| vocabulary::written(url));
     html! {
         @for url in &downloads {
-            a.button.second[is_metadata(one)] href=(url) rel="external noopener" {
+            a.button.second[is_metadata(entry)] href=(url) rel="external noopener" {
                 (frame.text(general::DOWNLOAD))
                 @if downloads.len() > 1 { " " (last_segment(url)) }
                 span.hidden { ": " (name) }
             }
         }
         @for url in others.filter_map(|url| url::followable(url)) {
-            @let (text, is_second) = opening(frame, one, &url);
+            @let (text, is_second) = opening(frame, entry, &url);
             a.button.second[is_second || !downloads.is_empty()] href=(url) rel="external noopener" {
                 (text) span.hidden { ": " (name) }
             }

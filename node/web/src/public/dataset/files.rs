@@ -109,16 +109,12 @@ impl Tables {
         let mut schemas = BTreeMap::new();
         for (file, edition, has_rows) in tables.listed(view) {
             // A table with a title may be one of many sheets.
-            if has_rows
+            let needs_schema = has_rows
                 || schemas.is_empty()
-                || edition.tables.first().is_none_or(|table| !table.title.is_empty())
-            {
-                let schema = edition_schema(
-                    &app.index,
-                    DatasetRef { agency, dataset },
-                    &file.name,
-                    &edition.file,
-                )?;
+                || edition.tables.first().is_none_or(|table| !table.title.is_empty());
+            if needs_schema {
+                let named = DatasetRef { agency, dataset };
+                let schema = edition_schema(&app.index, named, &file.name, &edition.file)?;
                 schemas.extend(schema.map(|schema| (file.name.clone(), schema)));
             }
         }
@@ -161,7 +157,8 @@ impl Tables {
         }
 
         let whole = view.files.iter().filter(|file| !self.parts.contains(&file.name));
-        self.addresses = whole.map(|it| (it.name.clone(), groups.address_of(&it.name))).collect();
+        self.addresses =
+            whole.map(|file| (file.name.clone(), groups.address_of(&file.name))).collect();
         self.leading_file = leading.map(|name| LeadingFile {
             note: table::files::about_others(frame, &groups, &name, |table| {
                 table_page(frame, view, table, 0)
@@ -262,15 +259,18 @@ impl Glance<'_> {
 
         let is_column = |key: &str| schema.columns.iter().any(|column| column.name == key);
         let along = self.table.and_then(|table| table.column(&chart.along));
-        let has_texts =
-            schema.columns.iter().any(|it| it.name == chart.along && it.kind == Some(Kind::Text));
+        let has_texts = schema
+            .columns
+            .iter()
+            .any(|column| column.name == chart.along && column.kind == Some(Kind::Text));
         let is_value = |label: &str| match along {
             Some(along) => along.different().any(|value| value.trim() == label),
             None => has_texts && !label.ends_with('…'),
         };
         let drills = Drill::of_bars(chart, is_column, is_value);
         let caption = Caption::new(frame.language, chart, None);
-        let caption = caption.map(|it| it.leading_to(drills).with_home_line(with_home.is_some()));
+        let caption =
+            caption.map(|caption| caption.leading_to(drills).with_home_line(with_home.is_some()));
         html! { @if let Some(caption) = caption {
             (reading::warnings(frame, &chart.warnings))
             (Figure::from(caption).show(frame, Some(&map::Links::to_page(page))))
@@ -427,7 +427,7 @@ fn list(
     merged: &Html,
     (parts, articles): (&[Html], &[Html]),
 ) -> Html {
-    let page = &tables.page.0;
+    let (page, _) = &tables.page;
     let url = |from: &str| {
         frame.url(&format!("/dataset/{}", view.summary.id), [(file_pages::FROM, from)])
     };
@@ -616,7 +616,8 @@ fn for_programs(
         let address = frame.absolute(&address(view, file));
         return address.map_or_default(|address| examples(frame, &address, &format));
     };
-    let texts = table.columns.iter().filter(|it| matches!(it.kind.as_str(), "text" | "code"));
+    let texts =
+        table.columns.iter().filter(|column| matches!(column.kind.as_str(), "text" | "code"));
     let texts: Vec<&str> = texts.map(|column| column.name.as_str()).collect();
     frame.absolute(&rows).map_or_default(|address| row_examples(frame, &address, &texts))
 }

@@ -62,9 +62,9 @@ pub(super) fn show(
 
     let first = view.files.iter().find(|file| table.has(&file.name) && file.has_table());
     let outline = first.and_then(|file| file.newest()?.tables.first());
-    let texts = outline.iter().flat_map(|outline| &outline.columns);
-    let texts = texts.filter(|column| matches!(column.kind.as_str(), "text" | "code"));
-    let texts: Vec<&str> = texts.map(|column| column.name.as_str()).collect();
+    let columns = outline.iter().flat_map(|outline| &outline.columns);
+    let text_columns = columns.filter(|column| matches!(column.kind.as_str(), "text" | "code"));
+    let texts: Vec<&str> = text_columns.map(|column| column.name.as_str()).collect();
 
     let lead = html! {
         p.tags {
@@ -73,7 +73,7 @@ pub(super) fn show(
         }
         (reading::doubts(frame, &warnings))
         (figures)
-        @if let (true, false, Some(file)) = (is_leading, has_figures, first) {
+        @if is_leading && !has_figures && let Some(file) = first {
             p.quiet { (frame.text(msg::FIRST_ROWS_OF)) " " (file.name) }
             (Glance { name: &file.name, outline, schema: None, chart: None, table: None }.show(frame))
         }

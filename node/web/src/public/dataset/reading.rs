@@ -36,7 +36,11 @@ pub(crate) fn warnings(frame: &Frame, warnings: &[Warning]) -> Html {
 /// missing changes every sum, so it is never folded.
 pub(crate) fn masking(frame: &Frame, warnings: &[Warning]) -> Html {
     let messages = |code| -> BTreeSet<String> {
-        warnings.iter().filter(|it| it.is(code)).map(|it| message(frame, &it.message)).collect()
+        warnings
+            .iter()
+            .filter(|warning| warning.is(code))
+            .map(|warning| message(frame, &warning.message))
+            .collect()
     };
     let details = messages(WarningCode::Redacted);
     html! {

@@ -15,20 +15,20 @@ const RELATIONS: [Relation; 4] =
 
 /// Lists the related entries in the index.
 pub(super) fn related(frame: &Frame, view: &DatasetView) -> Html {
-    let of = |relation: Relation| -> Vec<&Related> {
-        view.related.iter().filter(|one| one.relation == relation).collect()
+    let with_relation = |relation: Relation| -> Vec<&Related> {
+        view.related.iter().filter(|entry| entry.relation == relation).collect()
     };
     html! {
         @for relation in RELATIONS {
-            @let related = of(relation);
+            @let related = with_relation(relation);
             @if !related.is_empty() {
                 section {
                     h2 { (heading(frame, relation)) }
                     ul {
-                        @for one in related {
+                        @for entry in related {
                             li {
-                                (frame.dataset_link(one.id, &one.title))
-                                " " span.quiet { (frame.language.kind(one.kind)) }
+                                (frame.dataset_link(entry.id, &entry.title))
+                                " " span.quiet { (frame.language.kind(entry.kind)) }
                             }
                         }
                     }

@@ -30,7 +30,7 @@ pub(crate) fn notices(
             @let has_consent = index.successor(&copy.other, &copy.other_entry())? == Some(agency);
             p.quiet { (naming(if has_consent { msg::HANDED_OVER } else { msg::COPIED }, copy.other)?) }
         }
-        @if let Some(Standing::Revoked { successor, .. }) = federation.member(&agency).map(|it| &it.standing) {
+        @if let Some(Standing::Revoked { successor, .. }) = federation.member(&agency).map(|member| &member.standing) {
             p.warning {
                 (frame.text(msg::FORMER_MEMBER))
                 @if let Some(successor) = successor { " " (naming(msg::SUCCESSOR, *successor)?) }
