@@ -120,13 +120,13 @@ fn is_swedish(title: &str, tables: &[Table]) -> bool {
     let words = columns().filter(|column| column.kind() == Kind::Text);
     let values = words.flat_map(|column| column.different().take(VALUES_READ));
     let texts = core::iter::once(title).chain(columns().map(Column::name)).chain(values);
-    let mut has_own = false;
-    let mut has_others = false;
+    let mut has_swedish_letter = false;
+    let mut has_foreign_letter = false;
     for letter in texts.flat_map(str::chars) {
-        has_own |= matches!(letter, 'å' | 'Å');
-        has_others |= matches!(letter, 'æ' | 'Æ' | 'ø' | 'Ø' | 'ü' | 'ß');
+        has_swedish_letter |= matches!(letter, 'å' | 'Å');
+        has_foreign_letter |= matches!(letter, 'æ' | 'Æ' | 'ø' | 'Ø' | 'ü' | 'ß');
     }
-    has_own && !has_others
+    has_swedish_letter && !has_foreign_letter
 }
 
 /// Finds the period that the data covers. Returns `None` if several columns could define it.

@@ -230,10 +230,15 @@ fn in_shape<T>(
     named: &[&str],
     draw: impl for<'s> FnOnce(&'s Scan<'s>, &Bits, &[String]) -> T,
 ) -> T {
-    let has = |table: &Table, key: &str| table.columns.iter().any(|it| it.key == key);
+    let has_column =
+        |table: &Table, key: &str| table.columns.iter().any(|column| column.key == key);
+    let keeps_named_columns = |reshaped: &Table| {
+        named.iter().all(|key| has_column(reshaped, key) || !has_column(scan.table, key))
+    };
+
     match reshape::Reshaped::new(scan, scan.rows) {
-        Some(it) if named.iter().all(|key| has(&it.table, key) || !has(scan.table, key)) => {
-            draw(&Scan::in_memory(&it.table), &it.rows(rows), &it.left_out)
+        Some(shape) if keeps_named_columns(&shape.table) => {
+            draw(&Scan::in_memory(&shape.table), &shape.rows(rows), &shape.left_out)
         }
         _ => draw(scan, rows, &[]),
     }
@@ -301,7 +306,7 @@ impl Chart {
             },
             by: plan.by.map(|by| plan.key(by)),
             only: only
-                .map(|(one, code)| (one.column.key.clone(), one.text(*code).into()))
+                .map(|(cells, code)| (cells.column.key.clone(), cells.text(*code).into()))
                 .collect(),
             labels: marks.labels().iter().map(|label| excerpt(label)).collect(),
             positions: if marks.is_irregular() {
@@ -317,7 +322,7 @@ impl Chart {
             rows_without_label: marks.rows_without_label,
             incomplete_sums: 0,
             totals_left_out: plan.totals.len(),
-            latest: plan.latest.iter().map(|it| it.column.key.clone()).collect(),
+            latest: plan.latest.iter().map(|cells| cells.column.key.clone()).collect(),
             final_zeros: 0,
             is_automatic: false,
             is_ascending: marks.is_ascending,
@@ -371,8 +376,9 @@ impl Chart {
             && self.file_lines.len() <= FILE_LINES_MAX
             && self.units.len() <= CHART_ALL_BARS_MAX
             && self.warnings.len() <= CHART_FIXED_MAX
-            && self.warnings.iter().all(|it| {
-                it.message.swedish.len().max(it.message.english.len()) <= WARNING_BYTES_MAX
+            && self.warnings.iter().all(|warning| {
+                warning.message.swedish.len().max(warning.message.english.len())
+                    <= WARNING_BYTES_MAX
             })
             && self.labels.iter().all(|label| label.len() <= label_bytes_max)
             && self.texts().all(|text| text.len() <= CHART_TEXT_BYTES_MAX);
@@ -402,18 +408,23 @@ impl Chart {
 
     /// Returns all its texts but the labels.
     fn texts(&self) -> impl Iterator<Item = &String> {
-        let pairs = self
-            .only
-            .iter()
-            .chain(&self.joined_dates)
-            .chain(&self.constants)
-            .map(|(one, other)| (one, other));
-        let pairs = pairs.chain(&self.units).flat_map(<[&String; 2]>::from);
-        let names = self.series.iter().filter_map(|series| series.name.as_ref());
-        let columns = [&self.measure, &self.unit, &self.by, &self.title].into_iter().flatten();
+        let pairs = self.only.iter().chain(&self.joined_dates).chain(&self.constants);
+        let pair_texts = pairs
+            .map(|(first, second)| (first, second))
+            .chain(&self.units)
+            .flat_map(<[&String; 2]>::from);
+        let series_names = self.series.iter().filter_map(|series| series.name.as_ref());
+        let captions = [&self.measure, &self.unit, &self.by, &self.title].into_iter().flatten();
         let periods = self.mixed_periods.iter().flat_map(|(key, first, last)| [key, first, last]);
-        let columns = columns.chain(periods).chain(&self.file_lines).chain(&self.columns_left_out);
-        columns.chain([&self.along]).chain(pairs).chain(names).chain(&self.total_names)
+
+        captions
+            .chain(periods)
+            .chain(&self.file_lines)
+            .chain(&self.columns_left_out)
+            .chain([&self.along])
+            .chain(pair_texts)
+            .chain(series_names)
+            .chain(&self.total_names)
     }
 }
 
@@ -511,6 +522,7 @@ fn period_range(marks: &Marks<'_>) -> Option<(String, String, String)> {
     if plan.axis.is_none() {
         plan.along.keep_where(&mut shown, |code| marks.places.contains(&code));
     }
+
     let mut seen = Bits::none(time.column.ranked as usize);
     let mut ends = None;
     time.each_code(&shown, |code| {

@@ -83,9 +83,9 @@ impl Contract {
         }
 
         let pairs = structure::pair_tables(&self.tables, &edition.tables);
-        let mut found = structure::check_tables(&self.tables, edition, &pairs);
+        let mut deviations = structure::check_tables(&self.tables, edition, &pairs);
         if edition.tables.is_empty() {
-            found.extend(self.tables.first().and_then(|main| rows::check_count(main, 0)));
+            deviations.extend(self.tables.first().and_then(|main| rows::check_count(main, 0)));
         }
 
         for (table, pair) in edition.tables.iter().zip(pairs) {
@@ -99,13 +99,13 @@ impl Contract {
                     *message = say(prefixed(&message.swedish), prefixed(&message.english));
                 }
             }
-            found.extend(of_table);
+            deviations.extend(of_table);
         }
 
-        found.retain(|deviation| !self.relaxed.contains(&deviation.rule));
-        found.sort_by_key(|deviation| deviation.rule);
-        found.truncate(NOTES_MAX);
-        found
+        deviations.retain(|deviation| !self.relaxed.contains(&deviation.rule));
+        deviations.sort_by_key(|deviation| deviation.rule);
+        deviations.truncate(NOTES_MAX);
+        deviations
     }
 
     /// Records a published edition. One without a table leaves the approved structure as it is.
@@ -118,6 +118,7 @@ impl Contract {
             self.tables.iter_mut().for_each(TableHistory::learn_absence);
             return;
         }
+
         let pairs = structure::pair_tables(&self.tables, &edition.tables);
         let mut before = core::mem::take(&mut self.tables);
         for (table, pair) in edition.tables.iter().zip(pairs) {

@@ -111,6 +111,7 @@ impl Described {
                 column.meaning.forbids_sums = None;
             }
         }
+
         let path = if has_one_file { "" } else { self.path.trim_start_matches("./") };
         let names: Vec<&str> =
             [path, &self.part].into_iter().filter(|name| !name.is_empty()).collect();
@@ -190,10 +191,10 @@ fn check_names(schema: &TableSchema, object: &Object<'_>) -> Result<(), Refusal>
     let mut used: Vec<_> = schema.primary_key.iter().map(|name| ("primaryKey", name)).collect();
     if let ChartChoice::Chosen(chart) = &schema.chart {
         let columns = [&chart.along].into_iter().chain(&chart.measure).chain(&chart.by);
-        let own = columns
+        let plain_columns = columns
             .chain(chart.only.keys())
             .filter(|name| !crate::chart::may_be_derived(name, schema));
-        used.extend(own.map(|name| (extension::CHART, name)));
+        used.extend(plain_columns.map(|name| (extension::CHART, name)));
     }
 
     let Some((property, name)) = used.into_iter().find(|(_, name)| !names.contains(name)) else {

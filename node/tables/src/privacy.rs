@@ -93,13 +93,13 @@ impl<'a> PrivacyCheck<'a> {
         let check = Self {
             input,
             name,
-            has_schemas: schemas.is_none_or(|it| !it.is_empty()),
+            has_schemas: schemas.is_none_or(|schemas| !schemas.is_empty()),
             inferred: None,
         };
         let may_differ = schemas
-            .into_iter()
-            .flatten()
-            .any(|it| may_differ_from_inference(it.status, &it.dialect));
+            .unwrap_or_default()
+            .iter()
+            .any(|schema| may_differ_from_inference(schema.status, &schema.dialect));
         Self { inferred: may_differ.then(|| check.infer()), ..check }
     }
 

@@ -143,7 +143,8 @@ impl<'t> Axis<'t> {
         drop(moments);
 
         // Hours are placed by elapsed time, so the hour that ends summer time has two positions.
-        let zone = dated.first()?.1.offset;
+        let (_, first_span) = dated.first()?;
+        let zone = first_span.offset;
         let is_hourly = steps.step == Step::Hour;
         let shift = |span: &Span| if is_hourly { span.offset - zone } else { 0 };
         let moment = |span: &Span| as_written(span) - shift(span);
@@ -172,7 +173,9 @@ impl<'t> Axis<'t> {
                 shifts.insert(place, last_shift);
             }
             *places.get_mut(code as usize)? = place;
-            written.extend(keeps_text.then_some((place, code)));
+            if keeps_text {
+                written.insert(place, code);
+            }
         }
         Some(Self { steps, cells, places, written, shifts })
     }
@@ -188,6 +191,7 @@ impl<'t> Axis<'t> {
         if days.len() * 12 < steps_max || used.used < 4 * steps_max.max(days.len()) {
             return None;
         }
+
         let steps = Steps::through(&days, steps_max, None, 1)?;
         let mut places = vec![NOWHERE; cells.len() as usize];
         for (codes, day) in runs {

@@ -17,20 +17,18 @@ impl TableFile {
     /// take the place of the columns that they are made from.
     pub fn chart_columns(&self) -> Vec<(String, Role)> {
         let shape = Reshaped::new(&self.scan(), self.rows().min(1));
-        let role = |it: &Column| match it.meaning().role {
-            _ if let Some(field) = self.field(&it.key).filter(|field| field.key() == it.key) => {
+        let role = |column: &Column| match column.meaning().role {
+            _ if let Some(field) =
+                self.field(&column.key).filter(|field| field.key() == column.key) =>
+            {
                 field.role()
             }
             Some(ColumnRole::Time) => Role::Time,
             _ => Role::Measure,
         };
-        shape
-            .as_ref()
-            .map_or(self.outline(), |it| &it.table)
-            .columns
-            .iter()
-            .map(|it| (it.key.clone(), role(it)))
-            .collect()
+
+        let table = shape.as_ref().map_or(self.outline(), |reshaped| &reshaped.table);
+        table.columns.iter().map(|column| (column.key.clone(), role(column))).collect()
     }
 
     /// Computes a chart with a bar for each of up to 400 values, which is too many to be sound.

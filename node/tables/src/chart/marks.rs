@@ -145,14 +145,15 @@ impl<'t> Marks<'t> {
             marks.choose_steps();
         }
 
-        let points = |line: usize| marks.values(line).into_iter().flatten().count();
-        let points: Vec<usize> = (0..marks.names.len()).map(points).collect();
+        let count_points = |line: usize| marks.values(line).into_iter().flatten().count();
+        let point_counts: Vec<usize> = (0..marks.names.len()).map(count_points).collect();
+        let has_several_points = point_counts.iter().any(|count| *count > 1);
         // Lines of one or two points among many dates are a list of events, not series.
         let is_scattered = planner.how == How::Each
             && planner.chooses_axis()
             && marks.plan.by.is_some()
-            && marks.all.len() < points.len() * marks.places.len().min(3);
-        (points.iter().any(|points| *points > 1) && !is_scattered).then_some(marks)
+            && marks.all.len() < point_counts.len() * marks.places.len().min(3);
+        (has_several_points && !is_scattered).then_some(marks)
     }
 
     /// Keeps the latest positions that fit.
@@ -316,12 +317,17 @@ impl Lines {
         let has_others =
             (CHART_LINES_MAX + 1..=3 * CHART_LINES_MAX).contains(&found) && plan.joins_others;
 
-        let mut order: Vec<_> =
+        let mut candidates: Vec<_> =
             counts.codes().map(|code| (is_short(code), size(code), code)).collect();
-        keep_first(&mut order, CHART_LINES_MAX - usize::from(has_others), |one, other| {
-            one.0.cmp(&other.0).then(other.1.total_cmp(&one.1)).then(one.2.cmp(&other.2))
-        });
-        let order: Vec<u32> = order.into_iter().map(|(.., code)| code).collect();
+        let named_max = CHART_LINES_MAX - usize::from(has_others);
+        keep_first(
+            &mut candidates,
+            named_max,
+            |(a_short, a_size, a_code), (b_short, b_size, b_code)| {
+                a_short.cmp(b_short).then(b_size.total_cmp(a_size)).then(a_code.cmp(b_code))
+            },
+        );
+        let order: Vec<u32> = candidates.into_iter().map(|(.., code)| code).collect();
 
         let others = if has_others { u32::try_from(order.len()).ok() } else { None };
         let mut of = vec![others.unwrap_or(HIDDEN); by.len() as usize];

@@ -79,8 +79,11 @@ fn candidates<'s>(
     is_wanted: impl Fn(&Chart) -> bool,
 ) -> Vec<Chart> {
     let draw = |measure: Option<Cells<'s>>, how: How, count: usize| {
-        let wish =
-            Wish { measure: measure.map(|it| it.column.key()), how: Some(how), ..Wish::default() };
+        let wish = Wish {
+            measure: measure.map(|cells| cells.column.key()),
+            how: Some(how),
+            ..Wish::default()
+        };
         let Some(planner) = Planner::new(scan, rows, &wish) else { return Vec::new() };
         let plans = planner.plans().filter(|plan| !planner.may_draw_codes(plan, CODES_MIN));
         let marks = plans.filter_map(|plan| Marks::from_plan(&planner, plan));
@@ -94,22 +97,22 @@ fn candidates<'s>(
     // The first measure gets the places that no other one takes.
     let mut measures = measures(scan, CHART_COLUMNS_EXAMINED);
     measures.truncate(OFFERS_MAX);
-    let mut found: Vec<Chart> = Vec::new();
+    let mut offers: Vec<Chart> = Vec::new();
     for (place, measure) in measures.iter().enumerate() {
-        let room = OFFERS_MAX - found.len();
+        let room = OFFERS_MAX - offers.len();
         let count = room.saturating_sub(measures.len() - place - 1).max(1);
-        let end = found.len() + count;
+        let end = offers.len() + count;
         for how in operations(scan, *measure) {
             let charts =
-                if found.len() < end { draw(Some(*measure), how, count) } else { Vec::new() };
+                if offers.len() < end { draw(Some(*measure), how, count) } else { Vec::new() };
             for chart in charts {
-                if found.len() < end && found.iter().all(|other| other.series != chart.series) {
-                    found.push(chart);
+                if offers.len() < end && offers.iter().all(|other| other.series != chart.series) {
+                    offers.push(chart);
                 }
             }
         }
     }
-    if found.is_empty() { draw(None, How::Count, 1) } else { found }
+    if offers.is_empty() { draw(None, How::Count, 1) } else { offers }
 }
 
 /// Returns the operations to try for a measure, in order.

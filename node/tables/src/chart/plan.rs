@@ -249,7 +249,7 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
         let is_wished = |column: &Column| [wish.along, wish.by].contains(&Some(column.key()));
         let dimensions = scan.columns().filter(|cells| {
             (cells.index < limit || is_wished(cells.column))
-                && measure.is_none_or(|one| one.index != cells.index)
+                && measure.is_none_or(|measure| measure.index != cells.index)
         });
         let mut dimensions: Vec<_> = dimensions
             .filter_map(|cells| Dimension::new(cells, table.status, how == How::Each))

@@ -118,7 +118,9 @@ impl Chart {
                     filled.gaps.push(index);
                     filled.values.push(None);
                 } else if has_rows {
-                    filled.incomplete.extend(is_among(&line.incomplete).then_some(index));
+                    if is_among(&line.incomplete) {
+                        filled.incomplete.push(index);
+                    }
                     filled.values.push(value);
                 } else {
                     filled.values.push(is_whole(line.name.as_deref(), *days).then_some(0.0));
@@ -144,12 +146,12 @@ impl Chart {
             period.months().map_or(day, |months| day.widened(months))
         };
 
-        let most = CHART_STEPS_MAX.min(CHART_POINTS_MAX / self.series.len().max(1));
-        let all = core::iter::successors(Some(containing(first.first)), |days| {
+        let periods_max = CHART_STEPS_MAX.min(CHART_POINTS_MAX / self.series.len().max(1));
+        let consecutive = core::iter::successors(Some(containing(first.first)), |days| {
             (days.last < last.last).then(|| containing(days.last + 1))
         });
-        let periods: Vec<DayRange> = all.take(most + 1).collect();
-        (periods.len() <= most).then_some(periods)
+        let periods: Vec<DayRange> = consecutive.take(periods_max + 1).collect();
+        (periods.len() <= periods_max).then_some(periods)
     }
 }
 

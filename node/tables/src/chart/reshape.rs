@@ -102,10 +102,10 @@ fn assemble(scan: &Scan<'_>, mut columns: Vec<Column>, rows: usize) -> Table {
 /// Returns the columns of numbers with a period of the most common kind in their names.
 fn dated_columns<'s>(scan: &'s Scan<'s>) -> Option<Vec<(Dated<'s>, Cells<'s>)>> {
     let mut by_form: BTreeMap<Form, Vec<_>> = BTreeMap::new();
-    for cells in scan
-        .columns()
-        .filter(|it| matches!(it.column.meaning().period, None | Some(PeriodPart::Heading)))
-    {
+    let may_be_dated = |cells: &Cells<'_>| {
+        matches!(cells.column.meaning().period, None | Some(PeriodPart::Heading))
+    };
+    for cells in scan.columns().filter(may_be_dated) {
         if let Some(dated) = Dated::parse(cells.column.key()) {
             by_form.entry(dated.form).or_default().push((dated, cells));
         }
@@ -149,15 +149,21 @@ fn has_broken_year(periods: impl Iterator<Item = String>) -> bool {
 /// Turns one column for each period into one row for each.
 fn unpivot(scan: &Scan<'_>, count: usize) -> Option<Reshaped> {
     let dated = dated_columns(scan)?;
-    let form = dated.first()?.0.form;
+    let (first_name, first_cells) = dated.first()?;
+    let form = first_name.form;
 
     let mut periods = Vec::new();
     let mut subjects = Vec::new();
     let mut places = BTreeMap::new();
-    let mut seen = BTreeSet::new();
+    let mut seen_periods = BTreeSet::new();
+    let mut seen_subjects = BTreeSet::new();
     for (name, cells) in &dated {
-        periods.extend(seen.insert((true, name.period)).then_some(name.period));
-        subjects.extend(seen.insert((false, name.subject)).then_some(name.subject));
+        if seen_periods.insert(name.period) {
+            periods.push(name.period);
+        }
+        if seen_subjects.insert(name.subject) {
+            subjects.push(name.subject);
+        }
         if places.insert((name.subject, name.period), *cells).is_some() {
             return None;
         }
@@ -166,7 +172,7 @@ fn unpivot(scan: &Scan<'_>, count: usize) -> Option<Reshaped> {
     // The labels of the rows stand before the periods.
     let labels = scan
         .columns()
-        .take(dated.first()?.1.index)
+        .take(first_cells.index)
         .map(|cells| (cells, cells.column.proposed_role_with(&cells)));
     let labels: Vec<_> =
         labels.filter(|(cells, role)| *role != ColumnRole::Measure || cells.index == 0).collect();
@@ -196,8 +202,10 @@ fn unpivot(scan: &Scan<'_>, count: usize) -> Option<Reshaped> {
     columns.push(time_column(periods.iter().cycle().take(rows)));
 
     for subject in subjects {
-        let parts =
-            periods.iter().map(|it| places.get(&(subject, *it)).map(|it| copy(*it, count, 1)));
+        let parts = periods.iter().map(|period| {
+            let cells = places.get(&(subject, *period))?;
+            Some(copy(*cells, count, 1))
+        });
         columns.push(measure(subject, &parts.collect::<Vec<_>>(), count)?);
     }
 
@@ -205,7 +213,7 @@ fn unpivot(scan: &Scan<'_>, count: usize) -> Option<Reshaped> {
         cells.column.kind() == Kind::Number
             && dated.iter().all(|(_, used)| used.index != cells.index)
     };
-    let left_out = scan.columns().skip(dated.first()?.1.index).filter(is_left_out);
+    let left_out = scan.columns().skip(first_cells.index).filter(is_left_out);
     let left_out = left_out.map(|cells| cells.column.key.clone()).collect();
     Some(Reshaped {
         table: assemble(scan, columns, rows),
@@ -216,13 +224,14 @@ fn unpivot(scan: &Scan<'_>, count: usize) -> Option<Reshaped> {
 
 /// Interleaves the columns of one subject. Returns `None` if their units differ.
 fn measure(subject: &str, parts: &[Option<Column>], rows: usize) -> Option<Column> {
-    let numeric = || parts.iter().flatten().filter(|it| it.kind == Kind::Number);
+    let numeric = || parts.iter().flatten().filter(|part| part.kind == Kind::Number);
     let mut heading = numeric().next_back()?.heading.clone();
-    if numeric().any(|it| it.heading.unit != heading.unit) {
+    if numeric().any(|part| part.heading.unit != heading.unit) {
         return None;
     }
 
-    if subject.is_empty() { UNNAMED_MEASURE } else { subject }.clone_into(&mut heading.name);
+    let name = if subject.is_empty() { UNNAMED_MEASURE } else { subject };
+    name.clone_into(&mut heading.name);
     heading.meaning = Meaning {
         role: Some(ColumnRole::Measure),
         summing: heading.meaning.summing,
@@ -249,29 +258,30 @@ fn part(cells: Cells<'_>) -> Option<PeriodPart> {
         return column.meaning().period;
     }
 
-    let all = |test: &dyn Fn(&str) -> bool| {
-        test(&cells.text(0)) && cells.count(1, |it| !test(it) && likeness(it).is_none()) == 0
+    let all_values = |test: &dyn Fn(&str) -> bool| {
+        test(&cells.text(0)) && cells.count(1, |text| !test(text) && likeness(text).is_none()) == 0
     };
     // Plain numbers need a heading, but "mars" and "Q1" do not.
-    let has = |names: &str, read: fn(&str) -> Option<i64>| {
-        (column.kind() == Kind::Text || column.is_called(names)) && all(&|it| read(it).is_some())
+    let has_part = |names: &str, read: fn(&str) -> Option<i64>| {
+        (column.kind() == Kind::Text || column.is_called(names))
+            && all_values(&|text| read(text).is_some())
     };
 
     if (column.is_called("år ar year årtal kalenderår period jahr vuosi aar")
         || is_blank(column.name()))
-        && all(&|it| period::year(it).is_some())
+        && all_values(&|text| period::year(text).is_some())
     {
         Some(PeriodPart::Year)
-    } else if has("månad manad mån månadsnummer month måned monat", period::month) {
+    } else if has_part("månad manad mån månadsnummer month måned monat", period::month) {
         Some(PeriodPart::Month)
-    } else if has("kvartal kv quarter", period::quarter) {
+    } else if has_part("kvartal kv quarter", period::quarter) {
         Some(PeriodPart::Quarter)
-    } else if has("vecka veckonummer veckonr week uke uge", period::week) {
+    } else if has_part("vecka veckonummer veckonr week uke uge", period::week) {
         Some(PeriodPart::Week)
-    } else if has("dag day", day) {
+    } else if has_part("dag day", day) {
         Some(PeriodPart::Day)
     } else {
-        all(&period::is_time_of_day).then_some(PeriodPart::Time)
+        all_values(&period::is_time_of_day).then_some(PeriodPart::Time)
     }
 }
 
@@ -282,13 +292,13 @@ fn day(text: &str) -> Option<i64> {
 /// Joins a year with its quarter, month, week or day, and a day with its time.
 fn join(scan: &Scan<'_>, count: usize) -> Option<Table> {
     use PeriodPart::{Day, Month, Quarter, Time, Week, Year};
-    let found: Vec<_> = scan
+    let period_columns: Vec<_> = scan
         .columns()
         .take(CHART_COLUMNS_EXAMINED)
         .filter_map(|cells| Some((part(cells)?, cells)))
         .collect();
     let find = |wanted: &PeriodPart| {
-        found
+        period_columns
             .iter()
             .copied()
             .filter(|(part, _)| part == wanted)
@@ -296,8 +306,11 @@ fn join(scan: &Scan<'_>, count: usize) -> Option<Table> {
     };
 
     // A column of dates that is at least as detailed is the better axis.
-    let detail =
-        found.iter().filter(|(part, _)| *part != Time).map(|(_, cells)| cells.column.ranked).max();
+    let detail = period_columns
+        .iter()
+        .filter(|(part, _)| *part != Time)
+        .map(|(_, cells)| cells.column.ranked)
+        .max();
     let dates = scan
         .columns()
         .find(|cells| cells.column.kind() == Kind::Date && Some(cells.column.ranked) >= detail);
@@ -310,14 +323,15 @@ fn join(scan: &Scan<'_>, count: usize) -> Option<Table> {
         &[Year, Quarter],
     ];
     let parts: Vec<(PeriodPart, Cells<'_>)> = match (dates, find(&Time)) {
-        (Some(dates), Some(time))
-            if time.1.column.ranked > 1
-                && (time.1.index == dates.index + 1
-                    || time.1.column.meaning().period.is_some()) =>
+        (Some(dates), Some((_, times)))
+            if times.column.ranked > 1
+                && (times.index == dates.index + 1 || times.column.meaning().period.is_some()) =>
         {
-            vec![(PeriodPart::None, dates), time]
+            vec![(PeriodPart::None, dates), (Time, times)]
         }
-        (Some(_), _) if found.iter().all(|(_, cells)| cells.column.meaning().period.is_none()) => {
+        (Some(_), _)
+            if period_columns.iter().all(|(_, cells)| cells.column.meaning().period.is_none()) =>
+        {
             return None;
         }
         _ => ways.iter().find_map(|way| way.iter().map(find).collect())?,
@@ -341,12 +355,8 @@ fn join(scan: &Scan<'_>, count: usize) -> Option<Table> {
     }
     // A year's total keeps its label, and so is not taken for a lost row.
     let label = |row| {
-        pieces
-            .iter()
-            .map(|it| it.0.value(row))
-            .find(|it| likeness(it).is_some())
-            .unwrap_or_default()
-            .to_owned()
+        let mut texts = pieces.iter().map(|(column, _)| column.value(row));
+        texts.find(|text| likeness(text).is_some()).unwrap_or_default().to_owned()
     };
 
     let mut time = time_column((0..count).map(|row| text(row).unwrap_or_else(|| label(row))));

@@ -161,7 +161,8 @@ pub(super) fn merge<'s>(
     let mut last = None::<String>;
     while !waiting.is_empty() {
         let (readers, pivot) = next_round(blank, &mut waiting);
-        let counts: Vec<u32> = readers.iter().map(|it| it.count_until(pivot.as_deref())).collect();
+        let counts: Vec<u32> =
+            readers.iter().map(|reader| reader.count_until(pivot.as_deref())).collect();
         for (reader, count) in readers.iter().zip(&counts) {
             for code in reader.next..reader.next + count {
                 collector.add(reader.buffer.text(code))?;
@@ -177,10 +178,8 @@ pub(super) fn merge<'s>(
 
         let mut codes = piece.codes.iter().map(|code| base + code);
         for (mut reader, count) in readers.into_iter().zip(counts) {
-            merged
-                .get_mut(reader.part)
-                .ok_or(Damaged::Content)?
-                .extend(codes.by_ref().take(count as usize))?;
+            let part_codes = merged.get_mut(reader.part).ok_or(Damaged::Content)?;
+            part_codes.extend(codes.by_ref().take(count as usize))?;
             reader.next += count;
             if reader.refill(size)? {
                 waiting.push(reader);

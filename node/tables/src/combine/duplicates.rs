@@ -100,7 +100,8 @@ impl<'s> Keys<'s> {
     pub(super) fn add_codes(&mut self, source: &Source, codes: &[u32]) -> io::Result<()> {
         let codes =
             codes.iter().map(|code| if self.placeholders.contains(*code) { NO_KEY } else { *code });
-        self.publishers.get_mut(&name(source)).map_or(Ok(()), |it| it.codes.extend(codes))
+        let Some(publisher) = self.publishers.get_mut(&name(source)) else { return Ok(()) };
+        publisher.codes.extend(codes)
     }
 
     /// Makes the current column a part of the keys.
@@ -125,13 +126,18 @@ impl<'s> Keys<'s> {
         for Publisher { rows, numbers, .. } in core::mem::take(&mut self.publishers).into_values() {
             let Some(numbers) = numbers else { continue };
             let rows = rows.into_iter().flatten().filter_map(|row| u32::try_from(row).ok());
-            let mut keyed: Vec<_> =
-                numbers.into_vec()?.into_iter().zip(rows).filter(|it| it.0 != NO_KEY).collect();
+            let mut keyed: Vec<_> = numbers
+                .into_vec()?
+                .into_iter()
+                .zip(rows)
+                .filter(|(key, _)| *key != NO_KEY)
+                .collect();
             keyed.sort_unstable();
-            for (_, row) in
-                keyed.chunk_by(|one, next| one.0 == next.0).flat_map(|equal| equal.iter().skip(1))
-            {
-                duplicates.insert(*row);
+
+            for same_key in keyed.chunk_by(|(key, _), (next_key, _)| key == next_key) {
+                for (_, row) in same_key.iter().skip(1) {
+                    duplicates.insert(*row);
+                }
             }
         }
         Ok(duplicates)
@@ -142,7 +148,9 @@ impl<'s> Keys<'s> {
 fn refine(mut numbers: Vec<u32>, codes: Vec<u32>) -> Vec<u32> {
     let mut rows: Vec<((u32, u32), u32)> = numbers.iter().copied().zip(codes).zip(0..).collect();
     rows.sort_unstable();
-    for (equal, new) in rows.chunk_by(|one, next| one.0 == next.0).zip(0..) {
+
+    let runs = rows.chunk_by(|(pair, _), (next_pair, _)| pair == next_pair);
+    for (equal, new) in runs.zip(0..) {
         for ((number, code), row) in equal {
             if let Some(slot) = numbers.get_mut(*row as usize) {
                 *slot = if *number == NO_KEY || *code == NO_KEY { NO_KEY } else { new };

@@ -103,6 +103,7 @@ impl<'a, 'w> Merger<'a, 'w> {
             self.writer.add_values(&piece.values)
         })?;
         self.writer.end_values()?;
+
         let odd = survey.column.odd_codes();
         let mut odd_cells = 0;
         let mut codes = Vec::new();
@@ -126,6 +127,7 @@ impl<'a, 'w> Merger<'a, 'w> {
             let count = merged.partition_point(|code| *code < odd.start);
             ranked.push(u32::try_from(count).unwrap_or(u32::MAX));
         }
+
         if let Some(keys) = keys {
             keys.end_column()?;
         }

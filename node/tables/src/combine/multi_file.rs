@@ -51,16 +51,18 @@ fn write(
 
     if filled.iter().any(|part| part.snapshot.is_some()) {
         let mut columns = outline.columns.iter_mut();
-        let own = columns.find(|column| snapshots::has_periods(column.key(), &filled, &tables));
-        if let Some(own) = own {
-            snapshots::keep_apart(own);
-            merger.snapshot_key = Some(own.key.clone());
+        let period_column =
+            columns.find(|column| snapshots::has_periods(column.key(), &filled, &tables));
+        if let Some(period_column) = period_column {
+            snapshots::keep_apart(period_column);
+            merger.snapshot_key = Some(period_column.key.clone());
         } else {
             let added = snapshots::added_column(&outline.columns, &filled);
             merger.snapshot_key = Some(added.key.clone());
             merger.repeat(&added, snapshots::label)?;
         }
     }
+
     for mut column in core::mem::take(&mut outline.columns) {
         let indices: Option<Vec<_>> = tables.iter().map(|part| index_in(part, &column)).collect();
         let indices = indices.ok_or_else(|| QueryError::Storage(Damaged::Content.into()))?;

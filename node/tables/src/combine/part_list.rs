@@ -113,14 +113,17 @@ impl PartList {
         let mut count = 0;
         let mut publishers = BTreeMap::<_, u64>::new();
         for (size @ [rows, ..], (fits, ListedPart { source, .. })) in order {
-            let own = publishers.entry((&source.agency_id, &source.publisher)).or_default();
+            let publisher_rows =
+                publishers.entry((&source.agency_id, &source.publisher)).or_default();
             *fits = count < COMBINED_PARTS_MAX
-                && *own + rows <= COMBINED_PUBLISHER_ROWS_MAX
+                && *publisher_rows + rows <= COMBINED_PUBLISHER_ROWS_MAX
                 && size.iter().zip(room).all(|(size, room)| *size <= room);
             if *fits {
-                room.iter_mut().zip(size).for_each(|(room, size)| *room -= size);
+                for (left, used) in room.iter_mut().zip(size) {
+                    *left -= used;
+                }
                 count += 1;
-                *own += rows;
+                *publisher_rows += rows;
             }
         }
         fits

@@ -98,10 +98,10 @@ impl Profile {
         let scan = part.scan();
         let count = part.rows();
         let rows = row_hashes(count, terms(&scan));
-        let constants = terms(&scan).filter(|it| it.column.ranked == 1);
+        let constants = terms(&scan).filter(|cells| cells.column.ranked == 1);
         let mut profile = Self {
             digest: digest_of(&rows),
-            constants: constants.map(|it| it.column.key().to_owned()).collect(),
+            constants: constants.map(|cells| cells.column.key().to_owned()).collect(),
             assumed_unit: conformed.assumed_unit.map(str::to_owned),
             ..Self::default()
         };
@@ -119,8 +119,10 @@ impl Profile {
             let size = |text: &str| text.parse().ok().map(f64::abs).filter(|it| it.is_normal());
             let mut sizes: Vec<f64> = by_row(amounts, count, size).flatten().collect();
             let middle = sizes.len() / 2;
-            profile.median = (sizes.len() >= AMOUNTS_MIN)
-                .then(|| *sizes.select_nth_unstable_by(middle, f64::total_cmp).1);
+            if sizes.len() >= AMOUNTS_MIN {
+                let (_, median, _) = sizes.select_nth_unstable_by(middle, f64::total_cmp);
+                profile.median = Some(*median);
+            }
 
             // Daily counts and fixed fees have few values, and agree by chance.
             if amounts.column.ranked as usize > AMOUNTS_MIN.max(count / 10) {
@@ -152,12 +154,13 @@ impl Profile {
             DayRange::parse(text, false).map(|days| (month_of(days.first), days))
         });
         let hashes = row_hashes(count, [times, amounts].into_iter());
+
         let mut months = BTreeMap::new();
         for ((period, amount), hash) in dated.zip(by_row(amounts, count, number)).zip(hashes) {
             let Some((month, days)) = period else { continue };
             let empty = MonthProfile { days, rows: 0, sum: 0.0, sample: Vec::new() };
-            let own = months.entry(is_listed.then_some(month)).or_insert(empty);
-            own.add(days, amount.unwrap_or_default(), (hash >> 32) as u32);
+            let month_profile = months.entry(is_listed.then_some(month)).or_insert(empty);
+            month_profile.add(days, amount.unwrap_or_default(), (hash >> 32) as u32);
         }
         self.dated = months.into_values().collect();
     }

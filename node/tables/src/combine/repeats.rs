@@ -54,18 +54,22 @@ pub(super) fn find(
             let is_number = column.kind == Kind::Number && code < column.ranked;
             state.hash_one(if is_number { number::shortest(text) } else { text })
         });
-        scan.into_fault().map_or(Ok(()), Err)?;
+        if let Some(fault) = scan.into_fault() {
+            return Err(fault);
+        }
 
         // Equal rows become one entry, so that no bucket is much larger than the others.
         let mut hashed: Vec<(u64, u32)> = hashes.into_iter().zip(&mut numbers).collect();
         hashed.sort_unstable();
-        for equal in hashed.chunk_by(|one, next| one.0 == next.0) {
+        for equal in hashed.chunk_by(|(hash, _), (next_hash, _)| hash == next_hash) {
             let (hash, row) = equal.first().copied().unwrap_or_default();
             let bucket = (((hash >> 32) * buckets.len() as u64) >> 32) as usize;
             let count = u32::try_from(equal.len()).unwrap_or(u32::MAX);
             let entry: Entry =
                 [(hash >> 32) as u32, (hash & 0xffff_ffff) as u32, index, row, count];
-            buckets.get_mut(bucket).map_or(Ok(()), |spool| spool.extend(entry))?;
+            if let Some(spool) = buckets.get_mut(bucket) {
+                spool.extend(entry)?;
+            }
             if count > 1 {
                 bytes += copies::write(equal.iter().map(|(_, row)| *row), out)?;
             }
@@ -82,21 +86,22 @@ pub(super) fn find(
         let mut entries = bucket.into_vec()?;
         let (entries, _) = entries.as_chunks_mut();
         entries.sort_unstable_by_key(hash);
-        for all in
-            entries.chunk_by_mut(|a, b| hash(a) == hash(b)).filter(|all| !matches!(all, [[.., 1]]))
+        for equal in entries
+            .chunk_by_mut(|a, b| hash(a) == hash(b))
+            .filter(|equal| !matches!(equal, [[.., 1]]))
         {
-            all.sort_by_key(|entry| (publisher(entry), row(entry)));
-            if all.len() > 1 {
-                bytes += copies::write(all.iter().map(row), out)?;
+            equal.sort_by_key(|entry| (publisher(entry), row(entry)));
+            if equal.len() > 1 {
+                bytes += copies::write(equal.iter().map(row), out)?;
             }
 
-            for own in all.chunk_by(|a, b| publisher(a) == publisher(b)) {
-                for [_, _, part, _, copies] in own {
+            for of_publisher in equal.chunk_by(|a, b| publisher(a) == publisher(b)) {
+                for [_, _, part, _, copies] in of_publisher {
                     let Some(count) = counts.get_mut(*part as usize) else { continue };
                     let rows = |holds: bool| if holds { u64::from(*copies) } else { 0 };
                     count.in_file += rows(*copies > 1);
-                    count.at_publisher += rows(own.len() > 1);
-                    count.elsewhere += rows(all.len() > own.len());
+                    count.at_publisher += rows(of_publisher.len() > 1);
+                    count.elsewhere += rows(equal.len() > of_publisher.len());
                 }
             }
         }

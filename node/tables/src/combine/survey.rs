@@ -221,16 +221,17 @@ impl Totals {
         let count = piece.values.len();
         let stated: BTreeSet<&str> = piece.meaning().totals.iter().map(|it| it.trim()).collect();
         if !stated.is_empty() {
-            let found = (0..count).filter(|code| stated.contains(text(*code).trim()));
-            self.stated.extend(found.map(|code| base + code));
+            let stated_codes = (0..count).filter(|code| stated.contains(text(*code).trim()));
+            self.stated.extend(stated_codes.map(|code| base + code));
             self.stated.truncate(TOTALS_SEARCHED_MAX as usize);
         }
 
         if base + count <= TOTALS_SEARCHED_MAX {
             let first =
                 if matches!(piece.kind, Kind::Text | Kind::Code) { 0 } else { piece.ranked };
-            let found = (first..count).filter(|it| piece.is_like_total(text(*it), Likeness::Name));
-            self.if_short.extend(found.map(|code| base + code));
+            let total_codes =
+                (first..count).filter(|code| piece.is_like_total(text(*code), Likeness::Name));
+            self.if_short.extend(total_codes.map(|code| base + code));
         }
 
         let room = TOTALS_SEARCHED_MAX.saturating_sub(odd_before);
@@ -247,7 +248,7 @@ impl Totals {
             }
         }
 
-        let found = searched.into_iter().filter(|code| likeness(text(*code)).is_some());
-        self.if_long.extend(found.map(|code| base + code));
+        let total_codes = searched.into_iter().filter(|code| likeness(text(*code)).is_some());
+        self.if_long.extend(total_codes.map(|code| base + code));
     }
 }

@@ -142,7 +142,8 @@ fn check_sign(old: &ColumnHistory, new: &ColumnProfile) -> Option<Deviation> {
     let (lowest, highest) = old.negatives?;
     let name = &new.name;
     let now = percent(new.negatives);
-    ((new.negatives - highest).max(lowest - new.negatives) > 0.7).then(|| {
+    let distance_from_usual = (new.negatives - highest).max(lowest - new.negatives);
+    (distance_from_usual > 0.7).then(|| {
         Rule::Magnitudes.broken(sentence!(
             "Talen i ”{name}” har bytt tecken: {now} av dem är negativa.",
             "The numbers in “{name}” have changed sign: {now} of them are negative."
@@ -221,6 +222,7 @@ fn likeness(old: &ColumnHistory, new: &ColumnProfile) -> f64 {
     f64::from(old.values.overlap(&new.values).similarity()) + sizes.unwrap_or_default()
 }
 
+/// Finds two columns that seem to have exchanged their values.
 fn check_swaps(pairs: &[Pair<'_>]) -> Option<Deviation> {
     let filled = pairs.iter().filter(|(old, new)| old.is_well_filled() && new.is_sampled);
     let scored = filled.map(|(old, new)| (*old, *new, likeness(old, new) + SWAP_MARGIN));
@@ -229,9 +231,10 @@ fn check_swaps(pairs: &[Pair<'_>]) -> Option<Deviation> {
     // Sizes alone can cross by chance, so the evidence must be clear in values or in sizes.
     let has_moved = |from: &ColumnHistory, own: &ColumnHistory, new: &ColumnProfile, bar: f64| {
         let values = |old: &ColumnHistory| old.values.overlap(&new.values);
-        let has_values = values(from).similarity() > 0.6
-            && values(from).similarity() > values(own).similarity()
-            && (new.amounts == 0 || values(from).sampled >= CELLS_MIN);
+        let overlap = values(from);
+        let has_values = overlap.similarity() > 0.6
+            && overlap.similarity() > values(own).similarity()
+            && (new.amounts == 0 || overlap.sampled >= CELLS_MIN);
         let is_resized = |size: f64| {
             let sizes = || own.medians.iter().chain(&own.size);
             sizes().all(|usual| size > usual * 2.0) || sizes().all(|usual| size < usual / 2.0)

@@ -124,7 +124,8 @@ impl TableHistory {
         let folded: BTreeMap<_, _> =
             self.columns.iter().map(|old| (fold_name(&old.name), old)).collect();
         let pair = |new: &'a ColumnProfile| {
-            Some((*exact.get(&new.name).or_else(|| folded.get(&fold_name(&new.name)))?, new))
+            let old = exact.get(&new.name).or_else(|| folded.get(&fold_name(&new.name)))?;
+            Some((*old, new))
         };
         table.columns.iter().filter_map(pair).collect()
     }

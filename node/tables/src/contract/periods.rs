@@ -33,7 +33,10 @@ pub(super) struct Period {
 /// Returns the period of a column of dates or years, from the sorted codes of some rows.
 pub(super) fn measure(cells: &Cells<'_>, name: &str, codes: &[u32]) -> Option<Period> {
     let column = cells.column;
-    cells.field().filter(|field| field.facts.is_time)?;
+    if !cells.field()?.facts.is_time {
+        return None;
+    }
+
     let span = |code: u32| date::span(&cells.text(code), column.writing.month_first);
     let day = |code: u32| match span(code) {
         Some(span) if column.kind == Kind::Date => Some(span.start.div_euclid(DAY)),
@@ -91,7 +94,7 @@ pub(super) fn restart(known: &TableHistory, table: &TableProfile) -> Option<Rest
     let year = |day: i64| year_month_day(day).0;
     let month = |day: i64| year_month_day(day).1;
 
-    if let Some((old, new)) = last.period.as_ref().zip(table.period.as_ref()) {
+    if let (Some(old), Some(new)) = (&last.period, &table.period) {
         let months = |day: i64| 12 * year(day) + month(day);
         if months(old.early) == months(old.late) && months(new.middle) == months(old.middle) + 1 {
             return Some(Restart::Monthly);

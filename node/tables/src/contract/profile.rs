@@ -218,7 +218,8 @@ impl TableProfile {
                 let row_hash = hash(0, sum.to_le_bytes());
                 self.digest = self.digest.wrapping_add(row_hash);
                 if row_hash < bound {
-                    sample.entry(row_hash).or_insert((row, 0)).1 += 1;
+                    let (_, count) = sample.entry(row_hash).or_insert((row, 0));
+                    *count += 1;
                     if sample.len() > SAMPLED_ROWS {
                         bound = sample.pop_last().map_or(bound, |(largest, _)| largest);
                     }

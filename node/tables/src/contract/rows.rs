@@ -186,7 +186,8 @@ fn check_repeats(known: &TableHistory, table: &TableProfile) -> Option<Deviation
     let now = percent(table.repeats);
     let usual = percent(highest_repeats(known));
     let by_chance = share(REPEATED_ROWS_MIN, table.rows).min(REPEATS_MARGIN);
-    (table.rows > FEW_ROWS && table.repeats > repeats_max(known).max(by_chance)).then(|| {
+    let has_too_many = table.rows > FEW_ROWS && table.repeats > repeats_max(known).max(by_chance);
+    has_too_many.then(|| {
         Rule::Repeats.broken(sentence!(
             "{now} av raderna upprepar en annan rad, mot högst {usual} tidigare.",
             "{now} of the rows repeat another row, compared with at most {usual} before."
@@ -214,6 +215,7 @@ fn resembled_edition<'a>(
     if table.rows <= FEW_ROWS || recent.iter().any(is_same) {
         return None;
     }
+
     let from_recent = recent.iter().map(|edition| overlap(edition).differing).min()?;
     let closest =
         old.iter().min_by_key(|edition| (!is_same(edition), overlap(edition).differing))?;
@@ -230,7 +232,9 @@ fn check_ending(known: &TableHistory, table: &TableProfile) -> Option<Deviation>
         && known.columns.last().is_some_and(|column| column.lowest_fill() >= 1.0)
         && table.columns.last().is_some_and(|column| column.filled + 1 == table.rows);
     let row = table.rows;
-    (table.ends_with_newline == Some(false) && row > 0 && (had_newline || is_short)).then(|| {
+    let seems_cut_off =
+        table.ends_with_newline == Some(false) && row > 0 && (had_newline || is_short);
+    seems_cut_off.then(|| {
         Rule::Damage.broken(sentence!(
             "Filen kan vara avklippt: den sista raden, nummer {row}, slutar inte som den brukar.",
             "The file may be cut off: its last row, number {row}, does not end as usual."

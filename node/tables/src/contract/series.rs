@@ -53,7 +53,8 @@ impl Contract {
                 known.wording = table.wording;
             }
 
-            let has_headings = |one: &TableHistory| structure::check_columns(one, table).is_empty();
+            let has_headings =
+                |history: &TableHistory| structure::check_columns(history, table).is_empty();
             if !has_headings(known) {
                 match accepted().find(|other| has_headings(other)) {
                     Some(earlier) => known.return_to(earlier),
@@ -71,16 +72,18 @@ impl Contract {
     /// Like [`Self::check`], for the next file of a series. It has its own period, and its size is
     /// compared with that of all `others`.
     pub fn check_next_file(&self, edition: &Profile, others: &[&Self]) -> Vec<Deviation> {
-        let mut found = self.check(edition);
-        found.retain(|it| !matches!(it.rule, Rule::Period | Rule::Outdated | Rule::Rows));
+        let mut deviations = self.check(edition);
+        deviations.retain(|deviation| {
+            !matches!(deviation.rule, Rule::Period | Rule::Outdated | Rule::Rows)
+        });
 
         if !self.relaxed.contains(&Rule::Rows) {
             let sizes = others.iter().filter_map(|other| Some(other.tables.first()?.rows()));
             let rows = edition.tables.first().map_or(0, |main| main.rows);
-            found.extend(check_size(rows, sizes.collect()));
-            found.sort_by_key(|deviation| deviation.rule);
+            deviations.extend(check_size(rows, sizes.collect()));
+            deviations.sort_by_key(|deviation| deviation.rule);
         }
-        found
+        deviations
     }
 
     /// Finds that a file of a series has got the rows of the file `name`, whose contract is `other`, so
@@ -121,16 +124,19 @@ impl Contract {
     /// one's position. It takes linear time, since a table may have hundreds of files.
     pub fn overlapping(files: &[Self]) -> Vec<(usize, usize)> {
         let mut last_file_with = BTreeMap::new();
-        let mut found = Vec::new();
+        let mut pairs = Vec::new();
         for (position, file) in files.iter().enumerate() {
             let hashes = file.last_rows().map_or(&[][..], RowSketch::hashes);
             let candidates: BTreeSet<usize> =
                 hashes.iter().filter_map(|hash| last_file_with.insert(*hash, position)).collect();
+
             let is_overlapped =
-                |earlier: &usize| files.get(*earlier).is_some_and(|it| file.overlaps(it));
-            found.extend(candidates.into_iter().find(is_overlapped).map(|it| (position, it)));
+                |earlier: &usize| files.get(*earlier).is_some_and(|other| file.overlaps(other));
+            if let Some(earlier) = candidates.into_iter().find(is_overlapped) {
+                pairs.push((position, earlier));
+            }
         }
-        found
+        pairs
     }
 
     fn last_rows(&self) -> Option<&RowSketch> {
@@ -179,7 +185,8 @@ impl TableHistory {
     /// missing column that the earlier file lacks too, as when a misspelt heading is corrected again.
     fn take_back_columns(&mut self, table: &TableProfile, accepted: &[&Self]) {
         for new in table.columns.iter().take(RETURNING_COLUMNS_MAX) {
-            let earlier = || accepted.iter().find_map(|it| Some((it, it.column(&new.name)?)));
+            let earlier =
+                || accepted.iter().find_map(|history| Some((history, history.column(&new.name)?)));
             if self.columns.iter().all(|old| fold_name(&old.name) != fold_name(&new.name))
                 && let Some((earlier, column)) = earlier()
             {

@@ -17,18 +17,24 @@ use crate::text::warning::{Warning, WarningCode};
 /// Returns the index of each table's history. Sheets are often renamed, so the tables whose names are
 /// unknown are matched by their columns, or else in order.
 pub(super) fn pair_tables(known: &[TableHistory], tables: &[TableProfile]) -> Vec<Option<usize>> {
-    let mut free: Vec<_> = known.iter().enumerate().collect();
+    let mut unpaired: Vec<_> = known.iter().enumerate().collect();
+    let mut take_first = |is_match: &dyn Fn(&TableHistory) -> bool| {
+        let position = unpaired.iter().position(|(_, old)| is_match(old))?;
+        let (index, _) = unpaired.remove(position);
+        Some(index)
+    };
+
     let mut pairs = Vec::new();
     for table in tables {
-        let named = free.iter().position(|(_, old)| old.source == table.source);
-        pairs.push(named.map(|position| free.remove(position).0));
+        pairs.push(take_first(&|old| old.source == table.source));
     }
-    for (pair, table) in pairs.iter_mut().zip(tables).filter(|(pair, _)| pair.is_none()) {
-        let alike = free.iter().position(|(_, old)| has_same_columns(old, table));
-        *pair = alike.map(|position| free.remove(position).0);
+    for (pair, table) in pairs.iter_mut().zip(tables) {
+        if pair.is_none() {
+            *pair = take_first(&|old| has_same_columns(old, table));
+        }
     }
-    for (pair, (index, _)) in pairs.iter_mut().filter(|pair| pair.is_none()).zip(free) {
-        *pair = Some(index);
+    for pair in pairs.iter_mut().filter(|pair| pair.is_none()) {
+        *pair = take_first(&|_| true);
     }
     pairs
 }
@@ -56,13 +62,13 @@ pub(super) fn check_tables(
     edition: &Profile,
     pairs: &[Option<usize>],
 ) -> Vec<Deviation> {
-    let mut found = Vec::new();
+    let mut deviations = Vec::new();
     let tables = edition.tables.iter().zip(pairs);
     let new: Vec<_> =
         tables.filter(|(table, pair)| pair.is_none() && !is_next_period(known, table)).collect();
     if !new.is_empty() {
         let names = list(new.iter().map(|(table, _)| &*table.source));
-        found.push(Rule::NewColumns.broken(sentence!(
+        deviations.push(Rule::NewColumns.broken(sentence!(
             "Filen har tabeller som ingen har granskat: {names}.",
             "The file has tables that nobody has reviewed: {names}."
         )));
@@ -70,26 +76,27 @@ pub(super) fn check_tables(
         let missing = known.iter().enumerate().filter(|(index, _)| !pairs.contains(&Some(*index)));
         let names = list(missing.map(|(_, table)| &*table.source));
         let message = sentence!("Tabeller saknas: {names}.", "Tables are missing: {names}.");
-        found.push(Rule::Columns.broken(message));
+        deviations.push(Rule::Columns.broken(message));
     }
-    found
+    deviations
 }
 
 pub(super) fn check(known: &TableHistory, table: &TableProfile) -> Vec<Deviation> {
-    let mut found = check_columns(known, table);
-    let is_changed = !found.is_empty() || absent_columns(known, table).next().is_some();
+    let mut deviations = check_columns(known, table);
+    let is_changed = !deviations.is_empty() || absent_columns(known, table).next().is_some();
 
     let mut unchanged = BTreeSet::new();
     for (old, new) in known.pair_columns(table) {
-        match check_type(old, new).or_else(|| check_unit(old, new)) {
-            Some(deviation) => found.push(deviation),
-            None => drop(unchanged.insert(&new.name)),
+        if let Some(deviation) = check_type(old, new).or_else(|| check_unit(old, new)) {
+            deviations.push(deviation);
+        } else {
+            unchanged.insert(&new.name);
         }
     }
 
     // The reader also reports the differences above as misfits.
     let is_explained = |warning: &Warning| {
-        (is_changed || !found.is_empty())
+        (is_changed || !deviations.is_empty())
             && warning.column.as_ref().is_none_or(|name| !unchanged.contains(name))
     };
     let accepted = known.editions.iter().find(|edition| edition.rows > 0);
@@ -100,19 +107,19 @@ pub(super) fn check(known: &TableHistory, table: &TableProfile) -> Vec<Deviation
             && accepted.is_none_or(|last| !last.warnings.contains(&warning_hash(warning)))
     });
 
-    found.extend(misfit.map(|Warning { message, .. }| {
+    deviations.extend(misfit.map(|Warning { message, .. }| {
         let swedish = mask_identity_numbers(&message.swedish);
         Rule::Types.broken(say(swedish, mask_identity_numbers(&message.english)))
     }));
 
-    found.extend(check_nested(known, table));
+    deviations.extend(check_nested(known, table));
     if known.wording != table.wording {
-        found.push(Rule::Wording.broken(say(
+        deviations.push(Rule::Wording.broken(say(
             "Texten ovanför eller under tabellen har ändrats. Kontrollera enheten och de sista raderna.",
             "The text above or below the table has changed. Check the unit and the last rows.",
         )));
     }
-    found
+    deviations
 }
 
 /// Finds the new fields inside the cells of known columns.
@@ -179,12 +186,12 @@ pub(super) fn check_columns(known: &TableHistory, table: &TableProfile) -> Vec<D
         }
     }
 
-    let mut found = Vec::new();
+    let mut deviations = Vec::new();
     if !missing.is_empty() {
         let names = list(missing.iter().copied());
         let message = sentence!("Kolumner saknas: {names}.", "Columns are missing: {names}.");
         let columns = missing.into_iter().map(str::to_owned).collect();
-        found.push(Deviation { columns, ..Rule::Columns.broken(message) });
+        deviations.push(Deviation { columns, ..Rule::Columns.broken(message) });
     }
     if !new.is_empty() {
         let names = list(new.iter().copied());
@@ -193,9 +200,9 @@ pub(super) fn check_columns(known: &TableHistory, table: &TableProfile) -> Vec<D
             "The file has columns that nobody has reviewed: {names}."
         );
         let columns = new.into_iter().map(str::to_owned).collect();
-        found.push(Deviation { columns, ..Rule::NewColumns.broken(message) });
+        deviations.push(Deviation { columns, ..Rule::NewColumns.broken(message) });
     }
-    found
+    deviations
 }
 
 fn check_type(old: &ColumnHistory, new: &ColumnProfile) -> Option<Deviation> {
@@ -216,7 +223,7 @@ fn check_type(old: &ColumnHistory, new: &ColumnProfile) -> Option<Deviation> {
 }
 
 fn check_unit(old: &ColumnHistory, new: &ColumnProfile) -> Option<Deviation> {
-    if old.unit == new.unit || old.kind.and(new.kind).is_none() {
+    if old.unit == new.unit || old.kind.is_none() || new.kind.is_none() {
         return None;
     }
     let name = &new.name;

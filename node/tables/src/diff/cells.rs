@@ -34,7 +34,7 @@ enum Comparable<'a> {
 
 impl<'a> SharedColumn<'a> {
     pub(super) fn new(old: &'a Column, new: &'a Column) -> Self {
-        let mut known = HashMap::new();
+        let mut id_by_value = HashMap::new();
         // Cells with different units differ, whatever their numbers.
         let unit = old.unit().filter(|unit| new.unit() == Some(unit));
         let mut ids = |column: &'a Column, other: &Column| -> Vec<usize> {
@@ -44,8 +44,8 @@ impl<'a> SharedColumn<'a> {
                     .and_then(|comma| normalise(number::without_unit(value, unit), comma));
                 let value =
                     number.map_or_else(|| Comparable::Text(trim(value)), Comparable::Number);
-                let next = known.len();
-                *known.entry(value).or_insert(next)
+                let next = id_by_value.len();
+                *id_by_value.entry(value).or_insert(next)
             };
             column.different().map(id).collect()
         };
@@ -85,6 +85,7 @@ fn normalise(value: &str, decimal_comma: bool) -> Option<Box<str>> {
         Some((whole, decimals)) => (Cow::Owned([whole, decimals].concat()), decimals.len()),
         None => (Cow::Borrowed(mantissa), 0),
     };
+
     let significant = digits.trim_end_matches('0');
     let zeros = i64::try_from(digits.len() - significant.len()).ok()?;
     let exponent = exponent.parse::<i64>().ok()? + zeros - i64::try_from(decimals).ok()?;

@@ -44,7 +44,9 @@ impl Matching {
         };
 
         let mut declared = [new, old].into_iter().filter_map(|table| primary_key(table, shared));
-        let differences = |one: &Self| one.changed.len() + one.added.len() + one.removed.len();
+        let differences = |matching: &Self| {
+            matching.changed.len() + matching.added.len() + matching.removed.len()
+        };
         declared
             .find_map(by_key)
             .or_else(|| inferred_keys(shared).filter_map(by_key).min_by_key(differences))
@@ -93,8 +95,10 @@ fn inferred_keys<'a>(shared: &'a [SharedColumn<'a>]) -> impl Iterator<Item = Key
 /// Returns the role of a column in both editions. Coordinates count as measures.
 fn role(column: &SharedColumn<'_>) -> ColumnRole {
     let stated = column.new.meaning().role.or(column.old.meaning().role);
-    let roles = stated
-        .map_or_else(|| [column.old, column.new].map(Column::proposed_role), |role| [role; 2]);
+    let roles = match stated {
+        Some(role) => [role; 2],
+        None => [column.old, column.new].map(Column::proposed_role),
+    };
     match roles {
         _ if roles.contains(&ColumnRole::Time) => ColumnRole::Time,
         _ if roles.contains(&ColumnRole::Measure) || roles.contains(&ColumnRole::Coordinate) => {
@@ -116,25 +120,29 @@ impl Groups {
     fn new(old_rows: usize, new_rows: usize, key: &[&SharedColumn<'_>]) -> Self {
         let state = RandomState::new();
         // The hash, the first row and the number of each group.
-        let mut known = HashTable::<(u64, (Side, usize), usize)>::with_capacity(old_rows);
+        let mut groups = HashTable::<(u64, (Side, usize), usize)>::with_capacity(old_rows);
         let mut group = |side: Side, row: usize| {
             let mut hasher = state.build_hasher();
             for column in key {
                 column.id(side, row).hash(&mut hasher);
             }
             let hash = hasher.finish();
-            let next = known.len();
-            let is_same = |(other, first, _): &(u64, (Side, usize), usize)| {
-                *other == hash
-                    && key.iter().all(|column| column.id(first.0, first.1) == column.id(side, row))
-            };
-            let entry = known.entry(hash, is_same, |(hash, _, _)| *hash);
-            entry.or_insert((hash, (side, row), next)).get().2
+            let next = groups.len();
+            let is_same =
+                |&(other_hash, (first_side, first_row), _): &(u64, (Side, usize), usize)| {
+                    other_hash == hash
+                        && key
+                            .iter()
+                            .all(|column| column.id(first_side, first_row) == column.id(side, row))
+                };
+            let entry = groups.entry(hash, is_same, |(hash, _, _)| *hash);
+            let (_, _, number) = *entry.or_insert((hash, (side, row), next)).get();
+            number
         };
 
         let old = (0..old_rows).map(|row| group(Side::Old, row)).collect();
         let new = (0..new_rows).map(|row| group(Side::New, row)).collect();
-        Self { old, new, count: known.len() }
+        Self { old, new, count: groups.len() }
     }
 
     /// Returns whether no group has two rows of the same edition.

@@ -215,7 +215,11 @@ pub(super) fn read_column(object: &Object<'_>) -> Result<ColumnSchema, Refusal> 
         meaning: Meaning {
             role: object.word(ROLE, ROLES)?,
             summing: summing.unwrap_or_default(),
-            forbids_sums: summing.map_or(Some(false), |it| (it == Summing::Never).then_some(true)),
+            forbids_sums: match summing {
+                None => Some(false),
+                Some(Summing::Never) => Some(true),
+                Some(_) => None,
+            },
             totals: totals.into_iter().map(str::to_owned).collect(),
             never_added: object.flag(NEVER_ADDED)?.unwrap_or_default(),
             units: object.text_map(UNITS)?,

@@ -76,7 +76,10 @@ pub(super) fn package(root: &Object<'_>, report: &mut Report) -> Result<Vec<Desc
 pub(super) fn table(object: &Object<'_>, report: &mut Report) -> Result<Described, Refusal> {
     let is_resource = !object.has("fields");
     let dialect = object.child("dialect")?;
-    let csv = dialect.as_ref().map(|dialect| dialect.child("csv")).transpose()?.flatten();
+    let csv = match &dialect {
+        Some(dialect) => dialect.child("csv")?,
+        None => None,
+    };
     let null = dialect.iter().chain(&csv).find(|dialect| dialect.has("nullSequence"));
 
     let schema = if is_resource {

@@ -148,9 +148,13 @@ pub(super) fn is_swedish_grid(first: f64, second: f64) -> bool {
 
 impl Pair {
     fn stated(row: Written) -> Self {
-        let (Some(north), Some(east), Some(crs)) = row else { return Self::of((row.0, row.1)) };
+        let (north, east, crs) = row;
+        let written = (north, east);
+        let (Some(north), Some(east), Some(crs)) = (north, east, crs) else {
+            return Self::of(written);
+        };
         if crs == Crs::WGS84 {
-            let pair = Self::of((row.0, row.1));
+            let pair = Self::of(written);
             return if matches!(pair, Self::Degrees(_)) { pair } else { Self::Impossible };
         }
         let turned = || crs.to_degrees(east, north).map(Outcome::Turned);

@@ -44,8 +44,10 @@ impl Locator<'_> {
                 && !(key.starts_with("source_") || key == DEVIATIONS)
         };
         let has_name =
-            |cells: &Cells<'_>| ["namn", "name"].iter().any(|it| name(cells).contains(it));
-        let find = |test: &dyn Fn(&Cells<'_>) -> bool| scan.columns().position(|it| test(&it));
+            |cells: &Cells<'_>| ["namn", "name"].iter().any(|word| name(cells).contains(word));
+
+        let find =
+            |test: &dyn Fn(&Cells<'_>) -> bool| scan.columns().position(|cells| test(&cells));
         find(&|cells| NAMES.contains(&&*name(cells)))
             .or_else(|| find(&|cells| is_varied(cells) && has_name(cells)))
             .or_else(|| find(&is_varied))

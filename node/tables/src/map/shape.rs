@@ -247,7 +247,9 @@ fn write_list<T>(
 ) -> io::Result<()> {
     out.push(b'[');
     for (index, item) in items.iter().enumerate() {
-        out.extend((index > 0).then_some(b','));
+        if index > 0 {
+            out.push(b',');
+        }
         write(item, out)?;
     }
     out.write_all(b"]")
@@ -279,10 +281,14 @@ fn repair(ring: &mut Vec<Vertex>, is_outer: bool) -> Option<()> {
     if ring.last() != Some(&first) {
         ring.push(first);
     }
+
+    // The shoelace formula gives twice the area, which is positive for a clockwise ring.
+    let (_, origin_y) = first.position;
     let edges = ring.iter().zip(ring.iter().skip(1)).map(|(from, to)| (from.position, to.position));
-    let clockwise: f64 =
-        edges.map(|(a, b)| (b.0 - a.0) * (a.1 + b.1 - 2.0 * first.position.1)).sum();
-    if (clockwise > 0.0) == is_outer {
+    let signed_area: f64 =
+        edges.map(|((x1, y1), (x2, y2))| (x2 - x1) * (y1 + y2 - 2.0 * origin_y)).sum();
+    let is_clockwise = signed_area > 0.0;
+    if is_clockwise == is_outer {
         ring.reverse();
     }
     (ring.len() > 3).then_some(())

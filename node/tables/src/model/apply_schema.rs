@@ -44,24 +44,25 @@ impl Table {
         if schema.columns.is_empty() {
             self.infer_columns();
         }
+
         let expected = self.with_new_periods(&schema.columns);
         let places = self.match_columns(&expected);
         let mut stated = vec![None; self.columns.len()];
-        for (one, place) in expected.iter().zip(&places) {
+        for (column, place) in expected.iter().zip(&places) {
             if let Some(slot) = place.and_then(|place| stated.get_mut(place)) {
-                *slot = Some(one);
+                *slot = Some(column);
             }
         }
         self.rename_columns(&stated);
-        self.apply_conventions(
-            stated.iter().map(|it| it.and_then(|it| it.meaning.convention)).collect(),
-        );
+        let conventions = stated.iter().map(|column| column.as_ref()?.meaning.convention);
+        self.apply_conventions(conventions.collect());
 
         let absent = expected.iter().zip(&places).filter(|(_, place)| place.is_none());
         self.warn_of_each(
             WarningCode::SchemaMisfit,
-            absent.map(|(one, _)| absent_column(one)).collect(),
+            absent.map(|(column, _)| absent_column(column)).collect(),
         );
+
         let mut new = Vec::new();
         let mut mistyped = Vec::new();
         for (column, stated) in self.columns.iter_mut().zip(stated) {
@@ -73,6 +74,7 @@ impl Table {
                 }
                 continue;
             };
+
             let file_unit = column.units_text();
             let (stated, changes) = column.without_outdated(stated);
             let misfits = changes.into_iter().chain(column.apply(&stated).err());
@@ -80,6 +82,7 @@ impl Table {
             // Without a confirmation, the status of the table says the same.
             meaning.forbids_sums.take_if(|forbids| !*forbids && !is_confirmed);
             mistyped.extend(misfits.map(|why| (column.key.clone(), why)));
+
             let convention = column.heading.meaning.convention.take();
             if is_confirmed || (!is_declared && column.heading.meaning == Meaning::default()) {
                 column.heading.meaning = meaning;
@@ -92,6 +95,7 @@ impl Table {
             }
             column.file_unit = Some(file_unit).filter(|unit| *unit != column.units_text());
         }
+
         // A schema without columns only gives the dialect or the chart.
         if !schema.columns.is_empty() {
             self.warn_of_each(WarningCode::SchemaMisfit, new);
@@ -134,9 +138,13 @@ impl Table {
 
     /// Gives columns their names in the schema. If names collide, those in the schema come first.
     fn rename_columns(&mut self, stated: &[Option<&ColumnSchema>]) {
-        let names = stated.iter().map(|one| one.map(|one| &*one.name).filter(|it| !is_blank(it)));
+        let names = stated.iter().map(|column| {
+            let name = &*column.as_ref()?.name;
+            (!is_blank(name)).then_some(name)
+        });
         let mut columns: Vec<_> = self.columns.iter_mut().enumerate().zip(names).collect();
         columns.sort_by_key(|(_, name)| name.is_none());
+
         let mut taken = BTreeSet::new();
         let mut renamed = HashMap::new();
         for ((index, column), name) in columns {
@@ -147,6 +155,7 @@ impl Table {
                 column.header = Some(core::mem::replace(&mut column.key, key));
             }
         }
+
         let warned = self.warnings.iter_mut().filter_map(|warning| warning.column.as_mut());
         for key in warned.chain(&mut self.primary_key) {
             if let Some(new) = renamed.get(key) {
@@ -239,6 +248,7 @@ impl Column {
         if is_unchanged {
             return Ok(());
         }
+
         let mut tally = self.tally(self.unit());
         if schema.kind == Some(Kind::Number)
             && self.heading.unit.is_none()
@@ -253,6 +263,7 @@ impl Column {
         };
         let typing =
             fitted.unwrap_or_else(|_| tally.infer(&self.heading, self.clues, Stated::default()));
+
         let keeps_order = (typing.kind, typing.notation.writing()) == (self.kind, self.writing)
             && !self.different().any(|text| self.missing_values.contains(text.trim()))
             && (self.kind != Kind::Number || self.heading.unit == old_unit);

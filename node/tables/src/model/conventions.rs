@@ -103,10 +103,14 @@ impl Table {
     /// with whether that is clear: the groups list the same things, or the column has no heading, as
     /// in the exports of statistics databases.
     fn labels_written_once(&self) -> Vec<(usize, bool)> {
-        let written = |it: &Column| -> Vec<usize> {
-            (0..self.rows).filter(|row| !is_blank(it.value(*row))).collect()
+        let written_rows = |column: &Column| -> Vec<usize> {
+            (0..self.rows).filter(|row| !is_blank(column.value(*row))).collect()
         };
-        let leading = self.columns.iter().take(FILLED_COLUMNS_MAX).map(|it| (it, written(it)));
+        let leading = self
+            .columns
+            .iter()
+            .take(FILLED_COLUMNS_MAX)
+            .map(|column| (column, written_rows(column)));
         let sparse: Vec<_> = leading
             .take_while(|(_, rows)| rows.first() == Some(&0) && rows.len() * 3 <= self.rows * 2)
             .collect();
@@ -115,17 +119,18 @@ impl Table {
             return Vec::new();
         };
 
-        let items = written(inner);
+        let items = written_rows(inner);
         let has_numbers = self
             .columns
             .iter()
             .skip(sparse.len() + 1)
-            .any(|it| it.kind == Kind::Number && !is_blank(it.name()));
-        let is_measure =
-            |it: &Column| !is_blank(it.name()) && it.proposed_role() == ColumnRole::Measure;
+            .any(|column| column.kind == Kind::Number && !is_blank(column.name()));
+        let is_measure = |column: &Column| {
+            !is_blank(column.name()) && column.proposed_role() == ColumnRole::Measure
+        };
         if !has_numbers
             || items.len() * 2 <= self.rows
-            || sparse.iter().any(|(it, _)| is_measure(it))
+            || sparse.iter().any(|(column, _)| is_measure(column))
         {
             return Vec::new();
         }
@@ -139,17 +144,18 @@ impl Table {
             && lists.count() > 1;
 
         // A label that is written again, other than for its subtotal, is not one that was left out.
-        let has_repeats = |(it, rows): &(&Column, Vec<usize>)| {
+        let has_repeats = |(column, rows): &(&Column, Vec<usize>)| {
             !rows.is_sorted_by(|one, next| {
-                it.code(*one) != it.code(*next) || likeness(inner.value(*next)).is_some()
+                column.code(*one) != column.code(*next) || likeness(inner.value(*next)).is_some()
             })
         };
         if sparse.first().is_some_and(has_repeats) {
             return Vec::new();
         }
 
-        let found = sparse.iter().map(|(it, _)| are_alike || is_blank(it.name())).enumerate();
-        found.filter(|(_, is_clear)| *is_clear || starts.len() > 1).collect()
+        let candidates =
+            sparse.iter().map(|(column, _)| are_alike || is_blank(column.name())).enumerate();
+        candidates.filter(|(_, is_clear)| *is_clear || starts.len() > 1).collect()
     }
 
     /// Adds the warnings and remarks about conventions.
@@ -200,7 +206,7 @@ impl Column {
         match self.kind {
             Kind::Number => self.odd_codes().any(|code| is_marked(self.values.text(code))),
             Kind::Text => {
-                self.different().all(|it| is_missing(it) || is_number(without_footnote(it)))
+                self.different().all(|text| is_missing(text) || is_number(without_footnote(text)))
                     && self.different().any(is_marked)
             }
             _ => false,
@@ -208,13 +214,15 @@ impl Column {
     }
 
     fn has_midnights(&self) -> bool {
-        let [(zero, _), (one, _), ..] = FIRST_DAYS;
-        let mut early = self.different().filter(|it| time_of_day(it).is_some()).peekable();
+        let [(day_zero, _), (day_one, _), ..] = FIRST_DAYS;
+        let mut early = self.different().filter(|text| time_of_day(text).is_some()).peekable();
         // Among dates, the first day of 1900 is a date, and only the day before it is a zero.
         early.peek().is_some()
-            && (early.all(|it| it == zero)
+            && (early.all(|text| text == day_zero)
                 || self.different().any(is_time_of_day)
-                || (self.different().all(|it| it == one || it == zero || is_blank(it))
+                || (self
+                    .different()
+                    .all(|text| text == day_one || text == day_zero || is_blank(text))
                     && !self.mentions("datum date")))
     }
 

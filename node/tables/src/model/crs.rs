@@ -73,9 +73,9 @@ impl Crs {
         }
         // A compound system has the name of its heights at the end.
         let codes = (3006..=3024).chain(25828..=25838).chain(32601..=32660).chain(3873..=3885);
-        let mut known = codes.chain([3067, 3857]).map(Self);
-        let named =
-            known.find(|it| it.name().is_some_and(|name| key.starts_with(&name_key(&name))));
+        let mut systems = codes.chain([3067, 3857]).map(Self);
+        let named = systems
+            .find(|system| system.name().is_some_and(|name| key.starts_with(&name_key(&name))));
         named.or(matches!(&*key, "GCSRT90").then_some(Self::RT90_DEGREES))
     }
 
@@ -156,13 +156,16 @@ impl Crs {
             return (self == Self::RT90_DEGREES && is_swedish).then(|| from_rt90(north, east));
         }
         if self == Self::WEB_MERCATOR {
-            let position = ((east / AXIS).to_degrees(), (north / AXIS).sinh().atan().to_degrees());
-            return (position.0.abs() <= 180.0 && position.1.abs() < 89.0).then_some(position);
+            let longitude = (east / AXIS).to_degrees();
+            let latitude = (north / AXIS).sinh().atan().to_degrees();
+            return (longitude.abs() <= 180.0 && latitude.abs() < 89.0)
+                .then_some((longitude, latitude));
         }
         let projection = self.projection()?;
         let south = if self.0 > 32600 { 1.0 } else { 3e6 };
-        ((south..9.4e6).contains(&north) && (east - projection.false_east).abs() < 1.2e6)
-            .then(|| projection.invert(north, east))
+        let is_in_range =
+            (south..9.4e6).contains(&north) && (east - projection.false_east).abs() < 1.2e6;
+        is_in_range.then(|| projection.invert(north, east))
     }
 }
 

@@ -85,7 +85,7 @@ impl Column {
     }
 
     pub(super) fn only_mark(&self) -> Option<char> {
-        (self.kind == Kind::Number).then(|| self.sole_punctuation()).flatten()
+        if self.kind == Kind::Number { self.sole_punctuation() } else { None }
     }
 
     /// Returns a schema without the statements that this file has outdated, and describes those.

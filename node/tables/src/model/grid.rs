@@ -252,11 +252,14 @@ impl Grid {
     /// Returns the first non-blank row that has this number or a higher one.
     pub(crate) fn row_from(&self, number: usize) -> Option<usize> {
         let gap = self.gap_numbers.partition_point(|below| *below <= number);
-        let known = gap.checked_sub(1);
-        let known = known.and_then(|gap| self.below_gaps.get(gap).zip(self.gap_numbers.get(gap)));
-        let row = known.map_or(number.saturating_sub(1), |(below, first)| {
-            below.saturating_add(number - first)
-        });
+        let row = if let Some(previous) = gap.checked_sub(1)
+            && let Some(first_row) = self.below_gaps.get(previous)
+            && let Some(first_number) = self.gap_numbers.get(previous)
+        {
+            first_row.saturating_add(number - first_number)
+        } else {
+            number.saturating_sub(1)
+        };
         let row = self.below_gaps.get(gap).map_or(row, |next| row.min(*next));
         (row < self.rows).then_some(row)
     }

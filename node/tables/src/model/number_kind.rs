@@ -163,7 +163,10 @@ fn has_code_word(words: &[String]) -> bool {
             || CODE_ENDS.iter().any(|end| word.ends_with(end))
             || CODE_BEGINNINGS.iter().any(|beginning| word.starts_with(beginning))
     };
-    let is_code_pair = |pair: &[String]| matches!(pair, [thing, number] if is_listed(thing, NUMBERED) && NUMBERS.contains(&number.as_str()));
+    let is_code_pair = |pair: &[String]| {
+        let [thing, number] = pair else { return false };
+        is_listed(thing, NUMBERED) && NUMBERS.contains(&number.as_str())
+    };
     words.iter().any(is_code_word) || words.windows(2).any(is_code_pair)
 }
 

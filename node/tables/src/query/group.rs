@@ -84,7 +84,7 @@ pub(crate) fn run<'s>(
     // The rows of each group are counted only if some cell may be missing from it.
     let may_lack_cells = !levels.is_empty() && accumulators.iter().any(Accumulator::may_lack_cells);
     let mut row_counts =
-        may_lack_cells.then(|| Accumulator::new(None, Function::Count)).transpose()?;
+        if may_lack_cells { Some(Accumulator::new(None, Function::Count)?) } else { None };
     let numbering = Numbering::new(rows, &keys, groups_max, |block, positions, ids, count| {
         for accumulator in accumulators.iter_mut().chain(&mut row_counts) {
             accumulator.add(block.clone(), positions, ids, count);
@@ -172,7 +172,7 @@ fn accumulators<'s>(
     let mut accumulators: Vec<Accumulator<'_>> = Vec::new();
     for Aggregate { column, function, divisor } in &request.aggregates {
         let counts_rows = column.is_empty() && *function == Function::Count;
-        let input = (!counts_rows).then(|| Input::named(scan, column)).transpose()?;
+        let input = if counts_rows { None } else { Some(Input::named(scan, column)?) };
         let accumulator = match (input, divisor) {
             (Some(input), Some(divisor)) => {
                 Accumulator::ratio(input, Input::named(scan, divisor)?)?

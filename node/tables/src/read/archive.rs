@@ -179,7 +179,7 @@ impl Archive<'_> {
     fn shapefile(&self, name: &str, shapes: &[u8]) -> Result<Table, Refusal> {
         let [dbf, prj, cpg] = ["dbf", "prj", "cpg"].map(|extension| {
             let name = sibling(name, extension);
-            self.zip.has(&name).then(|| self.zip.read(&name)).transpose()
+            if self.zip.has(&name) { self.zip.read(&name).map(Some) } else { Ok(None) }
         });
         let stated = self.dialects.of(name).encoding.map(String::into_bytes);
         shape::read(shapes, dbf?.as_deref(), prj?.as_deref(), stated.or(cpg?).as_deref())

@@ -36,23 +36,26 @@ impl Syntax {
 pub(crate) fn delimiter(text: &str) -> Option<u8> {
     let sample = &without_srids(beginning(text, SAMPLE_BYTES));
     let escapes: &[bool] = if has_escaped_quote(sample) { &[false, true] } else { &[false] };
-    let mut best = (0, None);
+
+    let mut best_share = 0;
+    let mut best: Option<u8> = None;
     for delimiter in DELIMITERS.into_iter().filter(|mark| sample.as_bytes().contains(mark)) {
         let shares = escapes.iter().map(|&backslash_escapes| {
             let syntax = Syntax { backslash_escapes, ..Syntax::new(Some(delimiter.into())) };
-            even_share(sample, syntax, best.1.map(char::from))
+            even_share(sample, syntax, best.map(char::from))
         });
         let share = shares.max().unwrap_or(0);
         // A later one must be clearly better, unless it alone splits the header as it does every row.
         let header = sample.lines().next().unwrap_or_default();
         let has_header = share == 100
-            && best.1.is_some_and(|rival| !header.as_bytes().contains(&rival))
+            && best.is_some_and(|rival| !header.as_bytes().contains(&rival))
             && are_names(&header.split(char::from(delimiter)).map(Cow::from).collect::<Vec<_>>());
-        if share > best.0 + 10 || (best.0 == 0 && share > 0) || has_header {
-            best = (share, Some(delimiter));
+        if share > best_share + 10 || (best_share == 0 && share > 0) || has_header {
+            best_share = share;
+            best = Some(delimiter);
         }
     }
-    best.1
+    best
 }
 
 /// Removes the prefix of geometries such as `SRID=3011;POINT(1 2)`, whose semicolon is no delimiter.

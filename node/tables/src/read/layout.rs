@@ -185,7 +185,8 @@ fn title_and_notes(
             first.count > 2 && next < layout.top() && sheet.row(next).count == first.count;
         !has_facts && !header::is_form_row(&first)
     };
-    let title = name.or_else(|| is_title().then(|| titles.next().map(|row| line(grid, row)))?);
+    let title =
+        if name.is_none() && is_title() { titles.next().map(|row| line(grid, row)) } else { name };
 
     let text = |row: usize| comments.get(row).cloned().unwrap_or_else(|| line(grid, row));
     let above = (0..comments.len().min(layout.top())).chain(titles).chain(layout.skipped());

@@ -65,8 +65,8 @@ pub(crate) fn read(text: &str) -> Result<Table, Refusal> {
 
 fn variable(keywords: &Keywords<'_>, name: &str) -> Variable {
     let codes = keywords.values("CODES", name);
-    let values = Some(keywords.values("VALUES", name)).filter(|values| !values.is_empty());
-    let values = values.unwrap_or(codes);
+    let stated_values = keywords.values("VALUES", name);
+    let values = if stated_values.is_empty() { codes } else { stated_values };
     let mut labels: Vec<String> = values.iter().map(ToString::to_string).collect();
     cube::distinguish(&mut labels, codes);
 
@@ -75,6 +75,7 @@ fn variable(keywords: &Keywords<'_>, name: &str) -> Variable {
     let total = total.or_else(|| codes.iter().position(|code| code == elimination));
     // NO is also the code of Norway.
     let total = if ["YES", "NO"].contains(&elimination) { None } else { total };
+
     let is_contents = keywords.first("CONTVARIABLE", "") == Some(name);
     let is_addable = elimination.eq_ignore_ascii_case("YES")
         && keywords.first("HIERARCHIES", name).is_none()
@@ -92,6 +93,7 @@ fn variable(keywords: &Keywords<'_>, name: &str) -> Variable {
         let contents = values.iter().map(|value| &**value).zip(&labels);
         meaning.units = contents.filter_map(unit).collect();
     }
+
     let notes = keywords.all("NOTEX", name).chain(keywords.all("NOTE", name));
     let notes: Vec<String> = notes.map(paragraphs).collect();
     let description = (!notes.is_empty()).then(|| notes.join("\n"));

@@ -114,7 +114,7 @@ impl Reader {
             Some(_) => Marks::Unknown,
         };
         let delimiter_doubt =
-            dialect.delimiter.is_none().then(|| delimiter_doubt(parts.body, syntax)).flatten();
+            if dialect.delimiter.is_none() { delimiter_doubt(parts.body, syntax) } else { None };
 
         let mut around = SheetContext { marks, dialect, ..SheetContext::default() };
         let mut grid = Grid::new(GridBudget::of(length));

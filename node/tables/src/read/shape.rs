@@ -30,11 +30,14 @@ pub(crate) fn read(
     cpg: Option<&[u8]>,
 ) -> Result<Table, Refusal> {
     let shapes = records(shp).ok_or_else(|| damaged("shp"))?;
-    let attributes = dbf.map(|dbf| dbf::File::open(dbf).ok_or_else(|| damaged("dbf")));
-    let attributes = attributes.transpose()?.unwrap_or_default();
+    let attributes = match dbf {
+        Some(bytes) => dbf::File::open(bytes).ok_or_else(|| damaged("dbf"))?,
+        None => dbf::File::default(),
+    };
     if dbf.is_some() && attributes.records.len() != shapes.len() {
         return Err(mismatch(shapes.len(), attributes.records.len()));
     }
+
     let foreign = attributes.non_ascii_text();
     let (text, detected) = attributes.decode(&foreign, cpg);
     let mut lines = text.split('\n');
@@ -55,6 +58,7 @@ pub(crate) fn read(
             break;
         }
     }
+
     let mut table = Table::declared(grid, headings);
     if let Some(detected) = detected {
         detected.record_in(&mut table);

@@ -65,8 +65,9 @@ impl ColumnHistory {
             let dropped = table
                 .dropped_columns()
                 .map(|original| (RedactedColumn { original, mask: None }, true));
-            let all = dropped.chain(table.columns().into_iter().map(|column| (column, false)));
-            let columns: Vec<_> = all
+            let dropped_and_public =
+                dropped.chain(table.columns().into_iter().map(|column| (column, false)));
+            let columns: Vec<_> = dropped_and_public
                 .take(PROFILED_COLUMNS_MAX - self.0.len())
                 .map(|(column, is_dropped)| {
                     Measured::new(index, &rows, column, is_dropped, &sample)
@@ -81,7 +82,8 @@ impl ColumnHistory {
                     let is_newly_copied =
                         target.repeats(source, &sample) && facts.repeats.insert(source.key);
                     // A column that has only now been left out was reviewed with its copies.
-                    if let Some((source_past, target_past)) = before.get(&source.key).zip(past)
+                    if let Some(source_past) = before.get(&source.key)
+                        && let Some(target_past) = past
                         && ((is_newly_copied && source_past.public_values == Sketch::default())
                             || source.has_values_of(target, target_past)
                             || target.has_values_of(source, source_past)

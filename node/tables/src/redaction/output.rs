@@ -186,7 +186,9 @@ fn write_text(
 
 fn push_line<'a>(text: &mut String, cells: impl Iterator<Item = &'a str>, delimiter: char) {
     for (index, cell) in cells.enumerate() {
-        text.extend((index > 0).then_some(delimiter));
+        if index > 0 {
+            text.push(delimiter);
+        }
         text.push_str(&csv_field(cell, delimiter));
     }
     text.push('\n');
@@ -226,5 +228,5 @@ fn json_cell<'a>(column: &Column, text: &'a str) -> Cell<'a> {
     }
     let is_typed = is_plain_number(column, text)
         || (column.kind == Kind::Boolean && ["true", "false"].contains(&text));
-    is_typed.then(parsed).flatten().map_or(Cell::Text(text), Cell::Json)
+    if is_typed && let Some(json) = parsed() { Cell::Json(json) } else { Cell::Text(text) }
 }

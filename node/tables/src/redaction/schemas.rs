@@ -162,11 +162,10 @@ fn remove_private_parts(schema: &mut TableSchema, table: &RedactedTable<'_>) {
     let dropped: Vec<String> = dropped.map(|stated| stated.name).collect();
 
     let mut masked = Vec::new();
-    for column in table
-        .columns()
-        .iter()
-        .filter(|column| column.mask.is_some() || column.original.heading.crs.is_some())
-    {
+    for column in table.columns() {
+        if column.mask.is_none() && column.original.heading.crs.is_none() {
+            continue;
+        }
         for stated in schema.columns.iter_mut().filter(|stated| describes(stated, column.original))
         {
             stated.meaning.crs = column.original.crs().map(|crs| crs.to_string());

@@ -38,7 +38,7 @@ struct Layout {
 impl Layout {
     fn from_header(header: &[&str]) -> Option<Self> {
         let keys: Vec<String> = header.iter().map(|name| name_key(name)).collect();
-        let find = |list: &str| keys.iter().position(|key| list.split(' ').any(|it| it == key));
+        let find = |list: &str| keys.iter().position(|key| list.split(' ').any(|word| word == key));
         let pattern = find(PATTERN);
         let mut value = find(VALUE);
         let from = pattern.or_else(|| find(FROM)).or_else(|| value.take())?;
@@ -54,9 +54,9 @@ impl Layout {
     /// Finds the column whose cells name terms, in a file of two or three columns.
     fn from_cells(rows: &[Vec<&str>], is_term: impl Fn(&str) -> bool) -> Option<Self> {
         let width =
-            rows.iter().filter_map(|row| row.iter().rposition(|it| !it.is_empty())).max()? + 1;
-        let names = |row: &Vec<&str>, at: usize| row.get(at).is_some_and(|cell| is_term(cell));
-        let count = |at: usize| rows.iter().filter(|row| names(row, at)).count();
+            rows.iter().filter_map(|row| row.iter().rposition(|cell| !cell.is_empty())).max()? + 1;
+        let names_term = |row: &Vec<&str>, at: usize| row.get(at).is_some_and(|cell| is_term(cell));
+        let count = |at: usize| rows.iter().filter(|row| names_term(row, at)).count();
         let (column, from, to) = match width {
             2 if count(0) > count(1) => (0, 1, None),
             2 if count(1) > 0 => (1, 0, None),
@@ -65,7 +65,7 @@ impl Layout {
         };
         let first = rows.first()?;
         let has_header =
-            !names(first, column) && first.get(column).is_some_and(|it| !it.is_empty());
+            !names_term(first, column) && first.get(column).is_some_and(|cell| !cell.is_empty());
         Some(Self { column, from, to, resource: None, has_patterns: false, has_header })
     }
 }
@@ -143,7 +143,7 @@ pub(super) fn add(
     let rows = tables.first().into_iter().flat_map(|table| {
         (0..table.rows()).map(|row| table.row(row).take(16).map(str::trim).collect::<Vec<_>>())
     });
-    let rows: Vec<Vec<&str>> = rows.filter(|row| row.iter().any(|it| !it.is_empty())).collect();
+    let rows: Vec<Vec<&str>> = rows.filter(|row| row.iter().any(|cell| !cell.is_empty())).collect();
 
     let mut reader = Reader::new(definition);
     let layout = rows.first().and_then(|header| Layout::from_header(header));
@@ -189,15 +189,19 @@ impl<'d> Reader<'d> {
         let mut owners = BTreeMap::new();
         let mut values = BTreeMap::new();
         let terms = || definition.columns.iter().enumerate();
-        let aliases = terms()
-            .flat_map(|(at, term)| term.title.iter().chain(&term.aliases).map(move |it| (at, it)));
+        let aliases = terms().flat_map(|(at, term)| {
+            term.title.iter().chain(&term.aliases).map(move |alias| (at, alias))
+        });
         for (index, name) in terms().map(|(at, term)| (at, &term.name)).chain(aliases) {
             owners.entry(name_key(name)).or_insert(index);
         }
+
         let of_terms = terms().map(|(at, term)| (Some(at), &term.value_aliases));
         for (term, aliases) in of_terms.chain([(None, &definition.value_aliases)]) {
             for (value, spellings) in &aliases.spellings {
-                values.extend(spellings.iter().map(|it| ((term, fold_name(it)), value.clone())));
+                for spelling in spellings {
+                    values.insert((term, fold_name(spelling)), value.clone());
+                }
             }
         }
         Self { definition, owners, values, patterns: 0 }

@@ -337,7 +337,7 @@ impl<'a, 'd> Checker<'a, 'd> {
         {
             return Err(Fault::WrongLength);
         }
-        let matches = self.pattern.as_mut().and_then(|it| it.matches(value, self.budget));
+        let matches = self.pattern.as_mut().and_then(|pattern| pattern.matches(value, self.budget));
         if matches == Some(false) { Err(Fault::WrongFormat) } else { Ok(()) }
     }
 }

@@ -99,13 +99,16 @@ impl Definition {
         if rows.saturating_mul(self.columns.len()) > CELLS_MAX {
             return Err(too_large());
         }
+
         let mapping = self.mapping(table.schema());
         let scan = table.scan();
-        let source =
-            |term| self.source(term, mapping.column(&term.name).and_then(|it| scan.named(it).ok()));
+        let source = |term| {
+            self.source(term, mapping.column(&term.name).and_then(|key| scan.named(key).ok()))
+        };
         let sources: Vec<Source<'_, '_>> = self.columns.iter().map(source).collect();
-        let stated = table.fields().iter().filter_map(|it| it.column.notation.month_first);
-        let orders = sources.iter().map(|it| it.order).chain(stated.map(Order::Known));
+        let stated = table.fields().iter().filter_map(|field| field.column.notation.month_first);
+        let orders = sources.iter().map(|source| source.order).chain(stated.map(Order::Known));
+
         let mut budget = Budget::new();
         let mut work = Work {
             file: table,
@@ -117,34 +120,40 @@ impl Definition {
             warnings: Vec::new(),
             assumed_unit: None,
         };
-        let built: Option<Vec<Column>> = sources.iter().map(|it| work.column(it)).collect();
+        let built: Option<Vec<Column>> = sources.iter().map(|source| work.column(source)).collect();
         let mut built = built.ok_or_else(too_large)?;
 
         if sources.iter().any(Source::is_measure) {
             let left_out = mapping.unmatched.iter().filter_map(|name| scan.named(name).ok());
             work.warnings.extend(context::doubts(table.outline(), left_out, work.assumed_unit));
         }
+
         let mut report = Report { rows: rows as u64, ..Report::default() };
         let mut copies = Bits::none(rows);
         table.each_copy(&Bits::all(rows), |_, copy| copies.insert(copy))?;
         remove_masked(&scan, &mut copies);
         report.identical_rows = copies.count() as u64;
+
         let mut placed = Vec::new();
         if let Some((north, east)) = self.coordinates() {
-            let geometry = scan.columns().find(|it| it.column.kind == Kind::Geometry);
-            let of = |name| sources.iter().find(|it| it.term.name == name);
-            let pairs = of(north).zip(of(east)).map(|pair| pairs(pair, geometry, rows));
-            let mut pairs = pairs.unwrap_or_default();
+            let geometry = scan.columns().find(|cells| cells.column.kind == Kind::Geometry);
+            let source_of = |name| sources.iter().find(|source| source.term.name == name);
+            let axes = source_of(north).zip(source_of(east));
+            let mut pairs = axes.map_or_default(|axes| pairs(axes, geometry, rows));
             add_replaced(&mut pairs, (north, east), &built);
             placed = work.locate(north, &pairs, &mut report)?;
         }
-        let lacks = |it: &&Source<'_, '_>| it.term.is_required && it.cells.is_none();
+
+        let is_missing =
+            |source: &&Source<'_, '_>| source.term.is_required && source.cells.is_none();
         report.missing_required =
-            sources.iter().filter(lacks).map(|it| it.term.name.clone()).collect();
+            sources.iter().filter(is_missing).map(|source| source.term.name.clone()).collect();
         report.period = self.period(&built);
         let inherited = table.outline().warnings().iter();
-        report.warnings = inherited.filter(|it| it.is_any_of(&KEPT_WARNINGS)).cloned().collect();
+        report.warnings =
+            inherited.filter(|warning| warning.is_any_of(&KEPT_WARNINGS)).cloned().collect();
         report.warnings.extend(work.warnings.into_iter().chain(self.repeated_keys(&built, rows)));
+
         let (values, codes) = work.marks.finish(&mut report).ok_or_else(too_large)?;
         built.push(row_numbers(rows).ok_or_else(too_large)?);
         built.push(build(
@@ -335,13 +344,14 @@ impl<'d> Work<'d, '_> {
     ) -> Result<Vec<Column>, QueryError> {
         let located = locate_stated(pairs);
         let mut begun = BTreeMap::new();
-        for (row, (flag, pair)) in located.flags.iter().zip(pairs).enumerate() {
+        for (row, (flag, &(north, east, _))) in located.flags.iter().zip(pairs).enumerate() {
             let Some(flag) = flag else { continue };
             let begin = || self.marks.begin(name, flag.code(), flag.message());
             let index = *begun.entry(flag.code()).or_insert_with(begin);
-            let shown =
-                |number: Option<f64>| number.map_or_else(|| "–".to_owned(), |it| it.to_string());
-            self.marks.mark(index, row, || Some(format!("{}, {}", shown(pair.0), shown(pair.1))));
+            let shown = |number: Option<f64>| {
+                number.map_or_else(|| "–".to_owned(), |value| value.to_string())
+            };
+            self.marks.mark(index, row, || Some(format!("{}, {}", shown(north), shown(east))));
         }
 
         let column = |(name, is_north): (&str, bool)| {
@@ -392,7 +402,7 @@ fn pairs(
         let mark = notation::decimal_comma(cells, source.term);
         by_row(cells, rows, |text| {
             let is_stated = cells.column.missing_values.contains(text)
-                || source.term.missing_values.iter().any(|it| it == text);
+                || source.term.missing_values.iter().any(|marker| marker == text);
             if is_stated {
                 return None;
             }
@@ -400,10 +410,12 @@ fn pairs(
         })
     };
 
-    let crs = north.cells.into_iter().chain(east.cells).find_map(|it| it.column.crs());
+    let crs = north.cells.into_iter().chain(east.cells).find_map(|cells| cells.column.crs());
     // Attributes beside a geometry are either degrees, or in the geometry's system.
-    let of_file = geometry.and_then(|it| it.column.crs().or_else(|| Crs::of_geometry(&it.text(0))));
-    let stated = |y: Option<f64>| crs.or(of_file.filter(|it| *it != Crs::WGS84 && y > Some(180.0)));
+    let of_file =
+        geometry.and_then(|cells| cells.column.crs().or_else(|| Crs::of_geometry(&cells.text(0))));
+    let stated =
+        |y: Option<f64>| crs.or(of_file.filter(|system| *system != Crs::WGS84 && y > Some(180.0)));
     numbers(north).into_iter().zip(numbers(east)).map(|(y, x)| (y, x, stated(y))).collect()
 }
 

@@ -141,8 +141,9 @@ pub(super) fn centre(text: &str) -> Option<(f64, f64)> {
         (is_wkt || numbers.count() < 2).then_some((pair, pair))
     });
 
-    let (least, most) = pairs.reduce(|(least, most), ((east, north), _)| {
-        ((least.0.min(east), least.1.min(north)), (most.0.max(east), most.1.max(north)))
-    })?;
-    Some((least.1.midpoint(most.1), least.0.midpoint(most.0)))
+    let ((west, south), (east, north)) =
+        pairs.reduce(|((west, south), (east, north)), ((x, y), _)| {
+            ((west.min(x), south.min(y)), (east.max(x), north.max(y)))
+        })?;
+    Some((south.midpoint(north), west.midpoint(east)))
 }

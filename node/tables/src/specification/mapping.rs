@@ -115,29 +115,38 @@ impl Definition {
             found: vec![None; self.columns.len()],
             is_taken: table.columns.iter().map(is_excluded).collect(),
         };
+
         let folded = |term: &Term| vec![fold_name(&term.name)];
         let name = |term: &Term| vec![name_key(&term.name)];
-        let aliases =
-            |term: &Term| term.title.iter().chain(&term.aliases).map(|it| name_key(it)).collect();
-        let chosen = |it: &ColumnSchema| it.maps_to.iter().map(|name| fold_name(name)).collect();
-        let keys = |it: &ColumnSchema| names(it).map(name_key).collect();
-        let bare = |it: &ColumnSchema| {
-            names(it).filter_map(units::split_name).map(|(name, _)| name_key(name)).collect()
+        let aliases = |term: &Term| {
+            term.title.iter().chain(&term.aliases).map(|alias| name_key(alias)).collect()
+        };
+        let chosen =
+            |column: &ColumnSchema| column.maps_to.iter().map(|name| fold_name(name)).collect();
+        let keys = |column: &ColumnSchema| names(column).map(name_key).collect();
+        let bare = |column: &ColumnSchema| {
+            names(column).filter_map(units::split_name).map(|(name, _)| name_key(name)).collect()
         };
         let bare_name = |term: &Term| {
             let bare = units::split_name(&term.name).map_or(&*term.name, |(name, _)| name);
             vec![name_key(bare)]
         };
+
         matcher.pass(MatchedBy::Publisher, folded, chosen);
-        matcher.pass(MatchedBy::Name, |it| vec![it.name.clone()], |it| vec![it.name.clone()]);
-        matcher.pass(MatchedBy::Name, folded, |it| vec![fold_name(&it.name)]);
+        matcher.pass(
+            MatchedBy::Name,
+            |term| vec![term.name.clone()],
+            |column| vec![column.name.clone()],
+        );
+        matcher.pass(MatchedBy::Name, folded, |column| vec![fold_name(&column.name)]);
         matcher.pass(MatchedBy::Name, name, keys);
         matcher.pass(MatchedBy::Alias, aliases, keys);
         matcher.pass(MatchedBy::Name, bare_name, bare);
         matcher.pass(MatchedBy::Alias, aliases, bare);
 
         let mut mapping = Mapping { is_example: is_example(&table.source), ..Mapping::default() };
-        let mut unused: Vec<_> = table.columns.iter().map(|it| Some(it.name.clone())).collect();
+        let mut unused: Vec<_> =
+            table.columns.iter().map(|column| Some(column.name.clone())).collect();
         for (term, found) in self.columns.iter().zip(matcher.found) {
             let term = term.name.clone();
             match found.and_then(|(index, by)| Some((unused.get_mut(index)?.take()?, by))) {

@@ -134,12 +134,12 @@ const fn authority(table: &SignedTable) -> u8 {
 }
 
 /// Describes a column of the table from its occurrences in the files.
-fn term(name: &str, found: &[Occurrence<'_>]) -> Term {
-    let mut ranked = found.to_vec();
-    ranked.sort_by_key(|one| authority(one.table));
-    let columns = || ranked.iter().rev().map(|one| one.column);
+fn term(name: &str, occurrences: &[Occurrence<'_>]) -> Term {
+    let mut ranked = occurrences.to_vec();
+    ranked.sort_by_key(|occurrence| authority(occurrence.table));
+    let columns = || ranked.iter().rev().map(|occurrence| occurrence.column);
 
-    let kind = common_kind(found);
+    let kind = common_kind(occurrences);
     let typed = columns().find(|column| column.kind == Some(kind));
     let meaning = typed.map_or_default(|column| column.meaning.clone());
     let totals: BTreeSet<_> =
@@ -164,18 +164,20 @@ fn term(name: &str, found: &[Occurrence<'_>]) -> Term {
 }
 
 /// Returns the type that most rows have. If any file's type is confirmed, only those count.
-fn common_kind(found: &[Occurrence<'_>]) -> Kind {
-    let is_confirmed = |one: &Occurrence<'_>| one.table.schema.status == Status::Confirmed;
-    let mut typed: Vec<_> = found.iter().copied().filter(|one| one.column.kind.is_some()).collect();
+fn common_kind(occurrences: &[Occurrence<'_>]) -> Kind {
+    let is_confirmed =
+        |occurrence: &Occurrence<'_>| occurrence.table.schema.status == Status::Confirmed;
+    let mut typed: Vec<_> =
+        occurrences.iter().copied().filter(|occurrence| occurrence.column.kind.is_some()).collect();
     if typed.iter().any(is_confirmed) {
         typed.retain(is_confirmed);
     }
     let rows = |kind: Kind| {
-        let own = typed.iter().filter(|one| one.column.kind == Some(kind));
-        own.map(|one| one.table.rows.max(1)).fold(0, u64::saturating_add)
+        let of_kind = typed.iter().filter(|occurrence| occurrence.column.kind == Some(kind));
+        of_kind.map(|occurrence| occurrence.table.rows.max(1)).fold(0, u64::saturating_add)
     };
 
-    let kinds = typed.iter().filter_map(|one| one.column.kind);
+    let kinds = typed.iter().filter_map(|occurrence| occurrence.column.kind);
     match kinds.max_by_key(|kind| (rows(*kind), kind.has_ranks())) {
         // Codes look like numbers in a month in which none begins with a zero.
         Some(Kind::Number) if rows(Kind::Code) > 0 => Kind::Code,

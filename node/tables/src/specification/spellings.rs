@@ -53,20 +53,26 @@ impl<'d> Spellings<'d> {
     pub(super) fn new(allowed: &'d [String], aliases: &'d ValueAliases, work: &mut Budget) -> Self {
         let mut all =
             Self { exact: allowed.iter().map(String::as_str).collect(), ..Self::default() };
-        let spellings =
-            aliases.spellings.iter().flat_map(|(value, all)| all.iter().map(move |it| (it, value)));
+
+        let spellings = aliases
+            .spellings
+            .iter()
+            .flat_map(|(value, spellings)| spellings.iter().map(move |spelling| (spelling, value)));
         for (spelling, value) in allowed.iter().zip(allowed).chain(spellings) {
             let key = fold_name(spelling);
             let value = value.as_str();
             if let Some(key) = loose(&key) {
+                // A loose key that fits several values stands for none of them.
                 all.loose.entry(key).or_insert(Some(value)).take_if(|first| *first != value);
             }
             all.folded.entry(key).or_insert(value);
         }
+
         for (pattern, replacement) in &aliases.patterns {
-            let pattern = Pattern::new(pattern, true);
-            work.has_skipped |= pattern.is_none();
-            all.patterns.extend(pattern.map(|pattern| (pattern, replacement.as_str())));
+            match Pattern::new(pattern, true) {
+                Some(pattern) => all.patterns.push((pattern, replacement.as_str())),
+                None => work.has_skipped = true,
+            }
         }
         all
     }

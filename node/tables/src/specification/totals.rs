@@ -30,50 +30,62 @@ struct Signs {
 
 /// Returns the total rows in order. Totals that the specification itself provides for are values.
 pub(super) fn rows(file: &TableFile, scan: &Scan<'_>, sources: &[Source<'_, '_>]) -> Vec<usize> {
-    let present = || sources.iter().filter_map(|it| Some((it, it.cells?)));
-    let mut found: BTreeMap<usize, Signs> = BTreeMap::new();
+    let present = || sources.iter().filter_map(|source| Some((source, source.cells?)));
     if !present().any(|(source, _)| source.is_measure()) {
         return Vec::new();
     }
+
+    let mut signs_by_row: BTreeMap<usize, Signs> = BTreeMap::new();
     for (field, cells) in file.fields().iter().zip(scan.columns()) {
-        let source = present().find(|(_, it)| it.column.key == field.key()).map(|(it, _)| it);
+        let source = present()
+            .find(|(_, mapped)| mapped.column.key == field.key())
+            .map(|(source, _)| source);
         if let Some(row) = field.facts.sum_row
             && source.is_some_and(Source::is_measure)
         {
-            found.entry(row as usize).or_default().is_sum = true;
+            signs_by_row.entry(row as usize).or_default().is_sum = true;
         }
-        let is_foreign = |code: &&u32| !source.is_some_and(|it| provides(it.term, cells, **code));
+
+        let is_foreign =
+            |code: &&u32| !source.is_some_and(|source| provides(source.term, cells, **code));
         let stated: BTreeSet<u32> =
             field.facts.stated_totals.iter().filter(is_foreign).copied().collect();
         let likely = field.facts.likely_totals.iter().filter(is_foreign);
-        add_labelled(cells, (&stated, likely.copied()), scan.rows, &mut found);
+        add_labelled(cells, (&stated, likely.copied()), scan.rows, &mut signs_by_row);
     }
+
     let labels = present().filter(|(source, _)| !source.is_measure()).map(|(_, cells)| cells);
     let (filled, blanks) = count_blanks(labels, scan.rows);
     let is_sparse = |count: &u16| *count > 1 && 2 * usize::from(*count) >= filled;
     let mut candidates: Vec<bool> = blanks.iter().map(is_sparse).collect();
-    for (row, signs) in &found {
-        let is_candidate = signs.has_label && blanks.get(*row) > Some(&0);
-        candidates.get_mut(*row).into_iter().for_each(|slot| *slot |= is_candidate);
+    for (row, signs) in &signs_by_row {
+        if signs.has_label
+            && blanks.get(*row) > Some(&0)
+            && let Some(is_candidate) = candidates.get_mut(*row)
+        {
+            *is_candidate = true;
+        }
     }
+
     if candidates.contains(&true) {
         for (_, cells) in present().filter(|(source, _)| source.is_measure()) {
             let amounts =
                 by_row(cells, scan.rows, |text| cells.column.parse(text, cells.column.writing));
 
             for row in subtotals::find(amounts.into_iter().zip(candidates.iter().copied())) {
-                found.entry(row).or_default().is_sum = true;
+                signs_by_row.entry(row).or_default().is_sum = true;
             }
         }
     }
-    for (row, signs) in &mut found {
+
+    for (row, signs) in &mut signs_by_row {
         signs.blanks = blanks.get(*row).copied().unwrap_or_default().into();
     }
     let is_total = |signs: &Signs| {
         let is_sparse = signs.blanks > 0 && 2 * signs.blanks >= filled;
         signs.is_stated || (signs.is_sum && (signs.has_label || is_sparse))
     };
-    found.into_iter().filter(|(_, signs)| is_total(signs)).map(|(row, _)| row).collect()
+    signs_by_row.into_iter().filter(|(_, signs)| is_total(signs)).map(|(row, _)| row).collect()
 }
 
 /// Returns the number of columns that are usually filled, and how many of them each row lacks.

@@ -72,7 +72,8 @@ fn stated_in(text: &str) -> Option<&'static str> {
         }
         let phrase =
             |count: usize| known(words.get(at + 1..=at + count)?.join(" ").trim_end_matches(')'));
-        ["i", "in", "(i", "(in"].contains(&word).then(|| phrase(2).or_else(|| phrase(1)))?
+        let precedes_unit = ["i", "in", "(i", "(in"].contains(&word);
+        if precedes_unit { phrase(2).or_else(|| phrase(1)) } else { None }
     });
     let unit = units.next()?;
     units.all(|other| other == unit).then_some(unit)
@@ -89,7 +90,8 @@ pub(super) fn money(unit: &str) -> Option<&'static str> {
 #[doc(hidden)]
 pub fn mentioned_units(text: &str) -> BTreeSet<&'static str> {
     const WORDS_MAX: usize = 2_000;
-    let words = text.split(|it: char| !it.is_alphanumeric()).filter(|it| !it.is_empty());
+    let words =
+        text.split(|character: char| !character.is_alphanumeric()).filter(|word| !word.is_empty());
     let words: Vec<String> = words.take(WORDS_MAX).map(str::to_lowercase).collect();
 
     let mut found = BTreeSet::new();
@@ -102,9 +104,9 @@ pub fn mentioned_units(text: &str) -> BTreeSet<&'static str> {
         let unit =
             unit.or_else(|| (is_stated && known(word) == Some("tusental")).then_some((1, "tkr")));
 
-        let is_number =
-            |word: &str| word.parse::<u64>().is_ok_and(|it| !(1990..2100).contains(&it));
-        if !is_number(before) && (is_stated || !is_number(word)) {
+        let is_amount =
+            |word: &str| word.parse::<u64>().is_ok_and(|number| !(1990..2100).contains(&number));
+        if !is_amount(before) && (is_stated || !is_amount(word)) {
             found.extend(unit.map(|(_, unit)| unit));
         }
         before = word;
@@ -198,8 +200,10 @@ pub(super) fn split_cell<'t>(text: &'t str, own: Option<&str>) -> (&'t str, Opti
     if is_digit(bytes.first()) && is_digit(bytes.last()) && !text.contains('m') {
         return (text, None);
     }
-    let is_number = |it: char| it.is_ascii_digit() || it.is_whitespace() || ".,+-−–'’".contains(it);
-    let suffix = text.find(|it| !is_number(it)).map(|at| text.split_at(at));
+    let is_number = |character: char| {
+        character.is_ascii_digit() || character.is_whitespace() || ".,+-−–'’".contains(character)
+    };
+    let suffix = text.find(|character| !is_number(character)).map(|at| text.split_at(at));
     let prefix = text.find(is_number).map(|at| text.split_at(at)).map(|(unit, rest)| (rest, unit));
     let is_unit = |(number, unit): &(&str, &str)| {
         !number.is_empty() && (own == Some(*unit) || known(unit).is_some())

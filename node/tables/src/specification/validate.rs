@@ -67,11 +67,14 @@ impl Definition {
 
     fn check_values(&self) -> Result<(), Refusal> {
         let aliases =
-            || self.columns.iter().map(|it| &it.value_aliases).chain([&self.value_aliases]);
+            || self.columns.iter().map(|term| &term.value_aliases).chain([&self.value_aliases]);
         let replacing = || aliases().flat_map(|aliases| &aliases.patterns);
         let stated = self.columns.iter().filter_map(|term| term.constraints.pattern.as_ref());
-        let patterns: Vec<&String> = replacing().map(|(it, _)| it).chain(stated).collect();
-        if patterns.len() > PATTERNS_MAX || patterns.iter().any(|it| it.len() > PATTERN_BYTES_MAX) {
+        let patterns: Vec<&String> =
+            replacing().map(|(pattern, _)| pattern).chain(stated).collect();
+        if patterns.len() > PATTERNS_MAX
+            || patterns.iter().any(|pattern| pattern.len() > PATTERN_BYTES_MAX)
+        {
             return Err(Refusal::with_hint(
                 sentence!(
                     "Specifikationen får ha högst {PATTERNS_MAX} reguljära uttryck, på högst \
@@ -83,11 +86,13 @@ impl Definition {
             ));
         }
 
-        let values = aliases().flat_map(|aliases| aliases.spellings.keys());
-        let values = values.chain(replacing().map(|(_, value)| value));
-        let mut values =
-            values.chain(self.columns.iter().flat_map(|it| it.allowed.iter().chain(&it.unit)));
-        let Some(value) = values.find(|it| it.len() > TERM_VALUE_BYTES_MAX) else { return Ok(()) };
+        let spelled = aliases().flat_map(|aliases| aliases.spellings.keys());
+        let replacements = replacing().map(|(_, value)| value);
+        let of_terms = self.columns.iter().flat_map(|term| term.allowed.iter().chain(&term.unit));
+        let mut values = spelled.chain(replacements).chain(of_terms);
+        let Some(value) = values.find(|value| value.len() > TERM_VALUE_BYTES_MAX) else {
+            return Ok(());
+        };
         let value = excerpt(value);
         Err(Refusal::with_hint(
             sentence!(

@@ -62,7 +62,9 @@ pub fn statement(table: &TableFile, name: &str, request: &Request) -> String {
             chosen.iter().filter_map(|index| Some(identifier(table.fields().get(*index)?.key()))),
         );
     }
-    selected.extend(selected.is_empty().then(|| "*".to_owned()));
+    if selected.is_empty() {
+        selected.push("*".to_owned());
+    }
 
     let mut row_conditions = search(table, &query.search);
     let mut group_conditions = Vec::new();
@@ -95,9 +97,9 @@ pub fn statement(table: &TableFile, name: &str, request: &Request) -> String {
         ("ORDER BY", order(table, request)),
         ("LIMIT", "1000".to_owned()),
     ];
-    let clauses = clauses.iter().filter(|(_, text)| !text.is_empty());
-    let text =
-        clauses.map(|(keyword, text)| format!("{keyword} {text}")).collect::<Vec<_>>().join("\n");
+    let filled = clauses.iter().filter(|(_, text)| !text.is_empty());
+    let lines: Vec<_> = filled.map(|(keyword, text)| format!("{keyword} {text}")).collect();
+    let text = lines.join("\n");
 
     let searches_values = query.search.contains(|found: char| found.is_ascii_digit())
         || row_conditions.concat().contains(" AS VARCHAR)");

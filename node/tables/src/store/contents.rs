@@ -54,7 +54,11 @@ impl Cells<'_> {
     pub(crate) fn blanks(&self) -> Vec<u32> {
         let mut blanks = Vec::new();
         let missing = self.column.odd_codes().end..self.len();
-        self.each(missing, |code, text| blanks.extend(is_blank(text).then_some(code)));
+        self.each(missing, |code, text| {
+            if is_blank(text) {
+                blanks.push(code);
+            }
+        });
         blanks
     }
 

@@ -58,11 +58,13 @@ pub(super) fn find(table: &Table) -> Option<Vec<u8>> {
 
     let mut suspects = Vec::new();
     each_hash(table, &state, |hash, row| {
-        suspects.extend(shared.contains(slot(hash)).then_some((hash, row)));
+        if shared.contains(slot(hash)) {
+            suspects.push((hash, row));
+        }
     });
     suspects.sort_unstable();
 
-    let sets = suspects.chunk_by(|one, next| one.0 == next.0);
+    let sets = suspects.chunk_by(|(hash, _), (next_hash, _)| hash == next_hash);
     let mut sets: Vec<_> = sets.filter(|set| set.len() > 1).collect();
     sets.sort_unstable_by_key(|set| set.first().map(|(_, row)| *row));
     for set in sets {

@@ -378,12 +378,15 @@ impl<'s> Cells<'s> {
             let span = |code: &u32| code.checked_sub(1).map_or(0, end).into()..end(*code).into();
             return codes.iter().map(span).collect();
         };
-        if let Some(all) = dense(codes) {
-            let (start, ends) = self.ends(all.clone());
+
+        if let Some(covering) = dense(codes) {
+            let (start, ends) = self.ends(covering.clone());
             let end = |at: u32| ends.get(at as usize).copied().unwrap_or(start);
             let span = |at: u32| at.checked_sub(1).map_or(start, end).into()..end(at).into();
-            return codes.iter().map(|code| span(code - all.start)).collect();
+            return codes.iter().map(|code| span(code - covering.start)).collect();
         }
+
+        // Each end takes four bytes, and a value starts where the one before it ends.
         let range = |code: u64| 4 * code.saturating_sub(1)..4 * code + 4;
         let ranges: Vec<_> = codes.iter().map(|code| range(u64::from(*code))).collect();
         let mut spans = Vec::with_capacity(codes.len());

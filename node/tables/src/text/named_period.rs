@@ -31,14 +31,14 @@ fn period_at(words: &[String], index: usize) -> Option<DayRange> {
     let word = |offset: isize| {
         index.checked_add_signed(offset).and_then(|at| words.get(at)).map_or("", String::as_str)
     };
-    let own = word(0);
-    if !own.bytes().all(|byte| byte.is_ascii_digit()) {
+    let digits = word(0);
+    if !digits.bytes().all(|byte| byte.is_ascii_digit()) {
         return None;
     }
-    let year = year(own.get(..4)?)?;
-    match own.len() {
-        6 => return month_of(year, number(&own[4..], 12)?),
-        8 => return day_of(year, &own[4..6], &own[6..]),
+    let year = year(digits.get(..4)?)?;
+    match digits.len() {
+        6 => return month_of(year, number(&digits[4..], 12)?),
+        8 => return day_of(year, &digits[4..6], &digits[6..]),
         4 => {}
         _ => return None,
     }
@@ -61,11 +61,13 @@ fn period_at(words: &[String], index: usize) -> Option<DayRange> {
         month_of(year, after.or_else(labelled).or_else(before)?)
     };
 
+    // A pair of years, such as 2024/25, runs from July to June.
+    let first_month = if is_next_year { 6 } else { 0 };
     day_of(year, word(1), word(2))
         .or_else(|| quarter(word(1), word(2)))
         .or_else(|| quarter(word(-2), word(-1)))
         .or_else(month)
-        .or_else(|| Some(DayRange::of_months(year * 12 + if is_next_year { 6 } else { 0 }, 12)))
+        .or_else(|| Some(DayRange::of_months(year * 12 + first_month, 12)))
 }
 
 fn number(text: &str, max: i64) -> Option<i64> {

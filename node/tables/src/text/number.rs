@@ -176,17 +176,17 @@ pub(crate) fn without_unit<'a>(text: &'a str, unit: Option<&str>) -> &'a str {
 #[inline]
 pub(crate) fn with_leading_minus(text: &str) -> Cow<'_, str> {
     let inner = match text.trim_end().as_bytes().last() {
-        Some(b')') => trim(text).strip_prefix('(').and_then(|it| it.strip_suffix(')')),
+        Some(b')') => trim(text).strip_prefix('(').and_then(|rest| rest.strip_suffix(')')),
         // `100:-` and `100,-` are whole kronor.
         Some(b'-') => {
-            trim(text).strip_suffix('-').filter(|it| it.trim_end().ends_with(char::is_numeric))
+            trim(text).strip_suffix('-').filter(|rest| rest.trim_end().ends_with(char::is_numeric))
         }
         _ => None,
     };
-    inner
-        .map(trim)
-        .filter(|it| it.starts_with(char::is_numeric))
-        .map_or(text.into(), |it| format!("-{it}").into())
+    match inner.map(trim) {
+        Some(amount) if amount.starts_with(char::is_numeric) => format!("-{amount}").into(),
+        _ => text.into(),
+    }
 }
 
 /// Returns the currency of an amount such as `1 200 kr` or `$5`.

@@ -101,7 +101,7 @@ impl<'a> Dated<'a> {
             let subject = if is_listed(&subject.to_lowercase(), "år year") { "" } else { subject };
             Some(Self { period, form: form(period)?, subject })
         });
-        splits.max_by_key(|it| it.period.len())
+        splits.max_by_key(|split| split.period.len())
     }
 }
 

@@ -122,7 +122,9 @@ impl GeoJsonWriter {
         cells: impl Iterator<Item = &'a str>,
         out: &mut Vec<u8>,
     ) -> io::Result<()> {
-        out.extend(self.has_features.then_some(b','));
+        if self.has_features {
+            out.push(b',');
+        }
         self.has_features = true;
         out.extend_from_slice(b"\n{\"type\":\"Feature\",\"geometry\":");
         match shape {
@@ -137,7 +139,9 @@ impl GeoJsonWriter {
             if property.is_geometry && (shape.is_some() || value == Value::Missing) {
                 continue;
             }
-            out.extend((out.len() > start).then_some(b','));
+            if out.len() > start {
+                out.push(b',');
+            }
             // A geometry that could not be used keeps its text.
             let name = if property.is_geometry { &property.odd_name } else { &property.name };
             write!(out, "{name}:")?;

@@ -64,10 +64,14 @@ impl<'t> Dimension<'t> {
         let is_number = |text: &str| {
             let digits = text.trim().trim_start_matches('-');
             let count = |test: fn(char) -> bool| text.matches(test).count();
-            digits.chars().all(|character| character.is_ascii_digit() || ", .".contains(character))
-                || count(char::is_numeric) > count(char::is_alphabetic).max(5)
+            let is_case_number = || {
+                count(char::is_numeric) > count(char::is_alphabetic).max(5)
                     && self.column.ranked > 20
+            };
+            digits.chars().all(|character| character.is_ascii_digit() || ", .".contains(character))
+                || is_case_number()
         };
+
         self.is_text()
             && self.column.meaning().role.is_none()
             && !self.column.is_scale()
@@ -155,11 +159,16 @@ impl Counts {
     pub(crate) fn new(cells: Cells<'_>, rows: &Bits) -> Self {
         let mut rows_with = vec![0_u32; cells.len() as usize];
         cells.each_code(rows, |code| {
-            rows_with.get_mut(code as usize).into_iter().for_each(|count| *count += 1);
+            if let Some(count) = rows_with.get_mut(code as usize) {
+                *count += 1;
+            }
         });
         for code in cells.blanks() {
-            rows_with.get_mut(code as usize).into_iter().for_each(|count| *count = 0);
+            if let Some(count) = rows_with.get_mut(code as usize) {
+                *count = 0;
+            }
         }
+
         let used = rows_with.iter().filter(|rows| **rows > 0).count();
         let most = rows_with.iter().copied().fold(0, u32::max) as usize;
         Self { rows_with, used, most }

@@ -31,20 +31,23 @@ impl<'t> Plan<'t> {
         };
         let names = *named;
 
+        let has_closer_names = |codes: Cells<'t>| {
+            planner.dimensions.iter().any(|rival| {
+                rival.is_text()
+                    && rival.cells.index != codes.index
+                    && rival.column.ranked == codes.column.ranked
+                    && rival.cells.index.abs_diff(codes.index) <= names.index.abs_diff(codes.index)
+            })
+        };
         // A code that stands for a name has about as many values, and no closer column of names.
         let is_candidate = |other: &&Dimension<'t>| {
-            (other.role == ColumnRole::Code
+            let is_code = other.role == ColumnRole::Code
                 || other.column.kind() == Kind::Code
-                || other.column.mentions("kod code"))
+                || other.column.mentions("kod code");
+            is_code
                 && (names.column.ranked + 1..=names.column.ranked * 2)
                     .contains(&other.column.ranked)
-                && !planner.dimensions.iter().any(|rival| {
-                    rival.is_text()
-                        && rival.cells.index != other.cells.index
-                        && rival.column.ranked == other.column.ranked
-                        && rival.cells.index.abs_diff(other.cells.index)
-                            <= names.index.abs_diff(other.cells.index)
-                })
+                && !has_closer_names(other.cells)
                 && other.cells.len() <= TOTALS_SEARCHED_MAX
         };
 

@@ -64,9 +64,10 @@ impl Planner<'_, '_> {
         }
 
         let lacks_part = |point: &&Group| {
-            let at = (point.classes[1], point.classes[0]);
-            let begun = firsts.partition_point(|first| *first <= at);
-            begun > lasts.partition_point(|last| *last < at) + point.rows as usize
+            let [place, line] = point.classes;
+            let begun = firsts.partition_point(|first| *first <= (line, place));
+            let ended = lasts.partition_point(|last| *last < (line, place));
+            begun > ended + point.rows as usize
         };
         Some(points.iter().filter(lacks_part).map(|point| point.classes).collect())
     }
@@ -96,9 +97,8 @@ fn ends_of_parts(
     let lines = parts.into_classes().into_iter().next()?;
     let points =
         lines.into_iter().zip(ends).map(|(line, (first, last))| ((line, first), (line, last)));
-    let mut lists: [Vec<_>; 2] = points.unzip::<_, _, Vec<_>, Vec<_>>().into();
-    for list in &mut lists {
-        list.sort_unstable();
-    }
-    Some(lists)
+    let (mut firsts, mut lasts): (Vec<_>, Vec<_>) = points.unzip();
+    firsts.sort_unstable();
+    lasts.sort_unstable();
+    Some([firsts, lasts])
 }

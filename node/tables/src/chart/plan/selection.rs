@@ -53,7 +53,7 @@ impl<'t, 'p> Selection<'t, 'p> {
         let has_timestamps = along.cells.day_runs().is_some()
             && counts.codes().next().is_some_and(|code| code < along.column.ranked);
         let axis =
-            (is_ordered && !has_timestamps).then(|| planner.axis(along, &counts, None)).flatten();
+            if is_ordered && !has_timestamps { planner.axis(along, &counts, None) } else { None };
         let is_line = axis.is_some() || (is_ordered && has_timestamps);
 
         let by = planner
@@ -304,9 +304,9 @@ impl<'t, 'p> Selection<'t, 'p> {
     /// Narrows the rows until each mark is one cell; `None` if no columns tell them apart.
     fn single_out_cells(&mut self) -> Option<()> {
         let measure = &self.planner.measure;
-        self.fix_all(Self::marks, |one, rows| one.main_total(rows, measure).is_some())?;
+        self.fix_all(Self::marks, |dimension, rows| dimension.main_total(rows, measure).is_some())?;
         self.fix_contents()?;
-        self.fix_all(Self::marks, |one, _| one.is_time)?;
+        self.fix_all(Self::marks, |dimension, _| dimension.is_time)?;
 
         loop {
             let marks = self.marks();
@@ -316,22 +316,27 @@ impl<'t, 'p> Selection<'t, 'p> {
                 return Some(());
             }
 
-            let others = self.others().into_iter().filter(|one| one.role != ColumnRole::Identifier);
+            let others = self
+                .others()
+                .into_iter()
+                .filter(|dimension| dimension.role != ColumnRole::Identifier);
             let mut others: Vec<_> = others.collect();
             // A column with too many groups ends the search, so the likeliest goes first.
-            others.sort_by_key(|one| Reverse(one.cells.len()));
-            let splits = others.into_iter().map(|one| Some((marks.count_with(one.cells)?, one)));
+            others.sort_by_key(|dimension| Reverse(dimension.cells.len()));
+            let splits = others
+                .into_iter()
+                .map(|dimension| Some((marks.count_with(dimension.cells)?, dimension)));
             let (split, best) = splits
                 .collect::<Option<Vec<_>>>()?
                 .into_iter()
                 .filter(|(split, _)| *split > count)
-                .max_by_key(|(split, one)| (*split, one.is_text(), Reverse(one.cells.index)))?;
+                .max_by_key(|(split, dimension)| {
+                    (*split, dimension.is_text(), Reverse(dimension.cells.index))
+                })?;
 
-            if split == marks.rows()
-                && self.chooses_lines()
-                && (!best.column.meaning().never_added
-                    || best.column.ranked as usize <= CHART_LINES_MAX)
-            {
+            let fits_as_lines = !best.column.meaning().never_added
+                || best.column.ranked as usize <= CHART_LINES_MAX;
+            if split == marks.rows() && self.chooses_lines() && fits_as_lines {
                 self.by = Some(best);
             } else {
                 self.fix(best)?;
@@ -348,12 +353,12 @@ impl<'t, 'p> Selection<'t, 'p> {
         let counts = Counts::new(self.along.cells, &self.rows);
         self.exact_axis = self.take_exact_axis(&counts).map(|axis| (axis, counts.used));
         if self.exact_axis.as_ref().is_some_and(|(axis, used)| axis.is_irregular(*used)) {
-            self.by = self.others().into_iter().find(|one| {
-                let is_key = one.cells.index < self.planner.measure_index;
+            self.by = self.others().into_iter().find(|dimension| {
+                let is_key = dimension.cells.index < self.planner.measure_index;
                 is_key
-                    && one.is_text()
-                    && !one.is_time
-                    && Counts::new(one.cells, &self.rows).used > 1
+                    && dimension.is_text()
+                    && !dimension.is_time
+                    && Counts::new(dimension.cells, &self.rows).used > 1
             });
         }
     }
@@ -403,8 +408,10 @@ impl<'t, 'p> Selection<'t, 'p> {
         if !self.chooses_lines() {
             return;
         }
-        let categories = self.others().into_iter().filter(|one| one.role == ColumnRole::Category);
-        let mut counted = categories.map(|one| (one, Counts::new(one.cells, &self.rows)));
+        let categories =
+            self.others().into_iter().filter(|dimension| dimension.role == ColumnRole::Category);
+        let mut counted =
+            categories.map(|dimension| (dimension, Counts::new(dimension.cells, &self.rows)));
         let Some((first, counts)) = counted.find(|(_, counts)| counts.used > 1) else { return };
         if first.is_text() && counts.used <= CHART_LINES_MAX && counts.rows() == self.rows.count() {
             self.by = Some(first);
@@ -441,7 +448,11 @@ impl<'t, 'p> Selection<'t, 'p> {
         {
             return None;
         }
-        let times = self.others().into_iter().filter(|one| one.is_time).map(|one| one.cells);
+        let times = self
+            .others()
+            .into_iter()
+            .filter(|dimension| dimension.is_time)
+            .map(|dimension| dimension.cells);
         let mixed = times.filter(|cells| Counts::new(*cells, &self.rows).used > 1);
         mixed.min_by_key(|cells| !has_dates_or_years(*cells))
     }

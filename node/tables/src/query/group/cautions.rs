@@ -98,9 +98,14 @@ impl<'s> Checks<'s> {
         levels: &[Level<'_>],
         rows: &Bits,
     ) -> Self {
-        let spanned = scan.snapshot_column().or_else(|| scan.files_as_periods());
-        let spanned = spanned.filter(|cells| codes_of_files(scan, *cells, rows).len() > 1);
-        let spanned = spanned.and_then(|cells| Some(Input { field: cells.field()?, cells }));
+        let periods = scan.snapshot_column().or_else(|| scan.files_as_periods());
+        let spanned = if let Some(cells) = periods
+            && codes_of_files(scan, cells, rows).len() > 1
+        {
+            cells.field().map(|field| Input { field, cells })
+        } else {
+            None
+        };
         let mut checks = Self { scan, spreads: Vec::new(), spanned, rows: 0 };
 
         let is_key = |input: &Input<'_>| {

@@ -153,23 +153,24 @@ impl Reader {
     }
 
     fn geometry(&self, node: Node<'_, '_>) -> Option<String> {
-        let is_unsupported = |it: Node<'_, '_>| {
+        let is_unsupported = |element: Node<'_, '_>| {
             ["Arc", "Circle", "Spline", "Bezier", "Solid"]
                 .iter()
-                .any(|word| name(it).contains(word))
-                || it.attribute("srsName").is_some_and(|name| Crs::parse(name) != self.crs)
+                .any(|word| name(element).contains(word))
+                || element.attribute("srsName").is_some_and(|name| Crs::parse(name) != self.crs)
         };
         if node.descendants().any(is_unsupported) {
             return None;
         }
 
-        let all = |names: [&'static str; 2]| {
-            node.descendants().filter(move |it| names.contains(&name(*it)))
+        let descendants_named = |names: [&'static str; 2]| {
+            node.descendants().filter(move |element| names.contains(&name(*element)))
         };
         let line = |node| list(self.positions(node)?.into_iter().map(Some));
         let (kind, parts): (_, Vec<Option<String>>) = match name(node) {
             "MultiGeometry" => {
-                let parts = list(elements(node).flat_map(elements).map(|it| self.geometry(it)))?;
+                let parts =
+                    list(elements(node).flat_map(elements).map(|element| self.geometry(element)))?;
                 return Some(format!(r#"{{"type":"GeometryCollection","geometries":{parts}}}"#));
             }
             "Point" | "MultiPoint" => {
@@ -177,9 +178,11 @@ impl Reader {
             }
             name if name.ends_with("Surface") || name.ends_with("Polygon") => (
                 "Polygon",
-                all(["Polygon", "PolygonPatch"]).map(|it| list(elements(it).map(line))).collect(),
+                descendants_named(["Polygon", "PolygonPatch"])
+                    .map(|element| list(elements(element).map(line)))
+                    .collect(),
             ),
-            _ => ("LineString", all(["LineString", "Curve"]).map(line).collect()),
+            _ => ("LineString", descendants_named(["LineString", "Curve"]).map(line).collect()),
         };
 
         Some(match parts.as_slice() {

@@ -97,22 +97,22 @@ impl<'a> Page<'a> {
 
         let rows = root.find(list).and_then(raw::items).ok_or_else(no_rows)?;
         let objects = |name| root.items(name).into_iter().filter_map(Members::of);
-        let link = objects("links").filter(|link| link.text("rel") == "next");
-        let link = link.min_by_key(|link| !link.text("type").contains("json"));
+        let next_links = objects("links").filter(|link| link.text("rel") == "next");
+        let link = next_links.min_by_key(|link| !link.text("type").contains("json"));
         let next = root.first_text(&["@odata.nextLink", "@nextLink", "next"]);
         let is_cut = |object: &Members<'_>| object.text("exceededTransferLimit") == "true";
 
         Ok(Self {
             // Several servers state a total of zero after the last row.
             total: number(&root, totals)
-                .filter(|it| *it > 0 && root.text("total_was_estimated") != "true"),
+                .filter(|total| *total > 0 && root.text("total_was_estimated") != "true"),
             next: link.map(|link| link.text("href")).or(next).map(String::from),
             context: root.first_text(&["@odata.context", "@context"]).map(String::from),
             is_cut: is_cut(&root) || is_cut(&root.object("properties")),
             offset: number(&root, &["offset"]),
             limit: number(&root, &["limit"]),
             columns: objects("fields")
-                .filter_map(|it| Some(it.first_text(&["id"])?.into()))
+                .filter_map(|field| Some(field.first_text(&["id"])?.into()))
                 .collect(),
             crs: match json::system(&root) {
                 Some(System::Other(crs, _)) => Some(crs),

@@ -148,7 +148,7 @@ fn for_token(url: &Url, member: &str, token: &str) -> Vec<Way> {
     let rest = member.strip_prefix("next").or_else(|| member.strip_prefix("Next"));
     let mut letters = rest.unwrap_or(member).trim_start_matches(['_', '-']).chars();
     let bare: String =
-        letters.next().iter().flat_map(|it| it.to_lowercase()).chain(letters).collect();
+        letters.next().iter().flat_map(|initial| initial.to_lowercase()).chain(letters).collect();
 
     let is_position = ["page", "offset", ""].contains(&&*bare.to_lowercase());
     if is_position && token.parse::<u64>().is_ok() {
@@ -158,8 +158,8 @@ fn for_token(url: &Url, member: &str, token: &str) -> Vec<Way> {
     let in_url = TOKEN_PARAMETERS.into_iter().filter(|name| parameter(url, name).is_some());
     let mut ways = Vec::new();
     for name in in_url.chain([&*bare, member]).chain(USUAL_TOKEN_PARAMETERS) {
-        let is_name =
-            !name.is_empty() && name.chars().all(|it| it.is_ascii_alphanumeric() || it == '_');
+        let is_name = !name.is_empty()
+            && name.chars().all(|letter| letter.is_ascii_alphanumeric() || letter == '_');
         let way = Way::Token(name.to_owned());
         if is_name && !ways.contains(&way) {
             ways.push(way);

@@ -112,12 +112,12 @@ fn sortable_columns(
     let url = operation(url, "DescribeFeatureType");
     let body = optional(get(&url))?.unwrap_or_default();
     let xml = String::from_utf8_lossy(&body);
-    let schema = gml::is_shallow(&xml).then(|| Document::parse(&xml).ok()).flatten();
+    let schema = if gml::is_shallow(&xml) { Document::parse(&xml).ok() } else { None };
+
+    let is_simple = |kind: &str| !kind.ends_with("Type") && !kind.ends_with("Binary");
     let elements = schema.iter().flat_map(Document::descendants).filter(|node| {
         node.parent().is_some_and(|parent| parent.tag_name().name() == "sequence")
-            && node
-                .attribute("type")
-                .is_none_or(|kind| !kind.ends_with("Type") && !kind.ends_with("Binary"))
+            && node.attribute("type").is_none_or(is_simple)
     });
     let names: Vec<_> =
         elements.filter_map(|node| node.attribute("name")).take(SORTED_COLUMNS_MAX).collect();

@@ -105,7 +105,9 @@ fn crs_member(crs: Crs) -> String {
 fn csv_line(cells: &[impl AsRef<str>]) -> String {
     let mut line = String::new();
     for (index, cell) in cells.iter().map(AsRef::as_ref).enumerate() {
-        line.extend((index > 0).then_some(','));
+        if index > 0 {
+            line.push(',');
+        }
         if cells.len() == 1
             || cell.bytes().any(|it| b",\"\r\n;\t|#".contains(&it))
             || cell.trim() != cell

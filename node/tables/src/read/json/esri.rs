@@ -20,7 +20,10 @@ type Ring = Vec<Vec<Option<f64>>>;
 
 /// Returns `None` if the document is no feature set.
 pub(in crate::read) fn to_geojson(root: &Members<'_>, zone: Option<Zone>) -> Option<String> {
-    let features = root.find("type").is_none().then(|| root.items("features"))?;
+    if root.find("type").is_some() {
+        return None;
+    }
+    let features = root.items("features");
     let first = Members::of(features.first()?)?;
     Members::of(first.find("attributes")?)?;
 
@@ -29,7 +32,7 @@ pub(in crate::read) fn to_geojson(root: &Members<'_>, zone: Option<Zone>) -> Opt
     let features = list(features.iter().map(|feature| {
         let feature = Members::of(feature)?;
         let cells = feature.object("attributes").0.into_iter().map(|(name, value)| {
-            let time = dates.contains(&*name).then(|| moment(value, zone)).flatten();
+            let time = if dates.contains(&*name) { moment(value, zone) } else { None };
             format!("{}:{}", json!(name), time.as_deref().unwrap_or(value).get())
         });
         let cells = cells.collect::<Vec<_>>().join(",");
@@ -140,8 +143,9 @@ fn edges(ring: &Ring) -> impl Iterator<Item = ((f64, f64), (f64, f64))> {
 
 /// Groups rings into polygons. An outer ring runs clockwise, and a hole anticlockwise.
 fn polygons(rings: Vec<Ring>) -> Vec<Vec<Ring>> {
-    let is_outer =
-        |ring: &Ring| edges(ring).map(|(a, b)| (b.0 - a.0) * (a.1 + b.1)).sum::<f64>() >= 0.0;
+    let is_outer = |ring: &Ring| {
+        edges(ring).map(|((x1, y1), (x2, y2))| (x2 - x1) * (y1 + y2)).sum::<f64>() >= 0.0
+    };
     let (outer, holes): (Vec<_>, Vec<_>) = rings.into_iter().partition(is_outer);
     let mut polygons: Vec<Vec<Ring>> = outer.into_iter().map(|ring| vec![ring]).collect();
 
@@ -150,8 +154,9 @@ fn polygons(rings: Vec<Ring>) -> Vec<Vec<Ring>> {
         let (x, y) = hole.first().and_then(|it| point(it)).unwrap_or_default();
         let mut contains = |ring: &Ring| {
             compared += ring.len() + 1;
-            let crossed = edges(ring).filter(|(a, b)| {
-                (a.1 > y) != (b.1 > y) && x < a.0 + (y - a.1) * (b.0 - a.0) / (b.1 - a.1)
+            // A ray from a point inside a ring crosses an odd number of its edges.
+            let crossed = edges(ring).filter(|&((x1, y1), (x2, y2))| {
+                (y1 > y) != (y2 > y) && x < x1 + (y - y1) * (x2 - x1) / (y2 - y1)
             });
             compared > COMPARISONS_MAX || crossed.count() % 2 == 1
         };

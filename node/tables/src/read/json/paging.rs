@@ -281,7 +281,8 @@ pub(super) fn partial_list(root: &Members<'_>, lists: &[List<'_>]) -> Option<(us
     let rows = list.items.len();
     let total = paging.stated_total(list);
     // The total may count the rows of several lists.
-    let all_rows: usize = lists.iter().filter(|it| is_data(it)).map(|it| it.items.len()).sum();
+    let all_rows: usize =
+        lists.iter().filter(|list| is_data(list)).map(|list| list.items.len()).sum();
     let is_partial = match total {
         Some(total) => total > rows && (total != all_rows || paging.is_paged()),
         None => paging.has_other_pages(list),

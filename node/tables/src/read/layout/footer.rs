@@ -99,7 +99,9 @@ pub(super) fn infer(sheet: &Sheet<'_>, rows: Range<usize>, doubts: &mut Vec<Doub
     if let Some(row) = first {
         let is_text = row.count == 1 && (is_prose(row) || row.label().ends_with(':'));
         let is_sure = is_marked(row) || (row.is_below_gap && is_text);
-        doubts.extend((!is_sure).then_some(Doubt::NotesMayBeData(end)));
+        if !is_sure {
+            doubts.push(Doubt::NotesMayBeData(end));
+        }
     }
 
     let is_lone_text = |row: &&Row<'_>| {

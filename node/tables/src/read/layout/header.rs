@@ -232,23 +232,26 @@ fn are_facts(facts: &[Row<'_>], rows: &[Row<'_>], position: usize) -> bool {
     }
 
     // Names above a column of numbers are a table already.
-    let own = || others.iter().take_while(|other| !other.is_below_gap);
-    let is_table = own().count() > 1
-        && top.filled().any(|(column, _)| own().all(|row| row.cell(column).look == Look::Number));
+    let adjoining = || others.iter().take_while(|other| !other.is_below_gap);
+    let is_table = adjoining().count() > 1
+        && top
+            .filled()
+            .any(|(column, _)| adjoining().all(|row| row.cell(column).look == Look::Number));
     let is_wider =
         widest < row.extent() && median(below.iter().map(Row::extent)).is_some_and(|n| n > widest);
     let are_pairs = widest == 2 && facts.len() <= PAIRS_MAX;
     let names_all = contrasts > 0 && contrasts == profile.amounts().count();
+    let size_ratio = if facts.len() + 3 < position { 2 } else { 10 };
     // A weather station lists its positions in a small table above its observations.
     let is_dwarfed = row.is_below_gap
         && names_all
         && facts.len() <= PAIRS_MAX
-        && below.len() >= if facts.len() + 3 < position { 2 } else { 10 } * facts.len();
+        && below.len() >= size_ratio * facts.len();
+    let begins_wider_table = is_wider && (row.is_below_gap || contrasts > 0 || facts.len() > 1);
+    let begins_main_table =
+        row.is_below_gap && names_all && (are_pairs || below.len() >= 3 * facts.len());
 
-    is_dwarfed
-        || !is_table
-            && ((is_wider && (row.is_below_gap || contrasts > 0 || facts.len() > 1))
-                || (row.is_below_gap && names_all && (are_pairs || below.len() >= 3 * facts.len())))
+    is_dwarfed || (!is_table && (begins_wider_table || begins_main_table))
 }
 
 /// Counts the distinct names that some header rows give the columns.

@@ -19,8 +19,10 @@ pub(super) fn headings(grid: &Grid, layout: &Layout) -> Vec<Heading> {
     let heading = |(column, name): (usize, String)| {
         let unit = layout.units.map(|row| excerpt(grid.text(row, column)));
         let unit = unit.filter(|unit| !units::is_placeholder(unit));
-        let corrected =
-            aligned.get(column).map(|it| without_byte_order_mark(it)).filter(|it| *it != name);
+        let corrected = aligned
+            .get(column)
+            .map(|aligned_name| without_byte_order_mark(aligned_name))
+            .filter(|aligned_name| *aligned_name != name);
         Heading { corrected_name: corrected.map(str::to_owned), name, unit, ..Heading::default() }
     };
     names.into_iter().enumerate().map(heading).collect()
@@ -38,34 +40,30 @@ fn with_aligned_groups(mut rows: Vec<Vec<&str>>) -> Vec<Vec<&str>> {
     for level in (1..rows.len()).rev() {
         let Some([upper, lower]) = rows.get_mut(level - 1..=level) else { continue };
         let mut places: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
-        for (column, name) in lower.iter().enumerate().filter(|(_, it)| !is_blank(it)) {
+        for (column, name) in lower.iter().enumerate().filter(|(_, name)| !is_blank(name)) {
             places.entry(name.trim()).or_default().push(column);
         }
 
-        let Some(starts) = places.into_values().filter(|it| it.len() > 1).min() else { continue };
-        let width = starts
-            .iter()
-            .zip(starts.iter().skip(1))
-            .map(|(one, next)| next - one)
-            .min()
-            .unwrap_or(0);
+        let repeated = places.into_values().filter(|columns| columns.len() > 1);
+        let Some(starts) = repeated.min() else { continue };
+        let widths = starts.iter().zip(starts.iter().skip(1)).map(|(start, next)| next - start);
+        let width = widths.min().unwrap_or(0);
 
         let only_name = |start: &usize| {
-            let mut filled =
-                (*start..start + width).filter(|at| upper.get(*at).is_some_and(|it| !is_blank(it)));
+            let has_name = |column: &usize| upper.get(*column).is_some_and(|name| !is_blank(name));
+            let mut filled = (*start..start + width).filter(has_name);
             let first = filled.next()?;
             filled.next().is_none().then_some(first)
         };
         let names: Option<Vec<usize>> = starts.iter().map(only_name).collect();
 
         let is_centred = |(name, start): (&usize, &usize)| name - start <= width / 2;
-        for (name, start) in names
-            .filter(|it| it.iter().zip(&starts).all(is_centred))
-            .into_iter()
-            .flatten()
-            .zip(starts)
+        if let Some(names) = names
+            && names.iter().zip(&starts).all(is_centred)
         {
-            upper.swap(start, name);
+            for (name, start) in names.into_iter().zip(starts) {
+                upper.swap(start, name);
+            }
         }
     }
     rows

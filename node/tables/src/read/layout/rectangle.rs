@@ -140,6 +140,7 @@ fn odd_first_row(sample: &[Row<'_>], profile: &Profile) -> Option<usize> {
         let texts = columns.iter().map(|column| row.cell(*column).text);
         texts.filter(|text| !text.is_empty()).map(str::to_owned).collect()
     };
+
     let top = texts(first);
     let years: Vec<i64> = top
         .iter()
@@ -162,8 +163,8 @@ fn odd_first_row(sample: &[Row<'_>], profile: &Profile) -> Option<usize> {
     let is_wordy = top.iter().min() != top.iter().max() && !first.has(Look::Period);
     let has_names =
         (top.len() * 2 > columns.len() || is_wordy) && are_names(&top) && names.len() > 1;
-    (are_years || has_names || is_form_row(first) && first.count == first.cells.len())
-        .then_some(first.index)
+    let is_full_form_row = || is_form_row(first) && first.count == first.cells.len();
+    (are_years || has_names || is_full_form_row()).then_some(first.index)
 }
 
 /// Finds the rest of a header in a few rows that a blank row separates from the amounts.
@@ -221,17 +222,13 @@ fn section_heading(
     // In a wide table, a heading may have a code beside its name.
     let cells_max = if profile.count >= 8 { 2 } else { 1 };
     let is_alone = |row: usize| {
-        sheet
-            .columns
-            .iter()
-            .filter(|column| !is_blank(grid.text(row, **column)))
-            .nth(cells_max)
-            .is_none()
+        let mut filled = sheet.columns.iter().filter(|column| !is_blank(grid.text(row, **column)));
+        filled.nth(cells_max).is_none()
     };
-    let headings = rows
+    let lone_rows = rows
         .clone()
         .filter(|row| is_alone(*row) && rows.contains(&(row + 1)) && !is_alone(row + 1));
-    let headings: Vec<Row<'_>> = headings
+    let headings: Vec<Row<'_>> = lone_rows
         .map(|row| sheet.row(row))
         .filter(|row| row.has(Look::Words) || row.has(Look::Period))
         .collect();
@@ -271,6 +268,7 @@ fn section_heading(
             && row.index > rows.start
             && (row.is_below_gap || text.ends_with(':') || super::units::ends_with_unit(text))
     };
+
     let has_sections = headings.iter().take(10).any(|row| starts_again(row) || is_title(row))
         || (headings.len() > 1 && headings.iter().take(10).any(stands_out));
     has_sections.then_some(first.index)

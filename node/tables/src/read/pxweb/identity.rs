@@ -108,6 +108,7 @@ impl Identity {
         let mut seen = BTreeSet::new();
         let ids = self.table_id.iter().chain(&self.matrix).chain(&self.guesses);
         let ids = ids.filter(|id| is_id(id) && seen.insert(id.to_lowercase())).cloned().collect();
+
         let code = self.matrix.as_ref().or(self.guesses.last());
         let texts = code.into_iter().chain(&self.contents).map(String::as_str);
         let query =
@@ -119,7 +120,8 @@ impl Identity {
 
     /// Compares the table with the version 2 table `id`, whose description is `metadata`.
     pub fn compare(&self, id: &str, metadata: &[u8]) -> Likeness {
-        let description = Description::parse(metadata).filter(|one| one.version == Version::Two);
+        let description =
+            Description::parse(metadata).filter(|parsed| parsed.version == Version::Two);
         let Some(Description { variables, .. }) = description else { return Likeness::Different };
         let labels = bounded(metadata).and_then(|json| serde_json::from_slice(json).ok());
         let Labels { label, extension: Extension { px } } = labels.unwrap_or_default();
@@ -138,12 +140,16 @@ impl Identity {
             return if is_similar { Likeness::Similar } else { Likeness::Different };
         }
 
-        let codes: BTreeSet<_> = variables.iter().map(|one| one.code.to_lowercase()).collect();
-        let names: BTreeSet<_> = variables.iter().map(|one| one.text.to_lowercase()).collect();
+        let codes: BTreeSet<_> =
+            variables.iter().map(|variable| variable.code.to_lowercase()).collect();
+        let names: BTreeSet<_> =
+            variables.iter().map(|variable| variable.text.to_lowercase()).collect();
         let has_variables = codes == self.codes || names == self.names;
-        let has_contents = self.contents.as_deref().is_some_and(|own| {
-            px.contents.as_deref().map_or_else(|| begins_label(own), |it| words(it) == words(own))
-        });
+        let has_contents = match (self.contents.as_deref(), px.contents.as_deref()) {
+            (Some(contents), Some(other)) => words(other) == words(contents),
+            (Some(contents), None) => begins_label(contents),
+            (None, _) => false,
+        };
         let has_table_id = self.table_id.as_ref().is_some_and(has_id);
         let has_other_id = self.table_id.is_some() && px.tableid.is_some() && !has_table_id;
         let has_matrix = self.matrix.as_ref().is_some_and(has_id) && !has_other_id;

@@ -53,21 +53,22 @@ impl Response {
     /// Returns the response's variable for each code and name of a query: the one with that code,
     /// or else with that name, or else at that position.
     pub(super) fn variables(&self, wanted: &[(&str, &str)]) -> Vec<Option<ReturnedVariable>> {
-        let mut left: Vec<_> = variables(&self.head).into_iter().map(Some).collect();
-        let has_all = left.len() == wanted.len();
+        let mut unmatched: Vec<_> = variables(&self.head).into_iter().map(Some).collect();
+        let has_all = unmatched.len() == wanted.len();
         let mut take = |fits: &dyn Fn(usize, &ReturnedVariable) -> bool| {
-            let mut slots = left.iter_mut().enumerate();
-            slots.find_map(|(place, slot)| slot.take_if(|one| fits(place, one)))
+            let mut slots = unmatched.iter_mut().enumerate();
+            slots.find_map(|(place, slot)| slot.take_if(|variable| fits(place, variable)))
         };
-        let by_code = |(code, _): &(&str, &str)| take(&|_, one| one.code.as_deref() == Some(code));
-        let mut found: Vec<_> = wanted.iter().map(by_code).collect();
-        for (slot, (_, name)) in found.iter_mut().zip(wanted).filter(|(slot, _)| slot.is_none()) {
-            *slot = take(&|_, one| one.name == *name);
+        let by_code =
+            |(code, _): &(&str, &str)| take(&|_, variable| variable.code.as_deref() == Some(code));
+        let mut matched: Vec<_> = wanted.iter().map(by_code).collect();
+        for (slot, (_, name)) in matched.iter_mut().zip(wanted).filter(|(slot, _)| slot.is_none()) {
+            *slot = take(&|_, variable| variable.name == *name);
         }
-        for (at, slot) in found.iter_mut().enumerate().filter(|(_, slot)| slot.is_none()) {
+        for (at, slot) in matched.iter_mut().enumerate().filter(|(_, slot)| slot.is_none()) {
             *slot = take(&|place, _| has_all && place == at);
         }
-        found
+        matched
     }
 }
 
@@ -119,15 +120,16 @@ pub(super) fn statements(head: &str) -> Vec<Statement<'_>> {
 /// Returns the keywords with the requested language as their default, unless it already is.
 fn translated(head: &str, wanted: &[&str], address: &str) -> Option<String> {
     let statements = statements(head);
-    let default = statements.iter().find(|one| one.keyword == "LANGUAGE")?;
+    let default = statements.iter().find(|statement| statement.keyword == "LANGUAGE")?;
     let default = default.rest.split('"').nth(1)?;
 
     let names_in = |language: Option<&str>| -> Vec<String> {
-        let lists = statements
-            .iter()
-            .filter(|one| one.language == language && ["STUB", "HEADING"].contains(&one.keyword));
-        let lists: Vec<&str> = lists.flat_map(|one| [one.keyword, one.rest]).collect();
-        variables(&lists.concat()).into_iter().map(|one| one.name).collect()
+        let lists = statements.iter().filter(|statement| {
+            statement.language == language && ["STUB", "HEADING"].contains(&statement.keyword)
+        });
+        let lists: Vec<&str> =
+            lists.flat_map(|statement| [statement.keyword, statement.rest]).collect();
+        variables(&lists.concat()).into_iter().map(|variable| variable.name).collect()
     };
 
     let wanted: BTreeSet<&str> = wanted.iter().copied().collect();
@@ -138,7 +140,8 @@ fn translated(head: &str, wanted: &[&str], address: &str) -> Option<String> {
     };
 
     let original = names_in(None);
-    let languages: BTreeSet<&str> = statements.iter().filter_map(|one| one.language).collect();
+    let languages: BTreeSet<&str> =
+        statements.iter().filter_map(|statement| statement.language).collect();
     let (language, names) = languages
         .into_iter()
         .take(LANGUAGES_MAX)
@@ -150,7 +153,7 @@ fn translated(head: &str, wanted: &[&str], address: &str) -> Option<String> {
         let count = |language| {
             statements
                 .iter()
-                .filter(|one| one.keyword == keyword && one.language == language)
+                .filter(|statement| statement.keyword == keyword && statement.language == language)
                 .count()
         };
         count(Some(language)) == count(None)

@@ -29,7 +29,8 @@ pub(in crate::read) fn fetch(
 ) -> Result<(Vec<u8>, u64), Failure> {
     let mut request =
         PageRequest { url: config.clone(), accept: "*/*".to_owned(), ..PageRequest::default() };
-    let limits = optional(server(&request))?.map_or_default(|it| ServerLimits::parse(&it.body));
+    let limits =
+        optional(server(&request))?.map_or_default(|response| ServerLimits::parse(&response.body));
 
     request.url = metadata.clone();
     request.pause = limits.interval();
@@ -37,8 +38,11 @@ pub(in crate::read) fn fetch(
     let mut description = Description::parse(&described)
         .ok_or_else(|| Failure::new("the URL does not return a PxWeb table"))?;
 
-    let labels: Vec<_> =
-        description.variables.iter().map(|it| (it.code.clone(), it.text.clone())).collect();
+    let labels: Vec<_> = description
+        .variables
+        .iter()
+        .map(|variable| (variable.code.clone(), variable.text.clone()))
+        .collect();
     let wanted: Vec<(&str, &str)> = labels.iter().map(|(code, name)| (&**code, &**name)).collect();
     let names: Vec<&str> = wanted.iter().map(|(_, name)| *name).collect();
     request.url.clone_from(numbers);
@@ -48,9 +52,8 @@ pub(in crate::read) fn fetch(
     };
 
     let mut queries = counting_queries(&described).into_iter();
-    for (at, unlisted) in
-        description.variables.iter_mut().enumerate().filter(|it| it.1.values.is_none())
-    {
+    let indexed = description.variables.iter_mut().enumerate();
+    for (at, unlisted) in indexed.filter(|(_, variable)| variable.values.is_none()) {
         let returned = post(queries.next().ok_or_else(mismatch)?, (0, None))?.variables(&wanted);
         let returned = returned.into_iter().nth(at).flatten().ok_or_else(mismatch)?;
         // A table without codes is queried by the positions of its values.
@@ -99,10 +102,11 @@ impl Plan {
     /// is selected, so the blocks are of even size.
     fn blocks(&self, cells_max: u64, blocks_max: usize) -> Option<Vec<Self>> {
         let mut splits: Vec<(usize, usize)> =
-            self.chosen.iter().map(|it| (it.values.len(), 1)).collect();
+            self.chosen.iter().map(|variable| (variable.values.len(), 1)).collect();
         let width = |(values, parts): &(usize, usize)| values.div_ceil(*parts) as u64;
         while splits.iter().map(width).fold(1, u64::saturating_mul) > cells_max.max(1) {
-            splits.iter_mut().max_by_key(|it| width(it))?.1 += 1;
+            let (_, parts_of_widest) = splits.iter_mut().max_by_key(|split| width(split))?;
+            *parts_of_widest += 1;
             if splits.iter().map(|(_, parts)| *parts).product::<usize>() > blocks_max {
                 return None;
             }
@@ -113,17 +117,15 @@ impl Plan {
             let extend = |(block, part): (&Self, usize)| {
                 let mut block = block.clone();
                 let mut selected = variable.clone();
-                selected.values = variable
-                    .values
-                    .get(part * values / parts..(part + 1) * values / parts)?
-                    .to_vec();
+                let range = part * values / parts..(part + 1) * values / parts;
+                selected.values = variable.values.get(range)?.to_vec();
                 selected.extent.taken = selected.values.len();
                 block.chosen.push(selected);
                 Some(block)
             };
             blocks = blocks
                 .iter()
-                .flat_map(|it| (0..parts).map(move |part| (it, part)))
+                .flat_map(|block| (0..parts).map(move |part| (block, part)))
                 .map(extend)
                 .collect::<Option<_>>()?;
         }
@@ -228,20 +230,20 @@ fn merge_keywords(parts: &[Response]) -> Option<String> {
         let value = match keyword {
             "VALUES" | "CODES" => values.join(",\r\n"),
             "TIMEVAL" if values.len() > 1 => {
-                let periods = values.iter().filter_map(|it| Some(it.split_once(')')?.1));
-                format!(
-                    "{}){}",
-                    values.first()?.split([',', ')']).next()?,
-                    periods.collect::<String>()
-                )
+                let scale = values.first()?.split([',', ')']).next()?;
+                let lists = values.iter().filter_map(|value| value.split_once(')'));
+                let periods: String = lists.map(|(_, periods)| periods).collect();
+                format!("{scale}){periods}")
             }
             "LAST-UPDATED" if values.len() > 1 => return None,
             // Only the block that has a variable's total names it.
-            "ELIMINATION" => (*values.iter().min_by_key(|it| !it.starts_with('"'))?).to_owned(),
+            "ELIMINATION" => {
+                (*values.iter().min_by_key(|value| !value.starts_with('"'))?).to_owned()
+            }
             _ if keyword.contains("NOTE") => values.join("\r\n\"#\"\r\n"),
             _ => (*values.first()?).to_owned(),
         };
-        let language = language.map_or_default(|it| format!("[{it}]"));
+        let language = language.map_or_default(|code| format!("[{code}]"));
         head.extend([keyword, &language, subject, &value, ";\r\n"]);
     }
 
@@ -250,6 +252,6 @@ fn merge_keywords(parts: &[Response]) -> Option<String> {
     let (keywords, _) = crate::read::px::syntax::Keywords::parse(&text)?;
     let is_labelled = variables(&head)
         .iter()
-        .all(|it| keywords.values("VALUES", &it.name).len() == it.values.len());
+        .all(|variable| keywords.values("VALUES", &variable.name).len() == variable.values.len());
     is_labelled.then_some(head)
 }

@@ -164,16 +164,17 @@ pub(super) fn guess(bytes: &[u8]) -> (Charset, Option<Warning>) {
     ]
     .map(|(charset, alphabets)| census.reading(charset, alphabets));
 
-    let is_legacy = |one: &Reading| [Charset::Dos, Charset::Web(MACINTOSH)].contains(&one.charset);
-    let is_candidate = |one: &&Reading| {
-        if is_legacy(one) {
-            one.swedish > western.swedish
+    let is_legacy =
+        |reading: &Reading| [Charset::Dos, Charset::Web(MACINTOSH)].contains(&reading.charset);
+    let is_candidate = |reading: &&Reading| {
+        if is_legacy(reading) {
+            reading.swedish > western.swedish
         } else {
-            one.percent >= PLAUSIBLE || (one.charset == detected && !is_mostly_swedish)
+            reading.percent >= PLAUSIBLE || (reading.charset == detected && !is_mostly_swedish)
         }
     };
     let candidates = || others.iter().filter(is_candidate);
-    let rank = |one: &&Reading| (one.fitting, one.swedish, one.charset == detected);
+    let rank = |reading: &&Reading| (reading.fitting, reading.swedish, reading.charset == detected);
     // Of equal readings, `max_by_key` returns the last.
     let best = candidates().rev().chain([&western]).max_by_key(rank).unwrap_or(&western);
 
@@ -190,8 +191,8 @@ pub(super) fn guess(bytes: &[u8]) -> (Charset, Option<Warning>) {
     }
 
     let is_sure = is_mostly_swedish || (detected == usual && census.total >= EVIDENCE_MIN);
-    let rivals = candidates().filter(|one| !is_sure && one.fitting >= best.fitting);
-    let rivals = rivals.map(|one| one.charset);
+    let rivals = candidates().filter(|reading| !is_sure && reading.fitting >= best.fitting);
+    let rivals = rivals.map(|reading| reading.charset);
     let is_poor = best.percent < PLAUSIBLE && !is_sure;
     (usual, rivals.chain(is_poor.then_some(detected)).find_map(|rival| doubt(usual, rival)))
 }

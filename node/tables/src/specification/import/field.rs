@@ -170,17 +170,18 @@ impl Extras {
     }
 
     fn set_type(&self, term: &mut Term, is_key: bool) {
-        let stated = self.stated.0.trim_start_matches("xsd:");
-        let format = self.stated.1.as_str();
+        let (type_name, format) = &self.stated;
+        let stated = type_name.trim_start_matches("xsd:");
+        let format = format.as_str();
         let is_whole = stated.ends_with("integer")
             || stated.starts_with("unsigned")
             || ["int", "long", "short", "byte", "year", "gyear"].contains(&stated);
-        let has = |key: &str| self.properties.get(key);
+        let property = |key: &str| self.properties.get(key);
 
         if stated.is_empty() && term.kind == Kind::Text {
-            if has("trueValues").is_some() {
+            if property("trueValues").is_some() {
                 term.kind = Kind::Boolean;
-            } else if has("minimum").or(has("maximum")).is_some_and(Value::is_number) {
+            } else if property("minimum").or(property("maximum")).is_some_and(Value::is_number) {
                 term.kind = Kind::Number;
             }
         }
@@ -203,8 +204,9 @@ impl Extras {
             _ => Format::Any,
         };
 
-        let has_length = ["pattern", "length", "minLength"].iter().any(|key| has(key).is_some());
-        let has_bounds = has("minimum").or(has("maximum")).is_some();
+        let has_length =
+            ["pattern", "length", "minLength"].iter().any(|key| property(key).is_some());
+        let has_bounds = property("minimum").or(property("maximum")).is_some();
         let is_code = match term.meaning.role {
             Some(role) => matches!(role, ColumnRole::Code | ColumnRole::Identifier),
             None if term.unit.is_some() || term.meaning.summing != Summing::Never => false,
@@ -226,13 +228,13 @@ fn is_named_code(term: &Term) -> bool {
     const WORDS: usize = 4;
     let start = term.description.iter().flat_map(|text| words(text).into_iter().take(WORDS));
     let names = [&term.name].into_iter().chain(&term.title).flat_map(|name| words(name));
-    let all: Vec<String> = names.chain(start).collect();
-    let is_count = all.iter().any(|word| word.starts_with("antal") || word == "count")
-        || all.windows(2).any(|pair| pair == ["number", "of"]);
+    let all_words: Vec<String> = names.chain(start).collect();
+    let is_count = all_words.iter().any(|word| word.starts_with("antal") || word == "count")
+        || all_words.windows(2).any(|pair| pair == ["number", "of"]);
     let is_code = |words: &[String]| NumberKind::of(&words.join(" "), None) == NumberKind::Code;
     CODES.contains(&term.name.to_lowercase().as_str())
         || is_code(&words(&term.name))
-        || (!is_count && is_code(&all))
+        || (!is_count && is_code(&all_words))
 }
 
 /// Applies one property. Returns `None` if it is unknown, or does not fit the term.

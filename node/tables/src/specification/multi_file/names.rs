@@ -203,10 +203,12 @@ impl<'a> Matcher<'a> {
     /// Returns a table's status and chart, with the names that its columns have among all columns.
     pub(super) fn with_table_names(&self, table: &SignedTable) -> TableSchema {
         let renamed = |name: &str| {
-            let is_it =
-                |one: &Occurrence<'_>| core::ptr::eq(one.table, table) && one.column.name == name;
-            let found = self.columns().find(|(_, occurrences)| occurrences.iter().any(is_it));
-            found.map_or(name, |(name, _)| name).to_owned()
+            let is_this_column = |occurrence: &Occurrence<'_>| {
+                core::ptr::eq(occurrence.table, table) && occurrence.column.name == name
+            };
+            let column =
+                self.columns().find(|(_, occurrences)| occurrences.iter().any(is_this_column));
+            column.map_or(name, |(name, _)| name).to_owned()
         };
         let mut chart = table.schema.chart.clone();
         if let ChartChoice::Chosen(chosen) = &mut chart {

@@ -51,14 +51,14 @@ pub(super) fn choose<'a>(
     models.dedup();
 
     let sheets_of = |file: &'a Vec<SignedTable>| {
-        let own: Vec<_> = file.iter().zip(file.iter().map(names)).collect();
+        let tables: Vec<_> = file.iter().zip(file.iter().map(names)).collect();
         let fits = |columns: &ColumnNames| models.iter().any(|model| are_alike(model, columns));
         let Some((main, main_columns)) =
-            own.iter().find(|(_, columns)| fits(columns)).or(own.first())
+            tables.iter().find(|(_, columns)| fits(columns)).or(tables.first())
         else {
             return Vec::new();
         };
-        let sheets = own.iter().map(|(table, columns)| {
+        let sheets = tables.iter().map(|(table, columns)| {
             if columns == main_columns || are_alike(columns, main_columns) || fits(columns) {
                 Sheet::Part(*table)
             } else if has_like_shape(&table.schema, &main.schema) {

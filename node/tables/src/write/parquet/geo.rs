@@ -28,18 +28,21 @@ impl GeoColumn {
     /// Returns `None` unless the result has the geometries that locate its rows.
     pub(in crate::write) fn of(cursor: &Cursor) -> Result<Option<Self>, QueryError> {
         let has = |key: &str| cursor.fields().iter().any(|field| field.key() == key);
-        let has_geometry = cursor.fields().iter().any(|it| it.column().kind() == Kind::Geometry);
+        let has_geometry =
+            cursor.fields().iter().any(|field| field.column().kind() == Kind::Geometry);
         if !has_geometry {
             return Ok(None);
         }
-        let locator = cursor.table().map(Locator::of_file).transpose()?;
-        Ok(locator.flatten().and_then(|locator| {
-            let mut name = locator.geometry_key().filter(|key| has(key))? + "__wkb";
-            while has(&name) {
-                name.push('2');
-            }
-            Some(Self { name, locator })
-        }))
+
+        let Some(table) = cursor.table() else { return Ok(None) };
+        let Some(locator) = Locator::of_file(table)? else { return Ok(None) };
+        let Some(key) = locator.geometry_key().filter(|key| has(key)) else { return Ok(None) };
+
+        let mut name = key + "__wkb";
+        while has(&name) {
+            name.push('2');
+        }
+        Ok(Some(Self { name, locator }))
     }
 
     pub(super) fn parquet_type(&self) -> Result<Arc<Type>> {

@@ -34,10 +34,11 @@ pub(super) fn by_arithmetic(cells: Cells<'_>, rows: &Bits, measure: &Measure<'_>
         .filter(|group| group.sum != 0.0)
         .map(|group| (group.classes[0], group.sum))
         .collect();
-    let (all, count) =
-        sums.iter().fold((0.0, 0.0), |(all, count), &(_, sum)| (all + sum, count + 1.0));
+    let (grand_total, count) = sums
+        .iter()
+        .fold((0.0, 0.0), |(grand_total, count), &(_, sum)| (grand_total + sum, count + 1.0));
     let has_decimals = sums.iter().any(|(_, sum)| sum.fract() != 0.0);
-    if count < 4.0 || (all.abs() < count * PART_MIN && !has_decimals) {
+    if count < 4.0 || (grand_total.abs() < count * PART_MIN && !has_decimals) {
         return Parts::new();
     }
 
@@ -48,9 +49,10 @@ pub(super) fn by_arithmetic(cells: Cells<'_>, rows: &Bits, measure: &Measure<'_>
         let is_at_end = *place == 0 || place + 1 == sums.len();
         let is_large = sum.abs() >= CERTAIN_MIN;
         // Each part may have been rounded.
-        let is_near =
-            is_large && is_at_end && (all - 2.0 * sum).abs() <= (count / 2.0).min(sum.abs() / 1e3);
-        (is_near || is_same(2.0 * sum, all)) && (is_at_end || is_large)
+        let is_near = is_large
+            && is_at_end
+            && (grand_total - 2.0 * sum).abs() <= (count / 2.0).min(sum.abs() / 1e3);
+        (is_near || is_same(2.0 * sum, grand_total)) && (is_at_end || is_large)
     });
 
     let others =
