@@ -143,6 +143,7 @@ impl KeysPayload {
         if threshold == 0 && !recovery_keys.is_empty() {
             return Err(CodecError::Invalid("recovery keys of which none must agree").into());
         }
+
         let next_key_commitment = next.into_array();
         Ok(Keys { key, next_key_commitment, recovery_threshold, recovery_keys, issued_at })
     }
@@ -162,6 +163,7 @@ impl Keys {
         if version != Some(VERSION) {
             return Err(AgencyError::UnknownStatement);
         }
+
         let InceptionPayload(_, keys) = codec::decode(&opened.payload, STATEMENT_BYTES_MAX)?;
         let keys = keys.read()?;
         cose::verify(&keys.key, Domain::Inception, SCOPE, &opened.payload, &opened.signature)?;
@@ -194,6 +196,7 @@ impl Agency {
         if statements.len() > STATEMENTS_MAX {
             return Err(AgencyError::TooMany { statements: statements.len() });
         }
+
         let mut statements = statements.into_iter();
         let first = statements.next().ok_or(AgencyError::NoInception)?;
         let inception = Keys::open(&first)?;
@@ -242,6 +245,7 @@ impl Agency {
     /// new keys.
     pub fn sign_recovery(&self, keys: &Keys, recovery_keys: &[SecretKey]) -> Vec<u8> {
         let payload = self.change(keys, Change::Recovery);
+
         let mut by: Vec<&SecretKey> = recovery_keys.iter().collect();
         by.sort_by_key(|key| *key.public().as_bytes());
         let sign = |key| cose::sign(key, Domain::Recovery, SCOPE, &payload);
@@ -262,6 +266,7 @@ impl Agency {
         if payload.get(1).copied() != Some(VERSION) {
             return Err(AgencyError::UnknownStatement);
         }
+
         let ChangePayload(_, kind, agency, index, keys) =
             codec::decode(payload, STATEMENT_BYTES_MAX)?;
         let change = match kind {
@@ -281,10 +286,12 @@ impl Agency {
             return Err(AgencyError::NotCommitted);
         }
         signed.expect_signatures(2)?;
-        let by = [&self.current().key, &keys.key];
-        let all = by.into_iter().zip(&signed.signatures);
-        let holds = all.map(|(key, signature)| signed.verify(key, Domain::Rotation, signature));
-        Ok(holds.collect::<Result<(), _>>()?)
+
+        let signers = [&self.current().key, &keys.key];
+        for (key, signature) in signers.into_iter().zip(&signed.signatures) {
+            signed.verify(key, Domain::Rotation, signature)?;
+        }
+        Ok(())
     }
 
     /// Checks that exactly the required number of recovery keys have signed, in the order of their
@@ -292,13 +299,16 @@ impl Agency {
     fn verify_recovery(&self, signed: &MultiSigned) -> Result<(), AgencyError> {
         let needed = usize::from(self.current().recovery_threshold);
         signed.expect_signatures(needed.max(1))?;
-        let mut by: Vec<&PublicKey> = self.current().recovery_keys.iter().collect();
-        by.sort_unstable_by_key(|key| *key.as_bytes());
-        by.dedup();
-        let mut left = by.into_iter();
+
+        let mut signers: Vec<&PublicKey> = self.current().recovery_keys.iter().collect();
+        signers.sort_unstable_by_key(|key| *key.as_bytes());
+        signers.dedup();
+
+        let mut untried = signers.into_iter();
         for signature in &signed.signatures {
-            let holds = |key: &PublicKey| signed.verify(key, Domain::Recovery, signature).is_ok();
-            if !left.any(holds) {
+            let has_signed =
+                |key: &PublicKey| signed.verify(key, Domain::Recovery, signature).is_ok();
+            if !untried.any(has_signed) {
                 return Err(KeyError::BadSignature.into());
             }
         }
@@ -340,9 +350,10 @@ impl Agency {
     /// extends the other, the longer wins. Otherwise, at the first difference, a recovery beats a
     /// rotation, and then the greater payload wins.
     pub fn preferred(&self, other: &Self) -> Ordering {
-        let rank = |later: &KeyChange| later.change == Change::Recovery;
+        let is_recovery = |later: &KeyChange| later.change == Change::Recovery;
         for (ours, theirs) in self.later.iter().zip(&other.later) {
-            let order = (rank(ours), &ours.payload).cmp(&(rank(theirs), &theirs.payload));
+            let order =
+                (is_recovery(ours), &ours.payload).cmp(&(is_recovery(theirs), &theirs.payload));
             if order != Ordering::Equal {
                 return order;
             }

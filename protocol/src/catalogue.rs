@@ -100,17 +100,19 @@ impl Catalogue {
     /// head.
     pub(crate) fn rekey(&mut self, agency: Agency, federation: &FederationId) -> bool {
         self.agency = agency;
+
         // A claimed head signed by an earlier key is void.
         let key_index = self.agency.key_index();
         let is_void = |head: &mut Head| head.key_index() < key_index;
-        let is_changed = self.claimed.take_if(is_void).is_some();
+        let is_claim_void = self.claimed.take_if(is_void).is_some();
+
         // Heads signed on an overruled chain are invalid.
         let signer = &self.agency;
         let is_foreign = |head: &mut Head| head.verify(signer, federation).is_err();
-        let is_overruled = self.claimed.take_if(is_foreign).is_some();
-        let signed = |head: &Head| head.verify(signer, federation).is_ok();
-        self.fork.take_if(|fork| !fork.heads().into_iter().all(signed));
-        self.head.take_if(is_foreign).is_some() || is_changed || is_overruled
+        let is_claim_overruled = self.claimed.take_if(is_foreign).is_some();
+        let is_valid = |head: &Head| head.verify(signer, federation).is_ok();
+        self.fork.take_if(|fork| !fork.heads().into_iter().all(is_valid));
+        self.head.take_if(is_foreign).is_some() || is_claim_void || is_claim_overruled
     }
 
     /// Counts a record that is being added.
@@ -208,8 +210,19 @@ impl Catalogue {
     /// Decodes the output of [`encode`](Self::encode). Heads that are not valid for this federation
     /// and these keys are dropped.
     pub fn decode(bytes: &[u8], federation: &FederationId) -> Result<Self, CatalogueError> {
-        let Saved(statements, head, claimed, cursor, checked, set, live, withdrawn, total, a, b) =
-            codec::decode(bytes, SAVED_BYTES_MAX)?;
+        let Saved(
+            statements,
+            head,
+            claimed,
+            cursor,
+            checked,
+            set,
+            live_count,
+            withdrawal_count,
+            total_bytes,
+            fork_first,
+            fork_second,
+        ) = codec::decode(bytes, SAVED_BYTES_MAX)?;
         let agency = Agency::open(statements.into_iter().map(ByteBuf::into_vec).collect())?;
 
         let read = |bytes: ByteBuf| -> Result<Option<Head>, HeadError> {
@@ -220,7 +233,10 @@ impl Catalogue {
             Ok(Some(head).filter(|head| head.verify(&agency, federation).is_ok()))
         };
         let position = |(epoch, seq)| Position { epoch, seq };
-        let fork = read(a)?.zip(read(b)?).and_then(|(one, other)| Fork::between(&one, &other));
+        let fork = match (read(fork_first)?, read(fork_second)?) {
+            (Some(first), Some(second)) => Fork::between(&first, &second),
+            _ => None,
+        };
         let head = read(head)?;
         let claimed = read(claimed)?;
 
@@ -232,9 +248,9 @@ impl Catalogue {
             checked: position(checked),
             fork,
             set: SetDigest::from_bytes(&set),
-            live_count: live,
-            withdrawal_count: withdrawn,
-            bytes: total,
+            live_count,
+            withdrawal_count,
+            bytes: total_bytes,
         })
     }
 }

@@ -94,6 +94,8 @@ pub(crate) fn decode<'a, T: Serialize + Deserialize<'a>>(
     }
     let value: T = serde_cbor::from_slice(bytes)
         .map_err(|error| CodecError::Malformed { offset: error.offset() })?;
+
+    // Encode the value again, and compare each piece with the input. A mismatch leaves `None`.
     let mut rest = Some(bytes);
     encode_to(&value, |piece| rest = rest.and_then(|rest| rest.strip_prefix(piece)));
     if rest.is_some_and(<[u8]>::is_empty) { Ok(value) } else { Err(CodecError::NotDeterministic) }
@@ -129,16 +131,17 @@ impl<'a> Items<'a> {
     #[inline]
     pub(crate) fn item(&mut self) -> Result<Item<'a>, CodecError> {
         let [initial] = self.take()?;
-        let (argument, least) = match initial & 0x1f {
+        let (argument, argument_min) = match initial & 0x1f {
             short @ 0..24 => (short.into(), 0),
             24 => (u8::from_be_bytes(self.take()?).into(), 24),
             25 => (u16::from_be_bytes(self.take()?).into(), 1 << 8),
             26 => (u32::from_be_bytes(self.take()?), 1 << 16),
             _ => return Err(self.malformed()),
         };
-        if argument < least {
+        if argument < argument_min {
             return Err(CodecError::NotDeterministic);
         }
+
         let length = usize::try_from(argument).unwrap_or(usize::MAX);
         match initial >> 5 {
             0 => Ok(Item::Unsigned(argument)),

@@ -115,9 +115,9 @@ impl Counts {
 
         let is_sound = is_month(&month)
             && datasets.len() <= COUNTED_DATASETS_MAX
-            && datasets.is_sorted_by(|a, b| a.0 < b.0)
+            && datasets.is_sorted_by(|(dataset, _), (next, _)| dataset < next)
             && searches.len() <= COUNTED_SEARCHES_MAX
-            && searches.is_sorted_by(|a, b| a.0 < b.0)
+            && searches.is_sorted_by(|(words, _), (next, _)| words < next)
             && searches.iter().all(|(words, days)| {
                 (1..=SEARCH_WORDS_BYTES_MAX).contains(&words.len()) && (1..=31).contains(days)
             });
@@ -125,9 +125,9 @@ impl Counts {
             return Err(CodecError::Invalid("counts that cannot have been counted"));
         }
 
-        let datasets = datasets.into_iter();
-        let datasets =
-            datasets.map(|(dataset, uses)| DatasetCounts { dataset, uses: Uses::of_wire(uses) });
+        let datasets = datasets
+            .into_iter()
+            .map(|(dataset, uses)| DatasetCounts { dataset, uses: Uses::of_wire(uses) });
         let searches = searches.into_iter().map(|(words, days)| SearchCount { words, days });
         Ok(Self {
             month,

@@ -300,7 +300,7 @@ impl<'a> Graph<'a> {
         let objects_for = self.objects_of(node);
         // A phone number or address is either an IRI or a node that contains the value. Such a
         // node's own name is meaningless.
-        let inner = |predicate| {
+        let addresses = |predicate| {
             let value = |object: &Object| {
                 let inside =
                     object.as_node().map(|nested| self.values(&nested, term::VCARD_HAS_VALUE));
@@ -313,17 +313,20 @@ impl<'a> Graph<'a> {
         };
 
         let without_scheme = |scheme: &str, values: Vec<String>| {
-            values.iter().map(|v| v.strip_prefix(scheme).unwrap_or(v).to_owned()).collect()
+            values
+                .iter()
+                .map(|value| value.strip_prefix(scheme).unwrap_or(value).to_owned())
+                .collect()
         };
         // Some publishers give a bare email address in place of a contact.
         let bare_email = node.iri().filter(|iri| iri.starts_with("mailto:")).map(str::to_owned);
-        let emails = inner(term::VCARD_HAS_EMAIL).into_iter().chain(bare_email);
+        let emails = addresses(term::VCARD_HAS_EMAIL).into_iter().chain(bare_email);
 
         Contact {
             name: values(objects_for(term::VCARD_FN)),
             email: without_scheme("mailto:", emails.collect()),
-            telephone: without_scheme("tel:", inner(term::VCARD_HAS_TELEPHONE)),
-            url: inner(term::VCARD_HAS_URL),
+            telephone: without_scheme("tel:", addresses(term::VCARD_HAS_TELEPHONE)),
+            url: addresses(term::VCARD_HAS_URL),
         }
     }
 

@@ -144,6 +144,7 @@ impl Description {
             }
         }
 
+        // Move the entity to the front, and leave the other subjects in order.
         let entity = subjects.iter().position(|subject| subject.name.iri() == Some(iri));
         let through_entity = entity.and_then(|entity| subjects.get_mut(..=entity));
         through_entity

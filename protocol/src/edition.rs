@@ -188,18 +188,12 @@ impl Edition {
     }
 
     fn of_wire((file, sha256, bytes, media_type, issued_at, tables): WireEdition) -> Self {
+        let column =
+            |(name, kind, unit, description)| ColumnOutline { name, kind, unit, description };
         let tables = tables.into_iter().map(|(title, rows, columns, first_rows)| TableOutline {
             title,
             rows,
-            columns: columns
-                .into_iter()
-                .map(|(name, kind, unit, description)| ColumnOutline {
-                    name,
-                    kind,
-                    unit,
-                    description,
-                })
-                .collect(),
+            columns: columns.into_iter().map(column).collect(),
             first_rows,
         });
         Self { file, sha256, bytes, media_type, issued_at, tables: tables.collect() }

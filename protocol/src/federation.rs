@@ -320,6 +320,7 @@ impl Federation {
         if self.members.contains_key(agency) {
             return None;
         }
+
         let refuses = |motion: &&Motion| {
             self.refused_by(&motion.statement().decision) == Some(*agency)
                 && self.is_in_force(motion)
@@ -449,10 +450,11 @@ impl Federation {
                 (self.take_motion(motion)?, amends)
             }
             Act::Vote(vote) => {
-                let motion = vote.motion();
+                let motion_id = vote.motion();
                 let taken = self.take_vote(vote)?;
                 // A vote without a motion may be on the first charter.
-                (taken, self.motions.get(&motion).is_none_or(|one| proposed(one).is_some()))
+                let motion = self.motions.get(&motion_id);
+                (taken, motion.is_none_or(|motion| proposed(motion).is_some()))
             }
         };
         if taken == ActOutcome::New && bears_on_charters {
@@ -478,15 +480,17 @@ impl Federation {
         }
 
         let statement = motion.statement();
-        let at = self.chain.iter().position(|charter| charter.id() == statement.charter);
-        let Some((at, council)) = at.and_then(|at| Some((at, self.chain.get(at)?))) else {
+        let mut charters = self.chain.iter().enumerate();
+        let Some((index, council)) =
+            charters.find(|(_, charter)| charter.id() == statement.charter)
+        else {
             return Ok(ActOutcome::Deferred);
         };
         if self.seat_of(council, motion.mover()).is_none() && !self.has(Flaw::CountAnyone) {
             return Err(FederationError::NoSeat);
         }
 
-        let successor = self.chain.get(at + 1).filter(|next| !self.has_lasting_rules(next));
+        let successor = self.chain.get(index + 1).filter(|next| !self.has_lasting_rules(next));
         if let Some(charter) = proposed(&motion) {
             let now = council.statement();
             let next = charter.statement();
@@ -522,11 +526,11 @@ impl Federation {
         }
 
         let ballot = self.votes.entry(vote.motion()).or_default();
-        let by = (*vote.voter().as_bytes(), vote.is_for());
-        if ballot.contains_key(&by) {
+        let voter_and_side = (*vote.voter().as_bytes(), vote.is_for());
+        if ballot.contains_key(&voter_and_side) {
             return Ok(ActOutcome::Known);
         }
-        ballot.insert(by, vote);
+        ballot.insert(voter_and_side, vote);
         Ok(ActOutcome::New)
     }
 
@@ -578,10 +582,13 @@ impl Federation {
     /// Extends the chain of charters from the one in force. A charter that has taken effect is
     /// never removed.
     fn follow_charters(&mut self) {
-        if self.chain.is_empty() {
-            let founded = self.first.as_ref().filter(|first| self.is_founded(first));
-            self.chain.extend(founded.cloned());
+        if self.chain.is_empty()
+            && let Some(first) = &self.first
+            && self.is_founded(first)
+        {
+            self.chain.push(first.clone());
         }
+
         while self.chain.len() < CHARTERS_MAX
             && let Some(council) = self.chain.last()
         {
@@ -593,6 +600,7 @@ impl Federation {
             self.carried.extend(&next.statement().carried);
             self.chain.push(next);
         }
+
         let adopting = self.chain.iter().find(|charter| charter.adopts_lasting_rules());
         self.lasting_from = adopting.map(|charter| charter.statement().number);
     }
@@ -628,15 +636,14 @@ impl Federation {
 
         // The founding votes arrive one by one, before anything else.
         let mut kept: BTreeSet<MotionId> = BTreeSet::from([founding(first)]);
-        let carried_by = |next: &Charter| next.statement().carried.iter().copied().collect();
-        let carried = self
-            .chain
-            .iter()
-            .skip(1)
-            .map(|next| (!self.has_lasting_rules(next)).then(|| carried_by(next)))
-            .chain([None]);
-        let successors: BTreeMap<CharterId, Option<BTreeSet<MotionId>>> =
-            self.chain.iter().map(Charter::id).zip(carried).collect();
+
+        // For each charter, the motions that its successor carried over, or `None` if none lapse.
+        let mut successors: BTreeMap<CharterId, Option<BTreeSet<MotionId>>> = BTreeMap::new();
+        for (index, charter) in self.chain.iter().enumerate() {
+            let successor = self.chain.get(index + 1).filter(|next| !self.has_lasting_rules(next));
+            let carried = successor.map(|next| next.statement().carried.iter().copied().collect());
+            successors.insert(charter.id(), carried);
+        }
 
         for motion in self.motions.values() {
             let Some(carried) = successors.get(&motion.statement().charter) else { continue };
@@ -650,8 +657,8 @@ impl Federation {
 
         // Keep a resignation while its admission is in force. This must be the rule by which it was
         // accepted, or nodes would disagree for ever.
-        let admitted = self.motions.values().filter(|motion| self.is_in_force(motion));
-        let admitted = admitted.filter_map(Motion::admitted);
+        let in_force = self.motions.values().filter(|motion| self.is_in_force(motion));
+        let admitted = in_force.filter_map(Motion::admitted);
         kept.extend(self.founders().iter().chain(admitted).map(Card::resignation));
         self.votes.retain(|id, _| kept.contains(id));
     }

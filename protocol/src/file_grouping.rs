@@ -112,13 +112,10 @@ impl FileGrouping {
 
         let mut names = BTreeSet::new();
         let mut files = BTreeSet::new();
+        let parts = tables.iter().flat_map(|table| &table.parts);
         let is_valid = tables.len() <= FILES_PER_DATASET_MAX
             && tables.iter().all(|table| is_file_name(&table.name) && names.insert(&table.name))
-            && tables
-                .iter()
-                .flat_map(|table| &table.parts)
-                .chain(&separate)
-                .all(|file| files.insert(file));
+            && parts.chain(&separate).all(|file| files.insert(file));
         if !is_valid {
             return Err(CodecError::Invalid("an invalid or repeated table, or a repeated file"));
         }

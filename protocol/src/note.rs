@@ -199,11 +199,11 @@ impl Note {
     /// later version.
     pub fn of(description: &Description) -> Option<Self> {
         let entity = Node::Iri(description.iri().to_owned());
-        let all = |node: &Node, predicate| -> Vec<String> {
+        let values_of = |node: &Node, predicate| -> Vec<String> {
             let objects = description.objects(node, predicate).iter();
             objects.filter_map(Object::text).map(str::to_owned).collect()
         };
-        let values = |predicate| all(&entity, predicate);
+        let values = |predicate| values_of(&entity, predicate);
         let first = |predicate| values(predicate).into_iter().next();
         let texts = |predicate| {
             description.objects(&entity, predicate).iter().filter_map(Text::of).collect()
@@ -216,7 +216,7 @@ impl Note {
 
         let result = description.objects(&entity, term::SCHEMA_RESULT).first();
         let benefit = result.and_then(Object::as_node).map(|node| {
-            let first_value = |predicate| all(&node, predicate).into_iter().next();
+            let first_value = |predicate| values_of(&node, predicate).into_iter().next();
             Benefit {
                 value: first_value(term::SCHEMA_VALUE).unwrap_or_default(),
                 unit: first_value(term::SCHEMA_UNIT_TEXT).unwrap_or_default(),

@@ -78,8 +78,8 @@ impl Leaves {
         let count = u64::try_from(leaves.0.len()).ok()?;
         let fits = is_whole && count == self::count(length) && count <= PIECES_MAX;
         // A single piece is verified against the file's id directly, so its leaf is unused.
-        let holds = count == 1 || leaves.root().is_some_and(|root| root == *file);
-        (fits && holds).then_some(leaves)
+        let matches_file = count == 1 || leaves.root().is_some_and(|root| root == *file);
+        (fits && matches_file).then_some(leaves)
     }
 
     /// Returns the bytes that [`Leaves::read`] reads.

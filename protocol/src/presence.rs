@@ -65,6 +65,7 @@ impl Lives {
                 self.0.remove(&oldest);
             }
         }
+
         let seen = self.0.entry(node).or_insert(Life {
             current: life,
             former: None,
@@ -118,14 +119,15 @@ impl Clock {
     /// Returns the median offset. Of two middle values it takes the smaller offset, so that one of
     /// two peers cannot decide the result.
     pub fn median(compared: impl IntoIterator<Item = Self>) -> Option<Self> {
-        let signed = |clock: Self| match clock {
+        let signed_millis = |clock: Self| match clock {
             Self::Behind(off) => -i128::try_from(off.as_millis()).unwrap_or(i128::MAX),
             Self::Ahead(off) => i128::try_from(off.as_millis()).unwrap_or(i128::MAX),
         };
         let mut compared: Vec<Self> = compared.into_iter().collect();
-        compared.sort_by_key(|clock| signed(*clock));
-        let middle = [compared.len().saturating_sub(1) / 2, compared.len() / 2];
-        let middle = middle.into_iter().filter_map(|place| compared.get(place));
+        compared.sort_by_key(|clock| signed_millis(*clock));
+
+        let middle_indices = [compared.len().saturating_sub(1) / 2, compared.len() / 2];
+        let middle = middle_indices.into_iter().filter_map(|index| compared.get(index));
         middle.min_by_key(|clock| clock.off()).copied()
     }
 }

@@ -216,7 +216,10 @@ impl RemovalSet {
         record.file_schemas().is_some_and(|schemas| {
             let dataset = schemas.dataset;
             let name = name_hash(&schemas.name);
-            schemas.editions.iter().any(|it| self.entries.contains_key(&(dataset, name, it.0)))
+            schemas
+                .editions
+                .iter()
+                .any(|(file, ..)| self.entries.contains_key(&(dataset, name, *file)))
         })
     }
 
@@ -240,7 +243,7 @@ impl RemovalSet {
     pub fn add_own(&mut self, mut removal: Removal) {
         // After a clock was set back, the new removal must not be the first to be evicted.
         removal.removed_at =
-            self.removals().map(|it| it.removed_at).fold(removal.removed_at, Ord::max);
+            self.removals().map(|stored| stored.removed_at).fold(removal.removed_at, Ord::max);
         if let Some(SignedRemoval { removal: earlier, is_resumed, .. }) =
             self.entries.get(&removal.key())
         {
@@ -248,6 +251,7 @@ impl RemovalSet {
             removal.is_personal_data |= earlier.is_personal_data;
             removal.is_linked |= earlier.is_linked && !is_resumed;
         }
+
         let entry = SignedRemoval { removal, signed: Vec::new(), is_resumed: false };
         self.entries.insert(removal.key(), entry);
         self.evict();
@@ -360,14 +364,17 @@ impl RemovalSet {
         if self.entries.len() <= REMOVALS_PER_AGENCY_MAX {
             return;
         }
-        let mut all: Vec<Removal> = self.removals().copied().collect();
-        all.sort_by_key(|removal| Reverse(removal.removed_at));
-        let (lasting, ordinary): (Vec<_>, Vec<_>) =
-            all.into_iter().partition(|it| it.is_personal_data || it.is_linked);
+
+        let mut newest_first: Vec<Removal> = self.removals().copied().collect();
+        newest_first.sort_by_key(|removal| Reverse(removal.removed_at));
+        let (lasting, ordinary): (Vec<_>, Vec<_>) = newest_first
+            .into_iter()
+            .partition(|removal| removal.is_personal_data || removal.is_linked);
+
         let room = REMOVALS_PER_AGENCY_MAX.saturating_sub(lasting.len()).max(ORDINARY_MIN);
-        let kept = ordinary.len().min(room);
-        let evicted = lasting.iter().skip(REMOVALS_PER_AGENCY_MAX - kept);
-        for removal in evicted.chain(ordinary.iter().skip(kept)) {
+        let ordinary_kept = ordinary.len().min(room);
+        let evicted = lasting.iter().skip(REMOVALS_PER_AGENCY_MAX - ordinary_kept);
+        for removal in evicted.chain(ordinary.iter().skip(ordinary_kept)) {
             self.entries.remove(&removal.key());
         }
     }

@@ -607,16 +607,15 @@ impl<S: Store> Replica<S> {
     /// for the records of blocked agencies, for which the newest known head is used.
     pub fn root(&self) -> Digest {
         *self.catalogues.digests().held.get_or_init(|| {
-            let heads: Vec<u8> = self
-                .catalogues
-                .iter()
-                .filter(|catalogue| self.is_compared(&catalogue.id()))
-                .filter_map(|catalogue| {
-                    let (held, _) = self.counted_heads(catalogue);
-                    Some((catalogue.id(), held?.id()))
-                })
-                .flat_map(|(agency, head)| [*agency.as_bytes(), *head.as_bytes()].concat())
-                .collect();
+            let mut heads: Vec<u8> = Vec::new();
+            let compared =
+                self.catalogues.iter().filter(|catalogue| self.is_compared(&catalogue.id()));
+            for catalogue in compared {
+                if let (Some(head), _) = self.counted_heads(catalogue) {
+                    heads.extend_from_slice(catalogue.id().as_bytes());
+                    heads.extend_from_slice(head.id().as_bytes());
+                }
+            }
             Digest::from_bytes(hash("dela 1 root", &[&heads]))
         })
     }

@@ -242,12 +242,13 @@ impl RecoveryDraft {
         if opened.payload != self.payload {
             return Err(AgencyError::OutOfPlace.into());
         }
+
         let signature = &opened.signature;
-        let holds = |key: &&PublicKey| {
+        let has_signed = |key: &&PublicKey| {
             cose::verify(key, Domain::Recovery, SCOPE, &self.payload, signature).is_ok()
         };
-        let by = self.agency.current().recovery_keys.iter().find(holds);
-        Ok(*by.ok_or(AgencyError::Signature(KeyError::BadSignature))?)
+        let signer = self.agency.current().recovery_keys.iter().find(has_signed);
+        Ok(*signer.ok_or(AgencyError::Signature(KeyError::BadSignature))?)
     }
 }
 

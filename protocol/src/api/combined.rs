@@ -116,8 +116,10 @@ impl CombinedSources {
     pub fn full_counts(&self) -> SourceCounts {
         self.counts.unwrap_or_else(|| {
             let editions = || self.editions.iter();
-            let files: BTreeSet<_> = editions().map(|it| (it.origin.dataset, &it.file)).collect();
-            let publishers: BTreeSet<_> = editions().map(|it| &it.origin.publisher).collect();
+            let files: BTreeSet<_> =
+                editions().map(|edition| (edition.origin.dataset, &edition.file)).collect();
+            let publishers: BTreeSet<_> =
+                editions().map(|edition| &edition.origin.publisher).collect();
             SourceCounts {
                 editions: self.editions.len() as u64,
                 files: files.len() as u64,

@@ -89,10 +89,9 @@ impl SqlQuery {
 
     /// Returns the parameters that [`Self::set`] takes.
     pub fn parameters(&self) -> Vec<(String, String)> {
-        let mut all = vec![("sql".to_owned(), self.sql.clone())];
-        for (name, SqlTable { dataset, file, table, edition, specification, version }) in
-            self.tables.clone()
-        {
+        let mut parameters = vec![("sql".to_owned(), self.sql.clone())];
+        for (name, source) in self.tables.clone() {
+            let SqlTable { dataset, file, table, edition, specification, version } = source;
             let table = table.map(|index| index.to_string());
             let fields = [
                 ("dataset", dataset),
@@ -102,12 +101,12 @@ impl SqlQuery {
                 ("specification", specification),
                 ("version", version),
             ];
-            all.extend(
-                fields
-                    .into_iter()
-                    .filter_map(|(field, value)| Some((format!("{name}.{field}"), value?))),
-            );
+            for (field, value) in fields {
+                if let Some(value) = value {
+                    parameters.push((format!("{name}.{field}"), value));
+                }
+            }
         }
-        all
+        parameters
     }
 }

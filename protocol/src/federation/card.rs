@@ -198,11 +198,12 @@ pub fn organisation_number(text: &str) -> Option<String> {
     };
     let digits: Option<Vec<u32>> = bare.chars().map(|digit| digit.to_digit(10)).collect();
     let digits = digits.filter(|digits| digits.len() == 10)?;
-    let doubled = |(place, digit): (usize, &u32)| {
+
+    let luhn_term = |(place, digit): (usize, &u32)| {
         let product = digit * if place % 2 == 0 { 2 } else { 1 };
         product / 10 + product % 10
     };
-    let sum: u32 = digits.iter().enumerate().map(doubled).sum();
+    let sum: u32 = digits.iter().enumerate().map(luhn_term).sum();
     let is_organisation = digits.get(2).is_some_and(|third| *third >= 2);
     (sum.is_multiple_of(10) && is_organisation).then_some(bare)
 }

@@ -278,13 +278,20 @@ fn check(statement: &CharterStatement) -> Result<(), CharterError> {
     let texts = || seats.iter().map(|seat| &seat.name).chain([name, purpose]);
     let count = seats.len();
     let is_reachable = |threshold: u16| (1..=count).contains(&usize::from(threshold));
-    let is_repeated = |at: usize, seat: &Seat| {
-        seats.iter().skip(at + 1).any(|other| other.key == seat.key || other.agency == seat.agency)
+    let is_repeated = |index: usize, seat: &Seat| {
+        seats
+            .iter()
+            .skip(index + 1)
+            .any(|other| other.key == seat.key || other.agency == seat.agency)
     };
     let is_first = statement.number == 1;
     let is_founder = |seat: &Seat| {
         let founder = founders.iter().find(|card| card.id() == seat.agency);
         founder.is_some_and(|card| card.statement().council_key == seat.key)
+    };
+
+    let is_repeated_founder = |(index, card): (usize, &Card)| {
+        founders.iter().skip(index + 1).any(|other| other.id() == card.id())
     };
 
     let reason = if name.trim().is_empty() {
@@ -295,7 +302,7 @@ fn check(statement: &CharterStatement) -> Result<(), CharterError> {
         "has control characters in a name or purpose"
     } else if seats.is_empty() {
         "has no council"
-    } else if seats.iter().enumerate().any(|(at, seat)| is_repeated(at, seat)) {
+    } else if seats.iter().enumerate().any(|(index, seat)| is_repeated(index, seat)) {
         "gives two seats to one key or one agency"
     } else if ![thresholds.admit, thresholds.revoke, thresholds.amend].into_iter().all(is_reachable)
     {
@@ -314,11 +321,7 @@ fn check(statement: &CharterStatement) -> Result<(), CharterError> {
         "names founders and is not the first"
     } else if founders.iter().any(|card| card.statement().federation != FederationId::ANY) {
         "has a founder whose card was made for another federation"
-    } else if founders
-        .iter()
-        .enumerate()
-        .any(|(at, card)| founders.iter().skip(at + 1).any(|other| other.id() == card.id()))
-    {
+    } else if founders.iter().enumerate().any(is_repeated_founder) {
         "names a founder twice"
     } else {
         return Ok(());

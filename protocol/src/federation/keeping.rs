@@ -60,21 +60,22 @@ impl Federation {
         if !has_changed || self.breaks(RuleFlaw::PinsProposedHead) {
             return false;
         }
-        let mut seats = self.charter().into_iter().flat_map(|it| &it.statement().seats);
+        let mut seats = self.charter().into_iter().flat_map(|charter| &charter.statement().seats);
         let seat = seats.find(|seat| Some(seat.agency) == own);
 
         let is_proposed = self
             .renewals(held.agency())
             .any(|(_, head, outcome)| outcome == Outcome::Open && head.rank() >= held.rank());
+
         // The seats may have missed what was published before the agency lost its standing.
         let generation = kept.statement().decision.standing_generation();
-        let endings = self.motions_about(held.agency()).filter(|it| {
-            it.admitted().is_none()
-                && it.statement().decision.standing_generation() == generation
-                && self.is_in_force(it)
+        let endings = self.motions_about(held.agency()).filter(|motion| {
+            motion.admitted().is_none()
+                && motion.statement().decision.standing_generation() == generation
+                && self.is_in_force(motion)
         });
-        let is_earlier =
-            Some(held.commitment().issued_at) < endings.map(|it| self.passed_at(it)).min();
+        let ended_at = endings.map(|motion| self.passed_at(motion)).min();
+        let is_earlier = Some(held.commitment().issued_at) < ended_at;
         is_proposed || ((seat.is_some() || is_earlier) && !self.is_declined(seat, held))
     }
 
@@ -109,13 +110,14 @@ impl Federation {
     ) -> Result<Vec<Act>, ProposalError> {
         let public = key.public();
         let mut acts = Vec::new();
-        let Some(seat) = self.charter().and_then(|it| self.seat_of(it, &public)) else {
+        let Some(seat) = self.charter().and_then(|charter| self.seat_of(charter, &public)) else {
             return Ok(acts);
         };
 
         for agency in self.members.keys().filter(|agency| **agency != seat.agency) {
             let Some((kept, _)) = self.pinned(agency) else { continue };
-            let Some(held) = held(agency).filter(|it| self.retains(Some(seat.agency), it)) else {
+            let Some(held) = held(agency).filter(|head| self.retains(Some(seat.agency), head))
+            else {
                 continue;
             };
 
@@ -129,18 +131,16 @@ impl Federation {
                     continue;
                 }
                 is_proposed = true;
-                if [true, false].iter().all(|side| !self.has_voted(&public, motion, *side)) {
+                let has_voted =
+                    self.has_voted(&public, motion, true) || self.has_voted(&public, motion, false);
+                if !has_voted {
                     acts.push(Act::Vote(Vote::sign(key, &self.id, motion.id(), true, now)));
                 }
             }
 
             if !is_proposed && !self.is_declined(Some(seat), &held) {
-                acts.push(Act::Motion(self.propose(
-                    key,
-                    with_head(kept, &held),
-                    RENEWAL.to_owned(),
-                    now,
-                )?));
+                let renewal = self.propose(key, with_head(kept, &held), RENEWAL.to_owned(), now)?;
+                acts.push(Act::Motion(renewal));
             }
         }
         Ok(acts)

@@ -24,15 +24,16 @@ impl Federation {
         }
 
         for (id, motion) in self.subjects(founding(first)) {
-            acts.extend(
-                motion
-                    .filter(|motion| is_wanted(motion.id().as_bytes()))
-                    .map(|motion| Act::Motion(motion.clone())),
-            );
-            let ballot = self.votes.get(&id).into_iter().flatten();
-            let named =
-                ballot.filter(|((voter, is_for), _)| wanted(&vote_key(&id, voter, *is_for)));
-            acts.extend(named.map(|(_, vote)| Act::Vote(vote.clone())));
+            if let Some(motion) = motion
+                && is_wanted(motion.id().as_bytes())
+            {
+                acts.push(Act::Motion(motion.clone()));
+            }
+            for ((voter, is_for), vote) in self.votes.get(&id).into_iter().flatten() {
+                if wanted(&vote_key(&id, voter, *is_for)) {
+                    acts.push(Act::Vote(vote.clone()));
+                }
+            }
         }
         acts
     }
@@ -43,10 +44,12 @@ impl Federation {
         let seats = self.recovered.iter().filter(|card| wanted(&seat_keys::act_key(card)));
         let closings = self.closings.values().flatten().filter(|closing| wanted(&closing.key));
         let mut acts = self.acts_named(&wanted);
+
         // A page must not end between a lapsed decision and the closings that end it.
-        let is_decision =
-            |act: &Act| matches!(act, Act::Motion(it) if !self.amendments.contains(&it.id()));
-        let decisions = acts.split_off(acts.iter().position(is_decision).unwrap_or(acts.len()));
+        let is_decision = |act: &Act| matches!(act, Act::Motion(motion) if !self.amendments.contains(&motion.id()));
+        let first_decision = acts.iter().position(is_decision).unwrap_or(acts.len());
+        let decisions = acts.split_off(first_decision);
+
         (seats.cloned().map(AnyAct::RecoveredSeat))
             .chain(acts.into_iter().map(AnyAct::Plain))
             .chain(closings.cloned().map(AnyAct::Closing))
@@ -72,11 +75,13 @@ impl Federation {
     fn subjects(&self, founding: MotionId) -> impl Iterator<Item = (MotionId, Option<&Motion>)> {
         // Amendments come first and in order, because other motions refer to their charters.
         let amendments = self.amendments.iter().filter_map(|id| self.motions.get(id));
-        let rest = self.motions.values().filter(|one| !self.amendments.contains(&one.id()));
-        let (passed, waiting): (Vec<_>, Vec<_>) = rest.partition(|one| self.has_passed(one));
+        let rest = self.motions.values().filter(|motion| !self.amendments.contains(&motion.id()));
+        let (passed, waiting): (Vec<_>, Vec<_>) = rest.partition(|motion| self.has_passed(motion));
+
         // Votes without a motion are resignations.
         let is_resignation = move |id: &MotionId| *id != founding && !self.motions.contains_key(id);
         let resignations = self.votes.keys().copied().filter(is_resignation);
+
         core::iter::once((founding, None))
             .chain(amendments.chain(passed).map(with_id))
             .chain(resignations.map(|id| (id, None)))
@@ -88,7 +93,9 @@ impl Federation {
         let Some(first) = &self.first else { return Vec::new() };
         let mut keys = vec![shortened(first.id().as_bytes())];
         for (id, motion) in self.subjects(founding(first)) {
-            keys.extend(motion.map(|_| shortened(id.as_bytes())));
+            if motion.is_some() {
+                keys.push(shortened(id.as_bytes()));
+            }
             let ballot = self.votes.get(&id).into_iter().flatten();
             keys.extend(ballot.map(|((voter, is_for), _)| vote_key(&id, voter, *is_for)));
         }

@@ -74,6 +74,7 @@ impl Federation {
         for motion in self.motions.values().filter(|motion| self.is_in_force(motion)) {
             decided.entry(motion.statement().decision.agency()).or_default().push(motion);
         }
+
         let judge = |motion: &Motion| {
             let others = decided.get(&motion.statement().decision.agency());
             let others = others.map_or(&[][..], Vec::as_slice);
@@ -105,7 +106,7 @@ impl Federation {
 
     fn judge_unpassed(&self, motion: &Motion, others: &[&Motion]) -> Outcome {
         let statement = motion.statement();
-        let is_stale = self.charter().is_some_and(|it| it.id() != statement.charter)
+        let is_stale = self.charter().is_some_and(|charter| charter.id() != statement.charter)
             && !self.breaks(RuleFlaw::NeverExpires);
 
         // A card that was proposed before its agency was expelled must not readmit it.
@@ -119,15 +120,14 @@ impl Federation {
         };
 
         // A motion may repeat a decision that has been superseded, as when an agency takes its name back.
-        let prevails = |other: &Motion| others.iter().all(|it| outranks(it, other).is_le());
+        let prevails = |other: &Motion| others.iter().all(|rival| outranks(rival, other).is_le());
         let is_settled = |other: &&Motion| {
             let rank = outranks(other, motion);
             rank.is_gt() || (rank.is_eq() && prevails(other)) || is_overtaken(other)
         };
 
-        if self.signed_at(motion, motion.mover(), false).is_some()
-            && !self.breaks(RuleFlaw::IgnoresWithdrawals)
-        {
+        let is_opposed_by_mover = self.signed_at(motion, motion.mover(), false).is_some();
+        if is_opposed_by_mover && !self.breaks(RuleFlaw::IgnoresWithdrawals) {
             Outcome::Withdrawn
         } else if self.is_voted_down(motion) {
             Outcome::Rejected
@@ -193,7 +193,8 @@ impl Federation {
                 continue;
             };
             let Some(count) = open.get_mut(&allowance(motion)) else { continue };
-            if *count > allowance(motion).1 && is_open(motion) {
+            let (_, open_max) = allowance(motion);
+            if *count > open_max && is_open(motion) {
                 *count -= 1;
                 dropped.insert(motion.id());
             }
@@ -202,11 +203,13 @@ impl Federation {
         let mut failed: Vec<&Motion> = self.motions.values().collect();
         failed.retain(|motion| !is_open(motion) && !self.has_passed(motion));
         failed.sort_by_key(|motion| Reverse(motion.statement().issued_at));
-        let mut bytes: BTreeMap<_, usize> = BTreeMap::new();
+        let mut bytes_by_mover: BTreeMap<_, usize> = BTreeMap::new();
         for motion in failed {
-            let bytes = bytes.entry(motion.mover().as_bytes()).or_default();
+            let bytes = bytes_by_mover.entry(motion.mover().as_bytes()).or_default();
             *bytes += motion.bytes().len();
-            dropped.extend((*bytes > FAILED_MOTION_BYTES_MAX).then(|| motion.id()));
+            if *bytes > FAILED_MOTION_BYTES_MAX {
+                dropped.insert(motion.id());
+            }
         }
 
         for id in &dropped {

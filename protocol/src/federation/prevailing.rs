@@ -186,27 +186,37 @@ pub(super) fn outranks(one: &Motion, other: &Motion) -> Ordering {
     use Decision::{Admit, Quota, Revoke, Suspend};
 
     match (&one.statement().decision, &other.statement().decision) {
-        (Admit { generation, card }, Admit { generation: of, card: theirs }) => {
-            let tie = if card.has_same_details(theirs) {
+        (Admit { generation, card }, Admit { generation: other_generation, card: other_card }) => {
+            let tie = if card.has_same_details(other_card) {
                 Ordering::Equal
             } else {
                 one.id().cmp(&other.id())
             };
-            generation.cmp(of).then(tie)
+            generation.cmp(other_generation).then(tie)
         }
         (
             Admit { generation, .. },
-            Suspend { generation: of, .. }
-            | Revoke { generation: of, .. }
-            | Quota { generation: of, .. },
-        ) => generation.cmp(of).then(Ordering::Less),
+            Suspend { generation: other_generation, .. }
+            | Revoke { generation: other_generation, .. }
+            | Quota { generation: other_generation, .. },
+        ) => generation.cmp(other_generation).then(Ordering::Less),
         (
             Quota { generation, serial, records_max, .. },
-            Quota { generation: of, serial: number, records_max: max, .. },
-        ) if generation == of => (serial, records_max).cmp(&(number, max)),
+            Quota {
+                generation: other_generation,
+                serial: other_serial,
+                records_max: other_max,
+                ..
+            },
+        ) if generation == other_generation => {
+            (serial, records_max).cmp(&(other_serial, other_max))
+        }
         (ours @ Revoke { .. }, theirs) if ending(ours) == ending(theirs) && ours != theirs => {
             one.id().cmp(&other.id())
         }
-        (one, other) => ending(one).zip(ending(other)).map_or(Ordering::Less, |(a, b)| a.cmp(&b)),
+        (ours, theirs) => match (ending(ours), ending(theirs)) {
+            (Some(our_ending), Some(their_ending)) => our_ending.cmp(&their_ending),
+            _ => Ordering::Less,
+        },
     }
 }

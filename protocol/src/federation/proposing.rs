@@ -52,7 +52,8 @@ impl Federation {
         match &mut decision {
             Decision::Admit { card, generation } => *generation = self.admitting(card, &rivals),
             Decision::Suspend { generation, .. } | Decision::Revoke { generation, .. } => {
-                *generation = severity.map_or(0, |it| self.expelling(agency, it, &rivals));
+                *generation =
+                    severity.map_or(0, |severity| self.expelling(agency, severity, &rivals));
             }
             Decision::Quota { generation, serial, .. } => {
                 *generation = self.member(&agency).map_or(0, |member| member.generation);
@@ -75,16 +76,17 @@ impl Federation {
         let charter = self.charter().ok_or(ProposalError::NotFounded)?.id();
         let public = key.public();
 
-        let mut rivals = decision.agency().map_or_else(Vec::new, |it| self.rivals_of(&public, it));
-        let issued_at = (rivals.iter().map(|it| it.statement().issued_at))
-            .filter(|at| *at < now.after(CLOCK_SKEW_MAX))
-            .map(|at| at.after(Duration::from_millis(1)))
+        let mut rivals =
+            decision.agency().map_or_else(Vec::new, |agency| self.rivals_of(&public, agency));
+        let issued_at = (rivals.iter().map(|rival| rival.statement().issued_at))
+            .filter(|time| *time < now.after(CLOCK_SKEW_MAX))
+            .map(|time| time.after(Duration::from_millis(1)))
             .fold(self.motion_time(decision.agency(), now), Timestamp::max);
 
         // One seat must not be able to use up the ids with a motion that nobody supports.
-        rivals.retain(|it| {
-            is_decided_by_id(&it.statement().decision, &decision)
-                && (self.is_bound_by(&public, it) || leaves_room(it.id()))
+        rivals.retain(|rival| {
+            is_decided_by_id(&rival.statement().decision, &decision)
+                && (self.is_bound_by(&public, rival) || leaves_room(rival.id()))
         });
 
         let mut statement = MotionStatement { charter, decision, reason, issued_at };
@@ -92,12 +94,13 @@ impl Federation {
             statement.issued_at = issued_at.after(Duration::from_millis(millis));
             (MotionId::of(&Motion::signed_bytes(key, &self.id, &statement)), statement.issued_at)
         });
-        let chosen = match rivals.iter().map(|it| it.id()).max() {
+        let chosen = match rivals.iter().map(|rival| rival.id()).max() {
             Some(highest) => attempts.filter(|(id, _)| *id > highest).take(CANDIDATES).min(),
             None => attempts.into_iter().find(|(id, _)| leaves_room(*id)),
         };
 
-        statement.issued_at = chosen.ok_or(ProposalError::Outranked)?.1;
+        let (_, chosen_time) = chosen.ok_or(ProposalError::Outranked)?;
+        statement.issued_at = chosen_time;
         Ok(Motion::sign(key, &self.id, &statement)?)
     }
 
@@ -132,7 +135,8 @@ impl Federation {
         {
             return member.generation;
         }
-        let endings = rivals.iter().filter_map(|it| ending(&it.statement().decision));
+
+        let endings = rivals.iter().filter_map(|rival| ending(&rival.statement().decision));
         let generations = endings.map(|(generation, _)| generation);
         generations.fold(self.decided_generation(card.id()), u32::max).saturating_add(1)
     }
@@ -140,16 +144,18 @@ impl Federation {
     /// Returns the generation for a suspension or revocation.
     fn expelling(&self, agency: AgencyId, severity: Severity, rivals: &[&Motion]) -> u32 {
         let decided = self.decided_generation(agency);
-        let is_harsher = |it: &Motion| ending(&it.statement().decision) > Some((decided, severity));
-        if rivals.iter().any(|it| is_harsher(it) && self.is_in_force(it)) {
+        let is_harsher =
+            |rival: &Motion| ending(&rival.statement().decision) > Some((decided, severity));
+        if rivals.iter().any(|rival| is_harsher(rival) && self.is_in_force(rival)) {
             return decided; // Only a readmission makes a decision milder.
         }
-        let needed = rivals.iter().filter_map(|it| match ending(&it.statement().decision) {
+
+        let needed = rivals.iter().filter_map(|rival| match ending(&rival.statement().decision) {
             Some((generation, theirs)) if theirs > severity => {
-                let is_pending = severity != Severity::Suspended && !self.is_in_force(it);
+                let is_pending = severity != Severity::Suspended && !self.is_in_force(rival);
                 is_pending.then(|| generation.saturating_add(1))
             }
-            _ => it.statement().decision.standing_generation(),
+            _ => rival.statement().decision.standing_generation(),
         });
         needed.fold(decided, u32::max)
     }
@@ -161,10 +167,16 @@ impl Federation {
         });
         let mut serials: Vec<(u32, bool)> = serials.collect();
         serials.sort_unstable();
+
         // Another seat's motion takes one number, whichever it names.
-        serials.into_iter().fold(1, |next, (serial, is_binding)| {
-            next.max(if is_binding { serial } else { 0 }).saturating_add(1)
-        })
+        let mut next: u32 = 1;
+        for (serial, is_binding) in serials {
+            if is_binding {
+                next = next.max(serial);
+            }
+            next = next.saturating_add(1);
+        }
+        next
     }
 }
 

@@ -34,16 +34,17 @@ pub(super) fn act_key(card: &Card) -> ActKey {
 
 impl Federation {
     fn replaces(&self, card: &Card, seat: &Seat) -> bool {
-        let seated = || self.chain.iter().find(|charter| charter.seat(&seat.key).is_some());
+        let is_recovered_since_seated = || {
+            let seated_by = self.chain.iter().find(|charter| charter.seat(&seat.key).is_some());
+            seated_by.is_some_and(|charter| {
+                card.agency().recovered_at() > Some(charter.statement().issued_at)
+            })
+        };
+
         card.id() == seat.agency
             && card.statement().federation == self.id
             && card.statement().council_key != seat.key
-            && (self.breaks(RuleFlaw::SkipsRecovery)
-                || card
-                    .agency()
-                    .recovered_at()
-                    .zip(seated())
-                    .is_some_and(|(at, charter)| at > charter.statement().issued_at))
+            && (self.breaks(RuleFlaw::SkipsRecovery) || is_recovered_since_seated())
     }
 
     /// Returns the keys that vote for a seat, the newest last.
@@ -96,10 +97,12 @@ impl Federation {
         let Some(seat) = seats.find(|seat| self.replaces(&card, seat)) else {
             return ActOutcome::Deferred;
         };
-        let is_known = self.recovered.iter().any(|it| act_key(it) == act_key(&card));
+
+        let is_known = self.recovered.iter().any(|stored| act_key(stored) == act_key(&card));
         if is_known || self.keys_of(seat).count() > RESTATEMENTS_MAX {
             return ActOutcome::Known;
         }
+
         self.recovered.push(card);
         self.recovered
             .sort_by_key(|card| (card.agency().recovered_at(), card.statement().issued_at));
@@ -109,8 +112,9 @@ impl Federation {
 
     /// Returns whether an accepted act is signed by a key that its charters do not list.
     pub(super) fn is_by_recovered_key(&self, act: &Act) -> bool {
-        let lacks =
-            |council: Option<&Charter>, key| council.is_none_or(|it| it.seat(key).is_none());
+        let lacks = |council: Option<&Charter>, key| {
+            council.is_none_or(|charter| charter.seat(key).is_none())
+        };
         !self.recovered.is_empty()
             && match act {
                 Act::Charter(_) => false,

@@ -42,14 +42,18 @@ impl Federation {
     /// Returns why the seat of `key` must not vote for a motion, if there is a reason.
     #[doc(hidden)]
     pub fn objection(&self, key: &PublicKey, motion: &Motion) -> Option<Objection> {
-        if let Some(outcome) = self.outcome(&motion.id()).filter(|it| *it != Outcome::Open) {
+        if let Some(outcome) =
+            self.outcome(&motion.id()).filter(|outcome| *outcome != Outcome::Open)
+        {
             return Some(Objection::Closed(outcome));
         }
+
         let Some(agency) = motion.statement().decision.agency() else {
             let opposed = self.has_voted(key, motion, false).then_some(Objection::Opposed);
             let competing = self.competing_amendment(key, Some(motion.id()));
             return competing.map(Objection::Competing).or(opposed);
         };
+
         if self.does_more_than_rename(motion) && !self.breaks(RuleFlaw::CardPardons) {
             return Some(Objection::TwoDecisions);
         }
@@ -134,10 +138,10 @@ impl Federation {
         let Decision::Admit { card, generation } = &motion.statement().decision else {
             return false;
         };
-        let usual = self.charter().map(|it| it.statement().records_max);
+        let default_quota = self.charter().map(|charter| charter.statement().records_max);
         self.member(&card.id()).is_some_and(|member| {
             let has_effect = match member.standing {
-                Standing::Member => Some(member.records_max) != usual,
+                Standing::Member => Some(member.records_max) != default_quota,
                 Standing::Suspended | Standing::Revoked { .. } => true,
                 Standing::Resigned => false,
             };
@@ -152,7 +156,7 @@ impl Federation {
             return false;
         };
         let is_earlier = |other: &Motion| {
-            other.admitted().is_some_and(|it| !it.has_same_details(card))
+            other.admitted().is_some_and(|other_card| !other_card.has_same_details(card))
                 && other.statement().decision.standing_generation() == Some(*generation)
                 && other.statement().issued_at < motion.statement().issued_at
                 && self.is_in_force(other)

@@ -95,11 +95,13 @@ impl Federation {
     pub(super) fn take_closing(&mut self, closing: Closing) -> ActOutcome {
         let councils = self.successions().find(|[_, new]| new.id() == closing.charter);
         // The signer may be a recovered key that is not known yet.
-        if !councils.iter().flatten().any(|it| self.seat_of(it, &closing.signer).is_some()) {
+        let has_seat = |council: &Charter| self.seat_of(council, &closing.signer).is_some();
+        if !councils.is_some_and(|[old, new]| has_seat(old) || has_seat(new)) {
             return ActOutcome::Deferred;
         }
+
         let held = self.closings.entry((closing.charter, *closing.signer.as_bytes())).or_default();
-        if held.len() >= RESTATEMENTS_MAX || held.iter().any(|it| it.key == closing.key) {
+        if held.len() >= RESTATEMENTS_MAX || held.iter().any(|stored| stored.key == closing.key) {
             return ActOutcome::Known;
         }
         held.push(closing);
@@ -111,10 +113,11 @@ impl Federation {
         if self.carried.contains(&motion.id()) || self.breaks(RuleFlaw::IgnoresClosings) {
             return false;
         }
+
         let omits = |closing: &Closing| !closing.kept.contains(&motion.id());
         let number = council.statement().number;
         self.successions().filter(|[old, _]| old.statement().number >= number).any(|[old, new]| {
-            let is_closed = |it| self.missing_closings(it, new, omits).is_empty();
+            let is_closed = |charter| self.missing_closings(charter, new, omits).is_empty();
             self.breaks(RuleFlaw::EndsUnlisted)
                 || (!self.is_approved_by(motion, new) && is_closed(old) && is_closed(new))
         })
@@ -125,11 +128,15 @@ impl Federation {
     fn unlisted(&self, is_selected: impl Fn(&Motion) -> bool) -> Vec<MotionId> {
         let prevailing: BTreeSet<MotionId> =
             self.prevailing().values().flat_map(Prevailing::decisions).collect();
+
         let mut motions: Vec<&Motion> = self.motions.values().collect();
-        motions.retain(|it| {
-            proposed(it).is_none() && !self.carried.contains(&it.id()) && is_selected(it)
+        motions.retain(|motion| {
+            proposed(motion).is_none()
+                && !self.carried.contains(&motion.id())
+                && is_selected(motion)
         });
-        motions.sort_by_key(|it| (!prevailing.contains(&it.id()), !self.is_in_force(it)));
+        motions
+            .sort_by_key(|motion| (!prevailing.contains(&motion.id()), !self.is_in_force(motion)));
         motions.into_iter().take(CARRIED_MAX).map(Motion::id).collect()
     }
 
@@ -145,17 +152,19 @@ impl Federation {
         let [old, new] = self.successions().next_back()?;
         let public = key.public();
         let seat = self.seat_of(old, &public).or_else(|| self.seat_of(new, &public))?;
-        self.closings_by(new, &public).is_empty().then(|| {
-            let kept = self.unlisted(|motion| {
-                // A first admission may have passed unseen, and a late one takes nothing away.
-                let may_pass_late =
-                    matches!(motion.statement().decision, Decision::Admit { generation: 1, .. })
-                        || self.breaks(RuleFlaw::VouchesForUnpassed);
-                motion.statement().charter != new.id()
-                    && (self.is_in_force(motion) || (may_pass_late && self.is_for(motion, seat)))
-            });
-            Closing::sign(key, &self.id, new.id(), &kept)
-        })
+        if !self.closings_by(new, &public).is_empty() {
+            return None;
+        }
+
+        let kept = self.unlisted(|motion| {
+            // A first admission may have passed unseen, and a late one takes nothing away.
+            let may_pass_late =
+                matches!(motion.statement().decision, Decision::Admit { generation: 1, .. })
+                    || self.breaks(RuleFlaw::VouchesForUnpassed);
+            motion.statement().charter != new.id()
+                && (self.is_in_force(motion) || (may_pass_late && self.is_for(motion, seat)))
+        });
+        Some(Closing::sign(key, &self.id, new.id(), &kept))
     }
 
     /// Returns the seats whose closings are needed before the previous council loses its power. If
@@ -164,13 +173,15 @@ impl Federation {
     pub fn awaited_closings(&self) -> Vec<&Seat> {
         let mut awaited = Vec::new();
         for [old, new] in self.successions().rev() {
-            let missing = [old, new].map(|it| self.missing_closings(it, new, |_| true)).concat();
+            let missing =
+                [old, new].map(|council| self.missing_closings(council, new, |_| true)).concat();
             if missing.is_empty() {
                 break;
             }
             if awaited.is_empty() {
                 awaited = missing;
             }
+
             let before = old.statement();
             let after = new.statement();
             if before.seats != after.seats || before.thresholds != after.thresholds {
@@ -187,17 +198,19 @@ impl Federation {
     pub fn differs_from_earlier_rules(&self) -> bool {
         self.motions.values().any(|motion| {
             let mut chain =
-                self.chain.iter().skip_while(|it| it.id() != motion.statement().charter);
+                self.chain.iter().skip_while(|charter| charter.id() != motion.statement().charter);
             let Some(council) = chain.next() else { return false };
             let seats = council.statement().seats.iter();
             let votes = seats.filter(|seat| self.signed_at(motion, &seat.key, true).is_some());
             let had_votes = council.seat(motion.mover()).is_some()
                 && votes.count() >= motion.statement().decision.threshold(council);
+
             if proposed(motion).is_some() {
                 return !had_votes && self.amendments.contains(&motion.id());
             }
+
             let is_listed =
-                chain.next().is_none_or(|it| it.statement().carried.contains(&motion.id()));
+                chain.next().is_none_or(|next| next.statement().carried.contains(&motion.id()));
             self.refused_by(&motion.statement().decision).is_none()
                 && (had_votes && is_listed) != self.is_in_force(motion)
         })

@@ -64,7 +64,7 @@ impl Federation {
         let terms = council.statement();
         let is_grave = match decision {
             Decision::Admit { card, generation } => {
-                *generation > 1 || self.founders().iter().any(|it| it.id() == card.id())
+                *generation > 1 || self.founders().iter().any(|founder| founder.id() == card.id())
             }
             // Nodes cannot agree on a member's current use, so any possible reduction counts.
             Decision::Quota { serial, records_max, .. } => {
@@ -72,9 +72,10 @@ impl Federation {
             }
             Decision::Suspend { .. } | Decision::Revoke { .. } | Decision::Amend(_) => false,
         };
+
         let applies = self.has_lasting_rules(council) && !self.breaks(RuleFlaw::WeakThreshold);
-        let least = if is_grave && applies { terms.thresholds.revoke } else { 0 };
-        decision.threshold(council).max(least.into())
+        let votes_min = if is_grave && applies { terms.thresholds.revoke } else { 0 };
+        decision.threshold(council).max(votes_min.into())
     }
 
     /// Returns whether too few seats are left to pass a motion.
@@ -209,10 +210,10 @@ impl Federation {
             let mut voted = self.seats_voting(motion, council, true);
             voted.extend(self.seats_voting(motion, council, false));
             let is_new = |seat: &&Seat| {
-                let has_voted = voted.iter().any(|(one, _)| one.agency == seat.agency);
+                let has_voted = voted.iter().any(|(voter, _)| voter.agency == seat.agency);
                 let member = self.member(&seat.agency);
                 let has_left = member.is_some_and(|member| member.standing == Standing::Resigned);
-                !has_voted && !has_left && awaited.iter().all(|one| one.agency != seat.agency)
+                !has_voted && !has_left && awaited.iter().all(|other| other.agency != seat.agency)
             };
             let silent: Vec<&Seat> = council.statement().seats.iter().filter(is_new).collect();
             awaited.extend(silent);

@@ -85,6 +85,7 @@ impl Offer {
         if agencies.len() + datasets.len() > REPLICA_RULES_MAX {
             return Err(CodecError::Invalid("an offer with too many pins"));
         }
+
         let agencies = agencies.into_iter().map(Scope::Agency);
         let pins = agencies.chain(datasets.into_iter().map(Scope::Dataset)).collect();
         let offer = Self { node, room_bytes, is_for_everyone: everyone == 1, pins };
@@ -132,13 +133,13 @@ impl Rules {
     /// Returns the rule for a file that these datasets share. A dataset's rule beats its agency's,
     /// and an exclusion beats a pin.
     pub(super) fn verdict(&self, publisher: &AgencyId, datasets: &[EntityId]) -> Verdict {
-        let names = |scopes: &BTreeSet<Scope>| {
+        let has_dataset = |scopes: &BTreeSet<Scope>| {
             datasets.iter().any(|dataset| scopes.contains(&Scope::Dataset(*dataset)))
         };
         let agency = Scope::Agency(*publisher);
-        if names(&self.exclusions) {
+        if has_dataset(&self.exclusions) {
             Verdict::Excluded
-        } else if names(&self.pins) {
+        } else if has_dataset(&self.pins) {
             Verdict::Pinned
         } else if self.exclusions.contains(&agency) {
             Verdict::Excluded

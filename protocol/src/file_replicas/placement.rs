@@ -109,12 +109,8 @@ impl Offers {
         let others = self.iter().filter(|(agency, _)| **agency != key.agency);
         let mut ranked: Vec<_> = others
             .map(|(agency, offer)| {
-                (
-                    self.is_leaf(agency),
-                    !offer.accepts(&key.agency),
-                    rank(&key.file, agency),
-                    offer.node,
-                )
+                let declines = !offer.accepts(&key.agency);
+                (self.is_leaf(agency), declines, rank(&key.file, agency), offer.node)
             })
             .collect();
         ranked.sort_unstable();
@@ -130,9 +126,10 @@ impl Offers {
         if !self.shared_hosts.is_empty() {
             return self.order(key).iter().take(count).any(|other| other == agency);
         }
+
         let place = |agency| (self.is_leaf(agency), rank(&key.file, agency));
-        let own = place(agency);
-        let ahead = self.candidates(key).filter(|other| place(other) < own);
+        let agency_place = place(agency);
+        let ahead = self.candidates(key).filter(|other| place(other) < agency_place);
         self.get(agency).is_some_and(|offer| self.is_candidate(agency, offer, &key.agency))
             && ahead.take(count).count() < count
     }
@@ -148,7 +145,7 @@ impl Offers {
         key: &FileKey,
         datasets: &[EntityId],
     ) -> impl Iterator<Item = AgencyId> {
-        let pins = |offer: &Offer| {
+        let has_pinned = |offer: &Offer| {
             let mut scopes = datasets.iter().copied().map(Scope::Dataset);
             offer.room_bytes > 0
                 && !offer.pins.is_empty()
@@ -156,7 +153,7 @@ impl Offers {
                     || scopes.any(|scope| offer.pins.contains(&scope)))
         };
         let pinning =
-            self.iter().filter(move |(agency, offer)| **agency != key.agency && pins(offer));
+            self.iter().filter(move |(agency, offer)| **agency != key.agency && has_pinned(offer));
         pinning.map(|(agency, _)| *agency)
     }
 

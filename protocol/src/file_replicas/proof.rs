@@ -79,11 +79,11 @@ impl Proof {
             return blake3::hash(&self.chunk).as_bytes() == file.as_bytes();
         };
 
-        let ordered = |own: ChainingValue, (chunks, hash): (&Range<u64>, &ChainingValue)| {
-            if chunks.start < chunk { (*hash, own) } else { (own, *hash) }
+        let ordered = |computed: ChainingValue, (chunks, hash): (&Range<u64>, &ChainingValue)| {
+            if chunks.start < chunk { (*hash, computed) } else { (computed, *hash) }
         };
-        let below = steps.rev().fold(subtree(chunk, &self.chunk), |own, step| {
-            let (left, right) = ordered(own, step);
+        let below = steps.rev().fold(subtree(chunk, &self.chunk), |computed, step| {
+            let (left, right) = ordered(computed, step);
             merge_subtrees_non_root(&left, &right, Mode::Hash)
         });
         let (left, right) = ordered(below, top);

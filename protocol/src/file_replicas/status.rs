@@ -113,9 +113,11 @@ impl Shortfall {
     /// the reason only if it can make up for the missing holders, or if nothing else is wrong.
     pub(super) fn of(missing: usize, others: &[(AgencyId, HolderState)]) -> Self {
         let count =
-            |reason: Self| others.iter().filter(|(_, it)| Self::from(*it) == reason).count();
+            |reason: Self| others.iter().filter(|(_, state)| Self::from(*state) == reason).count();
         let in_progress = count(Self::InProgress);
-        let faults = Self::ALL.into_iter().filter(|it| *it != Self::InProgress && count(*it) > 0);
+        let faults = Self::ALL
+            .into_iter()
+            .filter(|reason| *reason != Self::InProgress && count(*reason) > 0);
         match faults.max_by_key(|reason| count(*reason)) {
             Some(fault) if in_progress < missing => fault,
             _ if in_progress > 0 => Self::InProgress,

@@ -144,11 +144,11 @@ impl Transfer {
             return Progress::Complete;
         }
         #[cfg(feature = "sim")]
-        if self.gives_up_on_liar && self.sources.iter().any(|it| it.state == State::Liar) {
+        if self.gives_up_on_liar && self.sources.iter().any(|source| source.state == State::Liar) {
             return Progress::Failed;
         }
         let has_next_round =
-            self.has_advanced && self.sources.iter().any(|it| it.state == State::Spent);
+            self.has_advanced && self.sources.iter().any(|source| source.state == State::Spent);
         if self.is_exhausted() && !has_next_round { Progress::Failed } else { Progress::Running }
     }
 
@@ -207,13 +207,16 @@ impl Transfer {
         if self.progress() != Progress::Running {
             return None;
         }
+
         let waits: BTreeSet<Duration> = self
             .holders()
             .map(Source::patience)
             .chain([PROBE_PATIENCE, source::SLOW_FROM, source::TIMEOUT])
             .collect();
         let sent = self.sources.iter().flat_map(|source| source.pending.values());
-        sent.flat_map(|sent| waits.iter().map(|wait| sent.after(*wait)))
+        let deadlines = sent.flat_map(|sent| waits.iter().map(|wait| sent.after(*wait)));
+
+        deadlines
             .chain(self.holders().map(|holder| holder.rests_until))
             .chain([self.paused_until, self.probed_at.after(source::SLOW_FROM)])
             .filter(|at| *at > self.now)
@@ -309,8 +312,10 @@ impl Transfer {
                 has_overtaken = true;
             }
         }
-        if has_overtaken && let Some(it) = self.sources.iter_mut().find(|it| it.node == winner) {
-            it.is_reserve = false;
+        if has_overtaken
+            && let Some(source) = self.sources.iter_mut().find(|source| source.node == winner)
+        {
+            source.is_reserve = false;
         }
     }
 
@@ -320,7 +325,8 @@ impl Transfer {
         let mut requests = Vec::new();
         let mut holders: Vec<_> =
             self.sources.iter_mut().filter(|source| source.state == State::Holder).collect();
-        let needs_reserves = holders.iter().all(|it| it.is_reserve || it.rests_until > now);
+        let needs_reserves =
+            holders.iter().all(|holder| holder.is_reserve || holder.rests_until > now);
         let end = self.first_missing.saturating_add(WINDOW_PIECES).min(self.count);
 
         for number in (self.first_missing..end).filter(|number| !self.ahead.contains(number)) {
@@ -328,7 +334,8 @@ impl Transfer {
                 break;
             }
             let piece = Some(number);
-            let last_sent = holders.iter().filter_map(|it| it.pending.get(&piece)).max().copied();
+            let last_sent =
+                holders.iter().filter_map(|holder| holder.pending.get(&piece)).max().copied();
             let may_take = |holder: &Source| match last_sent {
                 None => needs_reserves || !holder.is_reserve,
                 Some(sent) => {
@@ -336,8 +343,10 @@ impl Transfer {
                 }
             };
 
-            let free = holders.iter_mut().filter(|it| it.has_room(now) && may_take(it));
-            if let Some(holder) = free.min_by_key(|it| (it.is_reserve, it.pending.len())) {
+            let free = holders.iter_mut().filter(|holder| holder.has_room(now) && may_take(holder));
+            if let Some(holder) =
+                free.min_by_key(|holder| (holder.is_reserve, holder.pending.len()))
+            {
                 holder.pending.insert(piece, now);
                 requests.push((holder.node, PieceQuestion::Piece(self.verifier.file, number)));
             }
@@ -348,7 +357,9 @@ impl Transfer {
     fn probe(&mut self) -> Vec<(NodeId, PieceQuestion)> {
         let wanted = self.probes_wanted();
         let mut requests = Vec::new();
-        for source in self.sources.iter_mut().filter(|it| it.state == State::Untried).take(wanted) {
+        for source in
+            self.sources.iter_mut().filter(|source| source.state == State::Untried).take(wanted)
+        {
             source.state = State::Probed;
             source.pending.insert(None, self.now);
             self.probed_at = self.now;

@@ -112,7 +112,8 @@ impl Question {
             let key = FileKey { file, agency };
             (wanted <= 1).then_some(Challenge { key, chunk, is_wanted: wanted == 1 })
         };
-        match codec::decode::<WireQuestion>(bytes, QUESTION_BYTES_MAX)? {
+
+        let question = match codec::decode::<WireQuestion>(bytes, QUESTION_BYTES_MAX)? {
             (challenges, None) if challenges.len() <= CHALLENGES_MAX => {
                 challenges.into_iter().map(challenge).collect::<Option<_>>().map(Self::Audit)
             }
@@ -122,8 +123,8 @@ impl Question {
                 Some(Self::Removal { agency, position: Position { epoch, seq }, files })
             }
             _ => None,
-        }
-        .ok_or(INVALID_QUESTION)
+        };
+        question.ok_or(INVALID_QUESTION)
     }
 }
 

@@ -74,6 +74,7 @@ impl RemovalSet {
             file.editions.retain(|edition| {
                 let removal = self.covering(dataset, &file.name, edition);
                 let retractions = self.retracting(dataset, &file.name, edition.issued_at);
+                // `None` means that nothing removes this edition.
                 let is_personal_data = retractions
                     .map(Retraction::is_personal_data)
                     .chain(removal.map(|removal| removal.is_personal_data))

@@ -174,8 +174,8 @@ impl RemovalSet {
     ) -> impl Iterator<Item = &Retraction> + use<'_> {
         let name = name_hash(name);
         let scopes = [Scope::File(name), Scope::PersonalData(name)].into_iter();
-        let found = scopes.filter_map(move |scope| self.retraction(&(dataset, scope)));
-        found.filter(move |retraction| at <= retraction.through)
+        let retractions = scopes.filter_map(move |scope| self.retraction(&(dataset, scope)));
+        retractions.filter(move |retraction| at <= retraction.through)
     }
 
     /// Returns whether a dataset's list of files that was signed at this time is retracted.
@@ -272,14 +272,16 @@ impl RemovalSet {
         if self.retractions.len() <= REMOVALS_PER_AGENCY_MAX {
             return;
         }
-        let mut all: Vec<Retraction> = self.retractions().copied().collect();
-        all.sort_by_key(|retraction| Reverse(retraction.through));
+
+        let mut newest_first: Vec<Retraction> = self.retractions().copied().collect();
+        newest_first.sort_by_key(|retraction| Reverse(retraction.through));
         let (personal, ordinary): (Vec<_>, Vec<_>) =
-            all.into_iter().partition(Retraction::is_personal_data);
+            newest_first.into_iter().partition(Retraction::is_personal_data);
+
         let room = REMOVALS_PER_AGENCY_MAX.saturating_sub(personal.len()).max(ORDINARY_MIN);
-        let kept = ordinary.len().min(room);
-        let evicted = personal.iter().skip(REMOVALS_PER_AGENCY_MAX - kept);
-        for retraction in evicted.chain(ordinary.iter().skip(kept)) {
+        let ordinary_kept = ordinary.len().min(room);
+        let evicted = personal.iter().skip(REMOVALS_PER_AGENCY_MAX - ordinary_kept);
+        for retraction in evicted.chain(ordinary.iter().skip(ordinary_kept)) {
             self.retractions.remove(&retraction.key());
         }
     }

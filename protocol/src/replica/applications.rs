@@ -199,9 +199,9 @@ impl<S: Store> Replica<S> {
 
         let agency = card.id();
         let held = &mut self.applicants.applications;
-        let known = held.get(&agency);
-        let new = Application::new(card, known.map_or(self.now, |known| known.since));
-        let is_known = known.is_some_and(|known| known.rank() >= new.rank());
+        let earlier = held.get(&agency);
+        let new = Application::new(card, earlier.map_or(self.now, |earlier| earlier.since));
+        let is_known = earlier.is_some_and(|earlier| earlier.rank() >= new.rank());
         let is_postdated =
             !is_fresh && new.card.statement().issued_at > self.now.after(CLOCK_SKEW_MAX);
         let is_listed = self.council.member(&agency).is_some();
@@ -209,7 +209,7 @@ impl<S: Store> Replica<S> {
             return Ok(false);
         }
 
-        if known.is_none() && held.len() >= APPLICATIONS_MAX {
+        if earlier.is_none() && held.len() >= APPLICATIONS_MAX {
             let evicted = if is_fresh {
                 held.values().min_by_key(|application| application.since)
             } else {

@@ -258,15 +258,15 @@ impl<S: Store> Replica<S> {
         let own = self.own.as_ref().filter(|own| !own.gate.is_open())?;
         let catalogue = self.catalogues.get(&own.signer.agency())?;
         let published = self.store.high_water().map_or(Position::START, |mark| mark.published);
-        let newest = catalogue.claimed.as_ref().or(catalogue.head.as_ref()).map(Head::commitment);
-        let newest = newest.filter(|newest| newest.position >= published);
+        let newest_head = catalogue.claimed.as_ref().or(catalogue.head.as_ref());
+        let target = newest_head.map(Head::commitment).filter(|head| head.position >= published);
         Some(Recovery {
             state: own.gate.state,
             answers: own.gate.answered.len(),
             held: catalogue.head.as_ref().map_or(Position::START, Head::position),
             newest: own.gate.newest.max(published),
             records: catalogue.live_count,
-            records_wanted: newest.map(|head| head.live_count),
+            records_wanted: target.map(|head| head.live_count),
         })
     }
 
@@ -302,7 +302,7 @@ impl<S: Store> Replica<S> {
         let Some(own) = self.own.as_mut().filter(|own| own.signer.agency() == *agency) else {
             return;
         };
-        let held = self.catalogues.get(agency).and_then(|own| own.head.as_ref());
+        let held = self.catalogues.get(agency).and_then(|catalogue| catalogue.head.as_ref());
         if own.gate.state == GateState::Confirming
             && held.is_none_or(|held| shown > held.position())
         {
@@ -319,6 +319,7 @@ impl<S: Store> Replica<S> {
         if own.gate.retry_at.take_if(|at| *at <= now).is_none() {
             return;
         }
+
         let answered = &own.gate.answered;
         let silent: Vec<NodeId> =
             self.peers.keys().filter(|peer| !answered.contains(peer)).copied().collect();
@@ -344,7 +345,8 @@ impl<S: Store> Replica<S> {
         }
 
         // The peer may show only a thief's head, which starts no recovery.
-        if let Some((agency, position)) = own.zip(self.missed_retirement())
+        if let Some(agency) = own
+            && let Some(position) = self.missed_retirement()
             && self.own.as_ref().is_some_and(|own| !own.gate.is_open())
         {
             self.recover_if_own(agency, position);
@@ -468,6 +470,7 @@ impl<S: Store> Replica<S> {
         if gate.is_open() {
             return None;
         }
+
         let deadline = |at: Timestamp, wait| Some(at.after(wait)).filter(|at| *at > self.now);
         let settled_at = gate.first_answer.and_then(|at| deadline(at, RECOVERY_SETTLE));
         let timeout_at = gate.last_progress().and_then(|at| deadline(at, RECOVERY_PATIENCE));

@@ -248,8 +248,8 @@ impl<S: Store> Replica<S> {
         let fork = known.filter_map(|known| Fork::between(known, &head)).next_back();
 
         let newest_rank = catalogue.head.iter().chain(&catalogue.claimed).map(Head::rank).max();
-        let is_newer = newest_rank.is_none_or(|newest_rank| head.rank() > newest_rank);
-        let is_newer = is_newer || self.has(Sabotage::AcceptOlderHeads);
+        let is_newer = newest_rank.is_none_or(|newest_rank| head.rank() > newest_rank)
+            || self.has(Sabotage::AcceptOlderHeads);
         if is_newer {
             self.follow_head(from, head);
         }

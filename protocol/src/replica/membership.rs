@@ -141,8 +141,8 @@ impl<S: Store> Replica<S> {
         let is_any_readmitted = expelled.iter().any(|agency| !is_excluded(&self.council, agency));
         if is_any_readmitted {
             // A key that was replaced in the meantime can be accepted now.
-            let unproven = self.peers.iter().filter(|(_, peer)| peer.agency.is_none());
-            let unproven: Vec<NodeId> = unproven.map(|(id, _)| *id).collect();
+            let without_agency = self.peers.iter().filter(|(_, peer)| peer.agency.is_none());
+            let unproven: Vec<NodeId> = without_agency.map(|(id, _)| *id).collect();
             for peer in unproven {
                 self.greet_again(peer);
                 self.begin_round(peer);
@@ -195,14 +195,13 @@ impl<S: Store> Replica<S> {
     /// Registers pinned agencies from their cards. They must be known before a peer presents a
     /// head, because the pinned head is the only one that will ever be accepted.
     fn register_pinned_members(&mut self) {
-        let pinned = self
-            .council
-            .members()
-            .filter(|(agency, _)| matches!(self.council.admittance(agency), Admittance::Pinned(_)));
-        let unknown: Vec<Agency> = pinned
-            .filter(|(agency, _)| !self.catalogues.contains(agency))
-            .map(|(_, member)| member.card.agency().clone())
-            .collect();
+        let mut unknown: Vec<Agency> = Vec::new();
+        for (agency, member) in self.council.members() {
+            let is_pinned = matches!(self.council.admittance(agency), Admittance::Pinned(_));
+            if is_pinned && !self.catalogues.contains(agency) {
+                unknown.push(member.card.agency().clone());
+            }
+        }
         for agency in unknown {
             self.catalogues.begin(Catalogue::new(agency));
         }
@@ -342,6 +341,7 @@ impl<S: Store> Replica<S> {
             let remove = chunk.to_vec();
             self.commit(Batch { remove, ..Batch::of(catalogue, self.now) }, None)?;
         }
+
         if let Some(catalogue) = self.catalogues.change(&agency) {
             catalogue.cursor = catalogue.cursor.min(from);
             catalogue.checked = catalogue.checked.min(from);

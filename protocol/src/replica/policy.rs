@@ -89,6 +89,7 @@ impl<S: Store> Replica<S> {
         for agency in wanted {
             self.fetches.begin(agency);
         }
+
         self.save()?;
         self.begin_rounds();
         self.advance_fetches();

@@ -60,11 +60,8 @@ impl<S: Store> Replica<S> {
         loop {
             let in_flight = || {
                 self.pending.values().filter_map(|(to, purpose)| {
-                    if let Purpose::Prefetch(prefetch) = purpose {
-                        Some((*to, *prefetch))
-                    } else {
-                        None
-                    }
+                    let Purpose::Prefetch(prefetch) = purpose else { return None };
+                    Some((*to, *prefetch))
                 })
             };
 
@@ -83,13 +80,13 @@ impl<S: Store> Replica<S> {
             let requested = in_flight().find(|(_, other)| other.agency == agency);
             let requested_until = requested.map(|(_, other)| other.until);
             match requested_until.or(cursor) {
-                Some(known) if known >= until => {
+                Some(reached) if reached >= until => {
                     // Do not fetch the same records from every peer. The other peer may be lying,
                     // so compare with this one again soon, and then request its heads regardless.
                     state.requests_heads_next = true;
                     self.plan_round(peer, self.now.after(RECONCILE_INTERVAL_MIN));
                 }
-                Some(known) if known == after => {
+                Some(reached) if reached == after => {
                     self.send_request(
                         peer,
                         Purpose::Prefetch(prefetch),

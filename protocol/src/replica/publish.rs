@@ -134,8 +134,10 @@ impl<S: Store> Replica<S> {
         let offered = statements.len();
         let (statements, replaced) = self.changed_statements(&agency, statements)?;
         let mut catalogue = held.clone();
-        if statements.is_empty() && catalogue.head.is_some() {
-            let position = catalogue.head.as_ref().map_or(Position::START, Head::position);
+        if statements.is_empty()
+            && let Some(head) = &catalogue.head
+        {
+            let position = head.position();
             return Ok(Published { position, signed: 0, unchanged: offered });
         }
 
@@ -143,8 +145,8 @@ impl<S: Store> Replica<S> {
             catalogue.remove(record);
         }
         let signed = statements.len();
-        let kept = catalogue.live_count.saturating_add(catalogue.withdrawal_count);
-        let records = kept.saturating_add(u64::try_from(signed).unwrap_or(u64::MAX));
+        let remaining = catalogue.live_count.saturating_add(catalogue.withdrawal_count);
+        let records = remaining.saturating_add(u64::try_from(signed).unwrap_or(u64::MAX));
         let records_max = self.records_max(&agency);
         if records > records_max {
             return Err(PublishError::TooMany { records, records_max });

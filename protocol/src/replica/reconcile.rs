@@ -84,8 +84,8 @@ impl<S: Store> Replica<S> {
     }
 
     pub(super) fn disconnected(&mut self, peer: NodeId) {
-        let lost: Vec<u64> =
-            self.pending.iter().filter(|(_, (to, _))| *to == peer).map(|(id, _)| *id).collect();
+        let sent_to_peer = self.pending.iter().filter(|(_, (to, _))| *to == peer);
+        let lost: Vec<u64> = sent_to_peer.map(|(id, _)| *id).collect();
         for id in lost {
             self.on_failure(id, false);
         }
@@ -265,7 +265,8 @@ impl<S: Store> Replica<S> {
             if ours == *theirs {
                 continue;
             }
-            let heads: Vec<_> = held.iter().map(|held| self.digest_input(held)).collect();
+
+            let heads: Vec<_> = held.iter().map(|catalogue| self.digest_input(catalogue)).collect();
             // A peer's heads for our own agency matter even if they are old.
             let is_own = own.is_some_and(|[first, ..]| first == bucket);
             knows_own = knows_own && !is_own;
@@ -334,14 +335,13 @@ impl<S: Store> Replica<S> {
     /// Returns the digest of each bucket of known heads. A bucket is the first byte of an agency's
     /// id.
     pub(super) fn buckets(&self) -> Vec<[u8; 8]> {
-        let bucket_digest = |held: &Vec<&Catalogue>| {
-            digest(&held.iter().map(|held| self.digest_input(held)).collect::<Vec<_>>())
+        let bucket_digest = |bucket: &Vec<&Catalogue>| {
+            let heads: Vec<_> =
+                bucket.iter().map(|catalogue| self.digest_input(catalogue)).collect();
+            digest(&heads)
         };
-        self.catalogues
-            .digests()
-            .buckets
-            .get_or_init(|| self.by_bucket().iter().map(bucket_digest).collect())
-            .clone()
+        let cached = &self.catalogues.digests().buckets;
+        cached.get_or_init(|| self.by_bucket().iter().map(bucket_digest).collect()).clone()
     }
 
     fn by_bucket(&self) -> Vec<Vec<&Catalogue>> {
@@ -370,7 +370,7 @@ impl<S: Store> Replica<S> {
 
         let Some(state) = self.peers.get_mut(&peer) else { return };
         // Two summaries for one agency indicate a fork, and a page would not include its proof.
-        let has_fork = !theirs.is_sorted_by(|one, next| one.0 < next.0);
+        let has_fork = !theirs.is_sorted_by(|Summary(agency, ..), Summary(next, ..)| agency < next);
         let skips_prefetches = core::mem::take(&mut state.requests_heads_next);
         if skips_prefetches || has_fork || prefetches.len() > PROMISES_PER_ROUND_MAX {
             wanted.extend(prefetches.drain(..).map(|prefetch| prefetch.agency));

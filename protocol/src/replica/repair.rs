@@ -244,8 +244,8 @@ impl<S: Store> Replica<S> {
         }
 
         for record in &records {
-            let held = self.store.position(&agency, &record.entity())?;
-            if held.is_some_and(|held| !remove.contains(&held)) {
+            let stored_at = self.store.position(&agency, &record.entity())?;
+            if stored_at.is_some_and(|stored_at| !remove.contains(&stored_at)) {
                 return Ok(false);
             }
             catalogue.add(record);
@@ -271,9 +271,9 @@ impl<S: Store> Replica<S> {
         let mut catalogue = held.clone();
         let mut put: BTreeMap<EntityId, Record> = BTreeMap::new();
         for record in records {
-            let held = self.store.position(&agency, &record.entity())?;
-            let other = put.get(&record.entity()).map(Record::position);
-            if held.max(other).is_none_or(|newest| newest <= record.position()) {
+            let stored_at = self.store.position(&agency, &record.entity())?;
+            let received_at = put.get(&record.entity()).map(Record::position);
+            if stored_at.max(received_at).is_none_or(|newest| newest <= record.position()) {
                 put.insert(record.entity(), record);
             }
         }

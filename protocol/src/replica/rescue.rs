@@ -99,6 +99,7 @@ impl<S: Store> Replica<S> {
         if last == Some(**id) && self.own.as_ref().is_some_and(|own| !own.gate.is_open()) {
             return;
         }
+
         let shown = (*key_index, Position { epoch: *epoch, seq: *seq });
         let Some(after) = self.rescue_start(shown) else { return };
 
@@ -119,6 +120,7 @@ impl<S: Store> Replica<S> {
         if own.signer.agency() != agency || own.signer.key_index != one.key_index() {
             return;
         }
+
         let is_parent = |head: &&Head| {
             [one, other].iter().all(|child| child.commitment().previous == head.id())
         };
@@ -145,6 +147,7 @@ impl<S: Store> Replica<S> {
         let Some(mut head) = self.own_catalogue().and_then(|own| own.head.as_ref()) else {
             return false;
         };
+
         let mut former = self.former.get(&head.agency()).into_iter().flatten().rev();
         while first_eight(head.id().as_bytes()) != id {
             let previous = head.commitment().previous;

@@ -64,22 +64,21 @@ impl<S: Store> Replica<S> {
     }
 
     fn summaries(&self, wanted: impl Fn(u8) -> bool) -> Vec<Summary> {
-        self.catalogues
-            .iter()
-            .filter(|held| {
-                let [bucket, ..] = *held.id().as_bytes();
-                wanted(bucket) && self.is_compared(&held.id())
-            })
-            .flat_map(|held| {
-                let (complete, claimed) = self.counted_heads(held);
-                let newest = claimed.or(complete);
-                let losing_head = self.open_fork(held).map(Fork::loser);
-                newest
-                    .into_iter()
-                    .chain(losing_head)
-                    .map(|head| reconcile::summary(&held.id(), head))
-            })
-            .collect()
+        let requested = self.catalogues.iter().filter(|held| {
+            let [bucket, ..] = *held.id().as_bytes();
+            wanted(bucket) && self.is_compared(&held.id())
+        });
+
+        let mut summaries = Vec::new();
+        for held in requested {
+            let (complete, claimed) = self.counted_heads(held);
+            let newest = claimed.or(complete);
+            let losing_head = self.open_fork(held).map(Fork::loser);
+            for head in newest.into_iter().chain(losing_head) {
+                summaries.push(reconcile::summary(&held.id(), head));
+            }
+        }
+        summaries
     }
 
     /// Returns each agency's held head, its claimed head, so that nobody can hide it, and its fork

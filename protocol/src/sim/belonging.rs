@@ -33,7 +33,7 @@ impl Simulation {
     /// as the node has received them.
     pub(super) fn check_holding(&self, index: usize, agency: &AgencyId) -> Run {
         let Some(replica) = self.honest_replica(index) else { return Ok(()) };
-        let Some(held) = replica.catalogues().find(|one| one.id() == *agency) else {
+        let Some(held) = replica.catalogues().find(|catalogue| catalogue.id() == *agency) else {
             return Ok(());
         };
 

@@ -74,6 +74,7 @@ impl Planner {
         let now = self.now;
         let mut ready: Vec<_> = self.askable().filter(|(at, _)| *at <= now).collect();
         ready.sort_unstable();
+
         let mut slots = self.free_audit_slots();
         for (_, agency) in ready {
             let Some(peer) = self.peers.get_mut(&agency) else { continue };
@@ -87,13 +88,18 @@ impl Planner {
                 continue;
             }
             slots -= 1;
-            let queued = core::iter::from_fn(|| peer.queue.pop_first());
-            let challenges = queued.filter_map(|(key, is_wanted)| {
-                self.watches.get(&key).filter(|watch| watch.involves(&agency))?;
-                let chunk = self.challenges.pick(self.listings.get(&key)?.bytes);
-                Some(Challenge { key, chunk, is_wanted })
-            });
-            let challenges: Vec<_> = challenges.take(CHALLENGES_MAX).collect();
+
+            let mut challenges = Vec::new();
+            while challenges.len() < CHALLENGES_MAX
+                && let Some((key, is_wanted)) = peer.queue.pop_first()
+            {
+                let is_involved =
+                    self.watches.get(&key).is_some_and(|watch| watch.involves(&agency));
+                if is_involved && let Some(listing) = self.listings.get(&key) {
+                    let chunk = self.challenges.pick(listing.bytes);
+                    challenges.push(Challenge { key, chunk, is_wanted });
+                }
+            }
             peer.in_flight = Some(challenges.clone());
             peer.asked_at = now;
             self.actions.push(Action::Ask { agency, node: offer.node, challenges });
@@ -120,7 +126,9 @@ impl Planner {
             for Challenge { key, .. } in challenges {
                 let watch = self.watches.review_if_watched(key, now);
                 let check = watch.and_then(|watch| watch.check_mut(agency)?.as_mut());
-                if let Some(check) = check.filter(|check| check.outcome == Outcome::Passed) {
+                if let Some(check) = check
+                    && check.outcome == Outcome::Passed
+                {
                     check.outcome = Outcome::Unconfirmed;
                 }
             }
@@ -176,10 +184,13 @@ impl Planner {
         let since = continued.map_or(now, |check| check.since);
 
         let is_loss = had_file && outcome != Outcome::Passed;
-        let losses = check.map_or([None; 2], |check| check.losses);
         let is_lacking =
             matches!(outcome, Outcome::Fetching | Outcome::Refused(HolderState::Absent));
-        let losses = if is_loss && is_lacking { [Some(now), losses[0]] } else { losses };
+        let mut losses = check.map_or([None; 2], |check| check.losses);
+        if is_loss && is_lacking {
+            let [latest_loss, _] = losses;
+            losses = [Some(now), latest_loss];
+        }
         *check = Some(Check { outcome, at: now, since, was_wanted, losses });
 
         if outcome == Outcome::Passed && before == Some(Outcome::Fetching) {

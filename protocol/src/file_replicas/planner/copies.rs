@@ -164,9 +164,12 @@ impl Copies {
             self.disk_bytes = self.disk_bytes.saturating_sub(cost(copy.bytes));
             let used = self.agency_bytes.remove(&key.agency).unwrap_or(0);
             let used = used.saturating_sub(copy.share_cost());
-            self.agency_bytes.extend((used > 0).then_some((key.agency, used)));
+            if used > 0 {
+                self.agency_bytes.insert(key.agency, used);
+            }
             return Some(copy);
         };
+
         let queue = self.queues.entry(key.agency).or_default();
         queue.remove(&(at, key.file));
         if queue.is_empty() {
@@ -225,12 +228,15 @@ impl Planner {
         let Some(role) = self.allowed_role(key, listing, Role::Replica) else {
             return Some(Reply::Declined);
         };
-        let fits = self.copies.room.check(role, &key.agency, listing.bytes);
-        match fits.or_else(|no_room| self.displaced_by(key, listing).map(drop).ok_or(no_room)) {
-            Ok(()) => (self.copies.paused_until > self.now).then_some(Reply::Full),
-            Err(NoRoom::Full) => Some(Reply::Full),
-            Err(NoRoom::OverShare) => Some(Reply::OverShare),
+        if let Err(no_room) = self.copies.room.check(role, &key.agency, listing.bytes)
+            && self.displaced_by(key, listing).is_none()
+        {
+            return Some(match no_room {
+                NoRoom::Full => Reply::Full,
+                NoRoom::OverShare => Reply::OverShare,
+            });
         }
+        (self.copies.paused_until > self.now).then_some(Reply::Full)
     }
 
     /// Returns the reply about a file that has not arrived yet.
@@ -311,6 +317,7 @@ impl Planner {
         {
             return false;
         }
+
         self.copies.update(key, |copy| copy.role = role);
         if copy.is_stored() {
             self.actions.push(Action::Reassign { key: *key, role });
@@ -340,7 +347,9 @@ impl Planner {
         }
 
         let Some(listing) = listing else {
-            self.copies.unlisted.extend(copy.map(|_| *key));
+            if copy.is_some() {
+                self.copies.unlisted.insert(*key);
+            }
             return;
         };
         self.copies.unlisted.remove(key);
@@ -371,7 +380,9 @@ impl Planner {
         if is_placed && self.copies.get(key).is_some_and(|copy| copy.role == Role::SmallCopy) {
             self.reassign(key, role);
         }
-        if !(is_placed && self.want(key, listing, role).is_ok()) && listing.is_small() {
+
+        let is_taken_on = is_placed && self.want(key, listing, role).is_ok();
+        if !is_taken_on && listing.is_small() {
             self.want(key, listing, Role::SmallCopy).ok();
         }
     }
@@ -403,26 +414,26 @@ impl Planner {
         let now = self.now;
         let timing = self.timing;
         let is_small_copy = |copy: &LocalCopy| copy.role == Role::SmallCopy && copy.is_stored();
+        let is_long_ago = |at: Timestamp| now.since(at) >= timing.replace_after;
         if self.copies.get(key).is_some_and(is_small_copy)
             && self.offers.get(&key.agency).is_some()
-            && self
-                .peer(key.agency)
-                .away_since
-                .is_some_and(|at| now.since(at) >= timing.replace_after)
+            && self.peer(key.agency).away_since.is_some_and(is_long_ago)
         {
             self.watches.propose(*key, now, now.after(2 * timing.audit_every));
         }
     }
 
     pub(super) fn delete_unlisted(&mut self, is_complete: &impl Fn(&AgencyId) -> bool) {
-        let mut known = BTreeMap::new();
+        let mut completeness = BTreeMap::new();
         let unlisted: Vec<FileKey> = self.copies.unlisted.iter().copied().collect();
         for key in unlisted {
             if self.listings.get(&key).is_some() {
                 continue;
             }
             let is_stored = self.copies.get(&key).is_some_and(LocalCopy::is_stored);
-            if !is_stored || *known.entry(key.agency).or_insert_with(|| is_complete(&key.agency)) {
+            if !is_stored
+                || *completeness.entry(key.agency).or_insert_with(|| is_complete(&key.agency))
+            {
                 self.delete(&key, Deletion::Removed);
             } else if self.rules.exclusions.contains(&Scope::Agency(key.agency)) {
                 self.delete(&key, Deletion::Excluded);
@@ -452,20 +463,21 @@ impl Planner {
             }
         }
 
-        let mut all = Vec::new();
+        let mut ranked = Vec::new();
         for (key, copy) in self.copies.iter() {
             let listing = self.listings.get(key);
             let is_earlier = listing.as_ref().is_some_and(|listing| !listing.is_newest);
-            let role = listing.map_or(Some(copy.role), |it| self.allowed_role(key, &it, copy.role));
-            let is_later = (role != Some(Role::Pinned), is_earlier, !copy.is_stored());
+            let role = listing
+                .map_or(Some(copy.role), |listing| self.allowed_role(key, &listing, copy.role));
+            let priority = (role != Some(Role::Pinned), is_earlier, !copy.is_stored());
             let due = if let State::Wanted(at) = copy.state { Some(at) } else { None };
-            all.push((is_later, role, due, copy.state == State::Leaving, *key));
+            ranked.push((priority, role, due, copy.state == State::Leaving, *key));
         }
-        all.sort_unstable();
+        ranked.sort_unstable();
 
         self.copies.agencies = agencies;
         self.copies.room = Room::new(self.rules.room_bytes, agencies);
-        for (_, role, .., key) in all {
+        for (_, role, .., key) in ranked {
             self.readmit(key, role);
         }
     }
@@ -488,16 +500,17 @@ impl Planner {
         } else if !before.is_stored() {
             if role.is_none() {
                 self.delete(&key, Deletion::Released);
-                if before.role == Role::Pinned
-                    && before.failures > 0
-                    && before.state != State::Fetching
-                {
+                let is_failing_pin = before.role == Role::Pinned && before.failures > 0;
+                if is_failing_pin && before.state != State::Fetching {
                     self.copies.set_aside.insert(key, before);
                 }
             }
         } else if state != before.state || role.is_some_and(|role| role != before.role) {
-            let changed = role.filter(|role| *role != before.role);
-            self.actions.extend(changed.map(|role| Action::Reassign { key, role }));
+            if let Some(role) = role
+                && role != before.role
+            {
+                self.actions.push(Action::Reassign { key, role });
+            }
             self.watches.review(key, self.now).release_at = None;
         }
     }
@@ -508,11 +521,13 @@ impl Planner {
         if in_flight.len() >= FETCHES_AT_ONCE {
             return None;
         }
+
         let firsts = queues.iter().filter_map(|(agency, queue)| {
             let &(at, file) = queue.first()?;
             let key = FileKey { file, agency: *agency };
             let running = in_flight.keys().filter(|other| other.agency == *agency).count();
             let copy = self.copies.get(&key)?;
+
             let needed = disk_bytes.saturating_add(cost(copy.bytes));
             let used = self.copies.agency_bytes.get(agency).copied().unwrap_or(0);
             let is_within_share = copy.role == Role::Pinned
@@ -586,9 +601,13 @@ impl Planner {
     /// Records that a stored file was damaged or missing, and that the caller has deleted it.
     pub fn lost(&mut self, file: &FileId, now: Timestamp) {
         self.now = now;
-        let stored =
-            self.copies.files.range(FileKey::all_of(*file)).filter(|(_, it)| it.is_stored());
-        for (key, state) in stored.map(|(key, copy)| (*key, copy.state)).collect::<Vec<_>>() {
+        let copies = self.copies.files.range(FileKey::all_of(*file));
+        let stored: Vec<_> = copies
+            .filter(|(_, copy)| copy.is_stored())
+            .map(|(key, copy)| (*key, copy.state))
+            .collect();
+
+        for (key, state) in stored {
             if state == State::Leaving {
                 self.copies.forget(&key);
             } else {
@@ -601,10 +620,10 @@ impl Planner {
     /// Returns the use of the room.
     pub fn usage(&self) -> Usage {
         let copies = &self.copies;
-        let waiting = copies.queues.values().map(BTreeSet::len).sum::<usize>();
+        let queued = copies.queues.values().map(BTreeSet::len).sum::<usize>();
         let is_fetching =
-            |key: &&FileKey| copies.get(key).is_some_and(|it| it.state == State::Fetching);
-        let waiting = waiting + copies.in_flight.keys().filter(is_fetching).count();
+            |key: &&FileKey| copies.get(key).is_some_and(|copy| copy.state == State::Fetching);
+        let waiting = queued + copies.in_flight.keys().filter(is_fetching).count();
         Usage {
             room_bytes: self.rules.room_bytes,
             used_bytes: copies.disk_bytes,

@@ -58,7 +58,9 @@ impl Listings {
         let key = |file| FileKey { file, agency };
         let mut before = BTreeMap::new();
         for file in self.datasets.remove(&(agency, dataset)).unwrap_or_default() {
-            before.extend(self.files.remove(&(key(file), dataset)).map(|entry| (file, entry)));
+            if let Some(entry) = self.files.remove(&(key(file), dataset)) {
+                before.insert(file, entry);
+            }
         }
 
         let others = self.counts.remove(&agency).unwrap_or(0) - before.len();
@@ -67,7 +69,8 @@ impl Listings {
         let mut after = BTreeMap::new();
         for ListedFile { file, bytes, is_newest } in files.iter().copied() {
             if after.len() < free || (is_exempt(&key(file)) && self.get(&key(file)).is_none()) {
-                after.entry(file).or_insert((bytes, false)).1 |= is_newest;
+                let (_, is_any_newest) = after.entry(file).or_insert((bytes, false));
+                *is_any_newest |= is_newest;
             }
         }
 
@@ -79,8 +82,9 @@ impl Listings {
             self.counts.insert(agency, others + after.len());
         }
 
-        let all: BTreeSet<&FileId> = before.keys().chain(after.keys()).collect();
-        all.into_iter().filter(|it| before.get(it) != after.get(it)).map(|it| key(*it)).collect()
+        let affected: BTreeSet<&FileId> = before.keys().chain(after.keys()).collect();
+        let changed = affected.into_iter().filter(|file| before.get(file) != after.get(file));
+        changed.map(|file| key(*file)).collect()
     }
 
     pub(super) fn get(&self, key: &FileKey) -> Option<Listing> {

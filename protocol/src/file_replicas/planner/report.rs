@@ -85,17 +85,20 @@ impl Planner {
     pub fn status(&self, key: &FileKey) -> Option<FileStatus> {
         let listing = self.listings.get(key)?;
         let watch = self.watches.get(key);
-        let Some((watch, reviewed_at)) = watch.and_then(|it| Some((it, it.reviewed_at?))) else {
+        let Some((watch, reviewed_at)) = watch.and_then(|watch| Some((watch, watch.reviewed_at?)))
+        else {
             let is_checking = watch.is_some();
             let shortfall = Some(Shortfall::InProgress);
             return Some(FileStatus { is_checking, shortfall, ..FileStatus::default() });
         };
 
         let mut status = FileStatus { is_exhaustive: watch.is_exhaustive, ..FileStatus::default() };
-        let others = watch.checks.iter().filter(|(agency, _)| *agency != key.agency);
-        let others = others.filter(|(agency, _)| self.offers.get(agency).is_some());
-        let states =
-            others.map(|(agency, it)| (*agency, self.holder_state(agency, *it, listing.bytes)));
+        let others = watch
+            .checks
+            .iter()
+            .filter(|(agency, _)| *agency != key.agency && self.offers.get(agency).is_some());
+        let states = others
+            .map(|(agency, check)| (*agency, self.holder_state(agency, *check, listing.bytes)));
         let mut counts = self.offers.counting(&key.agency);
         for (agency, state) in states.chain(self.own_state(key).map(|state| (self.own, state))) {
             match state {
@@ -136,13 +139,15 @@ impl Planner {
         if peer.away_since.is_some() {
             return Err(HolderState::Unreachable);
         }
+
         let check = check.ok_or(HolderState::Unchecked)?;
         match check.outcome {
             Outcome::Passed => Ok(check.at),
             Outcome::Unconfirmed => Err(HolderState::Unchecked),
             Outcome::Refused(state) => Err(state),
             Outcome::Fetching | Outcome::Unlisted => {
-                let is_due = check.promised_until(peer, bytes).is_some_and(|it| it > self.now);
+                let is_due =
+                    check.promised_until(peer, bytes).is_some_and(|until| until > self.now);
                 Err(if is_due { HolderState::Fetching } else { HolderState::Unobtainable })
             }
         }

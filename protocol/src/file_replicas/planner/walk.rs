@@ -108,12 +108,12 @@ impl Planner {
         };
 
         let is_inspected = walk.is_before(walk.watch.inspected_until, now);
-        let is_proposed = !is_stored
-            && self
-                .copies
-                .get(key)
-                .is_none_or(|copy| copy.role == Role::SmallCopy && copy.is_stored())
-            && walk.is_before(walk.watch.proposed_until, now);
+        let has_at_most_small_copy = self
+            .copies
+            .get(key)
+            .is_none_or(|copy| copy.role == Role::SmallCopy && copy.is_stored());
+        let is_proposed =
+            !is_stored && has_at_most_small_copy && walk.is_before(walk.watch.proposed_until, now);
         if !(is_responsible || is_inspected || is_proposed) {
             return;
         }
@@ -128,10 +128,12 @@ impl Planner {
         }
 
         let Walk { mut watch, mut visited, wake, verified, is_needed_here, .. } = walk;
-        let asked = |agency: &AgencyId| visited.iter().any(|(other, _)| other == agency);
-        let mut all = order.iter().copied().chain(self.offers.pinning(key, &walk.listing.datasets));
-        watch.is_exhaustive =
-            all.all(|agency| agency == self.own || self.offers.is_leaf(&agency) || asked(&agency));
+        let was_visited = |agency: &AgencyId| visited.iter().any(|(other, _)| other == agency);
+        let mut candidates =
+            order.iter().copied().chain(self.offers.pinning(key, &walk.listing.datasets));
+        watch.is_exhaustive = candidates.all(|agency| {
+            agency == self.own || self.offers.is_leaf(&agency) || was_visited(&agency)
+        });
         watch.is_covered = verified >= REPLICAS_TARGET && !is_needed_here;
         visited.shrink_to_fit();
         watch.checks = visited;
@@ -197,19 +199,19 @@ impl Planner {
 
     /// Audits the agencies beyond the target that are likely to have a copy too.
     fn count_others(&mut self, walk: &mut Walk, order: &[AgencyId], is_inspected: bool) {
-        let first = if is_inspected || walk.listing.is_small() { COUNTED_MAX } else { 0 };
+        let counted = if is_inspected || walk.listing.is_small() { COUNTED_MAX } else { 0 };
         let has_passed =
             |check: &Check| matches!(check.outcome, Outcome::Passed | Outcome::Unconfirmed);
-        let known = walk.watch.checks.iter().filter(|(agency, check)| {
+        let past_holders = walk.watch.checks.iter().filter(|(agency, check)| {
             *agency != walk.key.agency
                 && check.as_ref().is_some_and(has_passed)
                 && self.offers.get(agency).is_some_and(|offer| offer.room_bytes > 0)
         });
 
-        let others: Vec<AgencyId> = (order.iter().copied().take(first))
+        let others: Vec<AgencyId> = (order.iter().copied().take(counted))
             .filter(|agency| !self.offers.is_leaf(agency))
             .chain(self.offers.pinning(&walk.key, &walk.listing.datasets).take(COUNTED_MAX))
-            .chain(known.map(|(agency, _)| *agency))
+            .chain(past_holders.map(|(agency, _)| *agency))
             .collect();
 
         for agency in others {
@@ -236,15 +238,16 @@ impl Planner {
         let is_first_request = is_wanted && check.is_none_or(|check| !check.was_wanted);
         let is_stale = |check: &Check| walk.releasing_since.is_some_and(|since| check.at < since);
         let current = check.filter(|check| !is_first_request && !is_stale(check));
-        if !current.is_some_and(|check| walk.is_before(check.due(&schedule, peer, &timing), now)) {
+        let is_up_to_date =
+            current.is_some_and(|check| walk.is_before(check.due(&schedule, peer, &timing), now));
+        if !is_up_to_date {
             peer.enqueue(walk.key, is_wanted);
             walk.is_waiting |= peer.away_since.is_none();
         }
 
         let has_lied = peer.failed_at.is_some_and(|at| now.since(at) < timing.probation());
-        if agency != walk.key.agency
-            && (has_lied || check.is_some_and(|check| check.keeps_losing(&timing)))
-        {
+        let is_unreliable = has_lied || check.is_some_and(|check| check.keeps_losing(&timing));
+        if agency != walk.key.agency && is_unreliable {
             return Standing::Skipped;
         }
 

@@ -70,16 +70,17 @@ impl Check {
     pub(super) fn due(&self, schedule: &Schedule, peer: &Peer, timing: &Timing) -> Timestamp {
         let waited = self.at.since(self.since);
         let after = |wait: Duration, max: Duration| self.at.after(wait.min(max));
+        let has_broken_promise = || {
+            let promised_until = self.promised_until(peer, SHARED_FILE_BYTES_MAX);
+            promised_until.is_some_and(|until| until <= self.at)
+        };
+
         let due = match self.outcome {
             Outcome::Passed => schedule.round_after(self.at, timing.audit_every),
             Outcome::Unconfirmed => self.at,
             // Do not wait for a holder that has broken its promise, or that keeps losing the file.
             Outcome::Fetching | Outcome::Unlisted
-                if self.keeps_losing(timing)
-                    || (waited >= HOUR
-                        && self
-                            .promised_until(peer, SHARED_FILE_BYTES_MAX)
-                            .is_some_and(|until| until <= self.at)) =>
+                if self.keeps_losing(timing) || (waited >= HOUR && has_broken_promise()) =>
             {
                 after(waited.max(timing.probe_every), timing.audit_every)
             }

@@ -48,7 +48,10 @@ impl Planner {
             let lacking = room.lacking(&key.agency, listing.bytes);
             room.release(copy.role, &other.agency, copy.bytes);
             match room.lacking(&key.agency, listing.bytes) {
-                0 => return Some([displaced, vec![(*other, *copy)]].concat()),
+                0 => {
+                    displaced.push((*other, *copy));
+                    return Some(displaced);
+                }
                 less if less < lacking => displaced.push((*other, *copy)),
                 _ => room.take(copy.role, &other.agency, copy.bytes),
             }
