@@ -264,8 +264,10 @@ fn bearer_token(headers: &HeaderMap) -> ApiResult<&str> {
         ApiError::new(Kind::Unauthorized, detail, HINT_TOKEN)
             .with(WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"))
     };
-    let sent = headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok());
-    match sent.ok_or_else(|| missing("no token was sent"))?.split_once(' ') {
+
+    let authorization = headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok());
+    let authorization = authorization.ok_or_else(|| missing("no token was sent"))?;
+    match authorization.split_once(' ') {
         Some((scheme, token)) if scheme.eq_ignore_ascii_case("bearer") => Ok(token.trim()),
         _ => Err(missing("the Authorization header does not contain a Bearer token")),
     }

@@ -212,8 +212,9 @@ impl OpenConnections {
     /// first; if there is none, this returns `None`.
     fn add(&mut self, activity: &Arc<Activity>) -> Option<u64> {
         let client = activity.client;
-        let own = self.connections.values().filter(|open| open.client == client).count();
-        if own >= CONNECTIONS_PER_CLIENT_MAX {
+        let client_connections =
+            self.connections.values().filter(|open| open.client == client).count();
+        if client_connections >= CONNECTIONS_PER_CLIENT_MAX {
             self.evict_idlest(|open| open.client == client)?;
         } else if self.connections.len() >= CONNECTIONS_MAX {
             self.evict_idlest(|_| true)?;
@@ -339,7 +340,10 @@ impl<S> Connection<S> {
             self.activity.serve();
             return written;
         }
-        self.check_alive(context).map_or_else(|error| Poll::Ready(Err(error)), |()| Poll::Pending)
+        match self.check_alive(context) {
+            Ok(()) => Poll::Pending,
+            Err(error) => Poll::Ready(Err(error)),
+        }
     }
 }
 

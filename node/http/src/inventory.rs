@@ -138,9 +138,12 @@ fn instructions(columns: &[TemplateColumn], language: Language) -> Result<Worksh
     let mut sheet = Worksheet::new();
     sheet.set_name(INSTRUCTIONS_SHEET.text(language))?;
     sheet.set_column_width(0, 28)?.set_column_width(1, 100)?;
+
     let general = INSTRUCTIONS.iter().map(|line| ("", line.text(language)));
+    let blank_line = ("", "");
     let of_columns = columns.iter().map(|column| (column.name, column.instruction));
-    for (row, (name, instruction)) in (0_u32..).zip(general.chain([("", "")]).chain(of_columns)) {
+    let lines = general.chain([blank_line]).chain(of_columns);
+    for (row, (name, instruction)) in (0_u32..).zip(lines) {
         sheet.write_string_with_format(row, 0, name, &bold)?;
         sheet.write_string_with_format(row, 1, instruction, &text)?;
     }

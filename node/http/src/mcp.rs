@@ -88,7 +88,9 @@ async fn read_message(parts: &Parts, body: Body) -> ApiResult<Bytes> {
         let detail = format!("an MCP message can be at most {} KiB", MESSAGE_BYTES_MAX >> 10);
         ApiError::new(Kind::TooLarge, detail, "use fewer or shorter arguments")
     })?;
-    if !media_type(&parts.headers).is_some_and(|found| found.eq_ignore_ascii_case(JSON)) {
+
+    let is_json = media_type(&parts.headers).is_some_and(|name| name.eq_ignore_ascii_case(JSON));
+    if !is_json {
         let detail = "an MCP message must have the content type application/json";
         return Err(ApiError::new(Kind::UnsupportedMediaType, detail, HINT_PROTOCOL));
     }

@@ -80,21 +80,21 @@ impl Users<'_> {
     /// Returns everyone who has a session, holds a token or has created one, sorted by name.
     fn all(&self) -> Vec<UserAccess> {
         let tokens = self.access.tokens();
-        let mut named = tokens.list(now()).tokens;
-        named.sort_by_key(|token| token.made_at);
-        let holders =
-            named.into_iter().flat_map(|token| [tokens.made_by(&token.name), Some(token.name)]);
+        let mut oldest_first = tokens.list(now()).tokens;
+        oldest_first.sort_by_key(|token| token.made_at);
+        let creators_and_holders = oldest_first
+            .into_iter()
+            .flat_map(|token| [tokens.made_by(&token.name), Some(token.name)]);
+        let token_users = creators_and_holders.flatten().map(|who| (who, None));
 
         let signed_in = self.sessions.list(now()).into_iter().filter_map(|session| {
             let holder = self.access.user_of(session.credential)?;
-            Some((
-                holder.name,
-                Some(WebSession::new(holder.role, session.started_at, session.used_at)),
-            ))
+            let session = WebSession::new(holder.role, session.started_at, session.used_at);
+            Some((holder.name, Some(session)))
         });
 
         let mut users = BTreeMap::<String, UserAccess>::new();
-        for (who, session) in holders.flatten().map(|who| (who, None)).chain(signed_in) {
+        for (who, session) in token_users.chain(signed_in) {
             let actor = Actor::parse(&who);
             let user = users.entry(actor.id()).or_insert_with_key(|id| {
                 let mut user = UserAccess::default();

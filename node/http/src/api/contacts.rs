@@ -84,14 +84,16 @@ fn table(members: &[MemberContact], language: Language) -> Table {
     let mut table = Table::for_spreadsheet(language, &COLUMNS);
     for member in members {
         // The hyphen keeps a spreadsheet from showing the number with an exponent.
-        let number =
+        let halves =
             member.organisation_number.as_deref().and_then(|digits| digits.split_at_checked(6));
+        let organisation_number = halves.map_or_default(|(start, end)| format!("{start}-{end}"));
         let state = AGENCY_STATES.iter().find(|(_, state)| Some(*state) == member.state);
+
         table
             .row()
             .text(&member.name)
             .text(member.email.as_deref().unwrap_or_default())
-            .text(&number.map_or_default(|(start, end)| format!("{start}-{end}")))
+            .text(&organisation_number)
             .text(&member.since)
             .text(if member.is_suspended { "suspended" } else { "member" })
             .text(state.map_or("", |(name, _)| name))

@@ -206,12 +206,18 @@ fn joined<'a>(values: impl IntoIterator<Item = &'a str>) -> String {
 /// Returns a dataset's distinct data URLs, separated by spaces. Those that do not fit in a cell are
 /// left out.
 fn files(resource: &Resource) -> String {
-    let of_forms = resource.distribution.iter().flat_map(|form| {
-        if form.download_url.is_empty() { &form.access_url } else { &form.download_url }
+    let distribution_urls = resource.distribution.iter().flat_map(|distribution| {
+        if distribution.download_url.is_empty() {
+            &distribution.access_url
+        } else {
+            &distribution.download_url
+        }
     });
+    let urls = distribution_urls.chain(&resource.endpoint_url);
+
     let mut seen = BTreeSet::new();
     let mut cell = String::new();
-    for address in of_forms.chain(&resource.endpoint_url).filter_map(|raw| followable(raw)) {
+    for address in urls.filter_map(|raw| followable(raw)) {
         if !seen.insert(address.clone()) {
             continue;
         }

@@ -62,15 +62,18 @@ pub(crate) async fn events(
     parameters.finish()?;
     let after = last_event_id(&headers)?.or(requested);
 
-    let permit = RequestContext::here().map(|context| {
-        context.limits.followers.take(context.client, 1).ok_or_else(|| {
-            ApiError::unavailable(
-                "the node has reached its limit of event streams",
-                "subscribe on another node, or retry later",
-            )
-        })
-    });
-    let permit = permit.transpose()?;
+    let too_many_streams = || {
+        ApiError::unavailable(
+            "the node has reached its limit of event streams",
+            "subscribe on another node, or retry later",
+        )
+    };
+    let permit = match RequestContext::here() {
+        Some(context) => {
+            Some(context.limits.followers.take(context.client, 1).ok_or_else(too_many_streams)?)
+        }
+        None => None,
+    };
 
     // Subscribing before the first read ensures that no change is missed.
     let live = app.index.live();
@@ -225,10 +228,8 @@ fn stream_of(
             Some(events) => events,
             None => subscription.next().await?,
         };
-        Some((
-            stream::iter(events.into_iter().map(|event| Ok(message(&event)))),
-            (None, subscription),
-        ))
+        let messages = events.into_iter().map(|event| Ok(message(&event)));
+        Some((stream::iter(messages), (None, subscription)))
     });
     futures::StreamExt::flatten(batches)
 }

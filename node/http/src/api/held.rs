@@ -147,7 +147,8 @@ async fn decided(
     pending: PendingEdition,
     language: Language,
 ) -> ApiResult<Json<WaitingEdition>> {
-    about.file(pending.file().1);
+    let (_, file_name) = pending.file();
+    about.file(file_name);
     let describe = move || WaitingEdition::new(&app.publisher, &pending, language);
     blocking(move || Ok::<_, ApiError>(describe())).await.map(Json)
 }

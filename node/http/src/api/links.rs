@@ -64,8 +64,8 @@ fn list(
     let closed = closed.map(|ClosedLink { address, dataset, successor, .. }| ClosedPxWebLink {
         address,
         dataset,
-        is_verified: successor.as_ref().is_some_and(|found| found.is_verified),
-        successor: successor.map(|found| found.address),
+        is_verified: successor.as_ref().is_some_and(|successor| successor.is_verified),
+        successor: successor.map(|successor| successor.address),
     });
     let listed_files = Some(app.index.listed_files()?).filter(|files| files.links > 0);
     Ok(Extended { base, more: LinkAdvice { closed_pxweb_links: closed.collect(), listed_files } })

@@ -111,7 +111,8 @@ pub(crate) async fn write(
     let dry_run = parameters.flag("dry_run")?;
     let new: NewNote = sent(parameters, &headers, stream).await?;
     let publisher = app.publisher.clone();
-    let done =
-        run_to_completion(async move { publisher.note_with_warnings(new, dry_run).await }).await;
-    done.inspect(|report| about.set_target(report.id)).map(Json)
+    let report =
+        run_to_completion(async move { publisher.note_with_warnings(new, dry_run).await }).await?;
+    about.set_target(report.id);
+    Ok(Json(report))
 }

@@ -72,9 +72,12 @@ const WITHOUT_DEFAULT_ERROR: [&str; 5] = ["ability", "healthz", "metrics", "open
 /// Completes the document with the parts that the annotations leave out: the fields of extended
 /// bodies, the valid values of parameters, and the bodies of errors.
 pub(crate) fn complete(mut api: OpenApi) -> OpenApi {
-    api.components.iter_mut().for_each(extensions::apply);
-    api.components.iter_mut().for_each(bodies::add_schemas);
-    api.components.iter_mut().for_each(bodies::remove_null_defaults);
+    if let Some(components) = &mut api.components {
+        extensions::apply(components);
+        bodies::add_schemas(components);
+        bodies::remove_null_defaults(components);
+    }
+
     for (path, item) in &mut api.paths.paths {
         let PathItem { get, put, post, delete, patch, head, options, .. } = item;
         for operation in [get, put, post, delete, patch, head, options].into_iter().flatten() {

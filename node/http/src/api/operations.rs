@@ -59,9 +59,9 @@ pub(crate) async fn readyz(app: App) -> ApiResult<&'static str> {
 pub(crate) async fn metrics(app: App) -> ApiResult<Response> {
     let text = blocking(move || {
         let status = app.reporter().status()?;
-        let sources = app.scheduler.as_ref().map(|scheduler| scheduler.sources().list());
-        let sources = sources.unwrap_or_default();
+        let sources = app.scheduler.as_ref().map_or_default(|scheduler| scheduler.sources().list());
         let (health, problems) = app.reporter().health_with(&status, Language::English);
+
         app.metrics.set_problems(&KINDS, &problems.counts);
         if !health.more.checks.iter().any(|check| check.part == "links") {
             app.metrics.remove_health("links");
@@ -69,6 +69,7 @@ pub(crate) async fn metrics(app: App) -> ApiResult<Response> {
         for check in &health.more.checks {
             app.metrics.set_health(&check.part, check.state);
         }
+
         if let Some(figures) = app.reporter().replica_figures() {
             app.metrics.set_replicas(&figures);
         }

@@ -44,9 +44,13 @@ pub(crate) async fn own_catalogue(
     let (format, profile) = chosen(&mut parameters, &request.headers)?;
     let context = RequestContext::here();
     blocking_large(move || {
-        let agency = named.map_or(Ok(app.index.own()), |name| app.index.agency_named(&name))?;
+        let agency = match named {
+            Some(name) => app.index.agency_named(&name)?,
+            None => app.index.own(),
+        };
         let details = app.own_details.as_ref().map_or_default(OwnDetails::current);
         let export = national::export(&app.index, agency, &details, here.of(""))?;
+
         let version = version_in(&app, &agency, "portal", (format, profile))?
             .with(format!("{export:?}"))
             .with(national::version(&app.index, &agency)?);

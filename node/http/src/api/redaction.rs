@@ -96,8 +96,12 @@ impl From<NewRedactionRules> for RedactionChange {
         let rule = |stated: RedactionRule| {
             let mut rule = Rule::new(stated.action, stated.columns);
             rule.sheet = stated.sheet;
-            stated.filter.iter().fold(rule, |rule, (name, value)| rule.with_condition(name, value))
+            for (name, value) in &stated.filter {
+                rule = rule.with_condition(name, value);
+            }
+            rule
         };
+
         let rules = new.rules.into_iter().map(rule).collect();
         if new.replace {
             Self::Replace(rules)

@@ -74,7 +74,8 @@ pub(crate) async fn remove(
     let report = run_to_completion(remove).await?;
 
     let mut preferences = headers.get_all("prefer").iter().filter_map(|value| value.to_str().ok());
-    Ok(if preferences.any(|value| value.contains("return=representation")) {
+    let wants_report = preferences.any(|value| value.contains("return=representation"));
+    Ok(if wants_report {
         Json(report).into_response()
     } else {
         StatusCode::NO_CONTENT.into_response()

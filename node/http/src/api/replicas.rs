@@ -191,8 +191,11 @@ async fn list_removals(app: App, mut parameters: Parameters) -> ApiResult<Json<R
     let (request, language) = list_request(parameters)?;
     let report = blocking(move || {
         let mut reporter = app.replica_reporter(language)?;
-        let dataset = dataset.map(|name| reporter.find_dataset(&app.index.own_first(name)?, false));
-        let filter = RemovalFilter { dataset: dataset.transpose()?, is_unconfirmed };
+        let dataset = match dataset {
+            Some(name) => Some(reporter.find_dataset(&app.index.own_first(name)?, false)?),
+            None => None,
+        };
+        let filter = RemovalFilter { dataset, is_unconfirmed };
         Ok::<_, ApiError>(reporter.removals(filter, &request)?)
     });
     report.await.map(Json)

@@ -122,12 +122,11 @@ fn table(report: &NetworkReport, language: Language) -> Table {
         &["period", "basis", "section", "name", "label", "value", "of", "change"],
     );
     let mut row = |texts: [&str; 5], value, of, change| {
-        texts
-            .into_iter()
-            .fold(table.row(), Table::text)
-            .optional(value)
-            .optional(of)
-            .signed(change);
+        table.row();
+        for text in texts {
+            table.text(text);
+        }
+        table.optional(value).optional(of).signed(change);
     };
 
     let period = &report.period;

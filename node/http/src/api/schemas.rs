@@ -75,6 +75,7 @@ pub(crate) async fn describe(plan: EditionPlan) -> ApiResult<(EditionPlan, Table
         let tables = (0..REPORTED_MAX).map_while(|index| file.table_file(index).ok().flatten());
         let schemas = tables.map_while(|table| exchange::export_stored(&table).ok()).collect();
         let difference = file.difference.clone();
+
         let mut redaction =
             file.redacted().map(|_| FileRedaction::from_file(file, plan.language()));
         if let Some(redaction) = &mut redaction
@@ -82,6 +83,7 @@ pub(crate) async fn describe(plan: EditionPlan) -> ApiResult<(EditionPlan, Table
         {
             redaction.visible_values = file.visible_values().map_err(PublishError::Disk)?;
         }
+
         let corrected_parts = plan.other_parts();
         let notices = TableNotices {
             schemas,
@@ -188,8 +190,10 @@ pub(crate) async fn get(
 ) -> ApiResult<Json<Value>> {
     let question = TableRequest::read(&request.query)?;
     question.allow_only(&["_edition"])?;
-    let table =
-        app.open(app.select(id.parse::<DatasetName>()?, &question, Tables::select).await?).await?;
+
+    let dataset = id.parse::<DatasetName>()?;
+    let selection = app.select(dataset, &question, Tables::select).await?;
+    let table = app.open(selection).await?;
     blocking_query(move || table.table_schema().map(Json)).await
 }
 

@@ -162,9 +162,11 @@ pub(crate) async fn change(
         with_listing::<SourceChange>(sent(parameters, &headers, stream).await?)?;
     let sources = app.sources()?;
     blocking(move || {
-        let changed = app.change_source(&id, &change, &listing)??;
-        let set = |is_set| sources.set_withdraw_files(&id, is_set);
-        Ok::<_, ApiError>(full(&sources, withdraw_files.map_or(Ok(changed), set)?))
+        let mut source = app.change_source(&id, &change, &listing)??;
+        if let Some(withdraw_files) = withdraw_files {
+            source = sources.set_withdraw_files(&id, withdraw_files)?;
+        }
+        Ok::<_, ApiError>(full(&sources, source))
     })
     .await
     .map(Json)

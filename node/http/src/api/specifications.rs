@@ -342,9 +342,11 @@ async fn specification_schema(
             ("description", specification.description.as_deref()),
             ("version", specification.version.as_deref()),
         ];
-        let about =
-            about.into_iter().filter_map(|(key, text)| Some((key.to_owned(), text?.into())));
-        members.extend(about);
+        for (key, text) in about {
+            if let Some(text) = text {
+                members.insert(key.to_owned(), text.into());
+            }
+        }
     }
     Ok(Json(schema))
 }

@@ -100,7 +100,9 @@ async fn respond(
     here: PublicAddress,
     parts: Parts,
 ) -> ApiResult<Response> {
-    if parameters.file.is_some() || parameters.index() > 0 || parameters.take(EDITION).is_some() {
+    let selects_table =
+        parameters.file.is_some() || parameters.index() > 0 || parameters.take(EDITION).is_some();
+    if selects_table {
         let hint = "state them for each table, as NAME.file, NAME.table and NAME.edition";
         return Err(ApiError::bad_request("_file, _table and _edition do not apply to SQL", hint));
     }

@@ -194,13 +194,14 @@ fn of_agencies(index: &Index) -> Result<Table, IndexError> {
         "changed_30_days",
         "withdrawn_30_days",
     ]);
-    let all = index.insight_of_agencies(InsightSort::Name, usize::MAX, None)?;
-    for one in all.agencies {
-        table.row().text(&one.id.to_string()).text(&one.name);
-        table.number(one.datasets).number(one.distributions).number(one.data_services);
-        table.number(one.open_licence).number(one.without_licence).number(one.machine_readable);
-        table.number(one.high_value).decimal(one.points);
-        table.number(one.created).number(one.changed).number(one.withdrawn);
+
+    let insight = index.insight_of_agencies(InsightSort::Name, usize::MAX, None)?;
+    for agency in insight.agencies {
+        table.row().text(&agency.id.to_string()).text(&agency.name);
+        table.number(agency.datasets).number(agency.distributions).number(agency.data_services);
+        table.number(agency.open_licence).number(agency.without_licence);
+        table.number(agency.machine_readable).number(agency.high_value).decimal(agency.points);
+        table.number(agency.created).number(agency.changed).number(agency.withdrawn);
     }
     Ok(table)
 }

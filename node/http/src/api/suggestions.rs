@@ -110,15 +110,17 @@ async fn change(
     JsonBody(SuggestionChange { dismissed }): JsonBody<SuggestionChange>,
 ) -> ApiResult<Json<ListedSuggestion>> {
     blocking(move || {
-        let all = current(&app, Language::English)?;
-        let Some(found) = all.into_iter().find(|suggestion| suggestion.id == id) else {
+        let suggestions = current(&app, Language::English)?;
+        let Some(suggestion) = suggestions.into_iter().find(|suggestion| suggestion.id == id)
+        else {
             let detail = format!("there is no suggestion {}", shown(&id));
             let hint = "`dela suggestions --all` (GET /api/v1/suggestions?all) lists them";
             return Err(ApiError::new(Kind::NotFound, detail, hint));
         };
-        let saved = app.reporter().set_dismissed(&found, dismissed);
+
+        let saved = app.reporter().set_dismissed(&suggestion, dismissed);
         saved.map_err(|error| ApiError::internal_for_operator(&error))?;
-        Ok(Json(ListedSuggestion { dismissed, ..found.into() }))
+        Ok(Json(ListedSuggestion { dismissed, ..suggestion.into() }))
     })
     .await
 }

@@ -136,10 +136,14 @@ pub(crate) async fn offset(app: App, Segment(id): Segment) -> ApiResult<Response
     let bytes = id.bytes;
     let read = move || Ok::<_, UploadError>((uploads.arrived(&id)?, uploads.metadata(&id)?));
     let (arrived, metadata) = blocking(read).await?;
+
     let headers = [(OFFSET, arrived.to_string()), (LENGTH, bytes.to_string())];
     let mut response = headers.into_response();
-    let metadata = HeaderValue::from_bytes(&metadata).ok().filter(|value| !value.is_empty());
-    response.headers_mut().extend(metadata.map(|value| (METADATA, value)));
+    if let Ok(value) = HeaderValue::from_bytes(&metadata)
+        && !value.is_empty()
+    {
+        response.headers_mut().insert(METADATA, value);
+    }
     Ok(response)
 }
 
@@ -239,8 +243,8 @@ pub(crate) async fn override_method(
     headers: HeaderMap,
     body: Body,
 ) -> ApiResult<Response> {
-    let named = headers.get(OVERRIDE).map(|name| name.as_bytes().to_ascii_uppercase());
-    match named.as_deref() {
+    let method = headers.get(OVERRIDE).map(|name| name.as_bytes().to_ascii_uppercase());
+    match method.as_deref() {
         Some(b"PATCH") => append_upload(app, id, headers, body).await,
         Some(b"HEAD") => offset(app, id).await,
         Some(b"DELETE") => Ok(abort_upload(app, id).await?.into_response()),

@@ -161,13 +161,15 @@ impl App {
         if let Some(name) = name.and_then(|name| name.parse().ok()) {
             dataset = self.publisher.own_dataset(name).await.ok();
         }
-        let list = self
-            .links()?
-            .fetch_now(|of, url| Some(of) == dataset || name.is_none_or(|wanted| wanted == url));
-        let hint = "`dela links` lists the links, and `dela links on` finds new ones";
-        Some(list)
-            .filter(|it| !it.links.is_empty())
-            .ok_or_else(|| ApiError::new(Kind::NotFound, "no such link is being checked", hint))
+
+        let list = self.links()?.fetch_now(|link_dataset, url| {
+            Some(link_dataset) == dataset || name.is_none_or(|wanted| wanted == url)
+        });
+        if list.links.is_empty() {
+            let hint = "`dela links` lists the links, and `dela links on` finds new ones";
+            return Err(ApiError::new(Kind::NotFound, "no such link is being checked", hint));
+        }
+        Ok(list)
     }
 
     /// Returns the link checker.

@@ -78,6 +78,7 @@ fn add(millis: i64, count: i64, unit: Unit) -> Option<i64> {
         Unit::Months(size) => {
             let (month, day) = month_and_day(millis)?;
             let month = month.checked_add(size.checked_mul(count)?)?;
+            // A day that the new month lacks becomes its last day.
             let day = (1..=day).rev().find_map(|day| day_in(month, day))?;
             Some(midnight(day) + millis.rem_euclid(DAY_MILLIS))
         }

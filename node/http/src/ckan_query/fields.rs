@@ -160,9 +160,9 @@ impl<'a> Fields<'a> {
                 taken.push(self.period(&value)?);
                 Ok(Expression::Everything)
             }
-            Expression::All(all) => {
-                let all = all.into_iter().map(|clause| self.take_created(clause, taken));
-                Ok(Expression::All(all.collect::<Result<_, _>>()?))
+            Expression::All(clauses) => {
+                let remaining = clauses.into_iter().map(|clause| self.take_created(clause, taken));
+                Ok(Expression::All(remaining.collect::<Result<_, _>>()?))
             }
             other => Ok(other),
         }

@@ -162,7 +162,10 @@ impl Lexer<'_> {
                 self.chars.next();
                 continue;
             }
-            tokens.push(match c {
+
+            let can_boost =
+                || tokens.last().is_some_and(|last| last.is_value() || *last == Token::Close);
+            let token = match c {
                 '(' => self.sign(Token::Open),
                 ')' => self.sign(Token::Close),
                 '+' => self.sign(Token::Must),
@@ -170,17 +173,15 @@ impl Lexer<'_> {
                 '"' => Token::Value(Value::Phrase(self.phrase()?)),
                 '[' | '{' => Token::Value(self.range()?),
                 '&' | '|' => self.binary_operator(c)?,
-                '^' if tokens
-                    .last()
-                    .is_some_and(|last| last.is_value() || *last == Token::Close) =>
-                {
+                '^' if can_boost() => {
                     self.boost()?;
                     continue;
                 }
                 '~' => return Err(LuceneError::Fuzzy),
                 ':' | ']' | '}' | '^' => return Err(LuceneError::Unexpected(c.to_string())),
                 _ => self.word()?,
-            });
+            };
+            tokens.push(token);
         }
         Ok(tokens)
     }
@@ -353,9 +354,9 @@ impl<I: Iterator<Item = Token>> Parser<I> {
         let missing = || LuceneError::Missing(field.unwrap_or("an operator").to_owned());
         match self.tokens.next().ok_or_else(missing)? {
             Token::Open => {
-                let found = self.disjunction(field)?;
+                let group = self.disjunction(field)?;
                 self.tokens.next_if_eq(&Token::Close).ok_or(LuceneError::Unclosed)?;
-                Ok(found)
+                Ok(group)
             }
             Token::Field(name) if field.is_none() => self.field_value(&name),
             Token::Value(value) => Ok(Expression::Term(field.map(str::to_owned), value)),

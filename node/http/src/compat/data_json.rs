@@ -41,7 +41,10 @@ pub(crate) async fn data_json(
 
     let context = RequestContext::here();
     blocking_large(move || {
-        let agency = named.map_or(Ok(app.index.own()), |name| app.index.agency_named(&name))?;
+        let agency = match named {
+            Some(name) => app.index.agency_named(&name)?,
+            None => app.index.own(),
+        };
         let query =
             if agency == app.index.own() { String::new() } else { format!("?agency={agency}") };
         let address = here.of(&format!("/data.json{query}"));
@@ -53,11 +56,8 @@ pub(crate) async fn data_json(
             .with(dela_core::site::national::version(&app.index, &agency)?);
         let shared = (&app.response_cache, context.as_ref());
         version.answer_shared(&request, "application/json", shared, || {
-            Ok(export::data_json(
-                &distributions::descriptions(&app.index, &here, &agency)?,
-                &name,
-                &address,
-            ))
+            let descriptions = distributions::descriptions(&app.index, &here, &agency)?;
+            Ok(export::data_json(&descriptions, &name, &address))
         })
     })
     .await

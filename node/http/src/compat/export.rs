@@ -74,7 +74,9 @@ impl Export {
         let Some(layout) = &mut self.layout else { return Ok(None) };
         let mut chunk = core::mem::take(&mut layout.opening);
         while chunk.len() < CHUNK_BYTES {
-            if self.batch.as_ref().is_none_or(|(batch, row)| *row >= batch.places().len()) {
+            let needs_batch =
+                self.batch.as_ref().is_none_or(|(batch, row)| *row >= batch.places().len());
+            if needs_batch {
                 // The old batch is freed before the next is read.
                 self.batch = None;
                 self.batch = self.reader.next_batch()?.map(|batch| (batch, 0));
@@ -84,6 +86,7 @@ impl Export {
                 self.layout = None;
                 break;
             };
+
             if self.last_row.is_some() {
                 chunk.extend_from_slice(layout.between.as_bytes());
             }

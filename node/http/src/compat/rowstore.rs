@@ -107,8 +107,8 @@ impl RowStoreQuery {
     /// Converts the parameters to a table query.
     fn query(&self, names: &[String], table: &Table) -> ApiResult<Query> {
         let key_of = |name: &str| {
-            let column = names.iter().position(|known| known == name);
-            let column = column.and_then(|index| table.columns().get(index));
+            let position = names.iter().position(|known| known == name);
+            let column = position.and_then(|index| table.columns().get(index));
             column.map(|column| column.key().to_owned()).ok_or_else(|| {
                 let names: String = names.join(", ").chars().take(COLUMNS_CHARS_MAX).collect();
                 let hint = format!("the columns are: {names}");
@@ -261,6 +261,7 @@ async fn answer(
         resolve(&index, &wanted, named).map_err(|error| unresolved(error, &wanted))
     })
     .await?;
+
     let mut question = TableRequest { file, table: None, rest: parameters.pins.clone() };
     let table = app.find_file_table(DatasetName::Id(dataset), &question).await?;
     let Some(shared) = table.edition().cloned() else { unreachable!("a file was selected") };

@@ -101,6 +101,7 @@ async fn custom(request: FeedRequest) -> Answer {
                 }
             }
         }
+
         let condition = Fields::new(index, now()).condition(&q, &filters)?;
         let key = serde_json::json!(["custom", q, filters]).to_string();
         let title = if q.is_empty() { filters.join(" ") } else { q.clone() };
@@ -113,8 +114,10 @@ async fn search(request: FeedRequest) -> Answer {
     feed(request, |index, query| {
         let mut parameters = Parameters::read(query)?;
         let request = search_request(&mut parameters)?;
+        // These two are read elsewhere.
         drop((parameters.many("page"), parameters.many("lang")));
         parameters.finish()?;
+
         let pairs = pairs(&request);
         let key = serde_json::json!(["search", pairs]).to_string();
         let page = with_query("/search", pairs);
@@ -385,7 +388,9 @@ impl FeedPage<'_> {
             Link::new("alternate", "text/turtle", turtle),
             Link::new("alternate", "application/json", json),
         ];
-        links.extend(landing_page.map(|page| Link::new("related", "text/html", page.into_owned())));
+        if let Some(url) = landing_page {
+            links.push(Link::new("related", "text/html", url.into_owned()));
+        }
 
         let issued = resource.issued.as_deref().and_then(vocabulary::moment);
         let owner = &update.owner.profile;

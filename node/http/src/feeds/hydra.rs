@@ -146,8 +146,9 @@ impl Page {
         let after: Option<EntityId> =
             parameters.parsed("after", "the cursor from the link to this page")?;
         let profile = rdf::profile(parameters)?;
-        let before = usize::try_from(number - 1).unwrap_or(usize::MAX);
-        let skip = if after.is_some() { 0 } else { before.saturating_mul(search.limit) };
+
+        let pages_before = usize::try_from(number - 1).unwrap_or(usize::MAX);
+        let skip = if after.is_some() { 0 } else { pages_before.saturating_mul(search.limit) };
         Ok(Self { request: ListRequest { search, since, after, skip }, number, profile })
     }
 
@@ -217,10 +218,9 @@ impl Page {
         ];
 
         for (predicates, place) in PAGING_PREDICATES.iter().zip(places) {
+            let Some(place) = place else { continue };
             for predicate in predicates {
-                if let Some(place) = &place {
-                    document.say(&page, predicate, Object::Iri(place.clone()));
-                }
+                document.say(&page, predicate, Object::Iri(place.clone()));
             }
         }
     }

@@ -55,7 +55,9 @@ fn conform(value: Value, schema: &Value, path: &str) -> Result<Value, ToolError>
             conform(items.swap_remove(0), schema, path)
         }
         ("array", Value::Array(items)) => {
-            if let Some(max) = schema["maxItems"].as_u64().filter(|max| items.len() as u64 > *max) {
+            if let Some(max) = schema["maxItems"].as_u64()
+                && items.len() as u64 > max
+            {
                 return Err(invalid(&format!("a list of at most {max} items")));
             }
             let items = items.into_iter().enumerate();
@@ -78,10 +80,10 @@ fn conform(value: Value, schema: &Value, path: &str) -> Result<Value, ToolError>
             let min = schema["minimum"].as_u64().unwrap_or_default();
             let max = schema["maximum"].as_u64().unwrap_or_else(|| u32::MAX.into());
             let number = value.as_u64().or_else(|| value.as_str()?.parse().ok());
-            let number = number.filter(|number| (min..=max).contains(number));
-            number
-                .map(Value::from)
-                .ok_or_else(|| invalid(&format!("an integer from {min} to {max}")))
+            match number {
+                Some(number) if (min..=max).contains(&number) => Ok(Value::from(number)),
+                _ => Err(invalid(&format!("an integer from {min} to {max}"))),
+            }
         }
         ("boolean", value) => {
             let flag = value.as_bool().or_else(|| value.as_str()?.parse().ok());

@@ -60,12 +60,16 @@ pub(super) struct Arguments {
 
 pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, ToolError> {
     let mut rest = arguments.query.parameters()?;
-    let own = [
+    let comparison = [
         (COMPARED_AS, arguments.compared_as),
         (MEASURE, arguments.measure),
         (SIMILAR_TO, arguments.similar_to),
     ];
-    rest.extend(own.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))));
+    for (name, value) in comparison {
+        if let Some(value) = value {
+            rest.push((name.to_owned(), value));
+        }
+    }
 
     let found = specification::find(server, &arguments.specification).await?;
     let link = |path: &str| {
@@ -76,7 +80,9 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
         "api_url": link(&combined_path(&found, "comparison")),
     });
 
-    rest.extend(arguments.version.map(|version| (VERSION.to_owned(), version)));
+    if let Some(version) = arguments.version {
+        rest.push((VERSION.to_owned(), version));
+    }
     let question = TableRequest { rest, ..TableRequest::default() };
     let result = server.app.compare_publishers(Arc::clone(&found), question).await?;
 

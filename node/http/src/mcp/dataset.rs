@@ -129,9 +129,10 @@ async fn more_tables(server: &Server, shared: SharedEdition) -> ApiResult<Option
     let service = server.app.tables.clone();
     blocking(move || -> ApiResult<_> {
         let schema = service.schema(&shared)?;
-        let all = table_list(&shared.edition, schema.as_ref()).into_iter().enumerate();
-        let more = all.skip(shared.edition.tables.len());
-        let more = more.map(|(index, (title, _))| json!({ "table": index, "title": title }));
+        let tables = table_list(&shared.edition, schema.as_ref()).into_iter().enumerate();
+        let without_outline = tables.skip(shared.edition.tables.len());
+        let more =
+            without_outline.map(|(index, (title, _))| json!({ "table": index, "title": title }));
         Ok((more.len() > 0).then(|| excerpt(more, SECTION_BYTES_MAX)))
     })
     .await
@@ -214,9 +215,11 @@ fn file(server: &Server, view: &DatasetView, file: &DataFile) -> Value {
         return json!({ "file": file.name, "tables": excerpt(tables, SECTION_BYTES_MAX) });
     }
 
-    let earlier = file.editions.iter().skip(1);
-    let earlier =
-        earlier.map(|older| json!({ "edition": older.file, "edition_date": older.issued_at }));
+    let earlier = file
+        .editions
+        .iter()
+        .skip(1)
+        .map(|older| json!({ "edition": older.file, "edition_date": older.issued_at }));
     let path = format!("/dataset/{}/file/{}", view.summary.id, url::segment(&file.name));
     let facts = json!({
         "bytes": edition.bytes,

@@ -213,9 +213,9 @@ fn tidy(value: &mut Value, chars_max: usize) -> bool {
         }
         Value::Object(fields) => {
             fields.retain(|_, value| {
-                !value.is_null()
-                    && *value != ""
-                    && value.as_array().is_none_or(|items| !items.is_empty())
+                let is_empty =
+                    value.is_null() || *value == "" || value.as_array().is_some_and(Vec::is_empty);
+                !is_empty
             });
             tidy_fields(fields)
         }

@@ -380,6 +380,7 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
     let address = source::of_address(&server.here, &selection);
     let is_part = selection.notices.part_of.is_some();
     let file = server.app.open(selection).await?;
+
     // These keep a new upload or schema from changing the table between two pages.
     let (name, edition) = file.pinned_edition().unzip();
     let pins = json!({ "file": name, "edition": edition, "version": file.version() });
@@ -392,9 +393,10 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
     selector.retain(|(name, _)| name != VERSION);
     selector.extend_from_slice(&parameters);
     let source = source::of_table(&server.here, &view, &target, is_cited.then_some(&selector));
-    let page = format!("/dataset/{id}/table");
-    let api = format!("/api/v1/datasets/{id}/rows");
-    let urls = query.urls(server, &file, (&page, &api), &selector);
+    let page_path = format!("/dataset/{id}/table");
+    let api_path = format!("/api/v1/datasets/{id}/rows");
+    let urls = query.urls(server, &file, (&page_path, &api_path), &selector);
+
     let (request, conditions) = query.request(&file, parameters, version)?;
     let page = blocking_query(move || read(&file, &request, &conditions)).await?;
     server.usage.put(Use::Of(id, UsageKind::Table));
@@ -471,8 +473,7 @@ pub(super) fn read(
     // One batch holds far more than a result. If it ends early, the result has a next page.
     let batch = cursor.next_batch()?;
     let fields = cursor.fields();
-    let rows = batch.map(|batch| fit(table::cells(&batch, fields), LIST_BYTES_MAX));
-    let rows = rows.unwrap_or_default();
+    let rows = batch.map_or_default(|batch| fit(table::cells(&batch, fields), LIST_BYTES_MAX));
 
     let matching_rows = cursor.matching_rows();
     let left_out = cursor.left_out();

@@ -98,7 +98,8 @@ impl Arguments {
 pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, ToolError> {
     // The API would list every dataset, as if all of them matched.
     let words = arguments.query.trim();
-    if !["", "*"].contains(&words) && !words.contains(char::is_alphanumeric) {
+    let lists_all = ["", "*"].contains(&words);
+    if !lists_all && !words.contains(char::is_alphanumeric) {
         let hint = "use keywords, or omit query to list all datasets";
         return Err(ToolError::invalid("query has no words", hint));
     }

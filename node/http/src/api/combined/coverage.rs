@@ -148,11 +148,12 @@ impl Coverage {
             same_as: skipped.same_as.clone(),
         });
 
-        let absent_municipalities = combined.absent_municipalities().map(|all| {
-            let names = all
-                .into_iter()
-                .map(|municipality| (municipality.code.to_owned(), municipality.name.to_owned()));
-            names.map(|(code, name)| AbsentMunicipality { code, name }).collect()
+        let absent_municipalities = combined.absent_municipalities().map(|municipalities| {
+            let views = municipalities.into_iter().map(|municipality| AbsentMunicipality {
+                code: municipality.code.to_owned(),
+                name: municipality.name.to_owned(),
+            });
+            views.collect()
         });
         let missing_records = combined
             .gaps

@@ -120,10 +120,11 @@ async fn respond_with_page(
     parts: Parts,
 ) -> ApiResult<Response> {
     let tag = entity_tag(&table, &parts, "");
-    let key = if request.is_grouped() { tag.as_ref() } else { None };
-    let key = key.map(|tag| Version::of("groups").with(tag).with(paging.url(0)).entity_tag());
-    let cited = cited_query(&table, parts.uri.query().unwrap_or_default());
-    let cited = cited.map(|query| format!("{}?{query}", parts.uri.path()));
+    let grouped_tag = if request.is_grouped() { tag.as_ref() } else { None };
+    let cache_key =
+        grouped_tag.map(|tag| Version::of("groups").with(tag).with(paging.url(0)).entity_tag());
+    let citation_query = cited_query(&table, parts.uri.query().unwrap_or_default());
+    let citation_path = citation_query.map(|query| format!("{}?{query}", parts.uri.path()));
 
     let page = blocking_query(move || {
         let answer = table.answer(&request, &conditions)?;
@@ -132,7 +133,8 @@ async fn respond_with_page(
         let is_absolute = table.dataset().is_some();
         let link = if is_absolute { Paging::url } else { Paging::path };
         let next = summary.next_after.map(|after| link(&paging, after));
-        let citation = cited.map(|path| if is_absolute { paging.here.of(&path) } else { path });
+        let citation =
+            citation_path.map(|path| if is_absolute { paging.here.of(&path) } else { path });
         let links = page::Links { next: next.as_deref(), citation: citation.as_deref() };
         let body = page::body(&table, &request, answer, links, options)?;
         let response = ([(CONTENT_TYPE, "application/json")], body).into_response();
@@ -140,7 +142,7 @@ async fn respond_with_page(
     });
 
     let page = async {
-        let Some(key) = key else { return page.await };
+        let Some(key) = cache_key else { return page.await };
         let compute = Box::pin(async { page.await.into_response() });
         Ok(app.results.respond(key, &HeaderMap::new(), compute).await)
     };
@@ -270,13 +272,20 @@ impl Summary {
     }
 
     fn add_to(self, mut response: Response, paging: &Paging) -> Response {
-        let link = self.next_after.map(|after| format!("<{}>; rel=\"next\"", paging.url(after)));
-        let link = link.and_then(|link| HeaderValue::from_str(&link).ok());
         let headers = response.headers_mut();
         headers.insert(TOTAL, self.total.into());
-        headers.extend(self.warning_codes.map(|codes| (WARNINGS, codes)));
-        headers.extend(self.basis.map(|counts| (BASIS, counts)));
-        headers.extend(link.map(|link| (LINK, link)));
+        if let Some(codes) = self.warning_codes {
+            headers.insert(WARNINGS, codes);
+        }
+        if let Some(counts) = self.basis {
+            headers.insert(BASIS, counts);
+        }
+        if let Some(after) = self.next_after
+            && let Ok(link) =
+                HeaderValue::from_str(&format!("<{}>; rel=\"next\"", paging.url(after)))
+        {
+            headers.insert(LINK, link);
+        }
         response
     }
 }

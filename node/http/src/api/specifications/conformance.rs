@@ -51,12 +51,11 @@ pub(crate) async fn describe(
                 notices.conformance.push(conformance);
 
                 let mut seen = BTreeSet::new();
-                let all = reports.into_iter().flat_map(|report| report.warnings);
-                warnings.extend(
-                    all.filter(|warning| {
-                        seen.insert((warning.code.clone(), warning.column.clone()))
-                    }),
-                );
+                for warning in reports.into_iter().flat_map(|report| report.warnings) {
+                    if seen.insert((warning.code.clone(), warning.column.clone())) {
+                        warnings.push(warning);
+                    }
+                }
             }
             Err(error) => {
                 warnings.push(unchecked(specification, &ApiError::from(error).problem.detail));
@@ -90,8 +89,8 @@ fn summary(
     for report in reports {
         summary.rows = summary.rows.saturating_add(report.rows);
         summary.deviating_rows = summary.deviating_rows.saturating_add(report.deviating_rows);
-        for found in &report.deviations {
-            add_deviation(&mut summary.deviations, found, language);
+        for deviation in &report.deviations {
+            add_deviation(&mut summary.deviations, deviation, language);
         }
     }
     summary.deviations.sort_by_key(|deviation| Reverse(deviation.cells));
@@ -104,19 +103,22 @@ fn distinct<'a>(names: impl Iterator<Item = &'a String>) -> Vec<String> {
     names.filter(|name| seen.insert(*name)).cloned().collect()
 }
 
-fn add_deviation(all: &mut Vec<ColumnDeviation>, found: &Deviation, language: Language) {
-    if let Some(same) =
-        all.iter_mut().find(|known| known.column == found.column && known.code == found.code)
-    {
-        same.cells = same.cells.saturating_add(found.cells);
+/// Adds a deviation's cells to the total for its column and code.
+fn add_deviation(totals: &mut Vec<ColumnDeviation>, deviation: &Deviation, language: Language) {
+    let existing = totals
+        .iter_mut()
+        .find(|total| total.column == deviation.column && total.code == deviation.code);
+    if let Some(total) = existing {
+        total.cells = total.cells.saturating_add(deviation.cells);
         return;
     }
-    let mut deviation = ColumnDeviation::default();
-    deviation.column.clone_from(&found.column);
-    deviation.code.clone_from(&found.code);
-    deviation.message = in_language(&found.message, language);
-    deviation.cells = found.cells;
-    all.push(deviation);
+
+    let mut total = ColumnDeviation::default();
+    total.column.clone_from(&deviation.column);
+    total.code.clone_from(&deviation.code);
+    total.message = in_language(&deviation.message, language);
+    total.cells = deviation.cells;
+    totals.push(total);
 }
 
 fn unchecked(specification: &Specification, detail: &str) -> Warning {

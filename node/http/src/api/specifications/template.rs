@@ -148,11 +148,17 @@ fn notation(term: &Term, language: Language) -> String {
         _ => words("text", "text"),
     };
 
-    let unit = term.unit.iter().map(|unit| format!("({unit})"));
-    let minimum = term.constraints.minimum.iter().map(|least| format!("≥ {least}"));
-    let maximum = term.constraints.maximum.iter().map(|most| format!("≤ {most}"));
-    let parts = [form.text(language).to_owned()].into_iter().chain(unit).chain(minimum);
-    parts.chain(maximum).collect::<Vec<_>>().join(" ")
+    let mut parts = vec![form.text(language).to_owned()];
+    if let Some(unit) = &term.unit {
+        parts.push(format!("({unit})"));
+    }
+    if let Some(minimum) = &term.constraints.minimum {
+        parts.push(format!("≥ {minimum}"));
+    }
+    if let Some(maximum) = &term.constraints.maximum {
+        parts.push(format!("≤ {maximum}"));
+    }
+    parts.join(" ")
 }
 
 /// Writes a row of text cells. The first row is bold.

@@ -410,9 +410,10 @@ impl Context<'_> {
         ]);
         let mut selection = select(Condition::All(vec![packages(), begins]), 0, limit);
         selection.order = vec![Order { key: Key::Score, descending: true }];
-        let found = self.index.entries(&selection)?.entries;
+        let entries = self.index.entries(&selection)?.entries;
 
-        let shown = found.iter().map(|entry| self.package(entry)).map(|package| {
+        let shown = entries.iter().map(|entry| {
+            let package = self.package(entry);
             let by_name = package.name.contains(&q.to_lowercase());
             let displayed = if by_name {
                 package.name.clone()
@@ -440,9 +441,9 @@ impl Context<'_> {
 
     fn organization_list(&self, arguments: &Arguments) -> ActionResult {
         let all_fields = arguments.flag("all_fields", false)?;
-        let most = if all_fields { ORGANIZATIONS_IN_FULL_MAX } else { ORGANIZATIONS_MAX };
-        let limit = arguments.natural("limit")?.filter(|limit| *limit > 0);
-        let limit = limit.map_or(most, |limit| limit.min(most));
+        let limit_max = if all_fields { ORGANIZATIONS_IN_FULL_MAX } else { ORGANIZATIONS_MAX };
+        let requested_limit = arguments.natural("limit")?.filter(|limit| *limit > 0);
+        let limit = requested_limit.unwrap_or(limit_max).min(limit_max);
         let offset = arguments.natural("offset")?.unwrap_or(0);
         let chosen = arguments.list("organizations")?;
         let q = arguments.text("q")?.unwrap_or_default().to_lowercase();
@@ -475,9 +476,8 @@ impl Context<'_> {
         let agencies = self.index.agency_entries()?;
         let members = agencies.iter().map(|agency| Organization::new(agency, count(agency)));
         let listed = self.index.listed_owners(packages())?;
-        Ok(members
-            .chain(listed.iter().map(|(agency, count)| Organization::new(agency, *count)))
-            .collect())
+        let publishers = listed.iter().map(|(agency, count)| Organization::new(agency, *count));
+        Ok(members.chain(publishers).collect())
     }
 
     fn organization_show(&self, arguments: &Arguments) -> ActionResult {

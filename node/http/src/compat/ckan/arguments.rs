@@ -21,17 +21,18 @@ impl Arguments {
     /// Reads the arguments in the query string and in the body. CKAN ignores one of the two; here
     /// both count, and they must not contradict each other.
     pub(super) fn read(headers: &HeaderMap, query: &str, body: &Bytes) -> Result<Self, Failure> {
-        let mut all = Self::of_pairs(query.as_bytes())?;
-        for (name, value) in Self::of_body(headers, body)?.0 {
-            if all.0.get(&name).is_some_and(|other| as_text(other) != as_text(&value)) {
+        let Self(mut arguments) = Self::of_pairs(query.as_bytes())?;
+        let Self(in_body) = Self::of_body(headers, body)?;
+        for (name, value) in in_body {
+            if arguments.get(&name).is_some_and(|in_url| as_text(in_url) != as_text(&value)) {
                 return Err(Failure::BadRequest(format!(
                     "{} has different values in the URL and in the body",
                     shown(&name)
                 )));
             }
-            all.0.insert(name, value);
+            arguments.insert(name, value);
         }
-        Ok(all)
+        Ok(Self(arguments))
     }
 
     fn of_body(headers: &HeaderMap, body: &Bytes) -> Result<Self, Failure> {

@@ -121,8 +121,8 @@ fn search(table: &OpenTable, pins: &[(String, String)], arguments: &Arguments) -
     let too_long = || Failure::Server(409, too_long("limit").problem.detail);
     export.write_to(&mut body)?.map_err(|_| too_long())?;
     if matches!(format, RecordsFormat::Text(_)) {
-        let text = String::from_utf8(core::mem::take(&mut body.0));
-        let text = text.map_err(|error| ApiError::internal(&error))?;
+        let text = String::from_utf8(core::mem::take(&mut body.0))
+            .map_err(|error| ApiError::internal(&error))?;
         serde_json::to_writer(&mut body, &text).map_err(|_| too_long())?;
     }
 

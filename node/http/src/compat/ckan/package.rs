@@ -281,15 +281,13 @@ fn publisher(resource: &Resource) -> Option<String> {
 /// malformed one.
 fn email(contact: &Contact) -> Option<String> {
     let is_address = |text: &&String| {
-        text.split_once('@').is_some_and(|(name, host)| {
-            !name.is_empty()
-                && host.contains('.')
-                && !host.starts_with('.')
-                && !host.ends_with('.')
-                && text.is_ascii()
-                && !text.contains(|c: char| c.is_whitespace() || "<>,;:()\"".contains(c))
-                && !host.contains('@')
-        })
+        let Some((name, host)) = text.split_once('@') else { return false };
+        let is_host_valid = host.contains('.')
+            && !host.starts_with('.')
+            && !host.ends_with('.')
+            && !host.contains('@');
+        let is_forbidden = |c: char| c.is_whitespace() || "<>,;:()\"".contains(c);
+        !name.is_empty() && is_host_valid && text.is_ascii() && !text.contains(is_forbidden)
     };
     contact.email.iter().find(is_address).cloned()
 }
@@ -317,8 +315,10 @@ fn extras(entry: &Entry, owner: &Agency, address: &PublicAddress) -> Vec<Extra> 
     let resource = &entry.resource;
     let mut extras = Vec::new();
     let mut add = |key, value: Option<&String>| {
-        let value = value.map(|value| value.trim()).filter(|value| !value.is_empty());
-        extras.extend(value.map(|value| Extra { key, value: value.to_owned() }));
+        let value = value.map_or("", |value| value.trim());
+        if !value.is_empty() {
+            extras.push(Extra { key, value: value.to_owned() });
+        }
     };
 
     let publisher = resource.publisher.first();

@@ -177,12 +177,14 @@ impl Facets {
         for ((field, term), mut counts) in self.fields.into_iter().zip(counts) {
             if self.least == 0 {
                 // Solr then also lists the values that no hit has.
-                let found: BTreeSet<_> = counts.iter().map(|(value, _)| value.clone()).collect();
-                let all = context.index.values(fields::packages(), term)?.into_iter();
-                let others = all
-                    .filter(|(value, _)| !found.contains(value) && !value.starts_with(LISTED_BY));
-                counts.extend(others.map(|(value, _)| (value, 0)));
+                let counted: BTreeSet<_> = counts.iter().map(|(value, _)| value.clone()).collect();
+                for (value, _) in context.index.values(fields::packages(), term)? {
+                    if !counted.contains(&value) && !value.starts_with(LISTED_BY) {
+                        counts.push((value, 0));
+                    }
+                }
             }
+
             let mut by_name = Map::new();
             let mut items = Vec::new();
             let shown = counts.into_iter().filter(|(_, count)| *count >= self.least);
@@ -207,9 +209,12 @@ impl Context<'_> {
         refinement: &Refinement,
         counts: &mut Vec<(String, u64)>,
     ) -> Result<(), Failure> {
-        if counts.extract_if(.., |(value, _)| value.starts_with(LISTED_BY)).count() == 0 {
+        let removed_listers =
+            counts.extract_if(.., |(value, _)| value.starts_with(LISTED_BY)).count();
+        if removed_listers == 0 {
             return Ok(());
         }
+
         let mut listed = fields::select(Index::listed_among(selection.condition.clone()), 0, 0);
         listed.counted = vec![Term::Publisher];
         let found = self.index.visit_refined(&listed, refinement, |_| Ok::<_, Failure>(()))?;

@@ -68,8 +68,13 @@ impl Feed {
             text(xml, "updated", &moment(self.updated))?;
             author(xml, &self.author, None)?;
             text(xml, "generator", "Dela")?;
-            self.links.iter().try_for_each(|link| link.write(xml))?;
-            self.entries.iter().try_for_each(|entry| entry.write(xml))
+            for link in &self.links {
+                link.write(xml)?;
+            }
+            for entry in &self.entries {
+                entry.write(xml)?;
+            }
+            Ok(())
         })?;
         Ok(xml.into_inner())
     }
@@ -105,7 +110,10 @@ impl Item {
                 text(xml, "published", &moment(published))?;
             }
             author(xml, &self.author, self.author_uri.as_deref())?;
-            self.links.iter().try_for_each(|link| link.write(xml))?;
+
+            for link in &self.links {
+                link.write(xml)?;
+            }
             for category in &self.categories {
                 let term = allowed(category);
                 let element =

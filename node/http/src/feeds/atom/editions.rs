@@ -25,22 +25,22 @@ struct Subject {
 
 fn subject(index: &Index, name: &str, language: &str) -> ApiResult<Subject> {
     if let Ok(specification) = index.specification(name) {
-        let datasets = index
-            .participants(&specification)?
-            .into_iter()
-            .map(|it| (it.named.agency, it.named.dataset, it.publisher));
+        let datasets = index.participants(&specification)?.into_iter().map(|participant| {
+            (participant.named.agency, participant.named.dataset, participant.publisher)
+        });
         return Ok(Subject {
             title: specification.title.clone(),
             page: format!("/specification/{}", specification.id),
             datasets: datasets.collect(),
         });
     }
-    let it = index.dataset(&name.parse::<DatasetName>()?)?.summary;
-    let title = Text::in_languages(&it.title, &[language]).unwrap_or(&it.iri).to_owned();
+
+    let summary = index.dataset(&name.parse::<DatasetName>()?)?.summary;
+    let title = Text::in_languages(&summary.title, &[language]).unwrap_or(&summary.iri).to_owned();
     Ok(Subject {
         title,
-        page: format!("/dataset/{}", it.id),
-        datasets: vec![(it.agency, it.id, it.publisher_name().to_owned())],
+        page: format!("/dataset/{}", summary.id),
+        datasets: vec![(summary.agency, summary.id, summary.publisher_name().to_owned())],
     })
 }
 
@@ -52,9 +52,8 @@ pub(super) async fn feed(Segment(name): Segment, (app, address, request): FeedRe
             subject(index, without_extension(&name)?, language.tag())?;
 
         let mut entries = Vec::new();
-        for (agency, id, publisher) in
-            datasets.iter().filter(|dataset| is_served(index, &dataset.0))
-        {
+        let served = datasets.iter().filter(|(agency, ..)| is_served(index, agency));
+        for (agency, id, publisher) in served {
             for file in index.public_files(agency, id)? {
                 entries.extend(file.editions.iter().map(|edition| {
                     let name = &*file.name;

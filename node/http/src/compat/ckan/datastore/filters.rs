@@ -163,7 +163,9 @@ pub(super) fn pin(arguments: &Arguments, name: &'static str) -> Result<Option<St
     // Each value comes with whether it is the condition on a field, whose keys are not columns.
     let mut pending = vec![(&*filters, false)];
     while let Some((value, is_on_field)) = pending.pop() {
-        pending.extend(value.as_array().into_iter().flatten().map(|member| (member, is_on_field)));
+        if let Some(members) = value.as_array() {
+            pending.extend(members.iter().map(|member| (member, is_on_field)));
+        }
         if !is_on_field {
             let members = value.as_object().into_iter().flatten();
             pending.extend(members.map(|(key, member)| (member, key != "$or" && key != "$and")));
@@ -220,9 +222,9 @@ impl<'t> Parser<'t> {
                     // `$$` escapes the first character of a name such as `$or`.
                     let name =
                         key.strip_prefix('$').filter(|rest| rest.starts_with('$')).unwrap_or(key);
-                    let found = Field::find(self.table, name);
-                    let found = found.ok_or_else(|| field::unknown("filters", self.table, name))?;
-                    all.push(self.field(found, value)?);
+                    let field = Field::find(self.table, name)
+                        .ok_or_else(|| field::unknown("filters", self.table, name))?;
+                    all.push(self.field(field, value)?);
                 }
             }
         }

@@ -163,6 +163,7 @@ fn element_names(fields: &[Field<'_>]) -> Vec<String> {
             c.is_alphabetic() && matches!(c, '\u{c0}'..='\u{1fff}' | '\u{3041}'..='\u{d7a3}');
         is_letter || c.is_ascii_alphanumeric() || "_.-".contains(*c)
     };
+
     let mut taken = HashSet::new();
     let mut suffixes = HashMap::<String, usize>::new();
     let names = fields.iter().map(|field| {
@@ -176,6 +177,7 @@ fn element_names(fields: &[Field<'_>]) -> Vec<String> {
         }
         // CKAN writes an empty name for a column such as `2024`, which no parser accepts.
         let base = if base.is_empty() { format!("_{allowed}") } else { base.to_owned() };
+
         let mut name = base.clone();
         while !taken.insert(name.clone()) {
             let suffix = suffixes.entry(base.clone()).or_default();

@@ -44,8 +44,8 @@ impl<'t> RowSelection<'t> {
         let keys = sort_keys(outline, arguments)?;
         let condition = Condition::read(outline, arguments)?;
         // Rows with `_id` are all different.
-        let is_distinct = arguments.flag("distinct", false)?
-            && !fields.iter().any(|field| matches!(field, Field::Id));
+        let has_id = fields.iter().any(|field| matches!(field, Field::Id));
+        let is_distinct = arguments.flag("distinct", false)? && !has_id;
         let words = word_query(arguments)?;
 
         let answer = answer(table, arguments, &words, &condition, &fields)?;
@@ -71,11 +71,12 @@ impl<'t> RowSelection<'t> {
         let columns: Vec<&str> = columns.map(|field| field.name()).collect();
         // No two rows have the same `_id`, so later keys make no difference.
         let is_id = |key: &&SortKey<'_>| matches!(key.field, Field::Id);
-        let sort = self.keys.iter().take_while(|key| !is_id(key));
-        let sort: Vec<_> = sort
+        let keys_before_id = self.keys.iter().take_while(|key| !is_id(key));
+        let sort: Vec<_> = keys_before_id
             .map(|key| SortColumn::new(key.field.name(), key.descending, key.nulls_first))
             .collect();
         let ties_descend = self.keys.iter().find(is_id).is_some_and(|key| key.descending);
+
         let page = offset..offset.saturating_add(limit);
         let reader =
             self.answer.reader.read_rows(self.rows.clone(), &columns, (&sort, ties_descend), page);
