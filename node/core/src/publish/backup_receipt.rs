@@ -180,6 +180,7 @@ fn unrecorded(known: &[KeptBackup]) -> Option<Vec<KeptBackup>> {
         let (agency, _) = path.file_name()?.to_str()?.strip_prefix("dela-")?.split_once('-')?;
         Some((path.parent()?, agency))
     })?;
+
     let prefix = format!("dela-{agency}-");
     let describe = |entry: io::Result<fs::DirEntry>| {
         let entry = entry.ok()?;
@@ -189,7 +190,8 @@ fn unrecorded(known: &[KeptBackup]) -> Option<Vec<KeptBackup>> {
         let is_known = known.iter().any(|backup| Path::new(&backup.path) == path);
         if is_dated && !is_known { found_at(&path) } else { None }
     };
-    Some(fs::read_dir(folder).ok()?.filter_map(describe).take(KEPT_MAX).collect())
+    let entries = fs::read_dir(folder).ok()?;
+    Some(entries.filter_map(describe).take(KEPT_MAX).collect())
 }
 
 /// Describes a copy of the agency's data that no receipt lists, by the time it was written.

@@ -104,13 +104,14 @@ pub async fn table_of_job(
         let key = DatasetKey { agency: this.index.own(), dataset };
         let groups = this.index.groups_among(key, &files)?;
 
+        let glob = Pattern::new(&pattern).ok();
+        let is_of_job =
+            |name: &&String| glob.as_ref().is_some_and(|glob| glob.matches_with(name, MATCHING));
         let has_job_files = |table: &&StatedTable| {
-            let matching = Pattern::new(&pattern).ok();
-            let mut own = files.iter().map(|file| &file.name).filter(|name| {
-                matching.as_ref().is_some_and(|glob| glob.matches_with(name, MATCHING))
-            });
+            let mut job_files = files.iter().map(|file| &file.name).filter(is_of_job);
             table.patterns.contains(&pattern)
-                || own.any(|name| groups.table(&table.name).is_some_and(|group| group.has(name)))
+                || job_files
+                    .any(|name| groups.table(&table.name).is_some_and(|group| group.has(name)))
         };
         Ok(groups.grouping().tables.iter().find(has_job_files).map(|table| table.name.clone()))
     };
@@ -363,8 +364,12 @@ impl<'a> Editor<'a> {
     /// Returns the index of the table with this name, or of the table of the file with this name.
     fn find_or_add(&mut self, name: &str) -> Result<usize, PublishError> {
         if self.groups.file(name).is_none() {
-            return self.index_of(name).map_or_else(|| self.add_table(name.to_owned()), Ok);
+            return match self.index_of(name) {
+                Some(table) => Ok(table),
+                None => self.add_table(name.to_owned()),
+            };
         }
+
         let files = self.groups.joined_with(name);
         let table = match files.iter().find_map(|file| self.index_of_file(file)) {
             Some(table) => table,
@@ -380,7 +385,10 @@ impl<'a> Editor<'a> {
     fn add_unnamed_table(&mut self) -> Result<usize, PublishError> {
         let dataset = self.signed.dataset;
         let described = self.review.index.described(&DatasetName::Id(dataset));
-        let title = described.map_or_else(|_| dataset.short(), |it| title_of(&it.description));
+        let title = match described {
+            Ok(entry) => title_of(&entry.description),
+            Err(_) => dataset.short(),
+        };
 
         let base = name_from_title(&title);
         let mut name = base.clone();
@@ -413,11 +421,13 @@ impl<'a> Editor<'a> {
     fn apply(&mut self, change: &TableChange) -> Result<(), PublishError> {
         let has_periods = change.periods.is_some()
             || change.snapshots.is_some()
-            || !(change.period_of.is_empty() && change.whole.is_empty());
+            || !change.period_of.is_empty()
+            || !change.whole.is_empty();
         let is_edited = has_periods
-            || !(change.add.is_empty()
-                && change.rename.is_empty()
-                && change.drop_patterns.is_empty());
+            || !change.add.is_empty()
+            || !change.rename.is_empty()
+            || !change.drop_patterns.is_empty();
+
         if change.dissolve && is_edited {
             return Err(refused(
                 "a table cannot be both changed and dissolved",
@@ -546,9 +556,9 @@ impl<'a> Editor<'a> {
         let key = column_key(old);
         let is_known = self.columns(table)?.iter().any(|name| column_key(name) == key);
         let renamed = &mut self.groups.grouping.tables[table].renamed;
-        if !is_known
-            && renamed.iter().all(|(from, to)| column_key(from) != key && column_key(to) != key)
-        {
+        let is_renamed =
+            renamed.iter().any(|(from, to)| column_key(from) == key || column_key(to) == key);
+        if !is_known && !is_renamed {
             let reason = format!("no file of the table has a column \"{old}\"");
             return Err(refused(reason, "write the name as `dela rows` shows it"));
         }
@@ -577,10 +587,11 @@ impl<'a> Editor<'a> {
     fn columns(&self, table: usize) -> Result<Vec<String>, PublishError> {
         let index = &self.review.index;
         let named = DatasetRef { agency: index.own(), dataset: self.signed.dataset };
+        let parts =
+            self.groups.files().iter().filter(|file| self.index_of_file(&file.name) == Some(table));
+
         let mut names = Vec::new();
-        for file in
-            self.groups.files().iter().filter(|file| self.index_of_file(&file.name) == Some(table))
-        {
+        for file in parts {
             let Some(edition) = file.newest() else { continue };
             let schema =
                 edition_schema(index, named, &file.name, &edition.file)?.unwrap_or_default();
@@ -610,9 +621,15 @@ impl<'a> Editor<'a> {
         }
 
         // The details come first, so that no node takes a new snapshot for a separate file.
-        let changed =
-            [(details != self.records.1, detailed), (grouping != self.records.0, grouped)];
-        Ok(changed.into_iter().filter_map(|(has_changed, it)| has_changed.then_some(it)).collect())
+        let (signed_grouping, signed_details) = &self.records;
+        let mut statements = Vec::new();
+        if details != *signed_details {
+            statements.push(detailed);
+        }
+        if grouping != *signed_grouping {
+            statements.push(grouped);
+        }
+        Ok(statements)
     }
 
     /// Drops empty tables, and the files that were removed once there are too many.

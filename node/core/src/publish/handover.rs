@@ -42,7 +42,9 @@ impl Entry {
     fn read(index: &Index, agency: AgencyId, iri: &str) -> Result<Option<Self>, IndexError> {
         let named = DatasetRef { agency, dataset: EntityId::of(&agency, iri) };
         let record = index.reader().newest_of(&agency, &named.dataset)?;
-        let Some(record) = record.filter(|it| KINDS.contains(&it.kind())) else { return Ok(None) };
+        let Some(record) = record.filter(|record| KINDS.contains(&record.kind())) else {
+            return Ok(None);
+        };
         let Some(description) = description(&record)? else { return Ok(None) };
         let editions = index.signed_editions(&agency, &named.dataset)?;
         let files = match editions {
@@ -51,9 +53,13 @@ impl Entry {
             }
             _ => Vec::new(),
         };
-        let schemas =
-            files.iter().filter_map(|it| file_schemas(index, named, &it.name).transpose());
-        let schemas = schemas.collect::<Result<_, _>>()?;
+
+        let mut schemas = Vec::new();
+        for file in &files {
+            if let Some(signed) = file_schemas(index, named, &file.name)? {
+                schemas.push(signed);
+            }
+        }
         Ok(Some(Self { named, kind: record.kind(), description, files, schemas }))
     }
 
@@ -131,11 +137,14 @@ impl Publisher {
         if request.all {
             for kind in KINDS {
                 for record in self.index.reader().records_of_kind(former, kind) {
-                    iris.extend(description(&record?)?.map(|it| it.iri().to_owned()));
+                    if let Some(entry) = description(&record?)? {
+                        iris.insert(entry.iri().to_owned());
+                    }
                 }
             }
-            let all = self.index.specifications()?;
-            let authored = all.iter().filter(|specification| specification.agency == *former);
+            let specifications = self.index.specifications()?;
+            let authored =
+                specifications.iter().filter(|specification| specification.agency == *former);
             iris.extend(authored.map(|specification| specification.entity_iri().to_owned()));
         }
         for text in &request.datasets {

@@ -195,17 +195,17 @@ impl BackupRecords {
     pub fn editions_without(&self, removals: Option<&RemovalSet>) -> BTreeMap<FileId, String> {
         let records = self.records.iter().filter(|record| record.kind() == RecordKind::Editions);
         let lists = records.filter_map(|record| Editions::decode(record.body()).ok());
-        let files = lists.flat_map(|mut list| {
+
+        let mut names = BTreeMap::new();
+        for mut list in lists {
             if let Some(removals) = removals {
                 removals.strip(&mut list);
             }
-            list.files
-        });
-        let mut all = BTreeMap::new();
-        for file in files {
-            all.extend(file.editions.iter().map(|edition| (edition.file, file.name.clone())));
+            for file in list.files {
+                names.extend(file.editions.iter().map(|edition| (edition.file, file.name.clone())));
+            }
         }
-        all
+        names
     }
 }
 

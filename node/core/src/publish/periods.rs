@@ -119,12 +119,10 @@ impl<'a> Dater<'a> {
             let file = self.evidence(name)?;
             match file.period(calendar) {
                 Some(period) => {
-                    let name = name.clone();
-                    let covered = period;
                     calendar.parts.push(DatedPart {
-                        file: name,
+                        file: name.clone(),
                         period,
-                        covered,
+                        covered: period,
                         is_confirmed: false,
                     });
                     files.push((file, period));
@@ -145,10 +143,11 @@ impl<'a> Dater<'a> {
 
     /// Returns a calendar for these files, if most of them fill one period each.
     pub(crate) fn propose(self, names: &[String]) -> Result<Option<Calendar>, PublishError> {
-        let last = &names[names.len().saturating_sub(FILES_FOR_LENGTH)..];
-        let last = last.iter().map(|name| self.evidence(name)).collect::<Result<Vec<_>, _>>()?;
-        let Some(length) = PeriodLength::ALL.into_iter().find(|it| proposal::fits(*it, &last))
-        else {
+        let last_names = &names[names.len().saturating_sub(FILES_FOR_LENGTH)..];
+        let files =
+            last_names.iter().map(|name| self.evidence(name)).collect::<Result<Vec<_>, _>>()?;
+        let fits = |length: &PeriodLength| proposal::fits(*length, &files);
+        let Some(length) = PeriodLength::ALL.into_iter().find(fits) else {
             return Ok(None);
         };
 

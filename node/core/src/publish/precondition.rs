@@ -61,7 +61,9 @@ impl Publisher {
             }
             None => Some(record.id().to_string()),
         };
-        versions.extend(own_version.into_iter().flat_map(|version| [version, ANY.to_owned()]));
+        if let Some(version) = own_version {
+            versions.extend([version, ANY.to_owned()]);
+        }
         Ok(versions)
     }
 }

@@ -49,13 +49,13 @@ impl Publisher {
             let mut statements = Vec::new();
             for record in index.reader().records_of_kind(&index.own(), CampaignBody::KIND) {
                 let record = record?;
-                if only.as_ref().is_none_or(|wanted| wanted.id == record.entity().to_string()) {
-                    statements.extend(
-                        CampaignBody::of(&record)
-                            .map(|campaign| Statement::withdraw(&campaign.iri(), "")),
-                    );
+                let is_selected =
+                    only.as_ref().is_none_or(|wanted| wanted.id == record.entity().to_string());
+                if is_selected && let Some(campaign) = CampaignBody::of(&record) {
+                    statements.push(Statement::withdraw(&campaign.iri(), ""));
                 }
             }
+
             if only.is_some() && statements.is_empty() {
                 return Err(refused(
                     "only its author can withdraw a campaign",

@@ -395,8 +395,9 @@ impl Inbox {
     ) -> io::Result<()> {
         let time = self.inner.clock.bounds(now);
         let is_old = |letter: &&Received| {
-            let kept = if letter.outcome.is_none() { PENDING_KEPT_FOR } else { HANDLED_KEPT_FOR };
-            time.earliest.since(letter.at) > kept
+            let retention =
+                if letter.outcome.is_none() { PENDING_KEPT_FOR } else { HANDLED_KEPT_FOR };
+            time.earliest.since(letter.at) > retention
         };
         let mut old: BTreeSet<_> =
             letters.values().filter(is_old).map(|letter| letter.id.clone()).collect();
@@ -459,14 +460,13 @@ fn spam_score<'a>(
     others: impl Iterator<Item = &'a Received>,
 ) -> u8 {
     let words = normalised_text(letter);
-    let mut others = others.filter(|one| one.outcome.is_none());
-    let all = [&letter.title, &letter.text, &letter.creator];
-    let has_address = all.iter().any(|text| text.contains("://") || text.contains("www."));
-    let signs = [
-        age < FILL_TIME_MIN,
-        has_address,
-        others.any(|other| normalised_text(&other.letter) == words),
-    ];
+    let mut pending = others.filter(|other| other.outcome.is_none());
+    let texts = [&letter.title, &letter.text, &letter.creator];
+
+    let is_too_quick = age < FILL_TIME_MIN;
+    let has_url = texts.iter().any(|text| text.contains("://") || text.contains("www."));
+    let is_duplicate = pending.any(|other| normalised_text(&other.letter) == words);
+    let signs = [is_too_quick, has_url, is_duplicate];
     signs.into_iter().map(u8::from).sum()
 }
 
@@ -480,15 +480,18 @@ fn normalised_text(letter: &Submission) -> String {
 /// Returns the pending submission to evict: the one with the highest spam score, then from the
 /// region with the most submissions, then the oldest.
 fn eviction_candidate<'a>(letters: impl Iterator<Item = &'a Received>) -> Option<LetterId> {
-    let waiting: Vec<_> = letters.filter(|one| one.outcome.is_none()).collect();
-    let mut crowds: BTreeMap<u64, usize> = BTreeMap::new();
-    for one in &waiting {
-        *crowds.entry(one.from.region).or_default() += 1;
+    let pending: Vec<_> = letters.filter(|letter| letter.outcome.is_none()).collect();
+    let mut count_by_region: BTreeMap<u64, usize> = BTreeMap::new();
+    for letter in &pending {
+        *count_by_region.entry(letter.from.region).or_default() += 1;
     }
-    let crowd = |one: &Received| crowds.get(&one.from.region).copied().unwrap_or_default();
-    let worst =
-        waiting.iter().max_by_key(|one| (one.from.doubts, crowd(one), core::cmp::Reverse(one.at)));
-    worst.map(|one| one.id.clone())
+
+    let region_count =
+        |letter: &Received| count_by_region.get(&letter.from.region).copied().unwrap_or_default();
+    let worst = pending.iter().max_by_key(|letter| {
+        (letter.from.doubts, region_count(letter), core::cmp::Reverse(letter.at))
+    });
+    worst.map(|letter| letter.id.clone())
 }
 
 #[cfg(test)]

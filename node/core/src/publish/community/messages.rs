@@ -100,14 +100,16 @@ impl PublicMessage {
         let (report, description) = plan_note(note, index)?;
         let mut statements = vec![Statement::describe(RecordKind::Note, &description)];
 
-        if self.letter.kind != NoteKind::Use && (!self.answer.is_empty() || self.state.is_some()) {
+        let has_answer = !self.answer.is_empty() || self.state.is_some();
+        if self.letter.kind != NoteKind::Use && has_answer {
             let answer = NewNote {
                 text: self.in_language(&self.answer),
                 about: vec![report.note.iri],
                 state: self.state,
                 ..NewNote::new(NoteKind::Answer)
             };
-            statements.push(Statement::describe(RecordKind::Note, &plan_note(answer, index)?.1));
+            let (_, answer_description) = plan_note(answer, index)?;
+            statements.push(Statement::describe(RecordKind::Note, &answer_description));
         }
         Ok((report.id, statements))
     }
@@ -141,9 +143,11 @@ impl Publisher {
         }
 
         let locked = self.lock_for_publishing().await?;
-        let found = inbox.find(&id);
-        let is_handled =
-            move |this: &Self| Ok(found.map_or(Ok(true), |found| found.is_public(&this.index))?);
+        let received = inbox.find(&id);
+        let is_handled = move |this: &Self| match received {
+            Some(received) => Ok(received.is_public(&this.index)?),
+            None => Ok(true),
+        };
         if self.blocking(is_handled).await? {
             return Err(
                 refused("the message has already been handled", "open the inbox again").into()

@@ -45,7 +45,8 @@ impl Publisher {
             let own = index.own();
             let is_named = |notice: &NoticeBody| {
                 let id = EntityId::of(&own, &notice.iri()).to_string();
-                notice.title == name || name.len() >= PREFIX_MIN && id.starts_with(&name)
+                let is_id_prefix = name.len() >= PREFIX_MIN && id.starts_with(&name);
+                notice.title == name || is_id_prefix
             };
             let Some(notice) = own_notices(index)?.into_iter().find(is_named) else {
                 return Ok(None);
@@ -63,9 +64,9 @@ impl Publisher {
         let locked = self.lock_for_publishing().await?;
         let notices = self.blocking(|this| Ok(own_notices(&this.index)?)).await?;
         if !notices.is_empty() {
-            locked
-                .send(notices.iter().map(|it| Statement::withdraw(&it.iri(), "")).collect())
-                .await?;
+            let withdrawals =
+                notices.iter().map(|notice| Statement::withdraw(&notice.iri(), "")).collect();
+            locked.send(withdrawals).await?;
         }
         Ok(())
     }

@@ -143,8 +143,9 @@ impl Publisher {
         let bodies = self.blocking(move |this| Ok(own_bodies(&this.index)?)).await?;
         if !report.dry_run && !bodies.is_empty() {
             let reason = "the agency has withdrawn everything that it published";
-            let all = bodies.iter().map(|body| Statement::withdraw(&body.iri(&own), reason));
-            report.position = Some(locked.send(all.collect()).await?.position);
+            let withdrawals =
+                bodies.iter().map(|body| Statement::withdraw(&body.iri(&own), reason));
+            report.position = Some(locked.send(withdrawals.collect()).await?.position);
         }
         report.warnings.extend(bodies.iter().map(|body| withdrawn(body, &own)));
         Ok(())
@@ -197,12 +198,13 @@ fn prepare(
         ("iris", iris.as_str()),
         ("schema", definition.as_ref()),
     ];
-    let private = texts.into_iter().find(|(_, text)| has_identity_number(text));
-    let private = private.map(|(path, _)| identity_numbers::finding(&body.title, path, language));
-    let mut warnings = Vec::from_iter(private);
+    let mut warnings = Vec::new();
+    if let Some((path, _)) = texts.into_iter().find(|(_, text)| has_identity_number(text)) {
+        warnings.push(identity_numbers::finding(&body.title, path, language));
+    }
 
-    let others = index.specifications()?;
-    let others = others.iter().filter(|other| other.id != id);
+    let specifications = index.specifications()?;
+    let others = specifications.iter().filter(|other| other.id != id);
     let rivals = others.filter_map(|other| rival(&body, other, &own, language));
     warnings.extend(rivals.take(RIVALS_SHOWN_MAX));
     Ok((statement, AddedSpecification { id, change, warnings }))
@@ -225,8 +227,12 @@ fn body_of(draft: &SpecificationDraft, index: &Index) -> Result<SpecificationBod
     let published = own_bodies(index)?;
     body.key = match body.iris.first() {
         Some(main) => SpecificationBody::key_in(main, own).unwrap_or_else(|| {
-            let inheritor = published.iter().find(|it| inherited_iris(it).any(|iri| iri == main));
-            inheritor.map_or_else(|| key_of_main_iri(main), |it| it.key)
+            let inherits_main =
+                |earlier: &&SpecificationBody| inherited_iris(earlier).any(|iri| iri == main);
+            match published.iter().find(inherits_main) {
+                Some(inheritor) => inheritor.key,
+                None => key_of_main_iri(main),
+            }
         }),
         None => SpecificationBody::key_of(&format!("title {}", body.title.to_lowercase())),
     };

@@ -35,18 +35,22 @@ fn follow(value: &mut String, before: &str, after: &str) {
 }
 
 /// Returns what is true of two files together.
-fn in_common(mut all: About, other: &About) -> About {
-    let words =
-        all.title.split(' ').filter(|word| other.title.split(' ').any(|shared| shared == *word));
-    all.title = words.collect::<Vec<_>>().join(" ");
-    if all.description != other.description {
-        all.description = Sentence::default();
+fn in_common(mut common: About, other: &About) -> About {
+    let is_in_other_title = |word: &&str| other.title.split(' ').any(|shared| shared == *word);
+    let shared_words: Vec<_> = common.title.split(' ').filter(is_in_other_title).collect();
+    common.title = shared_words.join(" ");
+
+    if common.description != other.description {
+        common.description = Sentence::default();
     }
-    all.period =
-        all.period.zip(other.period.clone()).map(|((start, end), (other_start, other_end))| {
-            (start.min(other_start), end.max(other_end))
-        });
-    all
+
+    common.period = match (common.period, other.period.clone()) {
+        (Some((start, end)), Some((other_start, other_end))) => {
+            Some((start.min(other_start), end.max(other_end)))
+        }
+        _ => None,
+    };
+    common
 }
 
 /// The hashes of the values that were filled in. A hash keeps no text of a removed file.
@@ -231,10 +235,9 @@ impl Publisher {
         publisher.fill(&mut draft);
         let unchanged = draft.clone();
 
-        if !publisher.name.is_empty()
-            && !after.name.is_empty()
-            && [&before.name, &after.name].contains(&&publisher.name)
-        {
+        let is_published_by_agency =
+            !publisher.name.is_empty() && [&before.name, &after.name].contains(&&publisher.name);
+        if is_published_by_agency && !after.name.is_empty() {
             draft.publisher_name.clone_from(&after.name);
             follow(&mut draft.publisher_number, &before.number, &after.number);
             follow(&mut draft.publisher_type, &before.kind, &after.kind);
@@ -245,7 +248,8 @@ impl Publisher {
             && draft.contact_email == before.email
             && draft.contact_telephone.is_empty()
             && ["", &before.email].contains(&&*draft.contact_name);
-        if is_only_address || !before.email.is_empty() && !after.email.is_empty() {
+        let has_both_addresses = !before.email.is_empty() && !after.email.is_empty();
+        if is_only_address || has_both_addresses {
             follow(&mut draft.contact_email, &before.email, &after.email);
             // A contact without a name is named by its address.
             follow(&mut draft.contact_name, &before.email, &after.email);

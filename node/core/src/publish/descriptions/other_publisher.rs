@@ -58,7 +58,7 @@ fn publisher_type(code: Option<&str>, name: &str) -> Result<Option<String>, Publ
         let named = Organisation::identify(name, None, None);
         return Ok(named.municipal_code().and_then(|_| publisher_type_iri("LocalAuthority")));
     };
-    let codes: Vec<&str> = PUBLISHER_TYPES.iter().map(|one| one.code).collect();
+    let codes: Vec<&str> = PUBLISHER_TYPES.iter().map(|kind| kind.code).collect();
     match codes.iter().find(|known| known.eq_ignore_ascii_case(code.trim())) {
         Some(known) => Ok(publisher_type_iri(known)),
         None => Err(refused(

@@ -157,26 +157,27 @@ impl ImportPlan {
                 plan.left += 1;
                 continue;
             }
-            let known = missing.remove(&id);
-            if known.is_none() && scope.hold_new {
+            let previous = missing.remove(&id);
+            if previous.is_none() && scope.hold_new {
                 plan.held_back += 1;
                 continue;
             }
 
             plan.entries_after += 1;
             plan.datasets_after += u64::from(entry.kind == RecordKind::Dataset);
-            if known.is_some_and(|known| known == (entry.kind, blake3::hash(&entry.body))) {
+            if previous.is_some_and(|previous| previous == (entry.kind, blake3::hash(&entry.body)))
+            {
                 plan.report.unchanged += 1;
                 continue;
             }
 
-            let change = if known.is_some() { ChangeKind::Changed } else { ChangeKind::Created };
+            let change = if previous.is_some() { ChangeKind::Changed } else { ChangeKind::Created };
             let files = publisher.own_files.uploaded(&id)?;
             if !files.is_empty() && ends_files(entry) {
                 let title = title_of(&description_of(entry));
                 plan.files.trashed_files.push(DatasetFiles::new(id, title, files));
             }
-            if known.is_some() {
+            if previous.is_some() {
                 plan.add_losses(id, entry, publisher)?;
             }
             plan.add_change(change, id, entry.clone(), || (entry.kind, description_of(entry)));

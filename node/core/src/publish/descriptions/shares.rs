@@ -131,10 +131,12 @@ impl Publisher {
     pub(crate) async fn withdraw_share(&self, source: String) -> Result<(), PublishError> {
         let locked = self.lock_for_publishing().await?;
         let find = move |this: &Self| {
-            let others = this.shares.beside(&source);
-            let own = this.shares.matching(|share| share.source == source);
+            let of_other_sources = this.shares.beside(&source);
+            let shares = this.shares.matching(|share| share.source == source);
+            let owned_ids = shares.iter().flat_map(|ids| ids.iter());
+
             let mut statements = Vec::new();
-            for id in own.iter().flat_map(|ids| ids.iter()).filter(|id| !others.contains(id)) {
+            for id in owned_ids.filter(|id| !of_other_sources.contains(id)) {
                 if let Some((_, description)) = this.published_entry(id)? {
                     statements.push(Statement::withdraw(description.iri(), ""));
                 }

@@ -7,6 +7,7 @@
 //! - Repeating a request with a file undoes no later edit.
 //! - The report lists every value that was removed.
 
+use std::collections::BTreeSet;
 use std::io;
 
 use dela_catalogue::check::{self, CheckOptions};
@@ -263,10 +264,13 @@ impl Publisher {
         changes.dry_run = dry_run;
 
         warnings.extend(identity_numbers::warning(&description, language));
-        warnings.extend(keeps_edit.then(|| messages::edit_kept(description.iri(), language)));
+        if keeps_edit {
+            warnings.push(messages::edit_kept(description.iri(), language));
+        }
         warnings.extend(findings);
-        let keeper = self.shares.keeper(&id);
-        warnings.extend(keeper.map(|source| messages::kept(&source, description.iri(), language)));
+        if let Some(source) = self.shares.keeper(&id) {
+            warnings.push(messages::kept(&source, description.iri(), language));
+        }
 
         let position = match (plan, entry) {
             (Some(mut plan), entry) => {
@@ -305,8 +309,8 @@ impl Publisher {
         follows_files: bool,
     ) -> Result<(), PublishError> {
         self.blocking(move |this| {
-            let filled_in = follows_files.then(|| this.values_of_files(&id)).transpose()?;
-            let filled_in = filled_in.unwrap_or_default();
+            let filled_in =
+                if follows_files { this.values_of_files(&id)? } else { BTreeSet::new() };
             this.own_files.note(id, Event::NoteFields { last_fields: hash, filled_in })
         })
         .await

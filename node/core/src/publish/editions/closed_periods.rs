@@ -66,7 +66,8 @@ impl Publisher {
         for (earlier, later) in file.editions.iter().skip(1).zip(&file.editions) {
             // A script or an earlier release may have published a restart that is yet to be examined.
             let is_due = !is_examined(earlier.file) && Some(earlier.file) != baseline;
-            if is_due && later.bytes * 2 < earlier.bytes {
+            let has_halved = || later.bytes * 2 < earlier.bytes;
+            if is_due && has_halved() {
                 let restart =
                     self.review.restart(dataset, name, [earlier, later], &plan.profile)?;
                 closed.push((earlier, restart));
@@ -174,7 +175,8 @@ impl EditionPlan {
     /// the only copy of the period's last rows, while the source still has the new ones.
     pub(super) fn require_decided_period(&self, state: &State) -> Result<(), PublishError> {
         let hold = state.file(self.present_name()).and_then(|file| file.hold.as_ref());
-        let Some((hold, public)) = hold.zip(self.history.public.as_ref()) else { return Ok(()) };
+        let (Some(hold), Some(public)) = (hold, &self.history.public) else { return Ok(()) };
+
         let is_of_old_period = hold.is_stored
             && hold.hash != self.file.submitted().file
             && hold.bytes * 2 >= public.edition.bytes
@@ -226,7 +228,9 @@ impl Review {
     ) -> Result<Option<Closing>, PublishError> {
         self.restore_tables(dataset, name, earlier)?;
         self.restore_tables(dataset, name, later)?;
-        let Some((old, new)) = self.shared_profile(earlier).zip(self.shared_profile(later)) else {
+
+        let (Some(old), Some(new)) = (self.shared_profile(earlier), self.shared_profile(later))
+        else {
             // Staff decide on a table that has lost most of its rows, if the two cannot be compared.
             let rows = |edition: &Edition| edition.tables.first().map(|table| table.rows);
             let has_shrunk = rows(earlier).zip(rows(later)).is_some_and(|(old, new)| new < old / 2);

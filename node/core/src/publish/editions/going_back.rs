@@ -89,8 +89,8 @@ impl Publisher {
         language: Language,
     ) -> Result<(), CommitError> {
         let files = self.blocking(move |this| Ok(this.own_files.signed(&dataset)?)).await?;
-        if let Some(newest) =
-            files.iter().find(|file| file.name == name).and_then(|file| file.newest())
+        if let Some(file) = files.iter().find(|file| file.name == name)
+            && let Some(newest) = file.newest()
             && self.former_name(dataset, name, newest.file).await?.is_some()
         {
             Box::pin(self.go_back(dataset, name, newest.file, language)).await?;

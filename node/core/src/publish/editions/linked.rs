@@ -137,8 +137,9 @@ impl Publisher {
             for dataset in own_files.states.find(|summary| summary.held.0 > 0)? {
                 for (file, hold) in own_files.states.read(dataset).holds() {
                     let link = file.link.as_ref().map_or(&hold.name, |link| &link.name);
-                    if hold.supplier == Supplier::Link && !links.contains(&(dataset, link.clone()))
-                    {
+                    let is_of_other_link = hold.supplier == Supplier::Link
+                        && !links.contains(&(dataset, link.clone()));
+                    if is_of_other_link {
                         own_files.discard(dataset, &hold.name, hold.hash)?;
                     }
                 }

@@ -55,9 +55,8 @@ impl Publisher {
                 let Some(old) = signed.and_then(|schema| schema.tables.into_iter().next()) else {
                     continue;
                 };
-                if (previous.is_some() || headers(&old).is_subset(&headers(&main)))
-                    && let Some(mapped) = with_mapping(&main, &mapping_of(&old))
-                {
+                let can_inherit = previous.is_some() || headers(&old).is_subset(&headers(&main));
+                if can_inherit && let Some(mapped) = with_mapping(&main, &mapping_of(&old)) {
                     return Ok(Some(with_others(mapped)));
                 }
             }

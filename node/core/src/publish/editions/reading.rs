@@ -132,9 +132,11 @@ impl ReadFile {
 
     /// Returns the warnings that do not stop the file.
     pub fn warnings(&self, language: Language) -> Vec<Finding> {
-        let unchecked = self.contents.warnings.iter();
-        let unchecked =
-            unchecked.map(|warning| file_warnings::unchecked(&self.name, warning, language));
+        let unchecked = self
+            .contents
+            .warnings
+            .iter()
+            .map(|warning| file_warnings::unchecked(&self.name, warning, language));
         let of_tables = self.schemas().iter().flat_map(|table| {
             let source = if self.schemas().len() > 1 { table.source.as_str() } else { "" };
             let warnings = table.warnings.iter();
@@ -142,9 +144,12 @@ impl ReadFile {
                 file_warnings::table_warning(&self.name, source, warning, language)
             })
         });
-        let not_compared =
-            self.is_too_large_to_compare.then(|| file_warnings::not_compared(&self.name, language));
-        unchecked.chain(of_tables.take(WARNINGS_MAX)).chain(not_compared).collect()
+
+        let mut findings: Vec<_> = unchecked.chain(of_tables.take(WARNINGS_MAX)).collect();
+        if self.is_too_large_to_compare {
+            findings.push(file_warnings::not_compared(&self.name, language));
+        }
+        findings
     }
 
     /// Returns a warning that the file has no table, and why.
@@ -341,8 +346,8 @@ impl Publisher {
         hash: FileId,
     ) -> Result<Received, PublishError> {
         let stored = self.blocking(move |this| {
-            let path = this.files.find(&hash);
-            path.map(|path| this.files.receive_from(&path)).transpose().map_err(PublishError::Disk)
+            let Some(path) = this.files.find(&hash) else { return Ok(None) };
+            this.files.receive_from(&path).map(Some).map_err(PublishError::Disk)
         });
         stored.await?.filter(|received| received.file == hash).ok_or_else(|| {
             refused(
@@ -428,7 +433,7 @@ impl Publisher {
                 .into_iter()
                 .flat_map(|schemas| schemas.editions);
             let signed = signed.filter_map(|(_, json)| EditionSchema::decode(&json));
-            let confirmed = signed.map(EditionSchema::confirmed).find(|all| !all.is_empty());
+            let confirmed = signed.map(EditionSchema::confirmed).find(|tables| !tables.is_empty());
             let confirmed = if let Some(confirmed) = confirmed {
                 confirmed
             } else {

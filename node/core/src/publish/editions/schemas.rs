@@ -52,7 +52,10 @@ pub(in crate::publish) fn schemas_statement(
     }
 
     let is_empty = schemas.editions.is_empty() && schemas.former_names.is_empty();
-    Ok((!is_empty && signed.as_ref() != Some(&schemas)).then(|| schemas.statement()))
+    if is_empty || signed.as_ref() == Some(&schemas) {
+        return Ok(None);
+    }
+    Ok(Some(schemas.statement()))
 }
 
 /// Makes a schema the newest. Only the newest keeps its chart.
@@ -84,9 +87,13 @@ pub(crate) fn removals(
     let mut removals = Vec::new();
     for statement in statements {
         let Some(dataset) = Editions::dataset_of(&statement.iri) else { continue };
-        let after = Some(statement).filter(|statement| statement.kind == RecordKind::Editions);
-        let after = after.and_then(|statement| Editions::decode(&statement.body).ok());
-        let after = after.map_or_else(Vec::new, |editions| editions.files);
+        let after = if statement.kind == RecordKind::Editions
+            && let Ok(editions) = Editions::decode(&statement.body)
+        {
+            editions.files
+        } else {
+            Vec::new()
+        };
 
         for before in publisher.index.recorded_files(&dataset)? {
             let iri = FileSchemas::iri(&dataset, &before.name);

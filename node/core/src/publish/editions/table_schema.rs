@@ -117,7 +117,7 @@ impl<'a> TableChange<'a> {
                 (None, Some(term)) => Some(settings_of(term)),
                 (None, None) => return Err(unknown_column(column)),
             };
-            if let Some((term, old)) = term.zip(old) {
+            if let (Some(term), Some(old)) = (term, old) {
                 changed.insert(term.name.as_str(), (old, column));
             }
         }
@@ -145,7 +145,9 @@ impl<'a> TableChange<'a> {
                 }
             }
             let corrected_name = change.map(|(_, new)| new.name.as_str()).or(in_table);
-            by_corrected_name.extend(corrected_name.map(|name| (name, column.name.clone())));
+            if let Some(name) = corrected_name {
+                by_corrected_name.insert(name, column.name.clone());
+            }
             by_old_name.insert(old_name, column.name.clone());
         }
 
@@ -154,7 +156,10 @@ impl<'a> TableChange<'a> {
                 key.clone_from(name);
             }
         }
-        schema.chart = if is_new || before.as_ref().is_none_or(|old| old.chart != after.chart) {
+
+        let takes_corrected_chart =
+            is_new || before.as_ref().is_none_or(|old| old.chart != after.chart);
+        schema.chart = if takes_corrected_chart {
             renamed_chart(&after.chart, |name| by_corrected_name.get(name).cloned())
         } else {
             renamed_chart(&schema.chart, |name| by_old_name.get(name).cloned())
@@ -231,16 +236,17 @@ impl Publisher {
         let published = self.blocking(move |this| {
             let files = this.own_files.signed(&dataset)?;
             let edition = files.iter().find(|file| file.name == name).and_then(DataFile::newest);
-            let schemas =
-                edition.map(|edition| this.own_files.signed_schemas(dataset, &name, &edition.file));
-            Ok(schemas.transpose()?.unwrap_or_default())
+            let Some(edition) = edition else { return Ok(Vec::new()) };
+            Ok(this.own_files.signed_schemas(dataset, &name, &edition.file)?)
         });
         let mut published = published.await?;
 
         // The correction may have made another sheet the main table.
         let position = published.iter().position(|schema| schema.source == after.source);
-        let before =
-            position.map_or_else(|| after.clone(), |position| published.swap_remove(position));
+        let before = match position {
+            Some(position) => published.swap_remove(position),
+            None => after.clone(),
+        };
         let correction = SchemaCorrection::between(before, after.clone());
         let name = plan.present_name().to_owned();
         Box::pin(self.with_corrected_parts(plan, &name, &correction)).await
@@ -281,10 +287,13 @@ impl Publisher {
                 layout_of(&this.index, DatasetRef { agency, dataset }, &parts, &table.renamed)?;
             let mut files = Vec::new();
             for file in parts {
-                let hash = file.newest().map(|edition| edition.file);
-                let schemas =
-                    hash.map(|hash| this.own_files.signed_schemas(dataset, &file.name, &hash));
-                files.push((file.clone(), schemas.transpose()?.unwrap_or_default()));
+                let schemas = match file.newest() {
+                    Some(edition) => {
+                        this.own_files.signed_schemas(dataset, &file.name, &edition.file)?
+                    }
+                    None => Vec::new(),
+                };
+                files.push((file.clone(), schemas));
             }
             Ok(Some(Parts { files, layout }))
         })

@@ -59,7 +59,7 @@ impl Editor<'_> {
     pub(super) fn prune_details(&mut self) {
         let names: BTreeSet<_> = self.tables().iter().map(|table| table.name.clone()).collect();
         let present: BTreeSet<_> =
-            self.groups.files().iter().map(|it| name_hash(&it.name)).collect();
+            self.groups.files().iter().map(|file| name_hash(&file.name)).collect();
         let details = &mut self.groups.details;
 
         details.tables.retain(|table| {

@@ -147,7 +147,8 @@ impl Editor<'_> {
         has_snapshots: Option<bool>,
     ) {
         let details = self.details_mut(table);
-        let former = details.calendar.as_ref().map(|it| (it.length, it.has_snapshots));
+        let former =
+            details.calendar.as_ref().map(|calendar| (calendar.length, calendar.has_snapshots));
         let has_snapshots = has_snapshots.unwrap_or(former.is_some_and(|(_, had)| had));
 
         details.has_no_periods = length.is_none();
@@ -167,7 +168,9 @@ impl Editor<'_> {
         } else if change.snapshots.is_some() {
             let length = match self.stated_calendar(table) {
                 Some(stated) => Some(stated.length),
-                None => self.dater().propose(&self.files_of(table))?.map(|it| it.length),
+                None => {
+                    self.dater().propose(&self.files_of(table))?.map(|proposed| proposed.length)
+                }
             };
             let hint = "state it too, as in `--periods year`";
             let length =
@@ -258,8 +261,9 @@ impl Editor<'_> {
         let stated = if file.is_new_file { None } else { self.stated_part(&file.name) };
 
         // A correction with the same dates keeps what a person has said about the part.
-        let days = |part: &Option<DatedPart>| part.as_ref().map(|it| (it.period, it.covered));
-        let may_have_grown = stated.as_ref().is_some_and(|it| it.is_short() && !it.is_confirmed);
+        let days = |part: &Option<DatedPart>| part.as_ref().map(|part| (part.period, part.covered));
+        let may_have_grown =
+            stated.as_ref().is_some_and(|part| part.is_short() && !part.is_confirmed);
         let is_unchanged =
             file.previous.is_none() || days(&former) == days(&proposed) && !may_have_grown;
         if stated.is_some() && is_unchanged && file.answer == PeriodAnswer::default() {
@@ -278,8 +282,10 @@ impl Editor<'_> {
         };
 
         let before = stated.or(former);
-        let was_short = before.as_ref().is_some_and(|it| it.is_short() || it.period != part.period);
-        let had = |other: &DatedPart| before.as_ref().is_some_and(|it| it.shares_days(other));
+        let was_short =
+            before.as_ref().is_some_and(|old| old.is_short() || old.period != part.period);
+        let overlapped_before =
+            |other: &DatedPart| before.as_ref().is_some_and(|old| old.shares_days(other));
         let is_running = new.is_running(part.period);
         if file.answer.is_whole {
             part.covered = part.period;
@@ -291,7 +297,8 @@ impl Editor<'_> {
         } else {
             file.answer.is_whole && !shared.is_empty()
         };
-        let doubles = shared.into_iter().filter(|other| !file.answer.is_whole && !had(other));
+        let doubles =
+            shared.into_iter().filter(|other| !file.answer.is_whole && !overlapped_before(other));
         Ok(Dating {
             has_calendar: true,
             is_running: is_running && part.is_short(),
@@ -317,9 +324,11 @@ impl Editor<'_> {
             return Ok(None);
         };
 
-        let previous = file.previous.as_ref().map(|it| dater.stored_evidence(&file.name, it));
-        let known = previous.transpose()?.and_then(|previous| previous.longest_gap(period));
-        Ok((known != Some(gap)).then_some(gap))
+        let previous_gap = match &file.previous {
+            Some(edition) => dater.stored_evidence(&file.name, edition)?.longest_gap(period),
+            None => None,
+        };
+        Ok((previous_gap != Some(gap)).then_some(gap))
     }
 
     /// Returns the period that would be proposed for the edition that a file had before.
@@ -328,11 +337,9 @@ impl Editor<'_> {
         others: &Calendar,
         file: &Arrival,
     ) -> Result<Option<DatedPart>, PublishError> {
-        let measure = |edition: &Edition| {
-            let mut previous = self.dater().stored_evidence(&file.name, edition)?;
-            previous.is_updated = true;
-            self.dater().date(others, &previous, None)
-        };
-        Ok(file.previous.as_ref().map(measure).transpose()?.flatten())
+        let Some(edition) = &file.previous else { return Ok(None) };
+        let mut previous = self.dater().stored_evidence(&file.name, edition)?;
+        previous.is_updated = true;
+        self.dater().date(others, &previous, None)
     }
 }

@@ -39,7 +39,7 @@ impl Publisher {
             if old.is_some_and(|old| old.name == file.name && old.newest() == file.newest()) {
                 return None;
             }
-            let listed = old.and_then(|old| signed.iter().find(|it| it.name == old.name));
+            let listed = old.and_then(|old| signed.iter().find(|listed| listed.name == old.name));
             Some(Arrival {
                 replaces: old.map(|old| old.name.clone()).filter(|name| *name != file.name),
                 previous: listed.and_then(DataFile::newest).cloned(),
@@ -55,9 +55,9 @@ impl Publisher {
         let mut editor = Editor::new(&self.review, &editions)?;
         for file in &editions.files {
             let newest = file.newest().map(|edition| edition.file);
-            let is_it =
+            let is_newest =
                 |new: &&&ReadFile| new.name == file.name && Some(new.edition.file) == newest;
-            if let Some(new) = read.iter().find(is_it) {
+            if let Some(new) = read.iter().find(is_newest) {
                 editor.arriving.push((file.name.clone(), new.row_dates()?));
             }
         }
@@ -84,7 +84,8 @@ impl Publisher {
         let mut arrivals = Vec::new();
         for file in &remaining.files {
             let old = listed.iter().find(|old| old.name == file.name).and_then(DataFile::newest);
-            if let Some(old) = old.filter(|old| file.newest().is_some_and(|it| it.file != old.file))
+            if let Some(old) = old
+                && file.newest().is_some_and(|newest| newest.file != old.file)
             {
                 arrivals.push(Arrival { previous: Some(old.clone()), ..Arrival::new(&file.name) });
             }

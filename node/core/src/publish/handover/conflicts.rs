@@ -83,8 +83,8 @@ impl Publisher {
         let own = self.index.own();
         let signed = self.index.reader().removals().of(&own);
         let mut removed: BTreeMap<EntityId, BTreeSet<FileId>> = BTreeMap::new();
-        for removal in signed.iter().flat_map(|set| set.removals()).filter(|it| it.is_personal_data)
-        {
+        let removals = signed.iter().flat_map(|set| set.removals());
+        for removal in removals.filter(|removal| removal.is_personal_data) {
             removed.entry(removal.dataset).or_default().insert(removal.file);
         }
 
@@ -96,13 +96,14 @@ impl Publisher {
                 continue;
             }
             let iri = self.iri_of(DatasetName::Id(dataset))?;
-            let current = Entry::read(&self.index, own, &iri)?.map_or_default(|it| it.hashes());
+            let current =
+                Entry::read(&self.index, own, &iri)?.map_or_default(|entry| entry.hashes());
             hashes.retain(|hash| !current.contains(hash));
             for record in self.index.records_about(&iri)? {
                 let agency = record.agency();
                 let copy = Entry::read(&self.index, agency, &iri)?;
                 if is_served(&self.index, &agency)
-                    && copy.is_some_and(|it| !it.hashes().is_disjoint(&hashes))
+                    && copy.is_some_and(|copy| !copy.hashes().is_disjoint(&hashes))
                 {
                     names.insert(self.index.profile(&agency)?.name);
                 }

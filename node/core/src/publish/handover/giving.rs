@@ -74,7 +74,9 @@ impl Publisher {
         let id = EntityId::of(&own, &iri);
         let original = Entry::read(&self.index, own, &iri)?;
         let copy = Entry::read(&self.index, successor, &iri)?;
-        original.iter().chain(&copy).take(1).for_each(|entry| entry.describe_in(report));
+        if let Some(entry) = original.as_ref().or(copy.as_ref()) {
+            entry.describe_in(report);
+        }
 
         if original.is_none() && self.index.successor(&own, &id)? == Some(successor) {
             return Ok(Vec::new());
@@ -88,9 +90,9 @@ impl Publisher {
         }
 
         let stated = self.index.copy_statement(&successor, &EntityId::of(&successor, &iri))?;
-        let Some((copy, (read, published))) =
-            copy.zip(stated.filter(|it| it.other == own).and_then(|it| it.copy))
-        else {
+        let digests =
+            stated.filter(|statement| statement.other == own).and_then(|statement| statement.copy);
+        let (Some(copy), Some((read, published))) = (copy, digests) else {
             return Err(refused(
                 "the successor has no copy of it",
                 "run `dela handover take` at the successor's node first",
@@ -118,7 +120,9 @@ impl Publisher {
             Handover::consent(&iri, successor, published).statement(&own),
             Statement::withdraw(&iri, &reason),
         ];
-        statements.extend(is_copy.then(|| Statement::withdraw(&Handover::copy_iri(&id), "")));
+        if is_copy {
+            statements.push(Statement::withdraw(&Handover::copy_iri(&id), ""));
+        }
         Ok(statements)
     }
 }

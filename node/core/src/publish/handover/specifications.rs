@@ -49,7 +49,8 @@ impl<'a> Transfer<'a> {
         let original = reader
             .newest_of(&former, &EntityId::of(&former, &iri))?
             .and_then(|record| Some((record.specification()?, digest(&[record.id().as_bytes()]))));
-        let copy = reader.newest_of(&successor, &copy_id)?.and_then(|it| it.specification());
+        let copy =
+            reader.newest_of(&successor, &copy_id)?.and_then(|record| record.specification());
         let stated = index.copy_statement(&successor, &EntityId::of(&successor, &iri))?;
 
         report.id = copy_id.to_string();
@@ -245,7 +246,10 @@ impl Publisher {
         let mut described = report.clone();
         let planned = self.blocking(move |Self { index, .. }| {
             let transfer = Transfer::read(index, former, index.own(), &mut described)?;
-            let statements = transfer.map_or_else(|| Ok(Vec::new()), |it| it.take(anyway));
+            let statements = match transfer {
+                Some(transfer) => transfer.take(anyway),
+                None => Ok(Vec::new()),
+            };
             Ok((described, statements))
         });
 

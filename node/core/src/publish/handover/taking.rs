@@ -82,11 +82,12 @@ impl Publisher {
             return Ok(true);
         }
         let Some(mut read) = self.entry_to_copy(taking, report).await? else { return Ok(false) };
+
         let iri = report.iri.clone();
-        let own = self
+        let own_copy = self
             .blocking(move |this| Ok(Entry::read(&this.index, this.index.own(), &iri)?))
             .await?;
-        let held = own.map_or_default(|it| it.hashes());
+        let held = own_copy.map_or_default(|entry| entry.hashes());
         let in_both = &held & &read.hashes();
         if taking.anyway && in_both != held {
             report.warnings.push("editions that only your copy has move to the trash".to_owned());
@@ -94,6 +95,7 @@ impl Publisher {
         if taking.dry_run {
             return Ok(true);
         }
+
         let version = read.digest();
         let files = self.fetch_files(taking, &mut read, report).await?;
         if !in_both.is_subset(&read.hashes()) {
@@ -210,8 +212,9 @@ impl Publisher {
             ));
         }
 
-        let stated = self.index.copy_statement(&agency, &id)?.filter(|it| it.other == former);
-        let fault = match (own, stated.and_then(|it| it.copy)) {
+        let stated =
+            self.index.copy_statement(&agency, &id)?.filter(|stated| stated.other == former);
+        let fault = match (own, stated.and_then(|stated| stated.copy)) {
             (None, None) => return Ok(true),
 
             (Some(own), Some((read, published))) if own.digest() == published => {
@@ -238,16 +241,16 @@ impl Publisher {
                 let what = format!("{}, edition {}", file.name, edition.file.short());
                 match self.fetch_edition(&taking.cache, entry.named, &edition).await? {
                     Ok(received) => {
-                        let one =
+                        let copy =
                             self.read_copy(received, entry.named, &file.name, &edition).await?;
-                        if !one.contents.findings.is_empty() {
+                        if !copy.contents.findings.is_empty() {
                             let fault = format!("{what}, may contain personal data");
                             if !taking.anyway {
                                 return Err(refused(fault, "review the file; --force copies it"));
                             }
                             report.warnings.push(fault);
                         }
-                        read.push(one);
+                        read.push(copy);
                         file.editions.push(edition);
                     }
                     Err(reason) if !taking.anyway => {
@@ -267,10 +270,12 @@ impl Publisher {
 
         entry.files.retain(|file| !file.editions.is_empty());
         entry.schemas.retain_mut(|schemas| {
-            let Some(file) = entry.files.iter().find(|it| it.name == schemas.name) else {
+            let Some(file) = entry.files.iter().find(|file| file.name == schemas.name) else {
                 return false;
             };
-            schemas.editions.retain(|(hash, _)| file.editions.iter().any(|it| it.file == *hash));
+            schemas
+                .editions
+                .retain(|(hash, _)| file.editions.iter().any(|edition| edition.file == *hash));
             true
         });
 
@@ -312,8 +317,8 @@ impl Publisher {
         let received = self.blocking(move |this| {
             Ok(folder.find(&hash).map(|path| this.files.receive_from(&path)).transpose()?)
         });
-        let is_signed = |it: &Received| {
-            it.file == hash && it.sha256 == edition.sha256 && it.bytes == edition.bytes
+        let is_signed = |copy: &Received| {
+            copy.file == hash && copy.sha256 == edition.sha256 && copy.bytes == edition.bytes
         };
         Ok(received
             .await?
@@ -399,7 +404,7 @@ fn tasks_left(entry: &Entry, files: &[ReadFile]) -> Vec<String> {
     let is_redacted = entry
         .schemas
         .iter()
-        .flat_map(|it| &it.editions)
+        .flat_map(|schemas| &schemas.editions)
         .filter_map(|(_, json)| dela_files::EditionSchema::decode(json))
         .any(|schema| dela_tables::redaction::is_redacted(&schema.tables));
 

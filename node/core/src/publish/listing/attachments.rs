@@ -54,11 +54,11 @@ impl Publisher {
             };
             let Some(publisher) = marks.publisher(&dataset) else { continue };
             let Some(table) = files.iter().find_map(outlined_table) else { continue };
-            let likely = specifications.iter().filter_map(|one| {
-                let mapping = one.definition.mapping(&table);
+            let likely = specifications.iter().filter_map(|specification| {
+                let mapping = specification.definition.mapping(&table);
                 let lacks_only_one = mapping.absent.len() == 1 && mapping.matched.len() > 1;
-                (lacks_only_one || mapping.is_likely(&one.definition))
-                    .then_some((mapping.matched.len(), one))
+                let is_likely = lacks_only_one || mapping.is_likely(&specification.definition);
+                is_likely.then_some((mapping.matched.len(), specification))
             });
             let Some((matched, specification)) = likely.max_by_key(|(matched, _)| *matched) else {
                 continue;
@@ -79,12 +79,10 @@ impl Publisher {
             candidate.columns = specification.definition.columns.len() as u64;
             list.candidates.push(candidate);
         }
-        list.candidates.sort_by_cached_key(|one| {
-            (
-                Reverse(one.matched * 100 / one.columns.max(1)),
-                one.publisher.clone(),
-                one.dataset.clone(),
-            )
+
+        list.candidates.sort_by_cached_key(|candidate| {
+            let percent_matched = candidate.matched * 100 / candidate.columns.max(1);
+            (Reverse(percent_matched), candidate.publisher.clone(), candidate.dataset.clone())
         });
         list.candidates.truncate(CANDIDATES_MAX);
         Ok(list)
@@ -173,7 +171,8 @@ impl Publisher {
         let chosen = Arc::clone(&specification);
         let attachment = self.blocking(move |this| {
             let mut attachment = this.index.own_attachment(this.detachable(&dataset)?)?;
-            if attachment.specifications.extract_if(.., |iri| chosen.claims(iri)).count() == 0 {
+            let detached = attachment.specifications.extract_if(.., |iri| chosen.claims(iri));
+if detached.count() == 0 {
                 return Err(refused(
                     "your agency has not attached the dataset to that specification",
                     "if its description names the specification, change that in the catalogue that it comes from",
@@ -229,8 +228,10 @@ impl Publisher {
             attachment.columns.sort();
         }
 
-        let is_changed = attachment != self.index.own_attachment(dataset)?;
-        is_changed.then(|| checked(&attachment)).transpose()
+        if attachment == self.index.own_attachment(dataset)? {
+            return Ok(None);
+        }
+        checked(&attachment).map(Some)
     }
 
     /// Returns the main table of each of a dataset's files, by the file's name.
@@ -267,7 +268,7 @@ impl Publisher {
             let term = terms().find(|term| fold(term) == fold(name));
             let term = term.ok_or_else(|| missing("the specification", name, terms().collect()))?;
             let column = columns().find(|column| {
-                [header(column), &column.name].iter().any(|it| fold(it) == fold(heading))
+                [header(column), &column.name].iter().any(|text| fold(text) == fold(heading))
             });
             let heading = match column {
                 Some(column) => header(column),

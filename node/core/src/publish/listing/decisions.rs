@@ -63,14 +63,16 @@ impl Publisher {
         typed: &str,
     ) -> Result<(String, Arc<ListedPublisher>), PublishError> {
         let marks = self.index.own_marks()?;
-        let matching = marks.publishers.iter().filter(|one| one.is_named(typed)).map(|one| {
-            let (top, identity) = one.top();
-            (if identity.is_named(typed) && !identity.is_department { top } else { &one.name }, one)
-        });
-        let mut matching: Vec<_> = matching.collect();
-        matching.sort_by_key(|(_, one)| one.organisation.is_department);
+        let mut matching = Vec::new();
+        for publisher in marks.publishers.iter().filter(|publisher| publisher.is_named(typed)) {
+            let (top, identity) = publisher.top();
+            let means_top = identity.is_named(typed) && !identity.is_department;
+            let name = if means_top { top } else { &publisher.name };
+            matching.push((name, publisher));
+        }
+        matching.sort_by_key(|(_, publisher)| publisher.organisation.is_department);
 
-        let known = marks.publishers.iter().map(|one| one.name.clone());
+        let known = marks.publishers.iter().map(|publisher| publisher.name.clone());
         only_one(matching.into_iter())?
             .ok_or_else(|| unknown("your agency lists no organisation called", typed, known))
     }
@@ -119,10 +121,11 @@ impl Publisher {
                 "`dela organisations split NAME` separates them",
             ));
         }
-        for (_, target) in
-            decisions.aliases.iter_mut().filter(|(_, target)| fold(target) == fold(name))
-        {
-            target.clone_from(&main);
+
+        for (_, target) in &mut decisions.aliases {
+            if fold(target) == fold(name) {
+                target.clone_from(&main);
+            }
         }
         decisions.aliases.push((name.to_owned(), main));
         decisions.aliases.sort();
@@ -165,14 +168,15 @@ impl Publisher {
 
             let mut decisions = this.index.own_marks()?.decisions.clone();
             let origin = publisher.top_origin();
+            let (_, organisation) = publisher.top();
             decisions.members.retain(|known| {
                 let decided = ListedPublisher::resolve(
                     vec![known.origin.clone()],
                     &OrganisationDecisions::default(),
                 );
                 known.member != member
-                    || decided.iter().all(|one| {
-                        known.origin != origin && !one.organisation.is(publisher.top().1)
+                    || decided.iter().all(|listed| {
+                        known.origin != origin && !listed.organisation.is(organisation)
                     })
             });
             decisions.members.push(MemberDecision::new(origin, member, !request.deny));
@@ -182,7 +186,8 @@ impl Publisher {
         locked.sign_decisions(&decisions).await?;
 
         let mut report = locked.give_way().await?;
-        publisher.top().0.clone_into(&mut report.organisation);
+        let (name, _) = publisher.top();
+        name.clone_into(&mut report.organisation);
         self.blocking(move |this| this.count_remaining(&member, &mut report).map(|()| report)).await
     }
 
@@ -197,16 +202,24 @@ impl Publisher {
             return Err(refused("that is not another member", "`dela agencies` lists the members"));
         }
         if let Some(typed) = typed {
-            return Ok(self.listed_publisher(typed)?.1);
+            let (_, publisher) = self.listed_publisher(typed)?;
+            return Ok(publisher);
         }
 
         let marks = self.index.own_marks()?;
         let claims = self.index.open_claims((&own, &marks), member)?;
-        let mut found: Vec<_> = claims.iter().map(|(publisher, _)| publisher).collect();
-        if found.is_empty() {
-            found.extend(marks.publishers.iter().filter(|one| one.decision(member).is_some()));
+        let mut candidates: Vec<_> = claims.iter().map(|(publisher, _)| publisher).collect();
+        if candidates.is_empty() {
+            candidates.extend(
+                marks.publishers.iter().filter(|publisher| publisher.decision(member).is_some()),
+            );
         }
-        let only = only_one(found.into_iter().map(|one| (one.top().0, one)))?;
+
+        let named = candidates.into_iter().map(|publisher| {
+            let (name, _) = publisher.top();
+            (name, publisher)
+        });
+        let only = only_one(named)?;
         only.map(|(_, publisher)| publisher).ok_or_else(|| {
             refused(
                 "that member publishes none of the datasets that your agency lists",
@@ -226,9 +239,8 @@ impl Publisher {
     fn due_to_yield(&self) -> Result<MarkChanges, PublishError> {
         let marks = self.index.own_marks()?;
         let mut changes = MarkChanges::default();
-        for MemberDecision { member, .. } in
-            marks.decisions.members.iter().filter(|decision| decision.is_same)
-        {
+        let confirmed = marks.decisions.members.iter().filter(|decision| decision.is_same);
+        for MemberDecision { member, .. } in confirmed {
             for claim in self.index.claims((&self.index.own(), &marks), member)?.iter() {
                 if claim.publisher.decision(member) == Some(true)
                     && !self.guards_links(&claim.listing)?

@@ -110,7 +110,9 @@ impl Publisher {
     ) -> Result<Vec<Statement>, PublishError> {
         let own = self.index.own();
         let current = self.index.own_marks()?;
-        for statement in statements.iter_mut().filter(|it| it.kind == RecordKind::Withdrawal) {
+        for statement in
+            statements.iter_mut().filter(|statement| statement.kind == RecordKind::Withdrawal)
+        {
             let entry = statement.entity(&own);
             if current.is_listed(&entry) {
                 changes.cleared.insert(entry);
@@ -146,7 +148,11 @@ impl Publisher {
             }
             let mut marks = batch.groups.iter().flat_map(|group| &group.entries);
             let has_new = marks.any(|mark| !current.is_listed(&mark.entry));
-            if has_new { &mut before } else { &mut after }.push(statement);
+            if has_new {
+                before.push(statement);
+            } else {
+                after.push(statement);
+            }
         }
         Ok([before, statements, after].into_iter().flatten().collect())
     }

@@ -64,8 +64,10 @@ impl Publisher {
                 *datasets.entry(claim.entry).or_insert(false) |= lacks_files;
 
                 let listed = index.attachment(lister, claim.listing)?;
-                let known = attachments.get(&claim.entry).cloned();
-                let before = known.map_or_else(|| index.own_attachment(claim.entry), Ok)?;
+                let before = match attachments.get(&claim.entry) {
+                    Some(attachment) => Attachment::clone(attachment),
+                    None => index.own_attachment(claim.entry)?,
+                };
                 let after = merged(before.clone(), listed);
                 let stated = conforms_to(&description);
                 if after != before || after.specifications.iter().any(|iri| !stated.contains(iri)) {

@@ -122,7 +122,8 @@ impl Evidence {
     }
 
     fn period_of_rows(&self, others: &Calendar, named: Option<DayRange>) -> Option<DayRange> {
-        let percent_named = |named| self.column_for(named).map_or(0, |it| percent_in(it, named));
+        let percent_named =
+            |named| self.column_for(named).map_or(0, |rows| percent_in(rows, named));
         if let Some(named) = named.filter(|named| percent_named(*named) >= CLEAR_PERCENT) {
             return Some(named);
         }
@@ -161,14 +162,15 @@ impl Evidence {
         let mut full = periods.iter().rev().filter(|(period, count)| is_full(period, **count));
 
         let is_long = full.clone().count() >= LONG_RUN_PERIODS;
-        let mut run = *full.next()?.0;
+        let (latest, _) = full.next()?;
+        let mut run = *latest;
         let mut with_late_rows = run;
         for (earlier, _) in full {
             if earlier.last + 1 + earlier.length() < with_late_rows.first {
                 break;
             }
             // Rows of a period that another part has are late entries.
-            let is_taken = others.parts.iter().any(|it| it.period.overlap(*earlier).is_some());
+            let is_taken = others.parts.iter().any(|part| part.period.overlap(*earlier).is_some());
             if (is_long || !is_taken) && run == with_late_rows {
                 run = run.hull(*earlier);
             }
@@ -296,7 +298,7 @@ pub(super) fn fits(length: PeriodLength, files: &[Evidence]) -> bool {
     }
 
     let steps = distinct.iter().zip(distinct.iter().skip(1));
-    let adjacent = steps.filter(|(one, next)| one.last + 1 == next.first).count();
+    let adjacent = steps.filter(|(period, next)| period.last + 1 == next.first).count();
     distinct.len() >= 2
         && distinct.len() * 5 >= files.len() * 4
         && adjacent * 2 >= distinct.len() - 1

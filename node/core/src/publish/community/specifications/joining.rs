@@ -56,29 +56,36 @@ impl Publisher {
 
         self.blocking(move |this| {
             let index = &this.index;
-            let held = dataset.map(|id| index.described(&DatasetName::Id(id))).transpose()?;
-            let held = held.map(|described| described.description);
-            let stated = held.as_ref().map(|it| index.followed_iris(&index.own(), it));
-            let stated = stated.transpose()?.unwrap_or_default();
-            let mut known: BTreeSet<String> = stated.iter().map(|iri| iri_key(iri)).collect();
+            let description = match dataset {
+                Some(id) => Some(index.described(&DatasetName::Id(id))?.description),
+                None => None,
+            };
+            let stated = match &description {
+                Some(description) => index.followed_iris(&index.own(), description)?,
+                None => Vec::new(),
+            };
+
+            let mut seen: BTreeSet<String> = stated.iter().map(|iri| iri_key(iri)).collect();
             let mut joining = Joining::default();
             for name in &names {
                 let iri = iri_of(name, index)?;
-                if joining.follow(index.specifications_claiming(core::slice::from_ref(&iri))?) == 0
-                {
+                let claimants = index.specifications_claiming(core::slice::from_ref(&iri))?;
+                if joining.follow(claimants) == 0 {
                     joining.warnings.push(unclaimed(&iri, language));
                 }
-                if known.insert(iri_key(&iri)) {
+                if seen.insert(iri_key(&iri)) {
                     joining.iris.push(iri);
                 }
             }
             joining.follow(index.specifications_claiming(&stated)?);
+
             if !joining.iris.is_empty()
-                && let Some((id, held)) = dataset.zip(held)
+                && let Some(id) = dataset
+                && let Some(description) = description
                 && !this.needs_attachment(&id)?
-                && !held.iri().starts_with("urn:dela:")
+                && !description.iri().starts_with("urn:dela:")
             {
-                joining.warnings.push(may_be_imported(held.iri(), language));
+                joining.warnings.push(may_be_imported(description.iri(), language));
             }
             Ok(joining)
         })
@@ -93,10 +100,12 @@ impl Publisher {
         let locked = self.lock_for_publishing().await?;
         let attached = iris.clone();
         let attachment = self.blocking(move |this| {
-            this.needs_attachment(&dataset)?
-                .then(|| checked(&this.attached_to(dataset, &attached)?))
-                .transpose()
+            if !this.needs_attachment(&dataset)? {
+                return Ok(None);
+            }
+            checked(&this.attached_to(dataset, &attached)?).map(Some)
         });
+
         let statements = attachment.await?.into_iter().chain(locked.joined(dataset, iris).await?);
         locked.send(statements.collect()).await?;
         drop(locked);
@@ -166,13 +175,15 @@ pub fn with_conforms_to(
     if iris.is_empty() {
         return Ok(description);
     }
-    let held = description.triples();
-    let held = held.map(|(subject, key, object)| (subject.clone(), key.to_owned(), object.clone()));
+
+    let existing = description
+        .triples()
+        .map(|(subject, key, object)| (subject.clone(), key.to_owned(), object.clone()));
     let dataset = Node::Iri(description.iri().to_owned());
     let added = iris.iter().map(|iri| {
         (dataset.clone(), term::DCTERMS_CONFORMS_TO.to_owned(), Object::Iri(iri.clone()))
     });
-    let joined = Description::new(description.iri(), held.chain(added));
+    let joined = Description::new(description.iri(), existing.chain(added));
     joined.map_err(|error| refused_form(&error.into()))
 }
 

@@ -40,10 +40,10 @@ impl Publisher {
         dataset: EntityId,
         specification: &Specification,
     ) -> Result<Option<Statement>, PublishError> {
-        let Some((kind, held)) = self.published_entry(&dataset)? else { return Ok(None) };
-        let left = without(&held, |iri| specification.claims(iri));
-        let left = left.map_err(|error| refused_form(&error.into()))?;
-        Ok((left != held).then(|| Statement::describe(kind, &left)))
+        let Some((kind, published)) = self.published_entry(&dataset)? else { return Ok(None) };
+        let unlinked = without(&published, |iri| specification.claims(iri))
+            .map_err(|error| refused_form(&error.into()))?;
+        Ok((unlinked != published).then(|| Statement::describe(kind, &unlinked)))
     }
 }
 
