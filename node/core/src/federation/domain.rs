@@ -132,8 +132,11 @@ impl Domains {
         checks.insert(agency, check);
         while checks.len() > CHECKS_MAX {
             let oldest = checks.iter().min_by_key(|(_, check)| check.at).map(|(id, _)| *id);
-            drop(oldest.and_then(|oldest| checks.remove(&oldest)));
+            if let Some(agency) = oldest {
+                checks.remove(&agency);
+            }
         }
+
         let file = &self.file;
         if let Err(error) = CHECKS.write(file, &checks) {
             tracing::warn!(
@@ -158,10 +161,12 @@ fn well_known(host: &str) -> String {
 pub(super) fn host(domain: &str) -> Result<String, DomainError> {
     let malformed = || DomainError::Malformed(domain.to_owned());
     let host = idna::domain_to_ascii_strict(domain.trim()).map_err(|_| malformed())?;
+
     let labels: Vec<&str> = host.split('.').collect();
     let is_label = |label: &&str| !label.is_empty() && label.len() <= 63;
     let is_address = labels.last().is_none_or(|top| top.starts_with(|c: char| c.is_ascii_digit()));
-    if labels.len() < 2 || host.len() > 253 || is_address || !labels.iter().all(is_label) {
+    let is_well_formed = labels.len() >= 2 && host.len() <= 253 && labels.iter().all(is_label);
+    if is_address || !is_well_formed {
         return Err(malformed());
     }
     Ok(host)
@@ -180,6 +185,7 @@ fn check_web(web: &impl Fetch, address: &str, agency: AgencyId) -> DomainAnswer 
         }
         Err(error) => return answer(DomainOutcome::Failed, &error.to_string()),
     };
+
     if !document.address.starts_with("https://") {
         let reason = format!(
             "{address} redirects to {}, which is not https and could be forged",
@@ -187,6 +193,7 @@ fn check_web(web: &impl Fetch, address: &str, agency: AgencyId) -> DomainAnswer 
         );
         return answer(DomainOutcome::Failed, &reason);
     }
+
     let json = document.body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&document.body);
     match serde_json::from_slice::<DomainProof>(json) {
         Ok(proof) => match_agency(&proof.agencies, agency, address),
@@ -203,16 +210,17 @@ fn check_dns(names: &impl TxtResolver, host: &str, agency: AgencyId) -> DomainAn
         Ok(texts) => texts,
         Err(reason) => return answer(DomainOutcome::Failed, &format!("{name}: {reason}")),
     };
-    let named: Vec<String> = texts
+
+    let agency_ids: Vec<String> = texts
         .iter()
         .filter_map(|text| text.trim().strip_prefix(TEXT_PREFIX))
         .map(|id| id.trim().to_owned())
         .collect();
-    if named.is_empty() {
+    if agency_ids.is_empty() {
         let reason = format!("{name} has no TXT record that begins with {TEXT_PREFIX}");
         return answer(DomainOutcome::Missing, &reason);
     }
-    match_agency(&named, agency, &name)
+    match_agency(&agency_ids, agency, &name)
 }
 
 fn match_agency(named: &[String], agency: AgencyId, place: &str) -> DomainAnswer {

@@ -46,7 +46,7 @@ impl OwnDetails {
             .members()
             .any(|(agency, member)| *agency != own && member.standing == Standing::Member);
         let has_dataset =
-            index.own_datasets().is_ok_and(|mut all| all.any(|record| record.is_ok()));
+            index.own_datasets().is_ok_and(|mut records| records.any(|record| record.is_ok()));
         let steps = FirstSteps {
             is_named: self.is_named(),
             has_data: has_sources || has_dataset,

@@ -91,6 +91,7 @@ impl OwnDetails {
     pub fn open(config: &Config, configured: Site, council: Council) -> Self {
         let folder = config.data.clone();
         let state = State::new(&configured, Details::load(&folder), details::load_logo(&folder));
+
         let mut fixed = config.fixed_details();
         if let Some(tiles) = configured.tiles() {
             fixed.set(Field::Tiles, Some(tiles.template().to_owned()));
@@ -98,6 +99,7 @@ impl OwnDetails {
         } else if configured.forbids_tiles() {
             fixed.set(Field::Tiles, Some(NO_TILES.to_owned()));
         }
+
         Self(Arc::new(Shared {
             folder,
             fixed,
@@ -176,6 +178,7 @@ impl OwnDetails {
     ) -> Result<(), SaveError> {
         let _turn = self.0.turn.lock().await;
         let (saved, logo) = self.validate(typed, logo)?;
+
         let own = self.clone();
         blocking(move || {
             details::save_logo(own.folder(), logo.as_ref())?;
@@ -184,6 +187,7 @@ impl OwnDetails {
             Ok::<_, io::Error>(())
         })
         .await?;
+
         if let Err(error) = self.introduce(now).await {
             tracing::warn!(error, "saved the agency's details, but could not update its card");
         }
@@ -244,14 +248,16 @@ impl OwnDetails {
         let council = &self.0.council;
         let current = self.current();
         let profile =
-            profile::statement(&self.index().own(), &current).map_err(|it| it.to_string())?;
-        let application = council.set_card(current.card(), now).map_err(|it| it.to_string())?;
+            profile::statement(&self.index().own(), &current).map_err(|error| error.to_string())?;
+        let application =
+            council.set_card(current.card(), now).map_err(|error| error.to_string())?;
+
         if !council.publish_profile(profile.clone()).await {
             tracing::info!("the agency's new profile is published as soon as the node may publish");
         }
         // The driver may still hold an earlier profile, which this one must replace.
         self.0.introductions.send_replace(Some(Introduction { profile, application }));
-        council.renew_card(now).await.map_err(|it| it.to_string())
+        council.renew_card(now).await.map_err(|error| error.to_string())
     }
 
     /// Renames a federation of one that was founded before its agency had a name.

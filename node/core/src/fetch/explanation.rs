@@ -30,15 +30,19 @@ fn summarise(body: &str, url: &str) -> Option<String> {
     if body.to_ascii_lowercase().contains("<html") {
         return None;
     }
+
     let mut text = body.replace("<![CDATA[", "").replace("]]>", "");
     if text.trim_start().starts_with('<') {
-        let between_tags = text.split('<').filter_map(|part| Some(part.split_once('>')?.1));
+        let between_tags =
+            text.split('<').filter_map(|part| part.split_once('>')).map(|(_tag, after)| after);
         text = between_tags.collect::<Vec<_>>().join(" ");
     }
 
     let query = url.split_once('?').map_or("", |(_, query)| query);
-    let written = query.split('&').filter_map(|pair| Some(pair.split_once('=')?.1.into()));
-    for value in form_urlencoded::parse(query.as_bytes()).map(|(_, value)| value).chain(written) {
+    let decoded_values = form_urlencoded::parse(query.as_bytes()).map(|(_, value)| value);
+    let raw_values =
+        query.split('&').filter_map(|pair| pair.split_once('=')).map(|(_, value)| value.into());
+    for value in decoded_values.chain(raw_values) {
         if value.len() >= KEY_CHARS_MIN {
             text = text.replace(&*value, "…");
         }

@@ -81,7 +81,8 @@ pub fn ask_own(
     if !response.status().is_success() {
         let problem = response.body_mut().read_json::<Problem>();
         let status = response.status();
-        return Err(io::Error::other(problem.map_or_else(|_| status.to_string(), |it| it.detail)));
+        let message = problem.map_or_else(|_| status.to_string(), |problem| problem.detail);
+        return Err(io::Error::other(message));
     }
     Ok(response.into_body().into_with_config().limit(bytes_max).reader())
 }

@@ -65,6 +65,7 @@ impl RobotsCache {
         if let Some((_, error)) = recent {
             return Err(error);
         }
+
         let fetched = fetch(url);
         if let Err(error @ FetchError::Unreachable { .. }) = &fetched {
             let mut recent = failures();
@@ -78,11 +79,12 @@ impl RobotsCache {
     fn insert(&self, url: String, bytes: Arc<[u8]>, now: Timestamp) {
         let mut files = self.files.lock();
         files.remove(&url);
+
         let mut total = bytes.len() + files.values().map(|file| file.bytes.len()).sum::<usize>();
         while files.len() >= ORIGINS_MAX || total > CACHED_BYTES_MAX {
             let oldest = files.iter().min_by_key(|(_, file)| file.fetched_at);
-            let oldest = oldest.map(|(url, _)| url.clone());
-            let Some(evicted) = oldest.and_then(|url| files.remove(&url)) else { break };
+            let oldest_url = oldest.map(|(url, _)| url.clone());
+            let Some(evicted) = oldest_url.and_then(|url| files.remove(&url)) else { break };
             total -= evicted.bytes.len();
         }
         files.insert(url, CachedFile { bytes, fetched_at: Some(now) });
@@ -149,6 +151,7 @@ impl Robots {
         if let Some(file) = cached.as_ref().filter(|file| file.fetched_at.is_some_and(is_fresh)) {
             return Ok(Arc::clone(&file.bytes));
         }
+
         if let Some(file) = self.cache.files.lock().get_mut(&robots_url) {
             file.fetched_at = None;
         }
@@ -189,6 +192,7 @@ impl Robots {
             // A client error, or a redirect that cannot be followed, means that there are no rules.
             Err(FetchError::Status { .. } | FetchError::Refused { .. }) => Arc::default(),
         };
+
         self.cache.insert(robots_url, Arc::clone(&bytes), self.now);
         Ok(bytes)
     }

@@ -55,11 +55,13 @@ impl Write for Spool {
             let message = format!("the file is larger than the limit of {} bytes", self.bytes_max);
             return Err(io::Error::new(io::ErrorKind::FileTooLarge, message));
         }
+
         if end / CHECKED_BYTES > self.bytes / CHECKED_BYTES {
             self.files
                 .demand_room(CHECKED_BYTES)
-                .inspect_err(|it| self.refusal = Some(it.kind()))?;
+                .inspect_err(|error| self.refusal = Some(error.kind()))?;
         }
+
         self.bytes = end;
         self.progress.lock().bytes = end;
         self.file.write_all(bytes).map(|()| bytes.len())

@@ -69,16 +69,18 @@ impl CheckedUrl {
     /// Resolves and validates a redirect from this URL. A redirect from HTTPS to HTTP is refused.
     pub(super) fn redirect_to(&self, location: &[u8]) -> Result<Self, FetchError> {
         let refuse = |reason: String| FetchError::Refused { address: shown(&self.text), reason };
-        let as_iri = Iri::parse(self.text.as_str()).ok().zip(str::from_utf8(location).ok());
-        let next = as_iri
-            .and_then(|(base, location)| base.resolve(location).ok())
-            .map(Iri::into_inner)
+        let resolved_as_iri = match (Iri::parse(self.text.as_str()), str::from_utf8(location)) {
+            (Ok(base), Ok(location)) => base.resolve(location).ok().map(Iri::into_inner),
+            _ => None,
+        };
+        let target = resolved_as_iri
             .or_else(|| resolve_reference(&self.uri.to_string(), location))
             .ok_or_else(|| {
                 let location = shown(&String::from_utf8_lossy(location));
                 refuse(format!("it redirects to {location}, which is not a valid URL"))
             })?;
-        let next = Self::read(&next).map_err(|error| match error {
+
+        let next = Self::read(&target).map_err(|error| match error {
             FetchError::Refused { address, reason } => {
                 refuse(format!("it redirects to {address}, and {reason}"))
             }

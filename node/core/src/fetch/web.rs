@@ -442,8 +442,10 @@ impl Web {
                 format!("the response has the content encoding {coding}, which was not requested");
             return Err(unreachable(address, reason));
         }
+
         self.body(address, response.body_mut(), request.bytes_max, deadline, to)?;
-        Ok(RequestOutcome::Answered(Answer::Found(document), response.into_parts().0.headers))
+        let (head, _) = response.into_parts();
+        Ok(RequestOutcome::Answered(Answer::Found(document), head.headers))
     }
 
     /// Copies a response body to `to`, within the size limit and the deadline.
@@ -456,8 +458,8 @@ impl Web {
         to: &mut dyn Write,
     ) -> Result<(), FetchError> {
         let too_long = || FetchError::TooLong { address: address.shown(), bytes_max };
-        let said = body.content_length().and_then(|length| usize::try_from(length).ok());
-        if said.is_some_and(|length| length > bytes_max) {
+        let declared_bytes = body.content_length().and_then(|length| usize::try_from(length).ok());
+        if declared_bytes.is_some_and(|length| length > bytes_max) {
             return Err(too_long());
         }
 
@@ -561,7 +563,7 @@ fn unreachable(address: &CheckedUrl, reason: impl Into<String>) -> FetchError {
 
 /// Converts a client error to one with a readable message.
 pub(super) fn failure(address: &CheckedUrl, bytes_max: usize, error: ureq::Error) -> FetchError {
-    let said = |text: &str| unreachable(address, text);
+    let unreachable_because = |text: &str| unreachable(address, text);
     if let Some(error) = ConnectError::of(&error) {
         return outbound::fetch_error(address.shown(), error);
     }
@@ -570,20 +572,20 @@ pub(super) fn failure(address: &CheckedUrl, bytes_max: usize, error: ureq::Error
             FetchError::TooLong { address: address.shown(), bytes_max }
         }
         ureq::Error::Timeout(Timeout::RecvResponse | Timeout::RecvBody | Timeout::PerRead) => {
-            said(RESPONSE_TIMED_OUT)
+            unreachable_because(RESPONSE_TIMED_OUT)
         }
-        ureq::Error::Timeout(_) => said("the request timed out"),
-        ureq::Error::HostNotFound => said("the host name could not be resolved"),
-        ureq::Error::ConnectionFailed => said("the connection failed"),
+        ureq::Error::Timeout(_) => unreachable_because("the request timed out"),
+        ureq::Error::HostNotFound => unreachable_because("the host name could not be resolved"),
+        ureq::Error::ConnectionFailed => unreachable_because("the connection failed"),
         ureq::Error::Decompress(_, error) => {
-            said(&format!("the response cannot be decompressed: {error}"))
+            unreachable_because(&format!("the response cannot be decompressed: {error}"))
         }
         ureq::Error::Io(error) => match error.kind() {
-            io::ErrorKind::ConnectionRefused => said("the connection was refused"),
+            io::ErrorKind::ConnectionRefused => unreachable_because("the connection was refused"),
             io::ErrorKind::UnexpectedEof
             | io::ErrorKind::ConnectionReset
             | io::ErrorKind::ConnectionAborted
-            | io::ErrorKind::BrokenPipe => said(CLOSED_EARLY),
+            | io::ErrorKind::BrokenPipe => unreachable_because(CLOSED_EARLY),
             _ => unreachable(address, error.to_string()),
         },
         other => unreachable(address, other.to_string()),

@@ -163,6 +163,7 @@ impl Downloader {
             Ok((Arc::new(part), length > 0))
         })
         .await?;
+
         let runner = Runner::new(self, key, bytes, Arc::clone(&part), Priority::Background);
         let leaves = runner.resuming(has_content).run(|_| {}).await?;
         blocking(move || part.sync_all()).await?;
@@ -195,19 +196,20 @@ impl Downloader {
     /// that offer room, and then the connected peers, which may have cached it or pass it on.
     pub(crate) fn sources(&self, key: &FileKey) -> Vec<NodeId> {
         let offers = self.offers();
-        let mut known = self.0.index.nodes().nodes;
-        known.retain(|node| node.agency == Some(key.agency));
-        known.sort_by_key(|node| !node.connected);
-        let claimants = || known.iter().map(|known| known.node);
+        let mut agency_nodes = self.0.index.nodes().nodes;
+        agency_nodes.retain(|node| node.agency == Some(key.agency));
+        agency_nodes.sort_by_key(|node| !node.connected);
+        let claimants = || agency_nodes.iter().map(|claimant| claimant.node);
 
         let live = self.0.index.driver_status();
         let mut seen = BTreeSet::from([live.node]);
         let publisher = offers.get(&key.agency).map(|offer| offer.node);
         let topology = self.0.index.topology();
         let is_reachable = |node: &NodeId| {
-            topology.nodes.get(node).is_none_or(|it| it.host.is_some())
-                || live.peers.iter().any(|peer| peer.node == *node)
+            let may_listen = topology.nodes.get(node).is_none_or(|view| view.host.is_some());
+            may_listen || live.peers.iter().any(|peer| peer.node == *node)
         };
+
         publisher
             .into_iter()
             .chain(claimants().take(CLAIMANTS_FIRST))

@@ -66,15 +66,15 @@ pub fn edition_schema(
 
 /// Returns whether a release up to 0.4.0 chose the measure or the rows of the signed chart.
 fn has_guessed_chart(schema: &EditionSchema) -> bool {
-    let Some((chart, table)) = schema.chart.as_ref().zip(schema.tables.first()) else {
+    let (Some(chart), Some(table)) = (&schema.chart, schema.tables.first()) else {
         return false;
     };
+
     let numbers = table.columns.iter().filter(|column| column.kind == Some(Kind::Number));
     let measures = numbers.filter(|column| column.name != chart.along).count();
     let is_summed = chart.operation == Operation::Sum;
-    table.chart == ChartChoice::Automatic
-        && !chart.is_automatic
-        && !(chart.shows_all_rows() && (measures == 1 || is_summed))
+    let is_unambiguous = chart.shows_all_rows() && (measures == 1 || is_summed);
+    table.chart == ChartChoice::Automatic && !chart.is_automatic && !is_unambiguous
 }
 
 /// Returns a file's newest edition, and the earlier ones whose rows may stand in for it. Those end
@@ -86,8 +86,10 @@ pub(crate) fn usable_editions<'f>(
 ) -> Result<&'f [Edition], IndexError> {
     let schemas = file_schemas(index, named, &file.name)?;
     let has_rules = |edition: &Edition| {
-        let schema =
-            schemas.as_ref().and_then(|all| all.of(&edition.file)).and_then(EditionSchema::decode);
+        let schema = schemas
+            .as_ref()
+            .and_then(|schemas| schemas.of(&edition.file))
+            .and_then(EditionSchema::decode);
         schema.is_some_and(|schema| is_redacted(&schema.tables))
     };
     let hides_no_more = |newer: &Edition, older: &Edition| {

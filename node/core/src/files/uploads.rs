@@ -131,14 +131,15 @@ impl FromStr for UploadId {
 
     fn from_str(text: &str) -> Result<Self, UploadError> {
         let (name, bytes) = text.split_once('-').ok_or(UploadError::NotFound)?;
-        let is_random = HEXLOWER.decode(name.as_bytes()).is_ok_and(|it| it.len() == NAME_BYTES);
+        let is_random =
+            HEXLOWER.decode(name.as_bytes()).is_ok_and(|decoded| decoded.len() == NAME_BYTES);
         let id = Self {
             name: name.to_owned(),
             bytes: bytes.parse().map_err(|_| UploadError::NotFound)?,
         };
         // Only the canonical spelling is accepted, so that each upload has one id.
-        let is_one = (is_random || id.file().is_some()) && id.to_string() == text;
-        if is_one { Ok(id) } else { Err(UploadError::NotFound) }
+        let is_valid = (is_random || id.file().is_some()) && id.to_string() == text;
+        if is_valid { Ok(id) } else { Err(UploadError::NotFound) }
     }
 }
 
@@ -181,16 +182,21 @@ impl Uploads {
         if bytes > SHARED_FILE_BYTES_MAX {
             return Err(UploadError::TooLarge);
         }
-        let name = file.map_or_else(random_name, |file| Ok(file.to_string()))?;
+
+        let name = match file {
+            Some(file) => file.to_string(),
+            None => random_name()?,
+        };
         let id = UploadId { name, bytes };
         let _alone = self.beginning.lock();
         if self.arrived(&id).is_ok() {
             return Ok(id);
         }
+
         for idle_max in [KEPT_FOR, KEPT_IF_FULL] {
             let others = self.retain(idle_max)?;
-            let all = others.iter().map(|(other, _)| other.bytes).sum::<u64>() + bytes;
-            if others.len() < room.files && all <= room.bytes {
+            let total_bytes = others.iter().map(|(other, _)| other.bytes).sum::<u64>() + bytes;
+            if others.len() < room.files && total_bytes <= room.bytes {
                 let missing = others.iter().map(|(other, arrived)| other.bytes - arrived);
                 self.files.demand_room(if is_read { 0 } else { missing.sum::<u64>() + bytes })?;
                 File::create(self.place(&id))?;

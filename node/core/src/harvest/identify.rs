@@ -41,22 +41,24 @@ impl Scheduler {
             Ok(reading) => reading,
             Err(error) => return Ok(Err(error)),
         };
+
         let index = self.publisher().index().clone();
         let address = address.to_owned();
         blocking(move || {
             let entries = &reading.statements;
-            let datasets = entries.iter().filter(|one| one.kind == RecordKind::Dataset);
-            let first = datasets
+            let datasets = entries.iter().filter(|entry| entry.kind == RecordKind::Dataset);
+            let first_descriptions = datasets
                 .clone()
                 .take(TITLES_MAX)
-                .filter_map(|one| Description::decode(&one.body).ok());
+                .filter_map(|entry| Description::decode(&entry.body).ok());
             let publishers =
                 CataloguePublishers::find(&index, entries, &address).map_err(io::Error::other)?;
 
             let mut preview = CataloguePreview::default();
             preview.datasets = datasets.count() as u64;
-            preview.titles =
-                first.map(|description| format!("{:.200}", title_of(&description))).collect();
+            preview.titles = first_descriptions
+                .map(|description| format!("{:.200}", title_of(&description)))
+                .collect();
             preview.other_publishers = publishers.others(entries, |_| true);
             Ok(Ok(preview))
         })

@@ -299,8 +299,12 @@ pub(super) fn support(
     let id = motion.id();
     // The motion counts as the mover's vote on the current council. A separate vote shows that its
     // seat on the new council agrees too.
-    let second = proposed(&motion).and_then(|next| next.seat(&key.public())).map(|_| vote(id));
-    Ok((id, [Act::Motion(motion)].into_iter().chain(second).collect()))
+    let has_next_seat = proposed(&motion).is_some_and(|next| next.seat(&key.public()).is_some());
+    let mut acts = vec![Act::Motion(motion)];
+    if has_next_seat {
+        acts.push(vote(id));
+    }
+    Ok((id, acts))
 }
 
 /// Fails if a federation that was given these acts lacks one of their motions.

@@ -39,15 +39,17 @@ pub(super) fn texts(
 ) -> Result<Vec<String>, String> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let runtime = runtime.map_err(|error| error.to_string())?;
-    let asked =
+
+    let query =
         async { tokio::time::timeout(within, resolver.lookup(name, RecordType::TXT)).await };
-    let found = match runtime.block_on(asked) {
-        Ok(Ok(found)) => found,
+    let lookup = match runtime.block_on(query) {
+        Ok(Ok(lookup)) => lookup,
         Ok(Err(error)) if error.is_no_records_found() => return Ok(Vec::new()),
         Ok(Err(error)) => return Err(error.to_string()),
         Err(_) => return Err(format!("the DNS query timed out after {within:?}")),
     };
-    let texts = found.answers().iter().filter_map(|record| match &record.data {
+
+    let texts = lookup.answers().iter().filter_map(|record| match &record.data {
         RData::TXT(text) => {
             let whole: Vec<u8> = text.txt_data.concat();
             Some(String::from_utf8_lossy(&whole).into_owned())

@@ -32,7 +32,9 @@ impl FileCache {
                 return Err(CacheError::Disk(io::ErrorKind::FileTooLarge.into()));
             }
             let local = cache.clone();
-            if blocking(move || Ok(local.store_from_disk(named, &file, bytes))).await?? {
+            let is_stored =
+                blocking(move || Ok(local.store_from_disk(named, &file, bytes))).await??;
+            if is_stored {
                 return Ok(());
             }
             cache.download(named, file, bytes, &state).await
@@ -49,15 +51,20 @@ impl FileCache {
         if self.has_intact(named, file)? {
             return Ok(true);
         }
+
         let Some(path) = self.intact_replica(file, bytes) else { return Ok(false) };
-        let leaves = self.replicas.as_ref().and_then(|it| it.answer(&PieceQuestion::Leaves(*file)));
+        let leaves = self
+            .replicas
+            .as_ref()
+            .and_then(|replicas| replicas.answer(&PieceQuestion::Leaves(*file)));
         let Some(leaves) = leaves.and_then(|leaves| Leaves::read(&leaves, file, bytes)) else {
             return Ok(false);
         };
+
         match self.keep(named, &path, file, &leaves) {
             // The replica was released meanwhile.
             Err(CacheError::Disk(error)) if error.kind() == io::ErrorKind::NotFound => Ok(false),
-            kept => kept.map(|()| true),
+            result => result.map(|()| true),
         }
     }
 
@@ -83,8 +90,8 @@ impl FileCache {
 
         state.send_modify(|state| state.part = Some(Arc::clone(&part)));
         let on_progress = |verified: u64| {
-            state.send_if_modified(|it| {
-                core::mem::replace(&mut it.verified_bytes, verified) < verified
+            state.send_if_modified(|job| {
+                core::mem::replace(&mut job.verified_bytes, verified) < verified
             });
         };
 

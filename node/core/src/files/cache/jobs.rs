@@ -57,11 +57,12 @@ impl Jobs {
         F: Future<Output = Result<(), CacheError>> + Send + 'static,
     {
         let key = (named.dataset, edition.file, edition.bytes);
-        let (state, job) = watch::channel(JobState::default());
+        let (state, receiver) = watch::channel(JobState::default());
         let job = match self.0.lock().entry(key) {
             Entry::Occupied(running) => return running.get().clone(),
-            Entry::Vacant(place) => place.insert(Job(job)).clone(),
+            Entry::Vacant(place) => place.insert(Job(receiver)).clone(),
         };
+
         let registration = Registration(self.clone(), key);
         let work = work(state.clone());
         tasks.spawn_cancellable("caching a file", async move {

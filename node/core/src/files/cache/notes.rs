@@ -31,10 +31,12 @@ impl FileCache {
         if self.datasets_of(file).contains(&named) {
             return Ok(());
         }
+
         let _alone = self.limits.notes.lock();
         let others = self.datasets_of(file).into_iter().filter(|other| *other != named);
         let datasets = core::iter::once(named).chain(others).take(DATASETS_MAX);
-        let lines: Vec<_> = datasets.map(|it| format!("{} {}", it.agency, it.dataset)).collect();
+        let lines: Vec<_> =
+            datasets.map(|entry| format!("{} {}", entry.agency, entry.dataset)).collect();
         self.files.note(file, &lines.join("\n"))
     }
 }

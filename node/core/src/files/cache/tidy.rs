@@ -41,6 +41,7 @@ impl FileCache {
             let checked = blocking(move || cache.remove_withdrawn(since)).await;
             let is_sure = matches!(checked, Ok(true));
             let pause = reporter.record(checked).unwrap_or(TIDIED_EVERY);
+
             let changed = async {
                 tokio::time::sleep(BURST).await;
                 let live = live.wait_for(|live| !revision.is_current(live)).await;
@@ -60,17 +61,21 @@ impl FileCache {
     /// Checks the copies whose datasets have changed after `since`, or else all. Returns whether
     /// the state of each is known.
     fn remove_withdrawn(&self, since: Option<u64>) -> io::Result<bool> {
-        let changes = since.map(|since| self.index.reader().changes_after(since, CHANGES_MAX));
-        let changes = changes.transpose().map_err(io::Error::other)?;
-        let changes = changes.filter(|changes| changes.len() < CHANGES_MAX);
-        let changed: Option<BTreeSet<EntityId>> =
-            changes.map(|changes| changes.into_iter().map(|change| change.entity).collect());
+        let mut changed: Option<BTreeSet<EntityId>> = None;
+        if let Some(since) = since {
+            let changes =
+                self.index.reader().changes_after(since, CHANGES_MAX).map_err(io::Error::other)?;
+            if changes.len() < CHANGES_MAX {
+                changed = Some(changes.into_iter().map(|change| change.entity).collect());
+            }
+        }
+
         let is_unchanged = |named: &DatasetRef| {
             let editions = EntityId::of(&named.agency, &Editions::iri(&named.dataset));
             // A change of the dataset may have restricted its access.
-            changed
-                .as_ref()
-                .is_some_and(|it| !it.contains(&editions) && !it.contains(&named.dataset))
+            changed.as_ref().is_some_and(|entities| {
+                !entities.contains(&editions) && !entities.contains(&named.dataset)
+            })
         };
 
         let mut gone = BTreeSet::new();

@@ -63,6 +63,7 @@ impl WithdrawalWatch {
             }
             Revision::of(&live)
         };
+
         let index = self.index.clone();
         let named = self.named;
         let file = self.file;

@@ -57,9 +57,12 @@ impl Throttle {
     /// Returns the allowance of a background download, given the driver's status.
     pub(super) fn allowance(&self, is_behind: bool, last_change: u64, now: Instant) -> Allowance {
         let mut state = self.0.lock();
-        let seen = state.last_change.filter(|(change, _)| *change == last_change);
-        let changed_at = seen.map_or(now, |(_, at)| at);
+        let changed_at = match state.last_change {
+            Some((change, at)) if change == last_change => at,
+            _ => now,
+        };
         state.last_change = Some((last_change, changed_at));
+
         let is_catching_up = is_behind && now < changed_at + CATCH_UP_IDLE_AFTER;
         if state.visits == 0 && !is_catching_up {
             Allowance::Unlimited

@@ -152,6 +152,7 @@ impl<'a> Runner<'a> {
             if let (Allowance::OnePiece, PieceQuestion::Piece(_, number)) = (allowance, question) {
                 self.downloader.0.throttle.charge(self.piece_bytes(number), Instant::now());
             }
+
             let downloader = self.downloader.clone();
             let priority = self.priority;
             let verifier = self.transfer.verifier();
@@ -160,7 +161,9 @@ impl<'a> Runner<'a> {
                 let answer = downloader.request(node, question, priority).await?;
                 let store = move || {
                     let checked = verifier.check(&question, answer.as_deref());
-                    if let Some((offset, piece)) = checked.offset().zip(answer) {
+                    if let Some(offset) = checked.offset()
+                        && let Some(piece) = answer
+                    {
                         part.write_all_at(&piece, offset)?;
                     }
                     Ok((node, checked))

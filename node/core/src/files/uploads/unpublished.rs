@@ -49,12 +49,12 @@ impl Uploads {
             name: name.to_owned(),
             dataset: dataset.to_owned(),
         };
-        self.change_reminders(|all| {
-            all.retain(|old| {
+        self.change_reminders(|reminders| {
+            reminders.retain(|old| {
                 old.upload != new.upload && (old.name != name || old.dataset != dataset)
             });
-            all.insert(0, new);
-            all.truncate(REMINDERS_MAX);
+            reminders.insert(0, new);
+            reminders.truncate(REMINDERS_MAX);
         })
     }
 

@@ -114,7 +114,7 @@ impl Selector<'_> {
     /// Returns the dataset that has a name as its IRI, and any new entry that is the same dataset.
     fn datasets_meant(&self, harvest: &Harvest<'_>, name: &str, meaning: &Meaning) -> Vec<usize> {
         let by_iri = harvest.datasets().find(|position| harvest.entries[*position].iri == name);
-        let Some((keys, owner)) = meaning.dataset.clone().zip(meaning.parties.first()) else {
+        let (Some(keys), Some(owner)) = (meaning.dataset.clone(), meaning.parties.first()) else {
             return Vec::from_iter(by_iri);
         };
 

@@ -77,17 +77,17 @@ impl Selector<'_> {
     fn holdings(&self, harvest: &Harvest<'_>, wanted: &[usize], marks: &Marks) -> Vec<Holdings> {
         let publishers = harvest.found.publishers();
         let tops: Vec<_> =
-            publishers.iter().chain(&marks.publishers).map(|one| one.top().1).collect();
+            publishers.iter().chain(&marks.publishers).map(|publisher| publisher.top().1).collect();
         let groups = Organisation::group(&tops);
-        let origins = marks.publishers.iter().map(|one| &one.origin);
+        let origins = marks.publishers.iter().map(|publisher| &publisher.origin);
         let group_of_origin: BTreeMap<_, _> = origins.zip(&groups[publishers.len()..]).collect();
         let group_of = |id: &EntityId| Some(**group_of_origin.get(&marks.publisher(id)?.origin)?);
 
-        let mut all: BTreeMap<Option<usize>, Holdings> = BTreeMap::new();
+        let mut by_group: BTreeMap<Option<usize>, Holdings> = BTreeMap::new();
         for position in wanted {
             let is_listed = self.settings.listed == Some(true);
             let group = is_listed.then(|| groups[harvest.found.of(*position)]);
-            all.entry(group).or_default().harvested.push(*position);
+            by_group.entry(group).or_default().harvested.push(*position);
         }
 
         let present: BTreeSet<&EntityId> = harvest.ids.iter().chain(self.unread).collect();
@@ -95,14 +95,14 @@ impl Selector<'_> {
             !present.contains(id) && self.held.kind(id) == Some(RecordKind::Dataset)
         };
         for id in self.share.iter().filter(is_absent) {
-            all.entry(group_of(id)).or_default().missing.push(*id);
+            by_group.entry(group_of(id)).or_default().missing.push(*id);
         }
         for (mark, _) in marks.entries().filter(|(mark, _)| !self.share.contains(&mark.entry)) {
             if is_absent(&&mark.entry) {
-                all.entry(group_of(&mark.entry)).or_default().elsewhere.push(mark.entry);
+                by_group.entry(group_of(&mark.entry)).or_default().elsewhere.push(mark.entry);
             }
         }
-        all.into_values().filter(|holdings| !holdings.harvested.is_empty()).collect()
+        by_group.into_values().filter(|holdings| !holdings.harvested.is_empty()).collect()
     }
 
     /// Returns the entries that repeat another. Files do not count, because one that is left out has none.
@@ -115,9 +115,9 @@ impl Selector<'_> {
     ) -> Result<BTreeSet<usize>, PublishError> {
         let index = self.publisher.index();
         let elsewhere = index.dataset_keys(&index.own(), holdings.elsewhere.iter().copied())?;
-        let mut all: Vec<_> =
+        let mut candidates: Vec<_> =
             elsewhere.into_iter().map(|(id, keys)| (None, id, keys.with_files(&[]))).collect();
-        all.extend(
+        candidates.extend(
             holdings.harvested.iter().map(|at| (Some(*at), harvest.ids[*at], harvest.keys(*at))),
         );
 
@@ -126,10 +126,12 @@ impl Selector<'_> {
             (listed_at.is_none(), !attachments.contains_key(&id), listed_at, id)
         };
         let sides: Vec<_> =
-            all.iter().map(|(position, _, keys)| (position.is_some(), keys)).collect();
+            candidates.iter().map(|(position, _, keys)| (position.is_some(), keys)).collect();
         let same = pairs(&sides).into_iter().filter(|pair| pair.likeness == Likeness::Same);
         let later = same.filter_map(|pair| {
-            [&all[pair.first], &all[pair.second]].into_iter().max_by_key(|(_, id, _)| rank(*id))?.0
+            let both = [&candidates[pair.first], &candidates[pair.second]];
+            let (position, ..) = both.into_iter().max_by_key(|(_, id, _)| rank(*id))?;
+            *position
         });
         Ok(later.collect())
     }

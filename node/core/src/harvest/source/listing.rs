@@ -57,13 +57,13 @@ pub(super) fn merged(
     ] {
         let Some(given) = given else { continue };
         let names: BTreeSet<String> = given.iter().map(|name| name.trim().to_owned()).collect();
-        let longest = names
+        let invalid_length = names
             .iter()
             .map(String::len)
             .find(|bytes| !(1..=2 * LISTING_TEXT_BYTES_MAX).contains(bytes));
 
         let number = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
-        if let Some(bytes) = longest {
+        if let Some(bytes) = invalid_length {
             let most = number(2 * LISTING_TEXT_BYTES_MAX);
             return Err(SourceFault::OutOfRange {
                 name: "the length of a publisher's name",
@@ -80,7 +80,7 @@ pub(super) fn merged(
                 most: SELECTORS_MAX,
             });
         }
-        *list = (!names.is_empty()).then(|| Vec::from_iter(names));
+        *list = if names.is_empty() { None } else { Some(Vec::from_iter(names)) };
     }
     Ok(new)
 }
@@ -106,7 +106,7 @@ impl CataloguePublishers {
             &index.own_marks()?.decisions,
         );
         let agency = index.organisation(&index.own())?;
-        let is_agency = publishers.iter().map(|one| one.top().1.is(&agency)).collect();
+        let is_agency = publishers.iter().map(|publisher| publisher.top().1.is(&agency)).collect();
         Ok(Self { origins, publishers, is_agency })
     }
 
@@ -129,7 +129,8 @@ impl CataloguePublishers {
         for (at, entry) in entries.iter().enumerate() {
             let is_other = !self.is_agency[self.of(at)] && !self.origins.is_unnamed[at];
             if entry.kind == RecordKind::Dataset && is_other && is_counted(at) {
-                *counts.entry(self.publishers[self.of(at)].top().0).or_default() += 1;
+                let (name, _) = self.publishers[self.of(at)].top();
+                *counts.entry(name).or_default() += 1;
             }
         }
 
@@ -248,7 +249,7 @@ impl Selector<'_> {
         let Choice { is_selected, excluded, unmatched, meanings } = self.choose(&harvest);
 
         let is_listed = self.settings.listed == Some(true);
-        let mut facts = is_listed.then(|| self.facts(&marks, &found, &ids)).transpose()?;
+        let mut facts = if is_listed { Some(self.facts(&marks, &found, &ids)?) } else { None };
         let mut fates = Vec::new();
         for (at, (entry, id)) in entries.iter().zip(&ids).enumerate() {
             // Its access mark applies to the links of the datasets below it.
@@ -335,9 +336,13 @@ impl Selector<'_> {
     ) -> Result<ListingFacts<'m>, PublishError> {
         let index = self.publisher.index();
         let members = index.member_identities()?;
-        let member_of =
-            found.publishers.iter().map(|one| index.member_behind(one, &members)).collect();
+        let member_of = found
+            .publishers
+            .iter()
+            .map(|publisher| index.member_behind(publisher, &members))
+            .collect();
         let own_sources = self.publisher.shares().of_kind(|kind| kind == ShareKind::Own);
+
         let keeps_own = ids.iter().enumerate().any(|(at, id)| {
             found.is_agency[found.of(at)]
                 && self.share.contains(id)
@@ -357,7 +362,7 @@ impl Selector<'_> {
     fn fate(
         &self,
         facts: &ListingFacts<'_>,
-        (found, of): (&CataloguePublishers, usize),
+        (found, publisher_index): (&CataloguePublishers, usize),
         (entry, id): (&Statement, &EntityId),
         is_guard: bool,
     ) -> Result<Fate, PublishError> {
@@ -368,19 +373,19 @@ impl Selector<'_> {
         if is_by_hand || facts.own_sources.contains(id) {
             return Ok(Fate::OfMember);
         }
-        if found.is_agency[of] && facts.keeps_own {
+        if found.is_agency[publisher_index] && facts.keeps_own {
             return Ok(Fate::Own);
         }
         let is_published = is_published || facts.renamed.contains(id);
         if is_guard {
             return Ok(Fate::Listed);
         }
-        if found.is_agency[of] || is_table_api_of_member(index, entry) {
+        if found.is_agency[publisher_index] || is_table_api_of_member(index, entry) {
             return Ok(Fate::OfMember);
         }
 
         // A listing that has given way stays away after the member's withdrawal has expired.
-        let publisher = &found.publishers[of];
+        let publisher = &found.publishers[publisher_index];
         let is_confirmed = publisher.confirmed().any(|member| index.is_present(member));
         let earlier = if is_confirmed { facts.marks.successor(id) } else { None };
         if let Some(successor) = index.confirmed_entry(&own, publisher, &entry.iri)?.or(earlier) {
@@ -398,7 +403,7 @@ impl Selector<'_> {
             .and_then(|rest| rest.split(':').next()?.parse().ok());
         let is_exported =
             facts.members.iter().any(|(member, _)| Some(*member) == generator && *member != own);
-        let has_it = match facts.member_of[of] {
+        let member_has_twin = match facts.member_of[publisher_index] {
             Some(member) => {
                 let twin = twin_id(&entry.iri, &own, &member);
                 index.has_own_record(&member, &twin)?
@@ -406,7 +411,7 @@ impl Selector<'_> {
             }
             None => false,
         };
-        Ok(if is_exported || has_it { Fate::OfMember } else { Fate::Listed })
+        Ok(if is_exported || member_has_twin { Fate::OfMember } else { Fate::Listed })
     }
 
     fn selection(
@@ -422,16 +427,16 @@ impl Selector<'_> {
             let publisher = || Arc::clone(&found.publishers[found.of(at)]);
             match fate {
                 Fate::Listed => {
-                    selection
-                        .marks
-                        .listed
-                        .insert(*id, (publisher(), entries[at].kind == RecordKind::Dataset));
+                    let is_dataset = entries[at].kind == RecordKind::Dataset;
+                    selection.marks.listed.insert(*id, (publisher(), is_dataset));
                 }
                 // A source from an old backup does not know that it was marked, so it clears nothing.
                 Fate::Own if self.settings.listed.is_none() && !listed_sources.contains(id) => {}
                 Fate::Own => {
                     let has_mark = marks.is_listed(id) || marks.successor(id).is_some();
-                    selection.marks.cleared.extend(has_mark.then_some(*id));
+                    if has_mark {
+                        selection.marks.cleared.insert(*id);
+                    }
                 }
                 Fate::Yields(successor) => {
                     selection.marks.yielded.insert(*id, (publisher(), *successor));
