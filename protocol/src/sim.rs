@@ -345,15 +345,19 @@ impl Simulation {
             {
                 return Ok(());
             }
-            let Some(next) = self.queue.first_entry().filter(|next| next.key().0 <= end) else {
+
+            let Some(next) = self.queue.first_entry() else { break };
+            let (at, _) = *next.key();
+            if at > end {
                 break;
-            };
-            let ((at, _), happening) = next.remove_entry();
+            }
+            let happening = next.remove();
             self.now = at;
             self.happen(happening)?;
             self.follow_recoveries();
             steps += 1;
-            if steps > 5_000_000 * (1 + self.nodes.len() as u64 / 100) {
+            let steps_max = 5_000_000 * (1 + self.nodes.len() as u64 / 100);
+            if steps > steps_max {
                 return Err(self.broken(Violation::Livelock, "too many steps"));
             }
         }

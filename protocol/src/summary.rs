@@ -32,8 +32,12 @@ impl MonthlySummary {
 
     /// Returns the summary in a record, if it is valid and belongs to the record's entity.
     pub fn of(record: &Record) -> Option<Self> {
-        let bytes = (record.kind() == Self::KIND).then(|| record.body())?;
-        let (month, figures, specifications) = codec::decode(bytes, RECORD_BYTES_MAX).ok()?;
+        if record.kind() != Self::KIND {
+            return None;
+        }
+
+        let (month, figures, specifications) =
+            codec::decode(record.body(), RECORD_BYTES_MAX).ok()?;
         let body = Self { month, figures, specifications };
         let is_valid = is_month(&body.month)
             && (1..=SUMMARY_FIGURES_MAX).contains(&body.figures.len())

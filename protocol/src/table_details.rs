@@ -225,8 +225,9 @@ impl TableDetails {
         let mut files = BTreeSet::new();
         let calendars = tables.iter().filter_map(|table| table.calendar.as_ref());
         let mut parts = calendars.flat_map(|calendar| &calendar.parts);
-        let is_valid = tables.iter().all(|it| is_file_name(&it.name) && names.insert(&it.name))
-            && parts.all(|part| part.is_valid() && files.insert(part.file));
+        let is_valid =
+            tables.iter().all(|table| is_file_name(&table.name) && names.insert(&table.name))
+                && parts.all(|part| part.is_valid() && files.insert(part.file));
         if !is_valid {
             return Err(CodecError::Invalid("an invalid or repeated table, file or period"));
         }

@@ -324,8 +324,8 @@ impl Response {
             Self::Heads(heads) => {
                 let heads: Vec<_> = heads
                     .iter()
-                    .map(|one| {
-                        (buffers::<STATEMENTS_MAX>(&one.statements), ByteBuf::from(&*one.head))
+                    .map(|entry| {
+                        (buffers::<STATEMENTS_MAX>(&entry.statements), ByteBuf::from(&*entry.head))
                     })
                     .collect();
                 message(4, &(heads,))

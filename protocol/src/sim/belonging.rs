@@ -95,8 +95,8 @@ impl Simulation {
             Response::Map { head, .. } | Response::Records { head, .. } => vec![head],
         };
 
-        let heads = heads.into_iter().filter_map(|head| Head::decode(head.to_vec()).ok());
-        let heads: Vec<Head> = heads.collect();
+        let heads: Vec<Head> =
+            heads.into_iter().filter_map(|bytes| Head::decode(bytes.to_vec()).ok()).collect();
         self.check_disclosed(replica, (from, to), heads.iter().map(Head::agency))?;
         heads.iter().try_for_each(|head| self.check_head(replica, from, head))
     }
@@ -129,7 +129,7 @@ impl Simulation {
             return self.intruded(&format!("{index} tells more of {agency} than is kept"));
         }
 
-        let held = replica.catalogues().find(|one| one.id() == agency);
+        let held = replica.catalogues().find(|catalogue| catalogue.id() == agency);
         let key_index = held.map_or(0, |held| held.agency.key_index());
         // A head accepted before the new key was known is served until the new key signs one. So is
         // a fork proof for the old key.
@@ -151,6 +151,7 @@ impl Simulation {
             Ok(Gossip::Fork(proof)) => proof.heads.into(),
             Ok(Gossip::Acts(_) | Gossip::Application(_)) | Err(_) => return Ok(()),
         };
+
         let heads = heads.into_iter().filter_map(|head| Head::decode(head).ok());
         for head in heads {
             let agency = head.agency();
@@ -158,6 +159,7 @@ impl Simulation {
             if admittance != Admittance::Full && replica.own_agency() != Some(agency) {
                 return self.intruded(&format!("{index} passes on {agency}: {admittance:?}"));
             }
+
             let author = self.nodes.iter().find(|node| node.agency.id() == agency);
             let is_signed =
                 author.is_some_and(|node| head.verify(&node.agency, &self.federation).is_ok());
@@ -191,7 +193,7 @@ impl Simulation {
         agency: &AgencyId,
         fate: Fate,
     ) -> Run {
-        let held = replica.catalogues().find(|one| one.id() == *agency);
+        let held = replica.catalogues().find(|catalogue| catalogue.id() == *agency);
         let has_head = held.is_some_and(|held| held.head.is_some() || held.claimed.is_some());
         let records = records_of(replica.store(), agency);
 
@@ -218,7 +220,7 @@ impl Simulation {
     fn check_theft(&self, index: usize, replica: &Replica<Disk>, agency: &AgencyId) -> Run {
         let theft = self.charter.as_ref().and_then(|charter| charter.theft.as_ref());
         let Some(theft) = theft.filter(|theft| theft.agency == *agency) else { return Ok(()) };
-        let held = replica.catalogues().find(|one| one.id() == *agency);
+        let held = replica.catalogues().find(|catalogue| catalogue.id() == *agency);
         let mut heads = held.into_iter().flat_map(|held| held.head.iter().chain(&held.claimed));
         let has_head = heads.any(|head| theft.heads.contains(&head.id()));
         let records = records_of(replica.store(), agency);
@@ -267,11 +269,12 @@ impl Simulation {
     /// their catalogues may go backwards. Nor can it correct their nodes any more.
     pub(super) fn forget_ended(&mut self, index: usize) {
         let Some(replica) = self.honest_replica(index) else { return };
-        let ended = replica
+        let restricted = replica
             .catalogues()
             .filter(|held| replica.federation().admittance(&held.id()) != Admittance::Full);
         let ended: Vec<(AgencyId, CatalogueHistory)> =
-            ended.map(|held| (held.id(), CatalogueHistory::at(held.head.as_ref()))).collect();
+            restricted.map(|held| (held.id(), CatalogueHistory::at(held.head.as_ref()))).collect();
+
         self.register.has_changed = true;
         for author in &mut self.nodes {
             if ended.iter().any(|(agency, _)| *agency == author.agency.id()) {

@@ -137,8 +137,8 @@ fn card(seed: u64, index: usize, node: &Node, federation: FederationId, now: Tim
         council_key: seat_key(seed, index).public(),
         issued_at: now,
     };
-    let agency = Agency::open(node.agency.statements().iter().take(1).cloned().collect());
-    let agency = agency.expect("an inception that was read before");
+    let inception = node.agency.statements().iter().take(1).cloned().collect();
+    let agency = Agency::open(inception).expect("an inception that was read before");
     Card::sign(&agency, &node.first_key, statement).expect("a card with a name")
 }
 
@@ -189,8 +189,8 @@ impl Simulation {
         let motion = MotionId::founding(&charter.id());
         let votes = (0..seats.len())
             .map(|index| Act::Vote(Vote::sign(&seat_key(seed, index), &id, motion, true, now)));
-        let founding = core::iter::once(Act::Charter(charter)).chain(votes);
-        let founding = founding.map(|act| act.encode()).collect();
+        let acts = core::iter::once(Act::Charter(charter)).chain(votes);
+        let founding = acts.map(|act| act.encode()).collect();
 
         self.federation = id;
         self.liars.federation = id;
@@ -351,8 +351,8 @@ impl Simulation {
             return Ok(());
         };
 
-        let subject = self.nodes.get(node).and_then(|one| {
-            let member = one.replica()?.federation().member(&one.agency.id())?;
+        let subject = self.nodes.get(node).and_then(|resigning| {
+            let member = resigning.replica()?.federation().member(&resigning.agency.id())?;
             (member.standing == Standing::Member).then(|| member.card.resignation())
         });
         let Some(subject) = subject else {
@@ -399,8 +399,9 @@ impl Simulation {
 
         let charter = self.charter.as_ref()?;
         let step = charter.steps.get(number)?;
-        let mut before = charter.steps.iter().take(number).filter(|one| one.node == step.node);
-        if !before.all(|one| one.is_carried) {
+        let mut before =
+            charter.steps.iter().take(number).filter(|earlier| earlier.node == step.node);
+        if !before.all(|earlier| earlier.is_carried) {
             return None;
         }
 
@@ -417,7 +418,7 @@ impl Simulation {
             Change::Suspend => Decision::Suspend { agency, generation },
             Change::Resign => return None,
             Change::Revoke(disposition) => {
-                let held = replica.catalogues().find(|one| one.id() == agency);
+                let held = replica.catalogues().find(|catalogue| catalogue.id() == agency);
                 let head = held.and_then(|held| held.head.clone());
                 let (disposition, last_head) = match (disposition, head) {
                     (Disposition::Keep, Some(head)) => (Disposition::Keep, Some(head)),
@@ -584,7 +585,7 @@ impl Simulation {
     pub(super) fn steal(&mut self, thief: usize) -> Option<Vec<u8>> {
         let theft = self.charter.as_mut()?.theft.as_mut()?;
         let replica = self.nodes.get(thief)?.replica()?;
-        let held = replica.catalogues().find(|one| one.id() == theft.agency)?;
+        let held = replica.catalogues().find(|catalogue| catalogue.id() == theft.agency)?;
         let chance = &mut self.liars.chance;
         let (announcement, head, record) =
             super::liar::stolen(theft, held, &self.federation, chance)?;

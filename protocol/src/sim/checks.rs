@@ -94,18 +94,19 @@ impl Simulation {
 
         let seen = self.nodes.get(index).and_then(|node| node.shown.get(&record.agency()));
         let gone = seen.and_then(|seen| seen.gone.get(&record.entity()));
-        let newer = seen.and_then(|seen| seen.live.get(&record.entity()));
+        let live = seen.and_then(|seen| seen.live.get(&record.entity()));
+        let is_superseded = gone.max(live).is_some_and(|newest| record.position() < *newest);
         if record.kind() != RecordKind::Withdrawal
             && !self.is_excused(&record.agency())
-            && gone.max(newer).is_some_and(|gone| record.position() < *gone)
+            && is_superseded
         {
             let what = format!("{index} takes in {:?}, which was superseded", record.position());
             return Err(self.broken(Violation::Resurrected, &what));
         }
 
         let key = (record.agency(), record.position());
-        let known = *self.register.signed.entry(key).or_insert(record.id());
-        if known != record.id() && !self.register.forked.contains(&record.agency()) {
+        let first_signed = *self.register.signed.entry(key).or_insert(record.id());
+        if first_signed != record.id() && !self.register.forked.contains(&record.agency()) {
             // Any responding peer with data from that epoch would have made it start the next.
             let could_know = self.nodes.get(author).is_none_or(|node| {
                 let comeback = &node.comeback;
@@ -135,14 +136,15 @@ impl Simulation {
         let Some(replica) = self.nodes.get(index).and_then(super::node::Node::replica) else {
             return Ok(());
         };
-        let Some(catalogue) = replica.catalogues().find(|one| one.id() == *agency) else {
+        let Some(catalogue) = replica.catalogues().find(|catalogue| catalogue.id() == *agency)
+        else {
             return Ok(());
         };
 
         let checked = catalogue.checked;
         let unverified = replica.store().unverified_after(agency, Position::START, usize::MAX);
         let passed_over =
-            unverified.unwrap_or_default().into_iter().find(|one| one.position() <= checked);
+            unverified.unwrap_or_default().into_iter().find(|record| record.position() <= checked);
         let head = catalogue.head.clone();
         if let Some(record) = passed_over
             && record.verify(&catalogue.agency, &self.federation).is_err()
@@ -200,7 +202,7 @@ impl Simulation {
         }
         self.tally.forks += 1;
         self.register.forks_reported.insert(agency);
-        let author = self.nodes.iter().take(self.honest).find(|one| one.agency.id() == agency);
+        let author = self.nodes.iter().take(self.honest).find(|node| node.agency.id() == agency);
         if author.is_some_and(|author| !author.comeback.is_forgetful && !author.is_key_stolen) {
             let what = format!("{index} says that {agency} forked, which is honest");
             return Err(self.broken(Violation::Fork, &what));
@@ -239,19 +241,25 @@ impl Simulation {
         let agencies: BTreeSet<AgencyId> = recoverable.map(|node| node.agency.id()).collect();
         let heads = |index: usize| -> Option<Vec<(AgencyId, HeadId)>> {
             let replica = self.nodes.get(index)?.replica()?;
-            let held = replica.catalogues().filter(|one| agencies.contains(&one.id()));
-            Some(held.filter_map(|one| Some((one.id(), one.head.as_ref()?.id()))).collect())
+            let held = replica.catalogues().filter(|catalogue| agencies.contains(&catalogue.id()));
+            Some(
+                held.filter_map(|catalogue| Some((catalogue.id(), catalogue.head.as_ref()?.id())))
+                    .collect(),
+            )
         };
 
         let first = heads(0)?;
         let is_common = (1..self.honest).all(|index| heads(index).as_ref() == Some(&first));
-        is_common.then(|| {
-            let bytes: Vec<u8> = first
-                .iter()
-                .flat_map(|(agency, head)| [*agency.as_bytes(), *head.as_bytes()].concat())
-                .collect();
-            Digest::from_bytes(hash("dela 1 root", &[&bytes]))
-        })
+        if !is_common {
+            return None;
+        }
+
+        let mut bytes: Vec<u8> = Vec::new();
+        for (agency, head) in &first {
+            bytes.extend_from_slice(agency.as_bytes());
+            bytes.extend_from_slice(head.as_bytes());
+        }
+        Some(Digest::from_bytes(hash("dela 1 root", &[&bytes])))
     }
 
     /// Returns whether all honest nodes know the same newest head of every dishonest agency, and
@@ -261,14 +269,15 @@ impl Simulation {
     pub(super) fn agree_on_dishonest(&self) -> bool {
         let dishonest = self.nodes.iter().skip(self.honest).map(|node| node.agency.id());
         dishonest.filter(|agency| self.is_common(agency)).all(|agency| {
-            let known = |index: usize| {
+            let newest_at = |index: usize| {
                 let replica = self.nodes.get(index)?.replica()?;
-                let one = replica.catalogues().find(|one| one.id() == agency)?;
-                let newest = one.head.iter().chain(&one.claimed).map(Head::rank).max()?;
-                Some((newest, one.head.as_ref().map(Head::rank) == Some(newest)))
+                let catalogue = replica.catalogues().find(|catalogue| catalogue.id() == agency)?;
+                let newest =
+                    catalogue.head.iter().chain(&catalogue.claimed).map(Head::rank).max()?;
+                Some((newest, catalogue.head.as_ref().map(Head::rank) == Some(newest)))
             };
-            let first = known(0);
-            (1..self.honest).all(|index| known(index) == first)
+            let first = newest_at(0);
+            (1..self.honest).all(|index| newest_at(index) == first)
         })
     }
 
@@ -306,17 +315,17 @@ impl Simulation {
         for (author, agency) in self.nodes.iter().map(|node| node.agency.id()).enumerate() {
             let held = |index: usize| {
                 let replica = self.nodes.get(index)?.replica()?;
-                let one = replica.catalogues().find(|one| one.id() == agency)?;
+                let catalogue = replica.catalogues().find(|catalogue| catalogue.id() == agency)?;
                 let position = |head: &Option<Head>| {
                     head.as_ref()
                         .map(|head| (head.position().epoch, head.position().seq, head.id().short()))
                 };
-                Some((position(&one.head), position(&one.claimed)))
+                Some((position(&catalogue.head), position(&catalogue.claimed)))
             };
-            let all: Vec<_> = (0..self.honest).map(held).collect();
-            if all.iter().any(|one| *one != held(0)) {
+            let views: Vec<_> = (0..self.honest).map(held).collect();
+            if views.iter().any(|view| *view != held(0)) {
                 let kind = if author < self.honest { "honest" } else { "dishonest" };
-                lines.push(format!("{kind} agency of {author}: {all:?}"));
+                lines.push(format!("{kind} agency of {author}: {views:?}"));
             }
         }
         lines.join("; ")
@@ -333,7 +342,9 @@ impl Simulation {
             let complete = |index: usize| {
                 let replica = self.nodes.get(index).and_then(super::node::Node::replica);
                 replica.is_some_and(|replica| {
-                    replica.catalogues().any(|one| one.id() == agency && one.is_complete())
+                    replica
+                        .catalogues()
+                        .any(|catalogue| catalogue.id() == agency && catalogue.is_complete())
                 })
             };
 
@@ -345,8 +356,8 @@ impl Simulation {
             }
 
             if let Some(other) = (1..self.honest).find(|index| held(*index) != held(0)) {
-                let [one, two] = [held(0), held(other)].map(Option::unwrap_or_default);
-                let differing = one.iter().filter(|record| !two.contains(record));
+                let [at_first, at_other] = [held(0), held(other)].map(Option::unwrap_or_default);
+                let differing = at_first.iter().filter(|record| !at_other.contains(record));
                 let what = format!(
                     "0 and {other} hold or show different records under one head of {agency}: {:?}",
                     differing.collect::<Vec<_>>()
@@ -385,6 +396,7 @@ fn resurrected(seen: &mut CatalogueHistory, head: Position, records: &[Record]) 
         .filter(|record| record.kind() != RecordKind::Withdrawal)
         .map(|record| (record.entity(), record))
         .collect();
+
     for (entity, record) in &live {
         let newer = seen.gone.get(entity).max(seen.live.get(entity));
         if newer.is_some_and(|newer| record.position() < *newer) {
@@ -392,6 +404,7 @@ fn resurrected(seen: &mut CatalogueHistory, head: Position, records: &[Record]) 
         }
         seen.gone.remove(entity);
     }
+
     for entity in seen.live.keys().filter(|entity| !live.contains_key(*entity)) {
         seen.gone.insert(*entity, head);
     }

@@ -183,8 +183,8 @@ impl Simulation {
             2 => 7,
             _ => 5,
         };
-        let most = people::dishonest_max(seats, Thresholds::usual(seats));
-        let dishonest = if below(3) == 0 { most.saturating_sub(1) } else { most };
+        let dishonest_max = people::dishonest_max(seats, Thresholds::usual(seats));
+        let dishonest = if below(3) == 0 { dishonest_max.saturating_sub(1) } else { dishonest_max };
         let floods = dishonest > 0 && below(4) == 0;
 
         let everybody = people(seed, NODES, dishonest);
@@ -303,14 +303,16 @@ impl Simulation {
             // Under the lasting rules, a single seat is often the one that is away.
             let away =
                 (self.lasting.is_some() && self.per_mille(500)).then(|| self.index(NODES / 2));
-            self.side = Some(
-                (0..NODES)
-                    .map(|it| away.map_or_else(|| self.per_mille(500), |away| it == away))
-                    .collect(),
-            );
+            let side = (0..NODES)
+                .map(|index| match away {
+                    Some(away) => index == away,
+                    None => self.per_mille(500),
+                })
+                .collect();
+            self.side = Some(side);
             self.tally.did(Deed::Partition);
             self.note(|run| {
-                let cut: Vec<usize> = (0..NODES).filter(|it| run.is_cut(0, *it)).collect();
+                let cut: Vec<usize> = (0..NODES).filter(|index| run.is_cut(0, *index)).collect();
                 format!("nodes {cut:?} are cut off from the others")
             });
         }
@@ -375,10 +377,9 @@ impl Simulation {
 
     fn deliver(&mut self) -> Run {
         let step = self.step;
-        let (due, later) =
+        let (due, later): (Vec<Mail>, Vec<Mail>) =
             core::mem::take(&mut self.mail).into_iter().partition(|mail| mail.at <= step);
         self.mail = later;
-        let due: Vec<Mail> = due;
         for mail in due {
             let is_cut = matches!(mail.from, Sender::Node(from) if self.is_cut(from, mail.to));
             if !is_cut {
@@ -391,15 +392,17 @@ impl Simulation {
     /// Lets two nodes fetch the acts that they lack from each other, and forward the new ones.
     fn exchange(&mut self, one: usize, other: usize) -> Run<bool> {
         self.exchange_records(one, other);
-        let before = (self.node(one).digest(), self.node(other).digest());
-        if before.0 == before.1 {
+        let one_before = self.node(one).digest();
+        let other_before = self.node(other).digest();
+        if one_before == other_before {
             return Ok(false);
         }
+
         for (from, to) in [(one, other), (other, one)] {
             let lacking = lacking(self.node(from), self.node(to));
             self.give(Sender::Node(from), to, &lacking)?;
         }
-        Ok(before != (self.node(one).digest(), self.node(other).digest()))
+        Ok(self.node(one).digest() != one_before || self.node(other).digest() != other_before)
     }
 
     fn restart(&mut self, index: usize) -> Run {
@@ -424,11 +427,13 @@ impl Simulation {
             again.plant(flaw);
         }
         again.plant_in_rules(self.rule_flaw);
-        let refused = self.decoded.give(&mut again, acts).1;
-        refused.map_or(Ok(again), |error| {
+
+        let (_, refused) = self.decoded.give(&mut again, acts);
+        if let Some(error) = refused {
             let what = format!("a node refused its own acts: {error}");
-            Err(self.broken(Violation::HonestRefused, what))
-        })
+            return Err(self.broken(Violation::HonestRefused, what));
+        }
+        Ok(again)
     }
 
     fn check(&mut self) -> Run {
@@ -438,8 +443,11 @@ impl Simulation {
             if let Err(Broken(violation, what)) = self.ledger.check(node) {
                 return Err(self.broken(violation, format!("node {index}: {what}")));
             }
-            let numbered: Vec<(u32, CharterId)> =
-                node.charters().map(|(one, _)| (one.statement().number, one.id())).collect();
+
+            let numbered: Vec<(u32, CharterId)> = node
+                .charters()
+                .map(|(charter, _)| (charter.statement().number, charter.id()))
+                .collect();
             for (number, id) in numbered {
                 if *self.in_force.entry(number).or_insert(id) != id {
                     let what = format!("node {index} has another charter {number}");
@@ -510,8 +518,10 @@ impl Simulation {
                 (new, None) if new.is_empty() => {
                     let is_same = evaluation(&newcomer) == evaluation(self.node(0))
                         && (self.floods || newcomer.digest() == self.node(0).digest());
-                    let differs = || self.broken(Violation::Diverged, "a newcomer differs");
-                    return if is_same { Ok(()) } else { Err(differs()) };
+                    if is_same {
+                        return Ok(());
+                    }
+                    return Err(self.broken(Violation::Diverged, "a newcomer differs"));
                 }
                 (_, None) => {}
             }

@@ -74,9 +74,11 @@ impl Simulation {
         let now = self.now;
         let sender = self.node_id(from);
         let Some(node) = self.nodes.get_mut(to) else { return Ok(()) };
-        if node.seen.insert(hash("gossip", &[bytes]), now).is_some_and(|at| now.since(at) < SEEN) {
+        let last_seen = node.seen.insert(hash("gossip", &[bytes]), now);
+        if last_seen.is_some_and(|at| now.since(at) < SEEN) {
             return Ok(());
         }
+
         node.next_token += 1;
         let token = node.next_token;
         node.judging.insert(token, (from, bytes.to_vec()));
@@ -397,6 +399,7 @@ impl Simulation {
         let wait = replica.wake_at().since(local).max(Duration::from_millis(1));
         let at = self.now.after(wait);
         let now = self.now;
+
         let Some(node) = self.nodes.get_mut(index) else { return };
         if node.wakes.is_some_and(|planned| planned <= at && planned > now) {
             return;

@@ -87,7 +87,7 @@ impl CatalogueCopy {
     /// Returns the copy in a store. It is empty unless it is complete, because parts are not served.
     fn complete(store: &impl Store, agency: &AgencyId) -> Self {
         let catalogues = store.catalogues().unwrap_or_default();
-        let Some(held) = catalogues.iter().find(|it| it.id() == *agency) else {
+        let Some(held) = catalogues.iter().find(|catalogue| catalogue.id() == *agency) else {
             return Self::default();
         };
         match &held.head {
@@ -153,7 +153,8 @@ impl Simulation {
     /// Records a peer as a witness, if its response reports a waiting publisher's catalogue.
     pub(super) fn note_answer_sent(&mut self, from: usize, to: usize, id: u64, answer: &Response) {
         let Response::Heads(heads) = answer else { return };
-        if !self.is_honest(from) || !self.watches.get(&to).is_some_and(|it| it.is_gate_closed) {
+        if !self.is_honest(from) || !self.watches.get(&to).is_some_and(|watch| watch.is_gate_closed)
+        {
             return;
         }
         let Some(head) = self.served_head(from, to).cloned() else { return };
@@ -222,7 +223,7 @@ impl Simulation {
         if replica.federation().admittance(&agency) != Admittance::Full {
             return None;
         }
-        let held = replica.catalogues().find(|it| it.id() == agency)?;
+        let held = replica.catalogues().find(|catalogue| catalogue.id() == agency)?;
         held.head.as_ref().filter(|head| held.fulfils(head))
     }
 

@@ -105,15 +105,15 @@ impl Simulation {
         let ids: BTreeMap<NodeId, usize> =
             hubs.iter().filter_map(|hub| Some((self.nodes.get(*hub)?.id, *hub))).collect();
         let available: Vec<NodeId> = ids.keys().copied().collect();
+
         let mut links: Vec<_> = hubs.iter().flat_map(|a| hubs.iter().map(|b| (*a, *b))).collect();
         links.retain(|(a, b)| a < b);
         for (leaf, choice) in leaves {
             if rotates {
                 choice.rotate(&available);
             }
-            links.extend(
-                choice.choose(&available).iter().filter_map(|hub| Some((*leaf, *ids.get(hub)?))),
-            );
+            let chosen = choice.choose(&available);
+            links.extend(chosen.iter().filter_map(|hub| Some((*leaf, *ids.get(hub)?))));
         }
         self.relink(&links)
     }
@@ -123,12 +123,16 @@ impl Simulation {
         let nodes = || served.iter().filter_map(|index| self.nodes.get(*index));
         let heads = |node: &Node| -> BTreeMap<AgencyId, HeadId> {
             let held = node.replica().into_iter().flat_map(Replica::catalogues);
-            held.filter_map(|it| Some((it.id(), it.head.as_ref()?.id()))).collect()
+            held.filter_map(|catalogue| Some((catalogue.id(), catalogue.head.as_ref()?.id())))
+                .collect()
         };
+
         let signed: Vec<_> =
-            nodes().filter_map(|it| heads(it).remove_entry(&it.agency.id())).collect();
+            nodes().filter_map(|node| heads(node).remove_entry(&node.agency.id())).collect();
         for (index, held) in served.iter().zip(nodes().map(heads)) {
-            if let Some((agency, _)) = signed.iter().find(|(of, head)| held.get(of) != Some(head)) {
+            if let Some((agency, _)) =
+                signed.iter().find(|(agency, head)| held.get(agency) != Some(head))
+            {
                 let what =
                     format!("{index} has an honest hub, but lacks the head of {}", agency.short());
                 return Err(self.broken(Violation::Diverged, &what));

@@ -318,22 +318,20 @@ fn filter_own_agency(node: &Node, input: Input) -> Option<Input> {
     let is_own = |head: &[u8]| {
         crate::head::Head::decode(head.to_vec()).is_ok_and(|head| head.agency() == own)
     };
+    let announces_own = |bytes: &[u8]| match Gossip::decode(bytes) {
+        Ok(Gossip::Announcement(announcement)) => is_own(&announcement.head),
+        Ok(Gossip::Fork(proof)) => proof.heads.iter().any(|head| is_own(head)),
+        Ok(Gossip::Acts(_) | Gossip::Application(_)) | Err(_) => false,
+    };
+
     match input {
-        Input::Announced { bytes, .. }
-            if match Gossip::decode(&bytes) {
-                Ok(Gossip::Announcement(one)) => is_own(&one.head),
-                Ok(Gossip::Fork(proof)) => proof.heads.iter().any(|head| is_own(head)),
-                Ok(Gossip::Acts(_) | Gossip::Application(_)) | Err(_) => false,
-            } =>
-        {
-            None
-        }
+        Input::Announced { bytes, .. } if announces_own(&bytes) => None,
         Input::Answered { id, response: Response::Heads(mut heads) } => {
-            heads.retain(|one| !is_own(&one.head));
+            heads.retain(|entry| !is_own(&entry.head));
             Some(Input::Answered { id, response: Response::Heads(heads) })
         }
         Input::Answered { id, response: Response::Summaries(mut summaries) } => {
-            summaries.retain(|one| one.0 != own);
+            summaries.retain(|summary| summary.0 != own);
             Some(Input::Answered { id, response: Response::Summaries(summaries) })
         }
         other => Some(other),

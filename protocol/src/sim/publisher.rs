@@ -56,13 +56,17 @@ impl Simulation {
             let agency = node.agency.id();
             let position = result.as_ref().map_or(node.published, |(done, _)| done.position);
             // Of several statements about one entity, the last wins.
-            let last: BTreeMap<EntityId, Statement> =
-                statements.into_iter().map(|one| (one.entity(&agency), one)).collect();
+            let last: BTreeMap<EntityId, Statement> = statements
+                .into_iter()
+                .map(|statement| (statement.entity(&agency), statement))
+                .collect();
             for (entity, statement) in last {
                 // Withdrawing a forgotten entity signs nothing, so a peer may still bring it back.
                 let is_forgotten = node.comeback.is_forgetful
                     && statement.kind == RecordKind::Withdrawal
-                    && !records_of(node.disk(), &agency).iter().any(|it| it.entity() == entity);
+                    && !records_of(node.disk(), &agency)
+                        .iter()
+                        .any(|record| record.entity() == entity);
                 let is_acknowledged = result.is_ok() && !is_forgotten;
                 node.offers.entry(entity).or_default().state(position, statement, is_acknowledged);
             }
@@ -142,7 +146,7 @@ impl Simulation {
         let held_by = |other: usize| {
             let replica = self.nodes.get(other).and_then(super::node::Node::replica)?;
             let mut catalogues = replica.catalogues();
-            let catalogue = catalogues.find(|one| one.id() == agency)?;
+            let catalogue = catalogues.find(|catalogue| catalogue.id() == agency)?;
             Some(catalogue.head.as_ref()?.position())
         };
         let held = reach.iter().filter_map(|other| Some((*other, held_by(*other)?)));
@@ -158,10 +162,8 @@ impl Simulation {
 
     /// Records what an honest peer's heads can tell a restarted node about its own catalogue.
     pub(super) fn note_heads_shown(&mut self, from: usize, to: usize) {
-        let Some(agency) = self.nodes.get(to).filter(|it| it.starts > 1).map(|it| it.agency.id())
-        else {
-            return;
-        };
+        let Some(restarted) = self.nodes.get(to).filter(|node| node.starts > 1) else { return };
+        let agency = restarted.agency.id();
         let peer = self.nodes.get(from).filter(|peer| peer.is_honest());
         let Some(replica) = peer.and_then(super::node::Node::replica) else { return };
         // A peer may have learnt since that the agency is expelled.
@@ -169,13 +171,15 @@ impl Simulation {
         if !matches!(admittance, Admittance::Full | Admittance::Pinned(_)) {
             return;
         }
-        let Some(held) = replica.catalogues().find(|one| one.id() == agency) else { return };
+        let Some(held) = replica.catalogues().find(|catalogue| catalogue.id() == agency) else {
+            return;
+        };
         let Some(head) = &held.head else { return };
         let position = head.position();
 
-        let Some(back) = self.nodes.get_mut(to).map(|node| &mut node.comeback) else { return };
-        if back.knew.get(&from).is_some_and(|knew| *knew <= position) {
-            back.answered.insert(from);
+        let Some(comeback) = self.nodes.get_mut(to).map(|node| &mut node.comeback) else { return };
+        if comeback.knew.get(&from).is_some_and(|knew| *knew <= position) {
+            comeback.answered.insert(from);
         }
     }
 

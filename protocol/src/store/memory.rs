@@ -101,9 +101,9 @@ impl Store for MemoryStore {
         after: Position,
         bytes_max: usize,
     ) -> Result<Vec<Record>, Infallible> {
-        let unverified = self.now.of(agency, after).map(|(_, record)| record);
+        let records = self.now.of(agency, after).map(|(_, record)| record);
         let unverified =
-            unverified.filter(|record| self.now.standing(record) == Some(Standing::Unverified));
+            records.filter(|record| self.now.standing(record) == Some(Standing::Unverified));
         Ok(up_to(unverified, bytes_max))
     }
 
@@ -130,13 +130,11 @@ impl Store for MemoryStore {
         agency: &AgencyId,
         seq: u64,
     ) -> Result<Vec<Position>, Infallible> {
-        let all = self.now.of(agency, Position::START);
-        Ok(all
-            .filter(|(position, record)| {
-                position.seq <= seq && record.kind() == RecordKind::Withdrawal
-            })
-            .map(|(position, _)| position)
-            .collect())
+        let records = self.now.of(agency, Position::START);
+        let withdrawals = records.filter(|(position, record)| {
+            position.seq <= seq && record.kind() == RecordKind::Withdrawal
+        });
+        Ok(withdrawals.map(|(position, _)| position).collect())
     }
 
     fn commit(&mut self, batch: Batch) -> Result<(), Infallible> {

@@ -28,16 +28,16 @@ impl Simulation {
                 .ledger
                 .motions()
                 .values()
-                .filter(|it| it.statement().decision.agency() == Some(*agency));
+                .filter(|motion| motion.statement().decision.agency() == Some(*agency));
             let (renamings, others): (Vec<&Motion>, Vec<&Motion>) =
-                about.partition(|it| lasting.renamings.contains(&it.id()));
+                about.partition(|motion| lasting.renamings.contains(&motion.id()));
             let in_force: Vec<&Motion> =
-                others.iter().copied().filter(|it| decided.contains(&it.id())).collect();
+                others.iter().copied().filter(|motion| decided.contains(&motion.id())).collect();
 
-            for renaming in renamings.iter().filter(|it| decided.contains(&it.id())) {
-                let with = state(&[in_force.as_slice(), &[renaming]].concat());
-                let without = state(&in_force);
-                let is_same = with.1 == without.1 && with.2 == without.2;
+            for renaming in renamings.iter().filter(|motion| decided.contains(&motion.id())) {
+                let (_, severity, quota) = state(&[in_force.as_slice(), &[renaming]].concat());
+                let (_, severity_without, quota_without) = state(&in_force);
+                let is_same = severity == severity_without && quota == quota_without;
                 self.require(
                     is_same,
                     &format!("a new card changes nothing else: {}", renaming.id().short()),
@@ -46,14 +46,14 @@ impl Simulation {
             }
 
             for (council, _) in node.charters() {
-                let honest = |it: &&Motion| {
-                    it.statement().reason != RENEWAL
-                        && it.statement().charter == council.id()
-                        && self.honest_support(it, council)
-                            >= self.ledger.needed(&it.statement().decision, council)
+                let has_honest_quorum = |motion: &&Motion| {
+                    motion.statement().reason != RENEWAL
+                        && motion.statement().charter == council.id()
+                        && self.honest_support(motion, council)
+                            >= self.ledger.needed(&motion.statement().decision, council)
                 };
-                let all = others.iter().chain(&renamings).copied();
-                self.check_order(&all.filter(honest).collect::<Vec<_>>())?;
+                let motions = others.iter().chain(&renamings).copied();
+                self.check_order(&motions.filter(has_honest_quorum).collect::<Vec<_>>())?;
             }
         }
 
@@ -64,8 +64,8 @@ impl Simulation {
     fn check_order(&self, decided: &[&Motion]) -> Run {
         use Decision::{Admit, Quota, Revoke, Suspend};
         for (old, new) in decided.iter().flat_map(|old| decided.iter().map(move |new| (old, new))) {
-            let alone = state(&[new]).1;
-            let together = state(&[old, new]).1;
+            let (_, alone, _) = state(&[new]);
+            let (_, together, _) = state(&[old, new]);
             let is_reversed = match (&old.statement().decision, &new.statement().decision) {
                 (_, Suspend { .. }) => together == 0,
                 (_, Revoke { .. }) => together != alone,
@@ -103,15 +103,16 @@ impl Simulation {
 
     /// Checks that the dishonest seats could not pass two successors, however they voted later.
     fn check_one_successor(&self, council: &Charter) -> Run {
+        let could_approve = |motion: &Motion, charter: &Charter| {
+            let terms = charter.statement();
+            let dishonest = terms.seats.iter().filter(|seat| self.is_dishonest(&seat.key)).count();
+            self.honest_support(motion, charter) + dishonest >= usize::from(terms.thresholds.amend)
+        };
         let could_pass = |motion: &&Motion| {
             let Decision::Amend(next) = &motion.statement().decision else { return false };
             motion.statement().charter == council.id()
-                && [council, next].into_iter().all(|it| {
-                    let dishonest =
-                        it.statement().seats.iter().filter(|seat| self.is_dishonest(&seat.key));
-                    self.honest_support(motion, it) + dishonest.count()
-                        >= it.statement().thresholds.amend.into()
-                })
+                && could_approve(motion, council)
+                && could_approve(motion, next)
         };
         let successors = self.ledger.motions().values().filter(could_pass).count();
         self.require(successors <= 1, "a minority cannot split the federation", 0)

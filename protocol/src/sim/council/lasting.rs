@@ -107,17 +107,20 @@ impl Simulation {
 
     fn close(&mut self, index: usize) -> Run {
         let node = self.node(index);
-        let keys = node.charters().filter_map(|(it, _)| self.people.get(index)?.key_on(it));
+        let keys =
+            node.charters().filter_map(|(charter, _)| self.people.get(index)?.key_on(charter));
         let closings: Vec<Vec<u8>> = keys.filter_map(|key| node.sign_due_closing(key)).collect();
-        let listed = node.charters().flat_map(|(it, _)| it.statement().carried.clone());
+        let listed = node.charters().flat_map(|(charter, _)| charter.statement().carried.clone());
         let mut owed = &in_force(node) - &listed.collect();
-        owed.retain(|id| node.motion(id).is_some_and(|it| Some(it.council) != node.charter()));
+        owed.retain(|id| {
+            node.motion(id).is_some_and(|state| Some(state.council) != node.charter())
+        });
 
         for act in &closings {
             self.note(|_| format!("seat {index} closes the previous council"));
             let closing = act.get(1..).and_then(|bytes| Closing::decode(bytes, &self.id).ok());
             self.require(
-                closing.is_some_and(|it| it.kept.is_superset(&owed)),
+                closing.is_some_and(|closing| closing.kept.is_superset(&owed)),
                 "a decision lasts",
                 index,
             )?;
@@ -127,12 +130,12 @@ impl Simulation {
 
     fn withdraw(&mut self, index: usize, key: &SecretKey) -> Run {
         let motions = self.node(index).motions();
-        let own = motions.iter().find(|it| {
-            it.progress == Progress::Open
-                && *it.motion.mover() == key.public()
-                && it.motion.statement().reason.is_empty()
+        let own_motion = motions.iter().find(|state| {
+            state.progress == Progress::Open
+                && *state.motion.mover() == key.public()
+                && state.motion.statement().reason.is_empty()
         });
-        let Some(id) = own.map(|it| it.motion.id()) else { return Ok(()) };
+        let Some(id) = own_motion.map(|state| state.motion.id()) else { return Ok(()) };
         let vote = self.voted(key, id, false);
         self.submit_acts(index, &[vote])?;
         self.require(
@@ -148,7 +151,8 @@ impl Simulation {
         let about = self.index(among);
         let decision = self.people.get(about).and_then(|person| {
             let member = self.node(index).member(&person.id());
-            let generation = member.filter(|it| it.standing != Standing::Resigned)?.generation;
+            let generation =
+                member.filter(|member| member.standing != Standing::Resigned)?.generation;
             Some(Decision::Admit {
                 card: person.card(self.id, self.now().after(Duration::from_millis(1))),
                 generation,
@@ -179,7 +183,8 @@ impl Simulation {
     fn restore(&mut self, index: usize) -> Run {
         let peer = (index + 1) % NODES;
         let present = self.node(index).clone();
-        let backup = self.lasting.as_mut().and_then(|it| it.backups.insert(index, present));
+        let backup =
+            self.lasting.as_mut().and_then(|lasting| lasting.backups.insert(index, present));
         let Some(backup) = backup else { return Ok(()) };
         if self.floods {
             return Ok(());
@@ -196,15 +201,16 @@ impl Simulation {
 
     fn lose_key(&mut self, index: usize, lost: &SecretKey) -> Run {
         for recovers in [false, true] {
-            let person = self
-                .people
-                .get(index)
-                .filter(|it| it.seat(0).key == lost.public() && it.key_on(&self.first).is_some());
-            let new =
-                person.and_then(|it| it.new_council_key((self.seed, index), recovers, self.now()));
+            let person = self.people.get(index).filter(|person| {
+                person.seat(0).key == lost.public() && person.key_on(&self.first).is_some()
+            });
+            let new = person.and_then(|person| {
+                person.new_council_key((self.seed, index), recovers, self.now())
+            });
             let Some((key, card)) = new else { return Ok(()) };
             self.submit_acts(index, &[[&[kind::RECOVERED_SEAT], card.bytes()].concat()])?;
             self.note(|_| format!("seat {index} has a new key; by a recovery: {recovers}"));
+
             let has_seat = self.node(index).seat_of(&self.first, &key.public()).is_some();
             self.require(has_seat == recovers, "only a recovery replaces a key", index)?;
             self.ledger.replaced.insert(*key.public().as_bytes(), *lost.public().as_bytes());
@@ -221,7 +227,7 @@ impl Simulation {
         let is_repeated = self
             .lasting
             .as_mut()
-            .is_none_or(|it| core::mem::replace(&mut it.has_old_motions, true));
+            .is_none_or(|lasting| core::mem::replace(&mut lasting.has_old_motions, true));
         if is_repeated {
             return Ok(());
         }
@@ -242,16 +248,17 @@ impl Simulation {
     /// Hands the council's seats to others on a copy of a node, and then signs with the old keys.
     fn use_replaced_keys(&mut self, index: usize) -> Run {
         let mut node = self.node(index).clone();
-        let Some((old, heir)) = node.charter().cloned().zip(self.people.last()) else {
+        let (Some(old), Some(heir)) = (node.charter().cloned(), self.people.last()) else {
             return Ok(());
         };
         let Some(new) = self.successor(&old, vec![heir.seat(0)], node.to_carry(), "") else {
             return Ok(());
         };
-        let seat_keys = |it: &Charter| -> Vec<SecretKey> {
-            let seats = it.statement().seats.iter();
+
+        let seat_keys = |charter: &Charter| -> Vec<SecretKey> {
+            let seats = charter.statement().seats.iter();
             seats
-                .filter_map(|seat| self.people.iter().find_map(|it| it.key(&seat.key)))
+                .filter_map(|seat| self.people.iter().find_map(|person| person.key(&seat.key)))
                 .cloned()
                 .collect()
         };
@@ -260,6 +267,7 @@ impl Simulation {
         // The seats that the amendment does not need are away.
         let present = old_keys.iter().take(old.statement().thresholds.amend.into()).cloned();
         let all_keys: Vec<SecretKey> = present.chain(seat_keys(&new)).collect();
+
         // These acts never reach the federation, so the ledger must not offer them to plotters.
         let ledger = core::mem::take(&mut self.ledger);
         let trace = self.trace.take();
@@ -267,27 +275,29 @@ impl Simulation {
         let pending = old_keys
             .first()
             .map(|key| self.moved(key, &old, Decision::Suspend { agency, generation: 2 }));
-        let pending = pending.filter(|it| node.take(&[Act::Motion(it.clone()).encode()]).is_ok());
+        let pending =
+            pending.filter(|motion| node.take(&[Act::Motion(motion.clone()).encode()]).is_ok());
+
         let mut decide = |keys: &[SecretKey], decision| {
             let motion = self.moved(keys.first()?, &old, decision);
             let id = motion.id();
             let mut acts = vec![Act::Motion(motion).encode()];
             acts.extend(keys.iter().map(|key| self.voted(key, id, true)));
             node.take(&acts).ok()?;
-            node.take(
-                &keys.iter().filter_map(|key| node.sign_due_closing(key)).collect::<Vec<_>>(),
-            )
-            .ok()?;
+            let closings: Vec<_> =
+                keys.iter().filter_map(|key| node.sign_due_closing(key)).collect();
+            node.take(&closings).ok()?;
             Some(id)
         };
         let late = decide(&all_keys, Decision::Amend(new))
             .and_then(|_| decide(&old_keys, Decision::Suspend { agency, generation: 1 }));
-        let late_votes: Vec<Vec<u8>> =
-            (pending.iter().flat_map(|it| old_keys.iter().map(|key| (key, it.id()))))
-                .map(|(key, id)| self.voted(key, id, true))
-                .collect();
+
+        let late_votes: Vec<Vec<u8>> = match &pending {
+            Some(motion) => old_keys.iter().map(|key| self.voted(key, motion.id(), true)).collect(),
+            None => Vec::new(),
+        };
         let stays_closed = node.take(&late_votes).is_ok()
-            && pending.is_none_or(|it| !in_force(&node).contains(&it.id()));
+            && pending.is_none_or(|motion| !in_force(&node).contains(&motion.id()));
         self.ledger = ledger;
         self.trace = trace;
 
@@ -301,7 +311,7 @@ impl Simulation {
 
     /// Checks the invariants at a node whose acts have changed.
     pub(super) fn check_lasting(&mut self, index: usize) -> Run {
-        let Some((lasting, node)) = self.lasting.as_mut().zip(self.nodes.get(index)) else {
+        let (Some(lasting), Some(node)) = (self.lasting.as_mut(), self.nodes.get(index)) else {
             return Ok(());
         };
         let Some(council) = node.charter() else { return Ok(()) };
@@ -340,14 +350,14 @@ impl Simulation {
         }
 
         let own = self.people.get(index).map(|person| person.agency.id());
-        let supported = motions.iter().filter(|it| {
-            it.progress == Progress::Open
-                && it.needed_of_next.is_some()
-                && it.seats_for.iter().any(|(seat, _)| Some(seat.agency) == own)
+        let supported = motions.iter().filter(|state| {
+            state.progress == Progress::Open
+                && state.needed_of_next.is_some()
+                && state.seats_for.iter().any(|(seat, _)| Some(seat.agency) == own)
         });
         // A dishonest seat can reopen a rejected amendment by changing its vote.
-        let uncontested = supported.filter(|it| {
-            terms.seats.iter().all(|seat| node.signed_at(it.motion, &seat.key, false).is_none())
+        let uncontested = supported.filter(|state| {
+            terms.seats.iter().all(|seat| node.signed_at(state.motion, &seat.key, false).is_none())
         });
         self.require(uncontested.count() <= 1, "a seat supports one successor", index)
     }
@@ -357,15 +367,17 @@ fn has_effect(node: &Federation, state: &MotionState<'_>) -> bool {
     let decision = &state.motion.statement().decision;
     let member = decision.agency().and_then(|agency| node.member(&agency));
     match decision {
-        Decision::Amend(next) => node.charters().any(|(it, _)| it.id() == next.id()),
-        Decision::Admit { card, .. } => member.is_some_and(|it| it.card.has_same_details(card)),
+        Decision::Amend(next) => node.charters().any(|(charter, _)| charter.id() == next.id()),
+        Decision::Admit { card, .. } => {
+            member.is_some_and(|member| member.card.has_same_details(card))
+        }
         // The admission that these refer to may not have arrived yet.
-        Decision::Suspend { .. } => member.is_none_or(|it| it.standing != Standing::Member),
+        Decision::Suspend { .. } => member.is_none_or(|member| member.standing != Standing::Member),
         Decision::Revoke { .. } => {
-            member.is_none_or(|it| matches!(it.standing, Standing::Revoked { .. }))
+            member.is_none_or(|member| matches!(member.standing, Standing::Revoked { .. }))
         }
-        Decision::Quota { generation, records_max, .. } => {
-            member.is_none_or(|it| it.generation < *generation || it.records_max == *records_max)
-        }
+        Decision::Quota { generation, records_max, .. } => member.is_none_or(|member| {
+            member.generation < *generation || member.records_max == *records_max
+        }),
     }
 }

@@ -45,9 +45,10 @@ impl Ledger {
     fn seat_keys(&self, key: &[u8; 32], chain: &[&Charter]) -> Vec<[u8; 32]> {
         let mut keys = vec![self.seat_key(key)];
         if let Some((agency, recovered_at)) = self.recoveries.get(key) {
-            let earlier =
-                chain.iter().map(|it| it.statement()).filter(|it| it.issued_at < *recovered_at);
-            let seats = earlier.flat_map(|it| &it.seats).filter(|seat| seat.agency == *agency);
+            let statements = chain.iter().map(|charter| charter.statement());
+            let earlier = statements.filter(|terms| terms.issued_at < *recovered_at);
+            let seats =
+                earlier.flat_map(|terms| &terms.seats).filter(|seat| seat.agency == *agency);
             keys.extend(seats.map(|seat| *seat.key.as_bytes()));
         }
         keys
@@ -115,8 +116,8 @@ impl Ledger {
         let founding = MotionId::founding(&first.id());
         let founders = count(&self.supporters, founding, first);
         enough(founders, first.statement().seats.len(), "the founding")?;
-        for (before, now) in chain.iter().zip(chain.iter().skip(1)) {
-            self.check_amendment(before.0, now.0, now.1)?;
+        for ((old, _), (new, amendment)) in chain.iter().zip(chain.iter().skip(1)) {
+            self.check_amendment(old, new, *amendment)?;
         }
 
         let charters: Vec<&Charter> = chain.iter().map(|(charter, _)| *charter).collect();
@@ -143,22 +144,21 @@ impl Ledger {
     fn check_amendment(&self, old: &Charter, new: &Charter, by: Option<MotionId>) -> Checked {
         let unfounded = || Broken(Violation::Forged, "a later charter without a motion".to_owned());
         let motion = self.known(by.ok_or_else(unfounded)?)?;
-        let is_it =
-            matches!(&motion.statement().decision, Decision::Amend(one) if one.id() == new.id());
-        if !is_it || motion.statement().charter != old.id() {
+        let proposes_new = matches!(&motion.statement().decision, Decision::Amend(proposed) if proposed.id() == new.id());
+        if !proposes_new || motion.statement().charter != old.id() {
             return Err(Broken(Violation::Forged, format!("{} is no such motion", motion.id())));
         }
         for council in [old, new] {
             let needed = usize::from(council.statement().thresholds.amend);
-            let by = count(&self.supporters, motion.id(), council);
-            enough(by, needed, &format!("charter {}", new.statement().number))?;
+            let votes = count(&self.supporters, motion.id(), council);
+            enough(votes, needed, &format!("charter {}", new.statement().number))?;
         }
         Ok(())
     }
 
     fn check_decision(&self, by: MotionId, chain: &[&Charter]) -> Checked<&Motion> {
         let motion = self.known(by)?;
-        let at = chain.iter().position(|one| one.id() == motion.statement().charter);
+        let at = chain.iter().position(|charter| charter.id() == motion.statement().charter);
         let stray = || Broken(Violation::Forged, format!("{by} was put to no council in force"));
         let at = at.ok_or_else(stray)?;
         let council = chain.get(at).ok_or_else(stray)?;
@@ -191,7 +191,8 @@ pub(super) fn recount(node: &Federation, ledger: &Ledger) -> Checked {
         return wrong(format!("charter {} is not in force", next.id()));
     }
 
-    let in_force: Vec<&Motion> = held.motions.iter().filter(|one| held.is_in_force(one)).collect();
+    let in_force: Vec<&Motion> =
+        held.motions.iter().filter(|motion| held.is_in_force(motion)).collect();
     let founders = &first.statement().founders;
     let mut agencies: BTreeSet<AgencyId> = founders.iter().map(Card::id).collect();
     agencies.extend(in_force.iter().filter_map(|motion| motion.admitted()).map(Card::id));
@@ -200,7 +201,7 @@ pub(super) fn recount(node: &Federation, ledger: &Ledger) -> Checked {
     }
 
     for (agency, member) in node.members() {
-        let is_about = |one: &&&Motion| one.statement().decision.agency() == Some(*agency);
+        let is_about = |motion: &&&Motion| motion.statement().decision.agency() == Some(*agency);
         let about: Vec<&Motion> = in_force.iter().filter(is_about).copied().collect();
         let founder = founders.iter().find(|card| card.id() == *agency);
         let expected = expected(founder, &about, last.statement().records_max, &held.supporters);
@@ -229,8 +230,9 @@ impl<'a> NodeActs<'a> {
         }
 
         let acts = node.encoded_acts(|_| true);
-        let closings = acts.iter().filter_map(|act| act.strip_prefix(&[kind::CLOSING]));
-        let closings = closings.filter_map(|it| Closing::decode(it, &node.id()).ok()).collect();
+        let encoded = acts.iter().filter_map(|act| act.strip_prefix(&[kind::CLOSING]));
+        let closings =
+            encoded.filter_map(|bytes| Closing::decode(bytes, &node.id()).ok()).collect();
         Self { ledger, closings, chain, motions, supporters }
     }
 
@@ -246,33 +248,35 @@ impl<'a> NodeActs<'a> {
     }
 
     pub(super) fn is_in_force(&self, motion: &Motion) -> bool {
-        let at = self.chain.iter().position(|one| one.id() == motion.statement().charter);
-        let Some((at, council)) = at.and_then(|at| Some((at, self.chain.get(at)?))) else {
+        let mut charters = self.chain.iter().enumerate();
+        let Some((at, council)) =
+            charters.find(|(_, charter)| charter.id() == motion.statement().charter)
+        else {
             return false;
         };
 
         let id = motion.id();
-        let passes = |it: &Charter| {
-            count(&self.supporters, id, it) >= self.ledger.needed(&motion.statement().decision, it)
+        let passes = |charter: &Charter| {
+            count(&self.supporters, id, charter)
+                >= self.ledger.needed(&motion.statement().decision, charter)
         };
-        let lists = |it: &&Charter| it.statement().carried.contains(&id);
+        let lists = |charter: &&Charter| charter.statement().carried.contains(&id);
         if self.ledger.lasting.is_none() {
             return passes(council) && self.chain.get(at + 1).is_none_or(lists);
         }
 
         let ends = |(old, new): (&&Charter, &&Charter)| {
-            let omitting =
-                self.closings.iter().filter(|it| it.charter == new.id() && !it.kept.contains(&id));
-            let by = Supporters::from([(
-                id,
-                omitting
-                    .flat_map(|it| self.ledger.seat_keys(it.signer.as_bytes(), &self.chain))
-                    .collect(),
-            )]);
-            !passes(new)
-                && [old, new]
-                    .iter()
-                    .all(|it| count(&by, id, it) >= it.statement().thresholds.amend.into())
+            let omitting = self
+                .closings
+                .iter()
+                .filter(|closing| closing.charter == new.id() && !closing.kept.contains(&id));
+            let signers = omitting
+                .flat_map(|closing| self.ledger.seat_keys(closing.signer.as_bytes(), &self.chain));
+            let closers = Supporters::from([(id, signers.collect())]);
+            let has_closed = |charter: &Charter| {
+                count(&closers, id, charter) >= usize::from(charter.statement().thresholds.amend)
+            };
+            !passes(new) && has_closed(old) && has_closed(new)
         };
 
         let mut successions = self.chain.iter().zip(self.chain.iter().skip(1)).skip(at);
@@ -351,7 +355,8 @@ pub(super) fn expected(
     }
 
     let has_left = last.is_some_and(|(.., card)| has_resigned(supporters, card));
-    let harshness = if has_left { ending.1.max(2) } else { ending.1 };
+    let (_, decided) = ending;
+    let harshness = if has_left { decided.max(2) } else { decided };
     (generation, harshness, quota.map_or(usual, |(_, max)| max))
 }
 

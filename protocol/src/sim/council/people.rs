@@ -137,7 +137,7 @@ impl Person {
         now: Timestamp,
     ) -> Option<(SecretKey, Card)> {
         let [recovery, mut key, council] =
-            [0, 1, 2].map(|it| secret(seed, index, RECOVERY_KEY + it));
+            [0, 1, 2].map(|offset| secret(seed, index, RECOVERY_KEY + offset));
         let mut agency = self.agency.clone();
         if recovers {
             let keys = Keys { key: key.public(), issued_at: now, ..agency.current().clone() };

@@ -34,8 +34,10 @@ impl Simulation {
 
     /// Opposes the amendments that are open at a node, in the hope that their supporters move on.
     pub(super) fn oppose_amendments(&mut self, index: usize) {
-        let open =
-            self.node(index).open_motions().filter(|it| it.statement().decision.agency().is_none());
+        let open = self
+            .node(index)
+            .open_motions()
+            .filter(|motion| motion.statement().decision.agency().is_none());
         for id in open.map(Motion::id).collect::<Vec<_>>() {
             for key in self.turncoats() {
                 let vote = self.voted(&key, id, false);
@@ -102,8 +104,8 @@ impl Simulation {
         self.tally.did(Deed::TwoFaced);
         // A third of the seats can split the federation, so only fewer reverse votes on amendments.
         let is_amendment = self.lasting.is_some() && motion.statement().decision.agency().is_none();
-        let may_oppose =
-            !is_amendment || self.turncoats().iter().any(|it| it.public() == key.public());
+        let may_oppose = !is_amendment
+            || self.turncoats().iter().any(|turncoat| turncoat.public() == key.public());
         for is_for in [true, false].into_iter().filter(|is_for| *is_for || may_oppose) {
             let vote = self.voted(key, motion.id(), is_for);
             self.send(&[Act::Motion(motion.clone()).encode(), vote]);
@@ -196,9 +198,10 @@ impl Simulation {
             acts.extend(keys.iter().map(|key| self.voted(key, motion.id(), true)));
             self.send(&acts);
         }
-        let old =
-            self.ledger.motions().values().filter(|one| one.statement().charter == council.id());
-        let old: Vec<Motion> = old.cloned().collect();
+
+        let motions = self.ledger.motions().values();
+        let old: Vec<Motion> =
+            motions.filter(|motion| motion.statement().charter == council.id()).cloned().collect();
         for motion in old.iter().take(4) {
             let vote = self.voted(key, motion.id(), true);
             self.send(&[Act::Motion(motion.clone()).encode(), vote]);
@@ -211,6 +214,7 @@ impl Simulation {
         let at = self.index(acts.len());
         let Some(mut bytes) = acts.get(at).map(Act::encode) else { return };
         self.tally.did(Deed::Mutation);
+
         let at = self.index(bytes.len());
         let bit = self.below(8);
         if let Some(byte) = bytes.get_mut(at) {
@@ -240,6 +244,7 @@ impl Simulation {
         reversed.reverse();
         self.post(Sender::Plotter, to, &acts);
         self.post(Sender::Plotter, (to + 1) % NODES, &reversed);
+
         // Count the case in which a node drops the motions beyond its limit.
         let mut node = self.node(to).clone();
         if node.take(&acts).is_ok_and(|new| new.len() < acts.len()) {
@@ -310,11 +315,14 @@ impl Simulation {
     /// there.
     fn support(&mut self) {
         let node = self.index(NODES);
-        let open = self.node(node).motions().into_iter();
-        let open = open.filter(|state| state.progress == Progress::Open);
-        let mut open: Vec<Motion> = open.map(|state| state.motion.clone()).collect();
+        let states = self.node(node).motions().into_iter();
+        let mut open: Vec<Motion> = states
+            .filter(|state| state.progress == Progress::Open)
+            .map(|state| state.motion.clone())
+            .collect();
         // Prefer amendments, which are rare and need most of the seats.
         open.sort_by_key(|motion| motion.statement().decision.agency().is_some());
+
         let keys = self.keys();
         let mut acts = Vec::new();
         for motion in open.iter().take(3) {

@@ -43,7 +43,8 @@ impl Simulation {
         }
 
         let person = self.people.get(author);
-        let Some(head) = person.and_then(|it| it.head(&self.id, self.step, self.now())) else {
+        let Some(head) = person.and_then(|person| person.head(&self.id, self.step, self.now()))
+        else {
             return;
         };
         self.note(|_| format!("agency {author} publishes"));
@@ -63,7 +64,7 @@ impl Simulation {
         };
         let is_new = self.held(index, &agency).is_none_or(|held| held.rank() < head.rank());
         // The agency's own node is shut down in the end, so its copy does not count.
-        let is_own = self.people.get(index).is_some_and(|it| it.id() == agency);
+        let is_own = self.people.get(index).is_some_and(|person| person.id() == agency);
 
         if is_allowed
             && is_new
@@ -92,20 +93,22 @@ impl Simulation {
     /// Drops the catalogues that a node's decisions no longer allow.
     pub(super) fn apply_pins(&mut self, index: usize) {
         let own = self.people.get(index).map(super::Person::id);
-        let Some((lasting, node)) = self.lasting.as_mut().zip(self.nodes.get(index)) else {
+        let (Some(lasting), Some(node)) = (self.lasting.as_mut(), self.nodes.get(index)) else {
             return;
         };
         let Records { held, deleted, .. } = &mut lasting.records;
         held.retain(|(at, agency), head| {
-            *at != index
-                || match node.admittance(agency) {
-                    Admittance::Full | Admittance::Frozen => true,
-                    Admittance::Pinned(pin) => head.rank() <= pin.rank() || node.retains(own, head),
-                    Admittance::Hidden | Admittance::None => {
-                        deleted.insert(*agency);
-                        false
-                    }
+            if *at != index {
+                return true;
+            }
+            match node.admittance(agency) {
+                Admittance::Full | Admittance::Frozen => true,
+                Admittance::Pinned(pin) => head.rank() <= pin.rank() || node.retains(own, head),
+                Admittance::Hidden | Admittance::None => {
+                    deleted.insert(*agency);
+                    false
                 }
+            }
         });
     }
 
@@ -115,9 +118,9 @@ impl Simulation {
         let kind = self.below(8);
         let Some(agency) = self.disputed().get(about).copied() else { return Ok(()) };
         let member = self.node(index).member(&agency);
-        let member =
-            member.filter(|it| matches!(it.standing, Standing::Member | Standing::Suspended));
-        let Some(generation) = member.map(|it| it.generation) else { return Ok(()) };
+        let member = member
+            .filter(|member| matches!(member.standing, Standing::Member | Standing::Suspended));
+        let Some(generation) = member.map(|member| member.generation) else { return Ok(()) };
 
         let revoke = |disposition, last_head| Decision::Revoke {
             agency,
@@ -159,13 +162,13 @@ impl Simulation {
     /// Votes for the open renewals with every seat. A council can need its dishonest seats too.
     fn pass_renewals(&mut self) -> Run {
         let node = self.node(0);
-        let honest = (0..NODES).filter_map(|index| Some(self.seat_at(index)?.1));
+        let honest = (0..NODES).filter_map(|index| self.seat_at(index)).map(|(_, key)| key);
         let mut keys: Vec<SecretKey> = honest.chain(self.keys()).collect();
         keys.retain(|key| {
-            node.charter().is_some_and(|it| node.seat_of(it, &key.public()).is_some())
+            node.charter().is_some_and(|council| node.seat_of(council, &key.public()).is_some())
         });
 
-        let open = node.open_motions().filter(|it| it.statement().reason == RENEWAL);
+        let open = node.open_motions().filter(|motion| motion.statement().reason == RENEWAL);
         for motion in open.cloned().collect::<Vec<Motion>>() {
             for key in &keys {
                 let objects = self.is_honest(&key.public())
@@ -182,15 +185,17 @@ impl Simulation {
     fn check_kept(&self, agency: &AgencyId) -> Run {
         let node = self.node(0);
         let Admittance::Pinned(pin) = node.admittance(agency) else { return Ok(()) };
-        let records = self.lasting.as_ref().map(|it| &it.records);
-        let Some(records) = records.filter(|it| !it.deleted.contains(agency)) else {
+        let records = self.lasting.as_ref().map(|lasting| &lasting.records);
+        let Some(records) = records.filter(|records| !records.deleted.contains(agency)) else {
             return Ok(());
         };
 
-        let others =
-            || self.people.iter().take(NODES).enumerate().filter(|(_, it)| it.id() != *agency);
-        let seats = others()
-            .filter(|(_, it)| node.charters().all(|(charter, _)| it.key_on(charter).is_some()));
+        let others = || {
+            self.people.iter().take(NODES).enumerate().filter(|(_, person)| person.id() != *agency)
+        };
+        let seats = others().filter(|(_, person)| {
+            node.charters().all(|(charter, _)| person.key_on(charter).is_some())
+        });
         let received = seats.filter_map(|(index, _)| records.received.get(&(index, *agency)));
         let Some(newest) = received.map(Head::rank).max() else { return Ok(()) };
 
@@ -198,7 +203,7 @@ impl Simulation {
             // A seat can sign its vote twice, so nodes may differ on when the decision passed.
             let is_reported = |held| self.node(index).is_left_out(held);
             let is_whole = pin.rank() >= newest
-                && self.held(index, agency).is_some_and(|it| it == pin || is_reported(it));
+                && self.held(index, agency).is_some_and(|head| head == pin || is_reported(head));
             self.require(is_whole, "keep keeps every record", index)
         })
     }

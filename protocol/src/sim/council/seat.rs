@@ -215,9 +215,11 @@ impl Simulation {
             | Decision::Quota { .. } => None,
         };
         let mut keys: Vec<SecretKey> = person.key_on(council).into_iter().cloned().collect();
-        keys.extend(
-            next.filter(|next| keys.iter().all(|key| key.public() != next.public())).cloned(),
-        );
+        if let Some(next) = next
+            && keys.iter().all(|key| key.public() != next.public())
+        {
+            keys.push(next.clone());
+        }
         keys
     }
 
@@ -226,14 +228,14 @@ impl Simulation {
         if let Decision::Amend(next) = &motion.statement().decision {
             let charter = motion.statement().charter;
             let chosen = self.people.get(index).and_then(|person| person.chosen.get(&charter));
-            let may = match self.lasting {
+            let may_support = match self.lasting {
                 Some(_) => self.has_no_competitor(index, Some(motion)),
                 None => chosen.is_none_or(|chosen| *chosen == motion.id()),
             };
             let seats = &next.statement().seats;
             let thresholds = next.statement().thresholds;
             // Honest seats sometimes support a dishonest seat's motion too.
-            return may
+            return may_support
                 && self.is_sound(seats, thresholds)
                 && self.per_mille(if is_honest { 950 } else { 150 });
         }
@@ -293,9 +295,11 @@ impl Simulation {
 
     /// Returns a random decision about an agency.
     fn decision(&mut self, index: usize) -> Option<Decision> {
-        let ended = self.node(index).members();
-        let ended = ended.filter(|(_, member)| member.standing != Standing::Member);
-        let ended: Vec<AgencyId> = ended.map(|(agency, _)| *agency).collect();
+        let members = self.node(index).members();
+        let ended: Vec<AgencyId> = members
+            .filter(|(_, member)| member.standing != Standing::Member)
+            .map(|(agency, _)| *agency)
+            .collect();
         let former_member = self.people.iter().position(|person| ended.contains(&person.id()));
         let about = if let Some(former_member) = former_member
             && self.per_mille(700)
@@ -308,17 +312,18 @@ impl Simulation {
         let kind = self.below(6);
         let serial = u32::try_from(self.below(4)).unwrap_or(0);
         let records_max = 1 + self.below(9);
-        let disposition = [Disposition::Hide, Disposition::Purge];
-        let disposition = disposition.get(self.index(2)).copied().unwrap_or(Disposition::Hide);
+        let dispositions = [Disposition::Hide, Disposition::Purge];
+        let disposition = dispositions.get(self.index(2)).copied().unwrap_or(Disposition::Hide);
 
         let person = self.people.get(about)?;
         let agency = person.id();
         let member = self.node(index).member(&agency);
         // A readmission uses the listed card, unless that is a founder's or has been retracted.
         let listed =
-            member.filter(|it| self.lasting.is_some() && it.standing != Standing::Resigned);
-        let listed = listed.map(|it| &it.card).filter(|it| it.statement().federation == self.id);
-        let card = listed.or(person.application.as_ref())?.clone();
+            member.filter(|member| self.lasting.is_some() && member.standing != Standing::Resigned);
+        let listed_card =
+            listed.map(|member| &member.card).filter(|card| card.statement().federation == self.id);
+        let card = listed_card.or(person.application.as_ref())?.clone();
 
         Some(match (member, kind) {
             (None, _) => Decision::Admit { card, generation: 1 },
@@ -436,7 +441,8 @@ impl Simulation {
             deeds.push(Deed::Amendment);
             let gone = old.statement().seats.iter().filter(|seat| new.seat(&seat.key).is_none());
             for seat in gone {
-                let stays = new.statement().seats.iter().any(|one| one.agency == seat.agency);
+                let stays =
+                    new.statement().seats.iter().any(|new_seat| new_seat.agency == seat.agency);
                 if stays {
                     deeds.push(Deed::Rotation);
                 } else if self.is_dishonest(&seat.key) {

@@ -41,7 +41,8 @@ impl Simulation {
 
     fn describe_charter(&self, charter: &Charter) -> String {
         let terms = charter.statement();
-        let seats: Vec<usize> = terms.seats.iter().map(|it| self.number_of(it.agency)).collect();
+        let seats: Vec<usize> =
+            terms.seats.iter().map(|seat| self.number_of(seat.agency)).collect();
         format!(
             "charter {} ({}), seats {seats:?}, {} to amend",
             terms.number,
@@ -69,13 +70,19 @@ impl Simulation {
     pub(super) fn note_changes(&mut self, index: usize, before: &Federation) {
         let node = self.node(index);
         let charters = node.charters().skip(before.charters().count());
-        let mut changes: Vec<String> = charters.map(|(it, _)| self.describe_charter(it)).collect();
+        let mut changes: Vec<String> =
+            charters.map(|(charter, _)| self.describe_charter(charter)).collect();
         for id in node.motions().iter().map(|state| state.motion.id()) {
-            let outcome = node.outcome(&id).filter(|it| Some(*it) != before.outcome(&id));
-            changes.extend(outcome.map(|it| format!("{} is {}", id.short(), it.name())));
+            if let Some(outcome) = node.outcome(&id)
+                && Some(outcome) != before.outcome(&id)
+            {
+                changes.push(format!("{} is {}", id.short(), outcome.name()));
+            }
         }
 
-        for (agency, member) in node.members().filter(|(id, it)| before.member(id) != Some(it)) {
+        for (agency, member) in
+            node.members().filter(|(id, member)| before.member(id) != Some(member))
+        {
             let number = self.number_of(*agency);
             let standing = match node.admittance(agency) {
                 Admittance::Pinned(head) => format!("kept at {}", head.position().seq),

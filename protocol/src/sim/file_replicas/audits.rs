@@ -140,11 +140,8 @@ impl Simulation {
                     self.nodes[from].passed.remove(&(challenge.key, agency));
                 }
                 if matches!(reply, Reply::Proof(_)) {
-                    self.tally.event(if *is_true {
-                        Event::PassedAudit
-                    } else {
-                        Event::FailedAudit
-                    });
+                    let event = if *is_true { Event::PassedAudit } else { Event::FailedAudit };
+                    self.tally.event(event);
                 }
             }
         } else {

@@ -96,8 +96,10 @@ impl Simulation {
                 self.nodes[publisher].own.insert(*file, Stored::new(self.now));
             }
         }
+
         let dataset = Dataset { publisher, agency, id, editions, changed_at: self.now };
         self.catalogue.datasets.insert(number, Rc::new(dataset));
+
         let catalogue = &self.catalogue;
         let is_listed = |file| catalogue.listing(FileKey { file, agency }).next().is_some();
         self.nodes[publisher].own.retain(|file, _| is_listed(*file));

@@ -27,8 +27,13 @@ impl Node {
     /// Returns the ruling on each dataset that lists a file in this node's view.
     pub(super) fn rulings(&self, key: FileKey) -> impl Iterator<Item = Ruling> {
         let rule = |scope| {
-            let excluded = self.rules.exclusions.contains(&scope).then_some(Ruling::Excluded);
-            excluded.or(self.rules.pins.contains(&scope).then_some(Ruling::Pinned))
+            if self.rules.exclusions.contains(&scope) {
+                Some(Ruling::Excluded)
+            } else if self.rules.pins.contains(&scope) {
+                Some(Ruling::Pinned)
+            } else {
+                None
+            }
         };
         let default =
             if self.rules.is_for_everyone { Ruling::Accepted } else { Ruling::NotOffered };
@@ -69,11 +74,10 @@ impl Simulation {
                 && self.is_reachable(node, **index)
                 && !download.unreached.contains(index)
         });
-        witness.map_or(Ok(()), |witness| {
-            let what =
-                format!("node {node} failed to download {key:?}, which node {witness} holds");
-            Err(self.broken(Violation::Unavailable, what))
-        })
+
+        let Some(witness) = witness else { return Ok(()) };
+        let what = format!("node {node} failed to download {key:?}, which node {witness} holds");
+        Err(self.broken(Violation::Unavailable, what))
     }
 
     /// Invariant 1: a stored copy is deleted only for a true reason, and never as the last one.
@@ -180,7 +184,8 @@ impl Simulation {
     /// Invariant 3: a piece is only of a file that some agency still lists.
     pub(super) fn check_served_piece(&self, index: usize, file: &FileId) -> Run {
         let node = &self.nodes[index];
-        let mut keys = node.view.served().map(|one| FileKey { file: *file, agency: one.agency });
+        let mut keys =
+            node.view.served().map(|dataset| FileKey { file: *file, agency: dataset.agency });
         if node.own.contains_key(file) || keys.any(|key| node.may_keep(key) || node.must_serve(key))
         {
             return Ok(());
@@ -198,43 +203,49 @@ impl Simulation {
         };
         let is_unclaimed = |file: &&FileId| {
             let mut keys =
-                node.view.served().map(|one| FileKey { file: **file, agency: one.agency });
+                node.view.served().map(|dataset| FileKey { file: **file, agency: dataset.agency });
             !node.copies.keys().any(|key| key.file == **file) && !keys.any(|key| node.may_keep(key))
         };
-        let kept = node.copies.keys().find(|key| is_gone(key)).map(|key| &key.file);
-        kept.or_else(|| node.replicas.keys().find(is_unclaimed)).map_or(Ok(()), |file| {
-            let what = format!("node {index} keeps {file:?}, which is removed or excluded there");
-            Err(self.broken(Violation::RemovalIgnored, what))
-        })
+
+        let gone = node.copies.keys().find(|key| is_gone(key)).map(|key| &key.file);
+        let Some(file) = gone.or_else(|| node.replicas.keys().find(is_unclaimed)) else {
+            return Ok(());
+        };
+        let what = format!("node {index} keeps {file:?}, which is removed or excluded there");
+        Err(self.broken(Violation::RemovalIgnored, what))
     }
 
     /// Invariant 4: a download that starts is allowed, and fits beside everything on the disk.
     pub(super) fn check_room(&self, index: usize, key: FileKey, role: Role) -> Run {
         let node = &self.nodes[index];
         let room = node.rules.room_bytes;
-        let all = node.copies.keys().chain(node.fetching.keys());
-        let all: BTreeSet<&FileKey> = all.filter(|key| !node.abandoned.contains(key)).collect();
+        let keys = node.copies.keys().chain(node.fetching.keys());
+        let on_disk: BTreeSet<&FileKey> =
+            keys.filter(|key| !node.abandoned.contains(key)).collect();
         let is_pinned = |key: FileKey| node.rulings(key).any(|ruling| ruling == Ruling::Pinned);
-        let of_agency = all.iter().filter(|one| one.agency == key.agency && !is_pinned(***one));
-        let small = node.copies.iter().filter(|(one, it)| **it == Role::SmallCopy && **one != key);
-        let small = small.map(|(key, _)| key).chain([&key]);
+        let of_agency =
+            on_disk.iter().filter(|other| other.agency == key.agency && !is_pinned(***other));
+        let other_small =
+            node.copies.iter().filter(|(other, role)| **role == Role::SmallCopy && **other != key);
+        let small = other_small.map(|(key, _)| key).chain([&key]);
 
         // Half of the room is reserved in equal parts, and an agency can take half of the rest.
         let others = u64::try_from(node.view.roster.members.len()).unwrap_or(0).saturating_sub(1);
         let share = if others < 2 { room } else { room / 2 / others + room / 4 + others };
 
-        let problem =
-            if !node.rulings(key).any(|it| matches!(it, Ruling::Pinned | Ruling::Accepted)) {
-                "its rules"
-            } else if self.space_of(all.iter().copied()) > room {
-                "its room"
-            } else if !is_pinned(key) && self.space_of(of_agency.copied()) > share {
-                "the agency's share"
-            } else if role == Role::SmallCopy && self.space_of(small) > room / 10 {
-                "the tenth for small copies"
-            } else {
-                return Ok(());
-            };
+        let is_allowed =
+            node.rulings(key).any(|ruling| matches!(ruling, Ruling::Pinned | Ruling::Accepted));
+        let problem = if !is_allowed {
+            "its rules"
+        } else if self.space_of(on_disk.iter().copied()) > room {
+            "its room"
+        } else if !is_pinned(key) && self.space_of(of_agency.copied()) > share {
+            "the agency's share"
+        } else if role == Role::SmallCopy && self.space_of(small) > room / 10 {
+            "the tenth for small copies"
+        } else {
+            return Ok(());
+        };
 
         let what =
             format!("node {index} fetches {key:?} beyond {problem}; it has {:?}", node.copies);

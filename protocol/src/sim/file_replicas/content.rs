@@ -26,7 +26,9 @@ impl Content {
         let id = FileId::from_bytes(*blake3::hash(&bytes).as_bytes());
         let mut content = Self { id, bytes, leaves: Leaves::default() };
         let mut leaves = Leaves::default();
-        (0..content.pieces()).for_each(|number| leaves.push(content.piece(number)));
+        for number in 0..content.pieces() {
+            leaves.push(content.piece(number));
+        }
         content.leaves = leaves;
         content
     }

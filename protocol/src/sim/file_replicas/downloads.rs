@@ -118,7 +118,9 @@ impl Simulation {
         }
 
         let next = download.transfer.next_wake().map(|next| next.max(self.now));
-        if let Some(next) = next.filter(|next| download.resume_at.is_none_or(|set| *next < set)) {
+        if let Some(next) = next
+            && download.resume_at.is_none_or(|planned| next < planned)
+        {
             download.resume_at = Some(next);
             self.schedule_at(next, Happening::Resume { download: number });
         }

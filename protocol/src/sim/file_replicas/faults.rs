@@ -50,7 +50,9 @@ impl Simulation {
         let is_running = |node: &Node| node.is_up && !node.is_expelled;
         let is_publisher = |node: &Node| node.is_sound() && node.is_up && !node.own.is_empty();
         let is_holder = |node: &Node| {
-            node.is_sound() && node.is_up && node.copies.values().any(|it| *it != Role::SmallCopy)
+            node.is_sound()
+                && node.is_up
+                && node.copies.values().any(|role| *role != Role::SmallCopy)
         };
         if fault == Fault::LoweredRoom
             && let Some(node) = self.last_holder()
@@ -64,7 +66,9 @@ impl Simulation {
             }
             (Fault::ShortAbsence | Fault::LongAbsence | Fault::Departure, 2..=3)
             | (Fault::Expulsion, 2..=5) => self.pick_node(is_running),
-            (Fault::FullDisk | Fault::Pin, _) => self.pick_node(|one| one.is_sound() && one.is_up),
+            (Fault::FullDisk | Fault::Pin, _) => {
+                self.pick_node(|node| node.is_sound() && node.is_up)
+            }
             _ => self.pick_node(is_holder),
         }
     }

@@ -62,8 +62,10 @@ impl Simulation {
             self.run_for(DAY)?;
             let is_anyone_away = self.nodes.iter().any(|node| node.is_sound() && !node.is_up);
             let shortfall = self.listed_files().into_iter().find_map(|key| self.shortfall(key));
-            let problem = (shortfall.map(|what| (Violation::BelowTarget, what)))
-                .or_else(|| self.activity.unrest().map(|what| (Violation::Restless, what)));
+            let problem = match shortfall {
+                Some(what) => Some((Violation::BelowTarget, what)),
+                None => self.activity.unrest().map(|what| (Violation::Restless, what)),
+            };
             match problem {
                 None if !is_anyone_away => break,
                 Some((violation, what)) if days == DAYS_MAX => {
@@ -80,7 +82,9 @@ impl Simulation {
             }
         }
         self.run_for(HOUR)?;
-        if let Some(download) = self.downloads.values().find(|it| it.purpose == Purpose::Visit) {
+        if let Some(download) =
+            self.downloads.values().find(|download| download.purpose == Purpose::Visit)
+        {
             let what =
                 format!("node {}'s download of {:?} never ends", download.node, download.key);
             return Err(self.broken(Violation::Unavailable, what));

@@ -169,6 +169,7 @@ impl Simulation {
         node.abandoned.clear();
         node.passed.clear();
         node.unanswered.clear();
+
         // Bytes that were kept only for an unfinished download belong to no copy.
         node.replicas.retain(|file, _| node.copies.keys().any(|key| key.file == *file));
         for peer in core::mem::take(&mut node.peers) {
@@ -220,7 +221,9 @@ impl Simulation {
         };
         let actions = planner.step(self.now, |agency| view.is_complete(agency, &self.catalogue));
         let next = planner.next_wake().map(|next| next.max(self.now));
-        if let Some(next) = next.filter(|next| wake_at.is_none_or(|set| *next < set)) {
+        if let Some(next) = next
+            && wake_at.is_none_or(|planned| next < planned)
+        {
             *wake_at = Some(next);
             self.schedule_at(next, Happening::Wake { node: index });
         }
@@ -322,6 +325,7 @@ impl Simulation {
             self.tally.event(Event::Damaged);
             self.note(index, || format!("finds its own {file:?} damaged"));
         }
+
         let node = &mut self.nodes[index];
         if node.replicas.get(file).is_some_and(is_found) {
             node.replicas.remove(file);

@@ -123,19 +123,19 @@ fn endless(chance: &mut Rand64, mut response: Response) -> Option<Response> {
 }
 
 fn replay_head(chance: &mut Rand64, loot: &Loot, mut response: Response) -> Option<Response> {
-    let mut old = |head: &mut Vec<u8>| -> Option<()> {
+    let mut make_old = |head: &mut Vec<u8>| -> Option<()> {
         let agency = Head::decode(head.clone()).ok()?.agency();
         *head = loot.old_head(&agency, chance)?.bytes().to_vec();
         Some(())
     };
     match &mut response {
         Response::Heads(heads) => {
-            for one in heads {
-                old(&mut one.head);
+            for entry in heads {
+                make_old(&mut entry.head);
             }
         }
-        Response::Page(page) => old(&mut page.head)?,
-        Response::Map { head, .. } | Response::Records { head, .. } => old(head)?,
+        Response::Page(page) => make_old(&mut page.head)?,
+        Response::Map { head, .. } | Response::Records { head, .. } => make_old(head)?,
         Response::Summaries(list) => {
             for summary in list {
                 let Some(head) = loot.old_head(&summary.0, chance) else { continue };
@@ -167,14 +167,15 @@ fn resurrect(
             page.more = false;
         }
         (Request::Map { agency, after }, Response::Map { head, positions, .. }) => {
-            let all = loot.between(agency, *after, until(head)).map(Record::position);
-            let all: BTreeSet<Position> = positions.iter().copied().chain(all).collect();
-            *positions = all.into_iter().collect();
+            let looted = loot.between(agency, *after, until(head)).map(Record::position);
+            let merged: BTreeSet<Position> = positions.iter().copied().chain(looted).collect();
+            *positions = merged.into_iter().collect();
         }
         (Request::Records { agency, positions }, Response::Records { records, .. }) => {
             let wanted: BTreeSet<Position> = positions.iter().copied().collect();
-            let all = loot.between(agency, Position::START, LAST);
-            *records = all.filter(|one| wanted.contains(&one.position())).map(bytes).collect();
+            let looted = loot.between(agency, Position::START, LAST);
+            *records =
+                looted.filter(|record| wanted.contains(&record.position())).map(bytes).collect();
         }
         _ => return None,
     }
