@@ -346,7 +346,8 @@ impl Chart {
     /// Returns whether some of its sums may lack parts without being marked, as in a signed chart.
     #[doc(hidden)]
     pub fn may_lack_marks(&self) -> bool {
-        self.incomplete_sums > 0 || self.warnings.iter().any(|it| it.is(WarningCode::CellsLeftOut))
+        self.incomplete_sums > 0
+            || self.warnings.iter().any(|warning| warning.is(WarningCode::CellsLeftOut))
     }
 
     /// Returns whether it leaves out no row that has a number, by its own account.

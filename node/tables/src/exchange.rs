@@ -63,8 +63,9 @@ pub fn import(bytes: &[u8]) -> Result<Imported, Refusal> {
 pub(crate) fn import_json(json: &Value) -> Result<Imported, Refusal> {
     let mut report = Report::default();
     let described = describe(json, &mut report)?;
-    let has_one_file =
-        described.iter().all(|one| Some(&one.path) == described.first().map(|first| &first.path));
+    let has_one_file = described
+        .iter()
+        .all(|table| Some(&table.path) == described.first().map(|first| &first.path));
     let is_list = described.len() > 1;
 
     let mut sources = BTreeSet::new();

@@ -135,7 +135,9 @@ impl Plot {
                 counts.turned += usize::from(is_turned);
                 shape.each_part(&mut |part| match part {
                     [vertex] => self.points.push((row, vertex.position)),
-                    _ => self.outlines.push((row, part.iter().map(|it| it.position).collect())),
+                    _ => self
+                        .outlines
+                        .push((row, part.iter().map(|vertex| vertex.position).collect())),
                 });
             }
             Location::Unplaced(Some(Flag::UnsupportedGrid)) => counts.unsupported += 1,
@@ -165,7 +167,7 @@ impl Table {
             columns::candidates(self).into_iter().take(1).flat_map(columns::Columns::indices);
         let located = indices.filter_map(|index| self.columns.get(index));
         located
-            .filter(|it| it.heading.crs.is_none_or(|crs| crs == Crs::UNKNOWN))
+            .filter(|column| column.heading.crs.is_none_or(|crs| crs == Crs::UNKNOWN))
             .map(Column::key)
             .collect()
     }

@@ -114,7 +114,7 @@ impl<'a> PrivacyCheck<'a> {
         let (mut in_tables, cells) = findings::in_tables(given);
         let mut log = walk::search(self.input, self.name, given, &cells);
         if self.has_schemas
-            && given.iter().any(|it| may_differ_from_inference(it.status, &it.dialect))
+            && given.iter().any(|schema| may_differ_from_inference(schema.status, &schema.dialect))
         {
             let inferred = self.inferred.take().unwrap_or_else(|| self.infer());
             add_missed(inferred, &cells, &mut in_tables, &mut log);

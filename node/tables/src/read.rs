@@ -235,7 +235,7 @@ fn plain(bytes: &[u8], hint: Hint<'_>, dialects: &Dialects) -> Result<Vec<Table>
 fn is_delimited(bytes: &[u8], text: &str) -> bool {
     let begin = text.trim_start();
     known_form(bytes).is_none()
-        && bytes.iter().take(8).all(|it| *it >= b'\t')
+        && bytes.iter().take(8).all(|byte| *byte >= b'\t')
         && !begin.is_empty()
         && !begin.starts_with(['{', '[', '<', '`'])
         && !px::is_px(begin)

@@ -363,7 +363,8 @@ pub(crate) struct Dialects {
 
 impl Dialects {
     pub(crate) fn new(schemas: &[TableSchema]) -> Self {
-        let by_source = schemas.iter().map(|one| (one.source.clone(), one.dialect.clone()));
+        let by_source =
+            schemas.iter().map(|schema| (schema.source.clone(), schema.dialect.clone()));
         Self { by_source: by_source.collect(), ..Self::default() }
     }
 

@@ -228,7 +228,7 @@ impl ColumnReader {
     fn has_amounts(&self, cells: Cells<'_>) -> bool {
         cells.has_amounts()
             && self.column.value_type.scale().is_some()
-            && cells.field().is_some_and(|it| it.value_type() == self.column.value_type)
+            && cells.field().is_some_and(|field| field.value_type() == self.column.value_type)
     }
 
     /// Visits the values with these codes.

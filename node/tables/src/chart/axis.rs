@@ -271,7 +271,8 @@ const DATE_STEPS: [Step; 4] = [Step::Hour, Step::Day, Step::Month, Step::Year];
 impl Steps {
     /// Returns the index of the longest step at whose beginnings all moments lie.
     fn own_step(moments: &[i64]) -> Option<usize> {
-        let begins = |step: Step| moments.iter().all(|one| step.begin(step.of(*one)) == *one);
+        let begins =
+            |step: Step| moments.iter().all(|moment| step.begin(step.of(*moment)) == *moment);
         DATE_STEPS.iter().rposition(|step| begins(*step))
     }
 

@@ -119,7 +119,7 @@ fn candidates<'s>(
 fn operations(scan: &Scan<'_>, measure: Cells<'_>) -> Vec<How> {
     let status = scan.table.status;
     let is_ledger = measure.column.is_named_payments()
-        && scan.columns().any(|it| it.column.kind() == Kind::Date);
+        && scan.columns().any(|cells| cells.column.kind() == Kind::Date);
     let is_count = measure.column.is_named_count() && measure.are_whole();
     match measure.column.meaning().stated_summing(status) {
         Some(Summing::Never) => vec![How::Each],
@@ -144,7 +144,7 @@ fn is_along_share(scan: &Scan<'_>, chart: &Chart) -> bool {
     let Ok(along) = scan.named(&chart.along) else { return false };
     let heading = chart.along.to_lowercase();
     let is_named_share =
-        ["andel", "procent", "percent", "share", "%"].iter().any(|it| heading.contains(it));
+        ["andel", "procent", "percent", "share", "%"].iter().any(|word| heading.contains(word));
     along.column.kind() == Kind::Number
         && (is_named_share || along.field().is_some_and(Field::is_percent))
 }

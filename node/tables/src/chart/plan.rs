@@ -305,8 +305,9 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
     /// Returns whether a plan needs no choice of a measure or of rows.
     pub(crate) fn chooses_nothing(&self, plan: &Plan<'t>) -> bool {
         // A total beside its parts reads as one more of them.
-        let has_totals =
-            |cells| self.detector.as_ref().is_some_and(|it| it.finds_any(cells, &plan.rows));
+        let has_totals = |cells| {
+            self.detector.as_ref().is_some_and(|detector| detector.finds_any(cells, &plan.rows))
+        };
         self.has_one_measure
             && !plan.is_narrowed
             && !plan.warnings.iter().any(is_doubt)
@@ -351,7 +352,7 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
     }
 
     fn named(&self, key: Option<&str>) -> Option<&Dimension<'t>> {
-        self.dimensions.iter().find(|one| Some(one.column.key()) == key)
+        self.dimensions.iter().find(|dimension| Some(dimension.column.key()) == key)
     }
 
     /// Returns the columns that could be the axis, best first: time, then a scale, then categories.

@@ -25,8 +25,9 @@ pub const UNNAMED_MEASURE: &str = "Värde";
 
 /// Returns whether a chart's column may be one that reshaping adds to those of a schema.
 pub(crate) fn may_be_derived(name: &str, schema: &TableSchema) -> bool {
-    let mut dated = schema.columns.iter().filter_map(|it| Dated::parse(&it.name));
-    name.starts_with(PERIOD) || dated.any(|it| name == it.subject || name == UNNAMED_MEASURE)
+    let mut dated = schema.columns.iter().filter_map(|column| Dated::parse(&column.name));
+    name.starts_with(PERIOD)
+        || dated.any(|heading| name == heading.subject || name == UNNAMED_MEASURE)
 }
 
 /// A table with one time column.
@@ -92,7 +93,7 @@ fn time_column(texts: impl Iterator<Item = impl AsRef<str>>) -> Column {
 
 /// Makes a table of columns, and gives the new ones their keys.
 fn assemble(scan: &Scan<'_>, mut columns: Vec<Column>, rows: usize) -> Table {
-    let mut taken: BTreeSet<String> = columns.iter().map(|it| it.key.clone()).collect();
+    let mut taken: BTreeSet<String> = columns.iter().map(|column| column.key.clone()).collect();
     for column in columns.iter_mut().filter(|it| it.key.is_empty()) {
         column.key = unique_key(column.name(), 1, &mut taken);
     }
@@ -241,7 +242,8 @@ fn measure(subject: &str, parts: &[Option<Column>], rows: usize) -> Option<Colum
 
     let cell = |row: usize, part: &Column| {
         let text = part.value(row);
-        let plain = part.plain_number(text).map(|it| it.trim_end_matches(['%', ' ']).to_owned());
+        let plain =
+            part.plain_number(text).map(|number| number.trim_end_matches(['%', ' ']).to_owned());
         plain.unwrap_or_else(|| if is_blank(text) { "" } else { ".." }.to_owned())
     };
     let cells = (0..rows)
@@ -339,7 +341,7 @@ fn join(scan: &Scan<'_>, count: usize) -> Option<Table> {
 
     let pieces = parts.iter().map(|(part, cells)| {
         let column = copy(*cells, count, 1);
-        let texts: Vec<_> = column.different().map(|it| piece(*part, it, &column)).collect();
+        let texts: Vec<_> = column.different().map(|text| piece(*part, text, &column)).collect();
         (column, texts)
     });
     let pieces: Vec<_> = pieces.collect();

@@ -47,16 +47,19 @@ pub(super) fn plan(definition: &Definition, blank: &Table) -> Vec<(Column, Origi
     let code = ColumnRole::Code;
 
     let mut of_parts = blank.columns.iter().cloned().zip(0..);
-    let mut plan =
-        vec![source(columns::PUBLISHER, "The dataset's publisher.", category, |it| &it.publisher)];
+    let mut plan = vec![source(columns::PUBLISHER, "The dataset's publisher.", category, |file| {
+        &file.publisher
+    })];
     let terms = of_parts.by_ref().take(definition.columns.len());
     plan.extend(terms.map(|(column, index)| (cautious(column), Origin::Term(index))));
     plan.extend([
-        source(columns::AGENCY, "The agency that shares the dataset.", category, |it| &it.agency),
-        source(columns::AGENCY_ID, "The id of the agency.", code, |it| &it.agency_id),
-        source(columns::DATASET, "The id of the dataset.", code, |it| &it.dataset),
-        source(columns::FILE, "The name of the file.", code, |it| &it.file),
-        source(columns::EDITION, "The hash of the file's edition.", code, |it| &it.edition),
+        source(columns::AGENCY, "The agency that shares the dataset.", category, |file| {
+            &file.agency
+        }),
+        source(columns::AGENCY_ID, "The id of the agency.", code, |file| &file.agency_id),
+        source(columns::DATASET, "The id of the dataset.", code, |file| &file.dataset),
+        source(columns::FILE, "The name of the file.", code, |file| &file.file),
+        source(columns::EDITION, "The hash of the file's edition.", code, |file| &file.edition),
     ]);
 
     for (column, index) in of_parts {

@@ -116,7 +116,7 @@ impl Profile {
                 profile.months.clear();
             }
 
-            let size = |text: &str| text.parse().ok().map(f64::abs).filter(|it| it.is_normal());
+            let size = |text: &str| text.parse().ok().map(f64::abs).filter(|size| size.is_normal());
             let mut sizes: Vec<f64> = by_row(amounts, count, size).flatten().collect();
             let middle = sizes.len() / 2;
             if sizes.len() >= AMOUNTS_MIN {

@@ -219,7 +219,8 @@ impl Totals {
     fn add(&mut self, piece: &Column, base: u32, odd_before: u32) {
         let text = |code: u32| piece.values.text(code);
         let count = piece.values.len();
-        let stated: BTreeSet<&str> = piece.meaning().totals.iter().map(|it| it.trim()).collect();
+        let stated: BTreeSet<&str> =
+            piece.meaning().totals.iter().map(|total| total.trim()).collect();
         if !stated.is_empty() {
             let stated_codes = (0..count).filter(|code| stated.contains(text(*code).trim()));
             self.stated.extend(stated_codes.map(|code| base + code));

@@ -238,8 +238,9 @@ impl ColumnHistory {
 
     /// Returns the paths of a column's nested fields that no accepted edition has had.
     pub(super) fn new_nested<'a>(&self, new: &'a ColumnProfile) -> Vec<&'a String> {
-        let is_known =
-            |path: &String| self.nested.as_ref().is_some_and(|it| it.contains(&hash(0, path)));
+        let is_known = |path: &String| {
+            self.nested.as_ref().is_some_and(|hashes| hashes.contains(&hash(0, path)))
+        };
         new.nested.iter().filter(|path| !is_known(path)).collect()
     }
 

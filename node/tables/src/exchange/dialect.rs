@@ -156,8 +156,8 @@ pub(super) fn apply_row_counts(
         return Err(object.expected("headerRowCount", &swedish, &english));
     }
     let header = (skipped + 1..=skipped + count).collect();
-    let first_data_row = (count == 0 && skipped > 0).then_some(skipped + 1);
-    set_rows(object, dialect, header, first_data_row, report);
+    let first_row = (count == 0 && skipped > 0).then_some(skipped + 1);
+    set_rows(object, dialect, header, first_row, report);
     Ok(())
 }
 

@@ -89,7 +89,10 @@ pub(super) fn candidates(table: &Table) -> Vec<Columns> {
     // The two halves of a position usually stand side by side.
     // Only the Swedish grids have `x` as their northing, and their numbers show the order.
     let is_x = |at: usize| {
-        table.columns.get(at).is_some_and(|it| it.crs().is_some() && is_named(it, &["x"]))
+        table
+            .columns
+            .get(at)
+            .is_some_and(|column| column.crs().is_some() && is_named(column, &["x"]))
     };
     pairs.sort_by_key(|(north, east, _)| (north.abs_diff(*east), is_x(*north)));
     let pairs = pairs.into_iter().take(PAIRS_MAX);

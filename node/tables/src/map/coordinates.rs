@@ -235,7 +235,8 @@ fn locate_pairs(pairs: Vec<Pair>) -> Located {
         }
         located.push(outcome);
     }
-    let names: Vec<String> = systems.into_iter().rev().filter_map(|it| Crs(it).name()).collect();
+    let names: Vec<String> =
+        systems.into_iter().rev().filter_map(|code| Crs(code).name()).collect();
     located.summary.system = names.join(", ");
     located
 }

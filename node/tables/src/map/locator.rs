@@ -148,7 +148,7 @@ impl<'t> Locator<'t> {
     pub fn column_keys(&self) -> Vec<String> {
         let scan = self.source.scan();
         let columns =
-            self.columns.indices().into_iter().filter_map(|it| scan.table.columns().get(it));
+            self.columns.indices().into_iter().filter_map(|index| scan.table.columns().get(index));
         columns.map(|column| column.key().to_owned()).collect()
     }
 
@@ -268,7 +268,7 @@ fn trusted(cells: &Table, deviations: &Column) -> Vec<Location> {
     const FLAGS: [Flag; 4] =
         [Flag::Swapped, Flag::UnsupportedGrid, Flag::Implausible, Flag::Incomplete];
     let flag = |text: &str| {
-        let has = |flag: &Flag| text.split("; ").any(|one| one.ends_with(flag.code()));
+        let has = |flag: &Flag| text.split("; ").any(|deviation| deviation.ends_with(flag.code()));
         FLAGS.into_iter().find(has)
     };
     let flags: Vec<Option<Flag>> = deviations.different().map(flag).collect();

@@ -141,8 +141,9 @@ impl Shape {
             parts.iter_mut().try_for_each(visit)
         }
 
-        let point =
-            |vertex: &mut Vertex| to_degrees(vertex.position).map(|it| vertex.position = it);
+        let point = |vertex: &mut Vertex| {
+            to_degrees(vertex.position).map(|degrees| vertex.position = degrees)
+        };
         let line = |line: &mut Vec<Vertex>| each(line, point).filter(|()| line.len() > 1);
         let polygon = |rings: &mut Vec<Vec<Vertex>>| {
             // Simplified data has holes that have shrunk to nothing.
@@ -191,7 +192,9 @@ impl Shape {
     /// Returns it as ISO well-known binary, with heights if all its vertices have one.
     pub(crate) fn to_wkb(&self) -> Vec<u8> {
         let mut wkb = wkb::Writer { bytes: Vec::new(), has_heights: true };
-        self.each_part(&mut |part| wkb.has_heights &= part.iter().all(|it| it.height.is_some()));
+        self.each_part(&mut |part| {
+            wkb.has_heights &= part.iter().all(|vertex| vertex.height.is_some())
+        });
         wkb.shape(self);
         wkb.bytes
     }
@@ -226,7 +229,7 @@ impl Shape {
 impl Vertex {
     /// Eight decimals of a degree are a millimetre.
     fn rounded(&self) -> [f64; 2] {
-        [self.position.0, self.position.1].map(|it| (it * 1e8).round() / 1e8)
+        [self.position.0, self.position.1].map(|coordinate| (coordinate * 1e8).round() / 1e8)
     }
 
     fn write_json(&self, out: &mut Vec<u8>) -> io::Result<()> {

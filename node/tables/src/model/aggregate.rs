@@ -67,12 +67,12 @@ impl Function {
 
     /// Returns the function of one column that has this name.
     pub fn named(word: &str) -> Option<Self> {
-        Self::EVERY.iter().copied().find(|it| it.word() == word)
+        Self::EVERY.iter().copied().find(|variant| variant.word() == word)
     }
 
     /// Returns the names of all functions of one column.
     pub fn words() -> Vec<&'static str> {
-        Self::EVERY.iter().map(|it| it.word()).collect()
+        Self::EVERY.iter().map(|variant| variant.word()).collect()
     }
 
     /// Returns its name in `column__sum`.

@@ -123,12 +123,13 @@ impl Table {
     fn match_columns(&self, stated: &[ColumnSchema]) -> Vec<Option<usize>> {
         let mut pairs = Pairs::new(stated.len(), self.columns.len());
         let keys = || self.columns.iter().map(Column::key);
-        let headers = || stated.iter().map(|one| one.header.as_deref().unwrap_or(&one.name));
+        let headers =
+            || stated.iter().map(|column| column.header.as_deref().unwrap_or(&column.name));
         pairs.match_by(headers(), keys());
         pairs.match_by(headers().map(fold_name), keys().map(fold_name));
         // The publisher may have given the column its new name in the file too.
-        pairs.match_by(stated.iter().map(|one| fold_name(&one.name)), keys().map(fold_name));
-        let corrected = self.columns.iter().map(|it| it.heading.corrected_name.as_deref());
+        pairs.match_by(stated.iter().map(|column| fold_name(&column.name)), keys().map(fold_name));
+        let corrected = self.columns.iter().map(|column| column.heading.corrected_name.as_deref());
         pairs.match_by(headers().map(Some), corrected);
         if self.columns.iter().all(|column| is_blank(column.name())) {
             pairs.match_by(0.., 0..);
@@ -216,7 +217,7 @@ impl Column {
             file_unit: self
                 .file_unit
                 .clone()
-                .or_else(|| Some(self.units_text()).filter(|it| !it.is_empty())),
+                .or_else(|| Some(self.units_text()).filter(|units| !units.is_empty())),
             file_mark: self.only_mark(),
             maps_to: self.maps_to.clone(),
             meaning,
@@ -243,8 +244,12 @@ impl Column {
         let is_unchanged = self.missing_values.is_empty()
             && self.heading.unit == old_unit
             && schema.kind.is_none_or(|kind| kind == self.kind && self.notation.doubt.is_none())
-            && stated.decimal_comma.is_none_or(|it| Some(it) == self.notation.decimal_comma)
-            && stated.month_first.is_none_or(|it| Some(it) == self.notation.month_first);
+            && stated
+                .decimal_comma
+                .is_none_or(|is_comma| Some(is_comma) == self.notation.decimal_comma)
+            && stated
+                .month_first
+                .is_none_or(|month_first| Some(month_first) == self.notation.month_first);
         if is_unchanged {
             return Ok(());
         }
@@ -279,7 +284,7 @@ impl Column {
 /// Matches schemas to the tables of a file.
 fn pairs(tables: &[Table], schemas: &[TableSchema]) -> Pairs {
     let mut pairs = Pairs::new(schemas.len(), tables.len());
-    pairs.match_by(schemas.iter().map(|one| &*one.source), tables.iter().map(Table::source));
+    pairs.match_by(schemas.iter().map(|schema| &*schema.source), tables.iter().map(Table::source));
     // The sheet or member of the next edition often has another name.
     let is_for_any = matches!(schemas, [only] if only.source.is_empty());
     if pairs.places.iter().all(Option::is_none) && (schemas.len() == tables.len() || is_for_any) {

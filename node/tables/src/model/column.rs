@@ -220,8 +220,9 @@ impl Column {
 
     /// Returns the coordinate system that the file states, or else the schema.
     pub(crate) fn crs(&self) -> Option<Crs> {
-        let named = self.meaning().crs.as_deref().map(|it| Crs::parse(it).unwrap_or(Crs::UNKNOWN));
-        self.heading.crs.filter(|it| *it != Crs::UNKNOWN).or(named).or(self.heading.crs)
+        let named =
+            self.meaning().crs.as_deref().map(|name| Crs::parse(name).unwrap_or(Crs::UNKNOWN));
+        self.heading.crs.filter(|crs| *crs != Crs::UNKNOWN).or(named).or(self.heading.crs)
     }
 
     /// Returns its meaning, as far as the file or a schema states it.

@@ -91,8 +91,8 @@ impl Table {
     /// groups.
     fn ends_with_grand_total(&self) -> bool {
         let last = self.rows.saturating_sub(1);
-        let label = self.columns.iter().find(|it| !is_blank(it.value(last)));
-        self.columns.first().is_some_and(|it| it.ranked > 1)
+        let label = self.columns.iter().find(|column| !is_blank(column.value(last)));
+        self.columns.first().is_some_and(|column| column.ranked > 1)
             && label.is_some_and(|it| {
                 likeness(it.value(last)) == Some(Likeness::Label)
                     && (0..last).all(|row| it.code(row) != it.code(last))
@@ -229,7 +229,7 @@ impl Column {
     fn show_times(&mut self) {
         let mut draft = Draft::default();
         let codes: Vec<u32> =
-            self.different().map(|it| draft.number(time_of_day(it).unwrap_or(it))).collect();
+            self.different().map(|text| draft.number(time_of_day(text).unwrap_or(text))).collect();
         self.codes.translate(&codes, draft.values.len());
         self.rest = codes.get(self.rest as usize).copied().unwrap_or(self.rest);
         self.values = draft.values;
@@ -262,8 +262,9 @@ impl Column {
                 ),
             ),
             Some(Convention::FootnoteMarks) => {
-                let example =
-                    excerpt(self.different().find(|it| without_footnote(it) != it.trim_end())?);
+                let example = excerpt(
+                    self.different().find(|text| without_footnote(text) != text.trim_end())?,
+                );
                 (
                     WarningCode::FootnoteMarks,
                     sentence!(

@@ -97,7 +97,13 @@ impl Crs {
     pub(crate) fn of_geometry(text: &str) -> Option<Self> {
         let start = beginning(text.trim_start(), 160);
         if let Some(rest) = start.strip_prefix("SRID=") {
-            return rest.split(';').next()?.parse().ok().filter(|it| *it > 0).map(Self::from_code);
+            return rest
+                .split(';')
+                .next()?
+                .parse()
+                .ok()
+                .filter(|code| *code > 0)
+                .map(Self::from_code);
         }
         let name =
             start.split_once("\"crs\"")?.1.split_once("\"properties\"")?.1.split('"').nth(3)?;
@@ -182,7 +188,9 @@ fn name_key(name: &str) -> String {
         ("PSEUDO", "WEB"),
         ("WGS84WEB", "WEB"),
     ];
-    let key = beginning(name, 200).replace(|it: char| !it.is_alphanumeric(), "").to_uppercase();
+    let key = beginning(name, 200)
+        .replace(|character: char| !character.is_alphanumeric(), "")
+        .to_uppercase();
     SPELLINGS.iter().fold(key, |key, (from, to)| key.replace(from, to))
 }
 

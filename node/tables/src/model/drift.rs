@@ -76,10 +76,12 @@ impl Column {
 
     /// Returns the comma or the point, if its cells have just one of them.
     fn sole_punctuation(&self) -> Option<char> {
-        let numbers =
-            || self.different().filter(|text| text.contains(|it: char| it.is_ascii_digit()));
+        let numbers = || {
+            self.different()
+                .filter(|text| text.contains(|character: char| character.is_ascii_digit()))
+        };
         let marks = [',', '.'].into_iter().filter(|mark| self.values.text.contains(*mark));
-        let mut used = marks.filter(|mark| numbers().any(|it| it.contains(*mark)));
+        let mut used = marks.filter(|mark| numbers().any(|number| number.contains(*mark)));
         let first = used.next()?;
         used.next().is_none().then_some(first)
     }
@@ -101,7 +103,7 @@ impl Column {
             schema.unit = None;
             schema.meaning.units.clone_from(&self.heading.meaning.units);
             let [old, unit] =
-                [&old, &unit].map(|it| excerpt(if it.is_empty() { "–" } else { it }));
+                [&old, &unit].map(|text| excerpt(if text.is_empty() { "–" } else { text }));
             changes.push(sentence!(
                 "Kolumnen ”{name}” har enheten ”{unit}” i filen. Tidigare var den ”{old}”.",
                 "The column “{name}” has the unit “{unit}” in the file. It was “{old}”."

@@ -375,8 +375,9 @@ impl Tally {
 
     /// Reads the column as numbers, and counts the rows that support that reading.
     fn as_numbers(&self, clues: Clues, stated: Stated) -> (Typing, usize) {
-        let mark =
-            stated.decimal_comma.map_or_else(|| self.decimal_comma(clues), |it| Ok(Some(it)));
+        let mark = stated
+            .decimal_comma
+            .map_or_else(|| self.decimal_comma(clues), |is_comma| Ok(Some(is_comma)));
         let decimal_comma = match mark {
             Ok(mark) => mark,
             Err(doubt) => return (Typing::in_doubt(doubt), self.numbers + self.bounds),

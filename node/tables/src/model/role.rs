@@ -87,7 +87,7 @@ const COUNTRIES: &str = "finland norge norway danmark denmark tyskland germany p
     frankrike france syrien syria irak iraq usa kina china utlandet utland europa eu";
 
 fn is_sweden(text: &str) -> bool {
-    ["sverige", "sweden"].iter().any(|it| text.trim().eq_ignore_ascii_case(it))
+    ["sverige", "sweden"].iter().any(|name| text.trim().eq_ignore_ascii_case(name))
 }
 
 fn split_words(text: &str) -> impl Iterator<Item = &str> {
@@ -173,7 +173,7 @@ impl<D: Dictionary> Contents for D {
         let column = self.column();
         let number = |text: &str| column.parse(text, column.writing);
         self.has_integers()
-            || self.count(1, |text| number(text).is_none_or(|it| it.fract() != 0.0)) == 0
+            || self.count(1, |text| number(text).is_none_or(|value| value.fract() != 0.0)) == 0
     }
 
     fn common_length(&self) -> Option<usize> {
@@ -194,7 +194,10 @@ impl<D: Dictionary> Contents for D {
     fn non_references(&self, max: usize) -> usize {
         let is_reference = |text: &str| {
             let has_capital = text.bytes().any(|byte| byte.is_ascii_uppercase());
-            text.len() > 5 && has_capital && has_digit(text) && text.bytes().all(|it| it != b' ')
+            text.len() > 5
+                && has_capital
+                && has_digit(text)
+                && text.bytes().all(|byte| byte != b' ')
         };
         self.count(max, |text| !is_reference(text))
     }
@@ -263,7 +266,8 @@ impl Column {
 
     /// Returns the codes of the values that the schema states to be totals.
     pub(crate) fn stated_totals(&self) -> Vec<u32> {
-        let stated: BTreeSet<&str> = self.meaning().totals.iter().map(|it| it.trim()).collect();
+        let stated: BTreeSet<&str> =
+            self.meaning().totals.iter().map(|total| total.trim()).collect();
         let codes = 0..if stated.is_empty() { 0 } else { self.values.len() };
         codes.filter(|code| stated.contains(self.values.text(*code).trim())).collect()
     }
@@ -283,7 +287,7 @@ impl Column {
         // In a column of numbers or dates, a total is one of the odd cells.
         let first = if matches!(self.kind, Kind::Text | Kind::Code) { 0 } else { self.ranked };
         let has_countries =
-            || self.different().any(|it| is_listed(&it.trim().to_lowercase(), COUNTRIES));
+            || self.different().any(|text| is_listed(&text.trim().to_lowercase(), COUNTRIES));
         let is_like = |code: &u32| {
             let text = self.values.text(*code);
             self.is_like_total(text, least) && !(is_sweden(text) && has_countries())
@@ -300,7 +304,7 @@ impl Column {
 
     /// Returns whether the schema states that a value is not a total.
     pub(crate) fn denies_total(&self, text: &str) -> bool {
-        self.meaning().not_totals.iter().any(|it| it.trim() == text.trim())
+        self.meaning().not_totals.iter().any(|label| label.trim() == text.trim())
     }
 
     /// Returns whether its name suggests countries, among which Sweden is a part.
@@ -555,7 +559,8 @@ pub(crate) fn likeness(text: &str) -> Option<Likeness> {
     let is_name = split_words(text).skip(1).any(|word| word.starts_with(char::is_uppercase));
     let is_label = is_open_range
         || has_zero_code
-        || TOTAL_VALUES.contains(&lower.trim_matches(|it: char| !it.is_alphanumeric()))
+        || TOTAL_VALUES
+            .contains(&lower.trim_matches(|character: char| !character.is_alphanumeric()))
         || lower.split(' ').next() == Some("s:a")
         || is_listed(words.last().unwrap_or(first), TOTALS);
 

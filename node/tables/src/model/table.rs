@@ -136,7 +136,9 @@ impl Table {
 
     /// Returns the notes that are not warnings, such as footnotes and the source.
     pub fn remarks(&self) -> impl Iterator<Item = &Sentence> {
-        self.notes.iter().filter(|note| self.warnings.iter().all(|one| one.message != **note))
+        self.notes
+            .iter()
+            .filter(|note| self.warnings.iter().all(|warning| warning.message != **note))
     }
 
     /// Replaces the warnings, for example with those that the publisher signed.

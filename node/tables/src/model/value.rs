@@ -197,12 +197,16 @@ impl Column {
         let value = match value_type {
             ValueType::Text if self.kind == Kind::Date => span().map(|_| Value::Text(text)),
             ValueType::Text => Some(Value::Text(text)),
-            ValueType::Integer => amount().and_then(|it| it.try_into().ok()).map(Value::Integer),
+            ValueType::Integer => {
+                amount().and_then(|whole| whole.try_into().ok()).map(Value::Integer)
+            }
             ValueType::Decimal { .. } => amount().map(Value::Decimal),
             ValueType::Float => self.parse(text, self.writing).map(Value::Float),
-            ValueType::Boolean => self.parse(text, self.writing).map(|it| Value::Boolean(it > 0.0)),
+            ValueType::Boolean => {
+                self.parse(text, self.writing).map(|rank| Value::Boolean(rank > 0.0))
+            }
             ValueType::Day => {
-                span().and_then(|it| it.start.div_euclid(DAY).try_into().ok()).map(Value::Day)
+                span().and_then(|span| span.start.div_euclid(DAY).try_into().ok()).map(Value::Day)
             }
             ValueType::Moment { .. } => span().and_then(|span| {
                 let micros = time_details(text).0 / 1_000;
@@ -251,7 +255,7 @@ pub(crate) fn time_details(text: &str) -> (i64, bool) {
     let time = trim(text).split_once(':').map_or("", |(_, time)| time);
     let fraction = time.split_once(['.', ',']).map_or("", |(_, fraction)| fraction);
     let mut digits = fraction.bytes().take_while(u8::is_ascii_digit).fuse();
-    let nanos =
-        (0..9).fold(0, |sum, _| sum * 10 + digits.next().map_or(0, |it| i64::from(it - b'0')));
+    let nanos = (0..9)
+        .fold(0, |sum, _| sum * 10 + digits.next().map_or(0, |digit| i64::from(digit - b'0')));
     (nanos, time.contains(['Z', 'z', '+', '-']))
 }

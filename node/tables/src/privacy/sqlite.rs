@@ -30,7 +30,8 @@ pub(super) struct Outcome {
 
 /// Adds all values in a GeoPackage. Returns `None` for other databases and unreadable ones.
 pub(super) fn search(bytes: &[u8], tally: &mut Tally<'_>) -> Option<Outcome> {
-    let database = Database::open(bytes).ok().filter(|it| it.is_stored(CONTENTS) == Some(true))?;
+    let database =
+        Database::open(bytes).ok().filter(|database| database.is_stored(CONTENTS) == Some(true))?;
     let mut outcome = Outcome::default();
     for (index, table) in database.stored_tables().enumerate() {
         match search_table(&database, table, index, tally) {

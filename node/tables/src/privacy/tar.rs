@@ -28,7 +28,8 @@ pub(super) fn members(bytes: &[u8]) -> impl Iterator<Item = Option<Member<'_>>> 
 }
 
 fn member(bytes: &[u8]) -> Option<(Member<'_>, &[u8])> {
-    let (header, rest) = bytes.split_at_checked(BLOCK_BYTES).filter(|(one, _)| is_tar(one))?;
+    let (header, rest) =
+        bytes.split_at_checked(BLOCK_BYTES).filter(|(header, _)| is_tar(header))?;
     let text = |from: usize, to: usize| {
         let field = header.get(from..to).unwrap_or_default();
         String::from_utf8_lossy(field.split(|byte| *byte == 0).next().unwrap_or_default())

@@ -194,14 +194,18 @@ fn collect_rows(
 
             let table = super::px::read(&String::from_utf8_lossy(&file))
                 .ok()
-                .filter(|it| it.rows() as u64 == rows);
+                .filter(|table| table.rows() as u64 == rows);
             let table =
                 table.ok_or_else(|| Failure::new("the table can be saved only as a .px file"))?;
 
             let mut writer = RowWriter::new(*format, spool);
             for row in 0..table.rows() {
-                writer
-                    .row(table.columns().iter().map(|it| (it.key(), Cell::Text(it.value(row)))))?;
+                writer.row(
+                    table
+                        .columns()
+                        .iter()
+                        .map(|column| (column.key(), Cell::Text(column.value(row)))),
+                )?;
             }
 
             let mut declared = table.schema().columns;

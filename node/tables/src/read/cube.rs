@@ -81,7 +81,7 @@ impl Cube {
     /// Begins a table with the variables and then the other columns. A variable without a role
     /// becomes a category, or time if no other is.
     pub(super) fn new(variables: &[Variable], others: Vec<Heading>, left: GridBudget) -> Self {
-        let is_time = |one: &Variable| one.heading.meaning.role == Some(ColumnRole::Time);
+        let is_time = |variable: &Variable| variable.heading.meaning.role == Some(ColumnRole::Time);
         let has_time = variables.iter().any(is_time);
         let time =
             if has_time { None } else { variables.iter().rposition(Variable::looks_like_time) };

@@ -62,8 +62,8 @@ pub(crate) fn delimiter(text: &str) -> Option<u8> {
 fn without_srids(sample: &str) -> String {
     let mut parts = sample.split("SRID=");
     let first = parts.next();
-    let rest =
-        parts.map(|it| it.trim_start_matches(char::is_numeric).strip_prefix(';').unwrap_or(it));
+    let rest = parts
+        .map(|part| part.trim_start_matches(char::is_numeric).strip_prefix(';').unwrap_or(part));
     first.into_iter().chain(rest).collect()
 }
 

@@ -74,7 +74,7 @@ impl Footnotes {
 
         for group in sentences.chunks(sentences.len().div_ceil(MESSAGES_MAX).max(1)) {
             let (swedish, english): (Vec<&str>, Vec<&str>) =
-                group.iter().map(|one| (one.swedish.as_str(), one.english.as_str())).unzip();
+                group.iter().map(|note| (note.swedish.as_str(), note.english.as_str())).unzip();
             table.warn(Warning::from_code(
                 WarningCode::MandatoryNote,
                 say(swedish.join(" "), english.join(" ")),

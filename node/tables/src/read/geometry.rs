@@ -92,7 +92,8 @@ impl System {
             return Self::Degrees;
         }
         // Only the system's own code is followed by exactly two brackets.
-        let code = wkt.trim_end().strip_suffix("]]").and_then(|it| it.rsplit_once("[\"EPSG\","));
+        let code =
+            wkt.trim_end().strip_suffix("]]").and_then(|rest| rest.rsplit_once("[\"EPSG\","));
         let crs = Crs::parse(name).or_else(|| Crs::parse(code?.1.trim().trim_matches('"')));
         Self::Other(crs.unwrap_or(Crs::UNKNOWN), excerpt(&name.replace('_', " ")))
     }
@@ -105,8 +106,10 @@ impl System {
     /// Like [`Self::record_in`], for the geometries that `is_meant` selects.
     pub(super) fn record_for(&self, table: &mut Table, is_meant: impl Fn(&Column) -> bool) {
         let Self::Other(crs, name) = self else { return check_degrees(table) };
-        for column in
-            table.columns.iter_mut().filter(|it| it.kind == Kind::Geometry && is_meant(it))
+        for column in table
+            .columns
+            .iter_mut()
+            .filter(|column| column.kind == Kind::Geometry && is_meant(column))
         {
             column.heading.crs = Some(*crs);
         }
@@ -135,8 +138,10 @@ fn check_degrees(table: &mut Table) {
     let mut places = 0;
     let mut swapped = 0;
     let mut others = 0;
-    for (x, y) in
-        column.different().filter(|it| Crs::of_geometry(it).is_none()).filter_map(first_position)
+    for (x, y) in column
+        .different()
+        .filter(|text| Crs::of_geometry(text).is_none())
+        .filter_map(first_position)
     {
         places += 1;
         let [latitudes, longitudes] = &NORTH;

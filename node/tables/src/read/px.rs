@@ -185,8 +185,9 @@ fn footnotes(keywords: &Keywords<'_>, variables: &[Variable]) -> Footnotes {
             "VALUENOTE" | "VALUENOTEX" => entry.about.join(" = "),
             "CELLNOTE" | "CELLNOTEX" => {
                 let values = variables.iter().zip(&entry.about).filter(|(_, value)| *value != "*");
-                let values =
-                    values.map(|(one, value)| format!("{} = {value}", excerpt(&one.heading.name)));
+                let values = values.map(|(variable, value)| {
+                    format!("{} = {value}", excerpt(&variable.heading.name))
+                });
                 values.collect::<Vec<_>>().join(", ")
             }
             _ => continue,

@@ -89,11 +89,15 @@ pub fn counting_queries(metadata: &[u8]) -> Vec<String> {
 /// Returns the number of values in the response to one of the [`counting_queries`].
 pub fn count_values(metadata: &[u8], query: usize, answer: &[u8]) -> Option<usize> {
     let Description { variables, .. } = Description::parse(metadata)?;
-    let wanted: Vec<_> = variables.iter().map(|one| (&*one.code, &*one.text)).collect();
+    let wanted: Vec<_> =
+        variables.iter().map(|variable| (&*variable.code, &*variable.text)).collect();
     let names: Vec<_> = wanted.iter().map(|(_, name)| *name).collect();
     let returned = Response::parse(answer, &names, "")?.variables(&wanted);
-    let (_, counted) =
-        variables.iter().zip(returned).filter(|(one, _)| one.values.is_none()).nth(query)?;
+    let (_, counted) = variables
+        .iter()
+        .zip(returned)
+        .filter(|(variable, _)| variable.values.is_none())
+        .nth(query)?;
     Some(counted?.values.len()).filter(|count| *count > 0)
 }
 
@@ -140,7 +144,7 @@ impl Plan {
 
     /// Returns whether the query selects only a part of the table.
     pub fn is_part(&self) -> bool {
-        self.chosen.iter().any(|one| one.extent.is_part())
+        self.chosen.iter().any(|selected| selected.extent.is_part())
     }
 
     /// Returns the query, as it is sent to the table's URL.
@@ -173,7 +177,7 @@ impl Plan {
     /// `None` if the response is not a table.
     pub fn file(&self, answer: &[u8], address: &str) -> Option<Vec<u8>> {
         let wanted: Vec<_> =
-            self.chosen.iter().map(|one| (&*one.extent.code, &*one.name)).collect();
+            self.chosen.iter().map(|selected| (&*selected.extent.code, &*selected.name)).collect();
         let names: Vec<_> = wanted.iter().map(|(_, name)| *name).collect();
         let response = Response::parse(answer, &names, address)?;
         let is_swedish = response.head.contains("LANGUAGE=\"sv\"");

@@ -47,7 +47,7 @@ struct Cell<'a> {
 /// Returns whether a text has a point or a comma between digits, as `1,250` and `1.200` do.
 /// Headings such as `2024` and footnotes such as `1. Preliminary` cast no doubt on a column.
 fn has_number_mark(text: &str) -> bool {
-    text.as_bytes().windows(3).any(|it| matches!(it, [b'0'..=b'9', b'.' | b',', b'0'..=b'9']))
+    text.as_bytes().windows(3).any(|bytes| matches!(bytes, [b'0'..=b'9', b'.' | b',', b'0'..=b'9']))
 }
 
 /// Returns `name`, with a number added if it is the source of another table.

@@ -109,7 +109,9 @@ impl Rule {
     /// Returns it with a second name for a column.
     fn with_new_name(&self, old: &str, new: &str) -> Self {
         let renamed = |stated: &str| {
-            let has = |name: &str| alternatives(stated).any(|it| fold_name(it) == fold_name(name));
+            let has = |name: &str| {
+                alternatives(stated).any(|alternative| fold_name(alternative) == fold_name(name))
+            };
             if has(old) && !has(new) { format!("{stated}|{new}") } else { stated.to_owned() }
         };
         let filter = self.filter.iter().map(|(parameter, value)| {

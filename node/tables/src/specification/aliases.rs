@@ -180,7 +180,9 @@ pub(super) fn add(
 /// because URLs have them.
 fn is_pattern(from: &str, to: &str, has_patterns: bool) -> bool {
     let has_syntax = from.ends_with('$')
-        || ["\\", ".*", ".+", "|", "]+", "]*", "]?", "]{"].iter().any(|it| from.contains(it));
+        || ["\\", ".*", ".+", "|", "]+", "]*", "]?", "]{"]
+            .iter()
+            .any(|syntax| from.contains(syntax));
     from.starts_with('^') || pieces(to).len() > 1 || (has_patterns && has_syntax)
 }
 

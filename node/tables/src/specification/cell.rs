@@ -277,7 +277,7 @@ impl<'a, 'd> Checker<'a, 'd> {
         let term = self.term;
         if text.is_empty()
             || self.source.missing_values.contains(text)
-            || term.missing_values.binary_search_by(|it| it.as_str().cmp(text)).is_ok()
+            || term.missing_values.binary_search_by(|marker| marker.as_str().cmp(text)).is_ok()
         {
             return Cow::Borrowed("");
         }

@@ -194,20 +194,22 @@ impl Definition {
     /// Returns the first and the last day, if the rows are amounts that a column dates.
     pub(super) fn period(&self, built: &[Column]) -> Option<(String, String)> {
         let (date, _) = self.event_columns()?;
-        let column = built.iter().find(|it| it.key == date)?;
+        let column = built.iter().find(|column| column.key == date)?;
         let days = |code| DayRange::parse(column.values.text(code), false);
         Some(days(0)?.hull(days(column.ranked.checked_sub(1)?)?).iso_days().into())
     }
 
     /// Returns a warning if rows repeat a key. An empty or placeholder key is not compared.
     fn repeated_keys(&self, built: &[Column], rows: usize) -> Option<Warning> {
-        let key: Vec<&Column> = built.iter().filter(|it| self.key.contains(&it.key)).collect();
+        let key: Vec<&Column> =
+            built.iter().filter(|column| self.key.contains(&column.key)).collect();
         if key.is_empty() || key.iter().any(|column| column.ranked as usize == rows) {
             return None;
         }
 
         let has_key = |row: &usize| key.iter().all(|column| !is_missing(column.value(*row)));
-        let mut groups: Vec<(usize, usize)> = (0..rows).filter(has_key).map(|it| (it, 0)).collect();
+        let mut groups: Vec<(usize, usize)> =
+            (0..rows).filter(has_key).map(|row| (row, 0)).collect();
         for column in &key {
             let mut ids = HashMap::new();
             for (row, group) in &mut groups {
@@ -222,7 +224,8 @@ impl Definition {
         let count = repeated.count() + 1;
 
         let names = excerpt(&self.key.join(", "));
-        let example = excerpt(&key.iter().map(|it| it.value(*row)).collect::<Vec<_>>().join(", "));
+        let example =
+            excerpt(&key.iter().map(|column| column.value(*row)).collect::<Vec<_>>().join(", "));
         let message = sentence!(
             "Nyckeln ”{names}” upprepas på {count} av raderna, till exempel ”{example}”.",
             "The key “{names}” is repeated in {count} of the rows, such as “{example}”."
@@ -322,7 +325,7 @@ impl<'d> Work<'d, '_> {
 
                 None => ["belopp", "kostnad", "amount"]
                     .iter()
-                    .any(|it| term.name.to_lowercase().contains(it)),
+                    .any(|word| term.name.to_lowercase().contains(word)),
             };
             style.unit = units::of_column(cells.column, self.file.outline(), is_money);
             style.is_money = is_money || blank(term).is_money();
@@ -421,7 +424,8 @@ fn pairs(
 
 /// Fills in the coordinates that are numbers only after an alias has replaced them.
 fn add_replaced(pairs: &mut [Written], names: (&str, &str), built: &[Column]) {
-    let named = |name| built.iter().find(|it| it.key == name && it.kind == Kind::Number);
+    let named =
+        |name| built.iter().find(|column| column.key == name && column.kind == Kind::Number);
     let Some((north, east)) = named(names.0).zip(named(names.1)) else { return };
     for (row, pair) in pairs.iter_mut().enumerate() {
         pair.0 = pair.0.or_else(|| north.number(north.code(row)));
@@ -466,7 +470,7 @@ fn doubts(term: &Term, checker: &Checker<'_, '_>) -> Vec<Warning> {
         );
         doubts.push(Warning::from_code(WarningCode::TimesLeftOut, message).about(&term.name));
     }
-    let unit = checker.style.unit.as_deref().filter(|it| checker.expected.is_unchecked(it));
+    let unit = checker.style.unit.as_deref().filter(|unit| checker.expected.is_unchecked(unit));
     if let Some(unit) = unit.map(excerpt) {
         let message = sentence!(
             "Kolumnen ”{name}” har enheten ”{unit}”, men specifikationen anger ingen.",

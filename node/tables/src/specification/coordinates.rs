@@ -135,7 +135,8 @@ pub(super) fn centre(text: &str) -> Option<(f64, f64)> {
         if is_wkt { (&['(', ')', ','], &[' ', '\t', '\n']) } else { (&['[', ']'], &[',']) };
     let pairs = tuples.split(between).filter_map(|tuple| {
         let parts = tuple.split(within).map(str::trim).filter(|part| !part.is_empty());
-        let mut numbers = parts.map(|part| part.parse::<f64>().ok().filter(|it| it.is_finite()));
+        let mut numbers =
+            parts.map(|part| part.parse::<f64>().ok().filter(|number| number.is_finite()));
         let pair = (numbers.next()??, numbers.next()??);
         // `18,07, 59,33` has decimal commas, and is not four numbers.
         (is_wkt || numbers.count() < 2).then_some((pair, pair))

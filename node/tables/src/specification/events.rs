@@ -12,14 +12,17 @@ const OTHER_DATES: [&str; 14] = [
 ];
 
 fn names_event(name: &str) -> bool {
-    !coordinates::words(name).iter().any(|word| OTHER_DATES.iter().any(|it| word.starts_with(it)))
+    !coordinates::words(name)
+        .iter()
+        .any(|word| OTHER_DATES.iter().any(|prefix| word.starts_with(prefix)))
 }
 
 impl Definition {
     /// Returns the columns with the date and the main amount, if the rows are dated amounts.
     #[doc(hidden)]
     pub fn event_columns(&self) -> Option<(&str, &str)> {
-        let dates = self.columns.iter().filter(|it| it.kind == Kind::Date && names_event(&it.name));
+        let dates =
+            self.columns.iter().filter(|term| term.kind == Kind::Date && names_event(&term.name));
         let date = dates.min_by_key(|term| (term.meaning.role.is_none(), !term.is_required))?;
         Some((&date.name, self.amount_column()?))
     }
@@ -73,7 +76,8 @@ impl Definition {
     #[doc(hidden)]
     pub fn loses_events_of(&self, table: &TableSchema) -> bool {
         let mapping = self.mapping(table);
-        let columns = || table.columns.iter().filter(|it| it.maps_to.as_deref() != Some(""));
+        let columns =
+            || table.columns.iter().filter(|column| column.maps_to.as_deref() != Some(""));
         let is_amount = |it: &ColumnSchema| {
             it.kind == Some(Kind::Number)
                 && it.meaning.role.is_none_or(|role| role == ColumnRole::Measure)
@@ -82,7 +86,7 @@ impl Definition {
         !mapping.is_usable(self)
             && !mapping.is_example
             && columns().count() > 2
-            && columns().any(|it| it.kind == Some(Kind::Date) && names_event(&it.name))
+            && columns().any(|column| column.kind == Some(Kind::Date) && names_event(&column.name))
             && columns().any(is_amount)
             && self.event_columns().is_some()
     }

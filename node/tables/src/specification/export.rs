@@ -67,7 +67,7 @@ fn field(term: &Term) -> Map<String, Value> {
         }
     };
     let limits = &term.constraints;
-    let bound = |it: &Option<String>| json!(it.as_ref().map(typed));
+    let bound = |limit: &Option<String>| json!(limit.as_ref().map(typed));
     let constraints = properties([
         ("required", json!(term.is_required.then_some(true))),
         ("enum", term.allowed.iter().map(typed).collect()),

@@ -92,7 +92,7 @@ impl Definition {
 
         let ignored = imported.ignored.into_iter();
         let mut warnings: Vec<_> =
-            ignored.map(|it| Warning::from_code(WarningCode::NotApplied, it)).collect();
+            ignored.map(|message| Warning::from_code(WarningCode::NotApplied, message)).collect();
 
         let unique = definition.columns.iter().zip(&extras).filter(|(_, it)| it.is_unique());
         let unique: Vec<String> = unique.map(|(term, _)| term.name.clone()).collect();
@@ -114,7 +114,8 @@ impl Definition {
         if let Some(shared) = shared {
             definition.value_aliases = field::parsed(shared, VALUE_ALIASES)?;
         }
-        definition.set_position(position.map(|it| field::parsed(it, COORDINATES)).transpose()?);
+        definition
+            .set_position(position.map(|value| field::parsed(value, COORDINATES)).transpose()?);
         Ok((definition, warnings))
     }
 
@@ -140,7 +141,7 @@ impl Definition {
 
 impl Term {
     fn of_column(column: &ColumnSchema) -> Self {
-        let stated = |text: &Option<String>| text.clone().filter(|it| !it.trim().is_empty());
+        let stated = |text: &Option<String>| text.clone().filter(|text| !text.trim().is_empty());
         Self {
             name: column.name.clone(),
             title: stated(&column.title),

@@ -53,7 +53,9 @@ pub enum MatchedBy {
 
 /// Returns a name without case, accents and separators.
 pub(super) fn name_key(name: &str) -> String {
-    let is_kept = |it: &char| (it.is_alphanumeric() && !is_combining_mark(*it)) || *it == '%';
+    let is_kept = |character: &char| {
+        (character.is_alphanumeric() && !is_combining_mark(*character)) || *character == '%'
+    };
     name.nfkd().flat_map(char::to_lowercase).filter(is_kept).collect()
 }
 
@@ -174,7 +176,10 @@ fn names(column: &ColumnSchema) -> impl Iterator<Item = &str> {
 impl Mapping {
     /// Returns the column of the file that serves a term.
     pub fn column(&self, term: &str) -> Option<&str> {
-        self.matched.iter().find(|one| one.term == term).map(|one| one.column.as_str())
+        self.matched
+            .iter()
+            .find(|matched| matched.term == term)
+            .map(|matched| matched.column.as_str())
     }
 
     /// Returns whether the table is so like the specification that it is worth suggesting.
@@ -197,7 +202,7 @@ impl Mapping {
         let has_enough = matched > 3
             || (matched == 3 && matched > self.unmatched.len())
             || (matched >= terms.clamp(1, 2) && (3 * matched >= terms || 2 * present > required));
-        self.matched.iter().any(|one| one.by == MatchedBy::Publisher)
+        self.matched.iter().any(|matched| matched.by == MatchedBy::Publisher)
             || (has_enough && !self.is_example)
     }
 

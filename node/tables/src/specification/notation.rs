@@ -103,9 +103,9 @@ pub(super) fn number_with_zeros(
     let readings = number::readings(text).ok_or(Fault::NotANumber)?;
     let is_comma = match (mark, readings.with_comma, readings.with_point) {
         (Some(is_comma), ..) => is_comma,
-        (None, Some(_), Some(_)) if readings.has_comma || readings.has_point => {
-            prescribed.filter(|it| *it == readings.has_comma).ok_or(Fault::AmbiguousNumber)?
-        }
+        (None, Some(_), Some(_)) if readings.has_comma || readings.has_point => prescribed
+            .filter(|is_comma| *is_comma == readings.has_comma)
+            .ok_or(Fault::AmbiguousNumber)?,
         (None, with_comma, _) => with_comma.is_some(),
     };
     let plain = number::plain(text, is_comma).ok_or(Fault::NotANumber)?;
@@ -137,7 +137,7 @@ pub(super) fn coordinate(text: &str, mark: Option<bool>) -> Result<String, Fault
     const DEGREES_MAX: f64 = 180.0;
     let text = text.trim_end_matches('°');
     let is_comma = text.contains(',');
-    let is_degrees = number::value(text, is_comma).is_some_and(|it| it.abs() <= DEGREES_MAX);
+    let is_degrees = number::value(text, is_comma).is_some_and(|value| value.abs() <= DEGREES_MAX);
     number(text, if is_degrees { Some(is_comma) } else { mark }, None)
 }
 

@@ -74,7 +74,8 @@ impl Pattern {
         let groups = self.expression.captures(text)?;
         let mut replaced = String::new();
         for (group, rest) in pieces(by) {
-            replaced.extend(group.and_then(|group| groups.get(group)).map(|it| it.as_str()));
+            replaced
+                .extend(group.and_then(|group| groups.get(group)).map(|capture| capture.as_str()));
             replaced.push_str(rest);
         }
         let fits = replaced.len() <= text.len() + by.len();

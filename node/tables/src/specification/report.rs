@@ -113,7 +113,7 @@ impl Marks {
         if deviation.cells <= SEARCHED
             && deviation.examples.len() < DEVIATION_EXAMPLES_MAX
             && let Some(text) = text().as_deref().map(excerpt)
-            && (text.is_empty() || deviation.examples.iter().all(|it| it.text != text))
+            && (text.is_empty() || deviation.examples.iter().all(|example| example.text != text))
         {
             deviation.examples.push(Example { row: row as u64 + 1, text });
         }

@@ -16,7 +16,9 @@ pub(super) fn clean(cell: &str) -> &str {
     if is_plain(cell.as_bytes().first()) && is_plain(cell.as_bytes().last()) {
         return cell;
     }
-    let text = cell.trim_matches(|it: char| it.is_whitespace() || "\u{feff}\u{200b}".contains(it));
+    let text = cell.trim_matches(|character: char| {
+        character.is_whitespace() || "\u{feff}\u{200b}".contains(character)
+    });
     let inner = QUOTES.iter().find_map(|(open, close)| {
         let inner = text.strip_prefix(open)?.strip_suffix(close)?;
         (!inner.contains(open) && !inner.contains(close)).then_some(inner)
@@ -28,7 +30,7 @@ pub(super) fn clean(cell: &str) -> &str {
 /// such form, because `A-` is not `A` and `1.2` is not `12`.
 fn loose(folded: &str) -> Option<String> {
     const LETTERS_MIN: usize = 4;
-    let is_kept = |it: &char| !" ,.;:()/_-–'’\"".contains(*it);
+    let is_kept = |character: &char| !" ,.;:()/_-–'’\"".contains(*character);
     let words: String = folded.chars().filter(is_kept).collect();
     let is_words = words.chars().count() >= LETTERS_MIN && !words.contains(char::is_numeric);
     is_words.then_some(words)

@@ -123,7 +123,7 @@ fn add_labelled(
     let is_label = |code: &u32| {
         let text = cells.text(*code);
         let folded = fold_name(clean(&text));
-        likeness(&text).is_some_and(|it| it != Likeness::Beginning)
+        likeness(&text).is_some_and(|likeness| likeness != Likeness::Beginning)
             && ["sum", "tot", "s:a"].iter().any(|word| folded.contains(word))
     };
     let labels: BTreeSet<u32> = likely.filter(is_label).collect();

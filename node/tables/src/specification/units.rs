@@ -81,8 +81,9 @@ fn stated_in(text: &str) -> Option<&'static str> {
 
 /// Returns the usual spelling of a currency, or of a multiple of one.
 pub(super) fn money(unit: &str) -> Option<&'static str> {
-    known(unit)
-        .filter(|it| it.ends_with("kr") || ["eur", "usd", "gbp", "nok", "dkk", "öre"].contains(it))
+    known(unit).filter(|unit| {
+        unit.ends_with("kr") || ["eur", "usd", "gbp", "nok", "dkk", "öre"].contains(unit)
+    })
 }
 
 /// Returns the units of money that a text or a file name mentions, apart from those in an amount such

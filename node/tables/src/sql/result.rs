@@ -80,7 +80,7 @@ impl ResultBuilder {
                 text.is_empty()
                     || text.get(4..5) == Some("-")
                         && crate::text::date::span(text, false)
-                            .is_some_and(|it| it.length > crate::text::date::DAY)
+                            .is_some_and(|span| span.length > crate::text::date::DAY)
             };
             let kind =
                 if kind == Kind::Text && !column.is_empty() && column.different().all(is_period) {

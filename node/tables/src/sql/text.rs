@@ -220,7 +220,7 @@ fn condition(
     filter: &Filter,
     operands: &[String],
 ) -> String {
-    let is_text = field.is_some_and(|it| it.value_type() == ValueType::Text);
+    let is_text = field.is_some_and(|field| field.value_type() == ValueType::Text);
     let text =
         if is_text { expression.to_owned() } else { format!("CAST({expression} AS VARCHAR)") };
     let call = |function: &str| {

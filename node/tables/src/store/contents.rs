@@ -76,7 +76,8 @@ impl Dictionary for Cells<'_> {
     }
 
     fn sizes(&self) -> (usize, usize) {
-        let stored = self.extent.map(|it| (it.coded_rows as usize, it.text_bytes as usize));
+        let stored =
+            self.extent.map(|extent| (extent.coded_rows as usize, extent.text_bytes as usize));
         stored.unwrap_or_else(|| self.column.sizes())
     }
 

@@ -404,7 +404,8 @@ impl Layout {
             let extent = Extent { start: at, is_text_first: is_streamed, ..column.extent };
             at = extent.end();
             let mut field = column.into_field();
-            field.column.maps_to = schema.columns.get(index).and_then(|it| it.maps_to.clone());
+            field.column.maps_to =
+                schema.columns.get(index).and_then(|stated| stated.maps_to.clone());
             outline.columns.push(field.column.with_cells(Values::default(), Vec::new(), (0, 0)));
             fields.push(field);
             extents.push(extent);

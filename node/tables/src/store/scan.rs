@@ -464,7 +464,7 @@ impl<'s> Cells<'s> {
             match width {
                 1 => codes.extend(bytes.iter().copied().map(u32::from)),
                 2 => codes.extend(
-                    bytes.as_chunks().0.iter().map(|it| u32::from(u16::from_le_bytes(*it))),
+                    bytes.as_chunks().0.iter().map(|pair| u32::from(u16::from_le_bytes(*pair))),
                 ),
                 _ => codes.extend(bytes.as_chunks().0.iter().copied().map(u32::from_le_bytes)),
             }
@@ -540,8 +540,8 @@ impl<'s> Cells<'s> {
         let mut buffer = Vec::new();
         let bytes = self.scan.read(at(block.start.min(end))..at(end), &mut buffer);
         match width {
-            4 => widen(bytes, positions, amounts, |it| i32::from_le_bytes(it).into()),
-            8 => widen(bytes, positions, amounts, |it| i64::from_le_bytes(it).into()),
+            4 => widen(bytes, positions, amounts, |chunk| i32::from_le_bytes(chunk).into()),
+            8 => widen(bytes, positions, amounts, |chunk| i64::from_le_bytes(chunk).into()),
             _ => widen(bytes, positions, amounts, i128::from_le_bytes),
         }
     }

@@ -96,7 +96,9 @@ pub(crate) fn digit_bits(bytes: &[u8]) -> Option<u64> {
     if bytes.len() > BLOCK {
         return None;
     }
-    let Some(last) = bytes.last_chunk() else { return Some(bits(bytes, |it| it.is_ascii_digit())) };
+    let Some(last) = bytes.last_chunk() else {
+        return Some(bits(bytes, |byte| byte.is_ascii_digit()));
+    };
     let words = bytes.as_chunks::<8>().0.iter();
     // The last eight bytes may overlap the whole words.
     Some(

@@ -21,8 +21,9 @@ fn split_words(name: &str) -> Vec<String> {
     let is_same_run = |one: &char, next: &char| {
         one.is_ascii_digit() && next.is_ascii_digit() || one.is_alphabetic() && next.is_alphabetic()
     };
-    let runs =
-        letters.chunk_by(is_same_run).filter(|run| run.iter().all(|it| it.is_alphanumeric()));
+    let runs = letters
+        .chunk_by(is_same_run)
+        .filter(|run| run.iter().all(|letter| letter.is_alphanumeric()));
     runs.map(|run| run.iter().collect()).collect()
 }
 

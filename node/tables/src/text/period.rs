@@ -11,7 +11,8 @@ pub(crate) fn without_footnote(text: &str) -> &str {
         rest.strip_suffix(|last: char| last.is_ascii_digit() || last.is_ascii_lowercase())?
             .strip_suffix(' ')
     });
-    let bare = numbered.unwrap_or_else(|| text.trim_end_matches(|it| MARKS.contains(it)));
+    let bare =
+        numbered.unwrap_or_else(|| text.trim_end_matches(|character| MARKS.contains(character)));
     let is_power = bare == "10" && numbered.is_none() && !text.ends_with('*');
     if bare.is_empty() || is_power { text } else { bare.trim_end() }
 }
@@ -40,12 +41,12 @@ pub(crate) fn year(text: &str) -> Option<i64> {
 /// Reads a number from 1 to `max` that may follow one of some words, as in `v. 12` and `Kvartal 3`.
 pub(crate) fn ordinal(text: &str, words: &str, max: i64) -> Option<i64> {
     let text = without_footnote(text.trim());
-    let (word, digits) = text.split_at(text.find(|it: char| it.is_ascii_digit())?);
+    let (word, digits) = text.split_at(text.find(|character: char| character.is_ascii_digit())?);
     let word = word.trim_end_matches([' ', '.']).to_lowercase();
     digits
         .parse()
         .ok()
-        .filter(|it| (1..=max).contains(it) && (word.is_empty() || is_listed(&word, words)))
+        .filter(|number| (1..=max).contains(number) && (word.is_empty() || is_listed(&word, words)))
 }
 
 pub(crate) fn month(text: &str) -> Option<i64> {
@@ -106,8 +107,9 @@ impl<'a> Dated<'a> {
 }
 
 fn form(text: &str) -> Option<Form> {
-    let days =
-        date::span(text, false).or_else(|| date::span(text, true)).map(|it| it.length / date::DAY);
+    let days = date::span(text, false)
+        .or_else(|| date::span(text, true))
+        .map(|span| span.length / date::DAY);
     Some(match days {
         Some(32..) => Form::Quarter,
         Some(28..) => Form::Month,

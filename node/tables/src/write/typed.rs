@@ -12,7 +12,7 @@ const FLOAT_DIGITS: u8 = 15;
 /// Returns the type that a column is exported as. It is the column's own, except that averages, and
 /// decimals that were written from floating-point numbers, become floating-point numbers.
 pub fn export_type(field: &Field) -> ValueType {
-    let is_average = field.aggregate().is_some_and(|it| it.function == Function::Avg);
+    let is_average = field.aggregate().is_some_and(|aggregate| aggregate.function == Function::Avg);
     match field.value_type() {
         ValueType::Decimal { precision, scale }
             if (is_average || scale > EXACT_SCALE_MAX)

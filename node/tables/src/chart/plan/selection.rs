@@ -84,7 +84,7 @@ impl<'t, 'p> Selection<'t, 'p> {
         match planner.how {
             How::Count => {
                 selection.choose_lines();
-                selection.fix_all(Self::marks, |one, _| one.names_snapshots)?;
+                selection.fix_all(Self::marks, |dimension, _| dimension.names_snapshots)?;
             }
             How::Each => selection.single_out_cells()?,
             How::Sum | How::Mean | How::Median => selection.guard_arithmetic()?,
@@ -220,7 +220,7 @@ impl<'t, 'p> Selection<'t, 'p> {
         self.planner
             .dimensions
             .iter()
-            .filter(|one| !shown.contains(&Some(one.cells.index)))
+            .filter(|dimension| !shown.contains(&Some(dimension.cells.index)))
             .collect()
     }
 
@@ -242,7 +242,7 @@ impl<'t, 'p> Selection<'t, 'p> {
     /// Groups the rows by bar or by whole line, because a line may join several periods in a step.
     fn bars_or_lines(&self) -> Groups<'t> {
         let column = if self.is_line { self.by } else { Some(self.along) };
-        self.groups([column.map(|one| one.cells), None])
+        self.groups([column.map(|dimension| dimension.cells), None])
     }
 
     fn fix(&mut self, dimension: &Dimension<'t>) -> Option<()> {
@@ -269,7 +269,7 @@ impl<'t, 'p> Selection<'t, 'p> {
     ) -> Option<()> {
         let mut others = self.others();
         // The latest month is sought within the latest year.
-        others.sort_by_key(|one| one.is_time && !has_dates_or_years(one.cells));
+        others.sort_by_key(|dimension| dimension.is_time && !has_dates_or_years(dimension.cells));
         let mut groups = None;
         for dimension in others {
             if is_wanted(dimension, &self.rows)

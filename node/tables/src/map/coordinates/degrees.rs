@@ -262,7 +262,9 @@ impl Survey {
         let is_stray = |position: Position| {
             let is_far = self.bulk.is_some_and(|bulk| bulk.is_far_from(position));
             (is_far && !is_in_sweden(position))
-                || local.is_some_and(|bulk| mirrors(position).iter().any(|it| bulk.contains(*it)))
+                || local.is_some_and(|bulk| {
+                    mirrors(position).iter().any(|mirror| bulk.contains(*mirror))
+                })
         };
         match verdict {
             Verdict::Right if is_in_sweden(written) => Outcome::AsWritten(written),

@@ -145,7 +145,7 @@ impl Draft {
         for first in (start..self.values.len()).step_by(ROWS_MAX) {
             let numbers = (first..self.values.len()).take(ROWS_MAX);
             let hashes: Vec<u32> =
-                numbers.map(|it| self.known.hash(self.values.text(it))).collect();
+                numbers.map(|number| self.known.hash(self.values.text(number))).collect();
             self.known.prefetch(&hashes);
             for (hash, number) in hashes.into_iter().zip(first..) {
                 self.known.insert_new(hash, number);
@@ -183,7 +183,7 @@ impl Grid {
         let mut numbers = Vec::with_capacity(block.rows);
         for column in 0..block.width {
             if self.drafts.len() <= column
-                && block.column(column).any(|it| !normalise(it).is_empty())
+                && block.column(column).any(|text| !normalise(text).is_empty())
             {
                 self.drafts.resize_with(column + 1, Draft::new);
             }

@@ -128,7 +128,7 @@ impl Index {
     pub(super) fn prefetch(&self, hashes: &[u32]) {
         if self.slots.len() > SMALL_SLOTS_MAX {
             let slot = |hash: u32, step: usize| {
-                self.slots.get(self.home(hash) + step).map_or(0, |it| it.hash)
+                self.slots.get(self.home(hash) + step).map_or(0, |slot| slot.hash)
             };
             // A search often goes on for a few slots, which may be in the next line of the cache.
             black_box(hashes.iter().fold(0, |sum, hash| sum ^ slot(*hash, 0) ^ slot(*hash, 4)));
@@ -144,8 +144,9 @@ impl Index {
             hashes.iter().map(|hash| self.search(*hash, |_| true).unwrap_or(VACANT.number)),
         );
         if self.slots.len() > SMALL_SLOTS_MAX {
-            let ends =
-                || numbers.iter().map(|it| values.ends.get(*it as usize).map_or(0, |end| *end));
+            let ends = || {
+                numbers.iter().map(|number| values.ends.get(*number as usize).map_or(0, |end| *end))
+            };
             black_box(ends().fold(0, |sum, end| sum ^ end));
             let last_byte = |end: u32| values.text.as_bytes().get(end.saturating_sub(1) as usize);
             black_box(ends().filter_map(last_byte).fold(0, |sum, byte| sum ^ byte));

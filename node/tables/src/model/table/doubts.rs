@@ -104,7 +104,8 @@ impl Column {
                 ),
             ),
             Doubt::Currency => {
-                let example = excerpt(self.different().find(|it| number::currency(it).is_some())?);
+                let example =
+                    excerpt(self.different().find(|text| number::currency(text).is_some())?);
                 let reason = sentence!(
                     "dess tal är skrivna med valuta, som ”{example}”. Ange att den har tal, så kan \
                      den sorteras och jämföras efter belopp.",
@@ -163,7 +164,8 @@ impl Column {
                 let text = excerpt(text);
                 let readings = [one.min(other), one.max(other)];
                 let [low, high] = readings.map(|reading| reading.to_string());
-                let [swedish_low, swedish_high] = [&low, &high].map(|it| it.replace('.', ","));
+                let [swedish_low, swedish_high] =
+                    [&low, &high].map(|bound| bound.replace('.', ","));
                 sentence!(
                     "”{text}” kan betyda {swedish_low} eller {swedish_high}. Ange vilket \
                      decimaltecken den har.",

@@ -56,7 +56,7 @@ pub(super) fn with_end(url: &Url, ends: &[&str], end: &str) -> Url {
     let path = url.path().trim_end_matches('/');
     let mut changed = url.clone();
     changed.set_path(
-        &[ends.iter().find_map(|it| path.strip_suffix(it)).unwrap_or(path), end].concat(),
+        &[ends.iter().find_map(|suffix| path.strip_suffix(suffix)).unwrap_or(path), end].concat(),
     );
     changed
 }
@@ -77,8 +77,9 @@ impl Api {
         let path = url.path().to_lowercase();
         let path: Vec<&str> = path.trim_end_matches('/').split('/').collect();
         let has = |name| parameter(&url, name).is_some();
-        let is =
-            |name, value| parameter(&url, name).is_some_and(|it| it.eq_ignore_ascii_case(value));
+        let is = |name, value| {
+            parameter(&url, name).is_some_and(|given| given.eq_ignore_ascii_case(value))
+        };
 
         Some(match path.as_slice() {
             [.., "rowstore", "dataset", _]
@@ -122,7 +123,7 @@ impl Api {
     /// Returns the URL of the first page, without its offset.
     pub(super) fn start(self, url: &Url, page_rows: u64) -> Url {
         let rows = &*page_rows.to_string();
-        let given = |name| parameter(url, name).filter(|it| !it.is_empty());
+        let given = |name| parameter(url, name).filter(|value| !value.is_empty());
         match self {
             Self::RowStore => with(&with_end(url, &["/html", "/info"], ""), &[("_limit", rows)]),
             Self::DataStore => {
@@ -140,12 +141,15 @@ impl Api {
                 )
             }
             Self::Features => {
-                let is_items =
-                    url.path().rsplit('/').next().is_some_and(|it| it.starts_with("items."));
+                let is_items = url
+                    .path()
+                    .rsplit('/')
+                    .next()
+                    .is_some_and(|segment| segment.starts_with("items."));
                 let items =
                     if is_items { url.clone() } else { with_end(url, &["/items"], "/items") };
-                let format =
-                    given("f").map(|it| if it.contains("geo") { it } else { "json".to_owned() });
+                let format = given("f")
+                    .map(|format| if format.contains("geo") { format } else { "json".to_owned() });
                 with(
                     &items,
                     &[

@@ -50,7 +50,8 @@ fn add_cells<'a>(
     cells: &mut Vec<(Cow<'a, str>, &'a RawValue)>,
 ) {
     let object = Members::of(value);
-    let is_absent = value.get() == "null" || object.as_ref().is_some_and(|it| it.0.is_empty());
+    let is_absent =
+        value.get() == "null" || object.as_ref().is_some_and(|members| members.0.is_empty());
     let is_new = !is_split.contains_key(&*path) && is_split.len() < COLUMNS_MAX;
     if let Some(field) = field
         && is_new

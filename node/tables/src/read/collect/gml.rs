@@ -42,11 +42,11 @@ fn elements<'a, 'i>(node: Node<'a, 'i>) -> impl Iterator<Item = Node<'a, 'i>> {
 }
 
 fn text(node: Node<'_, '_>) -> String {
-    node.descendants().filter(Node::is_text).filter_map(|it| it.text()).collect()
+    node.descendants().filter(Node::is_text).filter_map(|child| child.text()).collect()
 }
 
 fn attribute<'a>(node: Node<'a, '_>, name: &str) -> Option<&'a str> {
-    node.attributes().find(|it| it.name() == name).map(|it| it.value())
+    node.attributes().find(|attribute| attribute.name() == name).map(|attribute| attribute.value())
 }
 
 /// Returns whether a document can be parsed without deep recursion.
@@ -193,15 +193,18 @@ impl Reader {
 
     fn positions(&self, node: Node<'_, '_>) -> Option<Vec<String>> {
         let mut positions = Vec::new();
-        for list in
-            node.descendants().filter(|it| ["pos", "posList", "coordinates"].contains(&name(*it)))
+        for list in node
+            .descendants()
+            .filter(|child| ["pos", "posList", "coordinates"].contains(&name(*child)))
         {
             let text = text(list);
             let numbers = text.split_whitespace().flat_map(|tuple| tuple.split(','));
             let numbers: Vec<f64> =
                 numbers.map(|number| number.parse().ok()).collect::<Option<_>>()?;
 
-            let stated = list.ancestors().find_map(|it| it.attribute("srsDimension")?.parse().ok());
+            let stated = list
+                .ancestors()
+                .find_map(|ancestor| ancestor.attribute("srsDimension")?.parse().ok());
             let dimension = match name(list) {
                 "pos" => numbers.len(),
                 "coordinates" => {

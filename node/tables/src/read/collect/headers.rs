@@ -54,7 +54,8 @@ impl PageHeaders {
         };
 
         // PostgREST sends `0-99/*`, and others `items 0-99/250`.
-        let range = text("content-range").filter(|it| !it.to_lowercase().starts_with("bytes"));
+        let range =
+            text("content-range").filter(|range| !range.to_lowercase().starts_with("bytes"));
         if let Some(range) = range {
             let (unit, rows) = range.split_once([' ', '=']).unwrap_or(("", range));
             let (span, total) = rows.split_once('/').unwrap_or((rows, ""));

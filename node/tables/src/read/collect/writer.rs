@@ -109,7 +109,7 @@ fn csv_line(cells: &[impl AsRef<str>]) -> String {
             line.push(',');
         }
         if cells.len() == 1
-            || cell.bytes().any(|it| b",\"\r\n;\t|#".contains(&it))
+            || cell.bytes().any(|byte| b",\"\r\n;\t|#".contains(&byte))
             || cell.trim() != cell
         {
             line.extend(["\"", &cell.replace('"', "\"\""), "\""]);
@@ -156,7 +156,7 @@ impl<'a> RowWriter<'a> {
             write!(self.spool, "{}", self.places.len())?;
             [&[END], line.as_bytes(), &[END]]
                 .into_iter()
-                .try_for_each(|it| self.spool.write_all(it))?;
+                .try_for_each(|bytes| self.spool.write_all(bytes))?;
             line
         } else {
             let line = self.json(cells)?;
@@ -171,7 +171,7 @@ impl<'a> RowWriter<'a> {
     fn csv<'c>(&mut self, cells: impl Iterator<Item = (&'c str, Cell<'c>)>) -> io::Result<String> {
         let mut texts = vec![Cow::Borrowed(""); self.places.len()];
         for (index, (name, cell)) in cells.enumerate() {
-            let is_in_place = self.table.columns.get(index).is_some_and(|it| it == name);
+            let is_in_place = self.table.columns.get(index).is_some_and(|column| column == name);
             let place = if is_in_place { index } else { self.column(name)? };
             texts.resize(self.places.len(), Cow::Borrowed(""));
             let Some(slot) = texts.get_mut(place) else { continue };
@@ -223,7 +223,7 @@ impl<'a> RowWriter<'a> {
 
     /// Ends the table.
     pub fn finish(self) -> Collected {
-        let digest = hash(&(self.digest, &self.table.columns, self.table.crs.map(|it| it.0)));
+        let digest = hash(&(self.digest, &self.table.columns, self.table.crs.map(|crs| crs.0)));
         Collected { digest: Some(digest), ..self.table }
     }
 }
@@ -269,7 +269,7 @@ impl Collected {
 
     /// Writes the file from its spool.
     pub fn assemble(&self, spool: &mut dyn BufRead, out: &mut dyn Write) -> io::Result<()> {
-        let crs = self.crs.filter(|it| *it != Crs::WGS84).map_or_default(crs_member);
+        let crs = self.crs.filter(|crs| *crs != Crs::WGS84).map_or_default(crs_member);
         let (start, end) = match self.format {
             None => (String::new(), ""),
             Some(FileFormat::Json) => ("[".to_owned(), "\n]\n"),

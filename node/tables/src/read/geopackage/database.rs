@@ -156,8 +156,9 @@ impl Database {
         let mut rows = Vec::new();
         if self.is_stored(table) == Some(true) {
             let columns = self.columns(table)?;
-            let indexes =
-                names.map(|name| columns.iter().position(|it| it.name.eq_ignore_ascii_case(name)));
+            let indexes = names.map(|name| {
+                columns.iter().position(|column| column.name.eq_ignore_ascii_case(name))
+            });
             self.scan(table, &columns, |values| {
                 let text = |index: Option<usize>| Some(lossy(*values.get(index?)?));
                 rows.push(indexes.map(|index| text(index).unwrap_or_default()));

@@ -91,7 +91,7 @@ impl Layer<'_> {
                 (column.name.as_str(), kind(&column.type_name, is_long))
             } else {
                 let is_taken =
-                    columns.iter().take(attributes).any(|it| it.name == geometry::COLUMN);
+                    columns.iter().take(attributes).any(|column| column.name == geometry::COLUMN);
                 let name = if is_taken { geometry::OTHER_COLUMN } else { geometry::COLUMN };
                 (name, Some(Kind::Geometry))
             };

@@ -69,14 +69,15 @@ fn system(owner: &Members<'_>) -> Option<String> {
 pub(in crate::read) fn date_fields(root: &Members<'_>) -> BTreeSet<String> {
     let fields = root.items("fields").into_iter().filter_map(Members::of);
     fields
-        .filter(|it| it.text("type") == "esriFieldTypeDate")
-        .map(|it| it.text("name").into())
+        .filter(|field| field.text("type") == "esriFieldTypeDate")
+        .map(|field| field.text("name").into())
         .collect()
 }
 
 /// Converts milliseconds since 1970 to ISO 8601, in a zone or else in UTC.
 pub(in crate::read) fn moment(value: &RawValue, zone: Option<Zone>) -> Option<Box<RawValue>> {
-    let millis = value.get().parse::<i64>().ok().filter(|it| it.unsigned_abs() < 1 << 48)?;
+    let millis =
+        value.get().parse::<i64>().ok().filter(|millis| millis.unsigned_abs() < 1 << 48)?;
     serde_json::value::to_raw_value(&format_time(millis, zone)).ok()
 }
 
@@ -137,7 +138,7 @@ fn point(numbers: &[Option<f64>]) -> Option<(f64, f64)> {
 }
 
 fn edges(ring: &Ring) -> impl Iterator<Item = ((f64, f64), (f64, f64))> {
-    let points = ring.iter().filter_map(|it| point(it));
+    let points = ring.iter().filter_map(|vertex| point(vertex));
     points.clone().zip(points.skip(1))
 }
 
@@ -151,7 +152,7 @@ fn polygons(rings: Vec<Ring>) -> Vec<Vec<Ring>> {
 
     let mut compared = 0;
     for hole in holes {
-        let (x, y) = hole.first().and_then(|it| point(it)).unwrap_or_default();
+        let (x, y) = hole.first().and_then(|vertex| point(vertex)).unwrap_or_default();
         let mut contains = |ring: &Ring| {
             compared += ring.len() + 1;
             // A ray from a point inside a ring crosses an odd number of its edges.

@@ -52,12 +52,16 @@ const RELATIONS: &str = "next prev previous";
 /// Returns a name in lower case, without punctuation or a prefix such as `hydra:`.
 fn normalised(name: &str) -> String {
     let local = name.rsplit(':').next().unwrap_or(name);
-    local.chars().filter(char::is_ascii_alphanumeric).map(|it| it.to_ascii_lowercase()).collect()
+    local
+        .chars()
+        .filter(char::is_ascii_alphanumeric)
+        .map(|letter| letter.to_ascii_lowercase())
+        .collect()
 }
 
 /// Reads a count. It may be a string, or an object with a `value` as in Elasticsearch.
 fn count(value: &RawValue) -> Option<usize> {
-    raw::text(Members::of(value).map_or(Some(value), |it| it.find("value"))?).parse().ok()
+    raw::text(Members::of(value).map_or(Some(value), |object| object.find("value"))?).parse().ok()
 }
 
 /// Returns the URL or token in a member, unless it is a placeholder such as `false` or `0`.
@@ -223,7 +227,8 @@ impl Paging {
     }
 
     fn is_paged(&self) -> bool {
-        self.limit.is_some() || [Sign::Paged, Sign::Link, Sign::More].iter().any(|it| self.has(*it))
+        self.limit.is_some()
+            || [Sign::Paged, Sign::Link, Sign::More].iter().any(|sign| self.has(*sign))
     }
 
     /// Returns the number of rows on all pages, if the response states it.
@@ -274,7 +279,7 @@ fn is_sum_of_column(total: usize, list: &List<'_>) -> bool {
 
 /// Returns the index of the list that is only a page, with its warning. `root` is the whole file.
 pub(super) fn partial_list(root: &Members<'_>, lists: &[List<'_>]) -> Option<(usize, Warning)> {
-    let is_data = |list: &List<'_>| list.path.last().is_some_and(|it| !ABOUT.contains(&&**it));
+    let is_data = |list: &List<'_>| list.path.last().is_some_and(|name| !ABOUT.contains(&&**name));
     let index = lists.iter().position(has_usual_name).or_else(|| lists.iter().position(is_data))?;
     let list = lists.get(index)?;
     let paging = Paging::around(root, list);

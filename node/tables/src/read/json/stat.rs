@@ -36,7 +36,8 @@ pub(super) fn datasets<'a>(root: &Members<'a>) -> Vec<(String, Members<'a>)> {
 }
 
 fn is_dataset(object: &Members<'_>) -> bool {
-    let has_shape = |it: &Members<'_>| !it.items("id").is_empty() && !it.items("size").is_empty();
+    let has_shape =
+        |object: &Members<'_>| !object.items("id").is_empty() && !object.items("size").is_empty();
     object.find("dimension").is_some_and(|dimensions| dimensions.get().starts_with('{'))
         && (has_shape(object) || has_shape(&object.object("dimension")))
 }
@@ -147,7 +148,8 @@ impl<'a> Cells<'a> {
 }
 
 fn measure(variables: &[Variable], values: &Cells<'_>) -> Heading {
-    let mut with_units = variables.iter().filter(|one| !one.heading.meaning.units.is_empty());
+    let mut with_units =
+        variables.iter().filter(|variable| !variable.heading.meaning.units.is_empty());
     let unit = match (with_units.next(), with_units.next()) {
         (Some(only), None) => only.common_unit(),
         _ => None,

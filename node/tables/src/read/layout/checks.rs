@@ -98,12 +98,12 @@ pub(super) fn doubts(
 fn names_amounts(row: &Row<'_>, profile: &Profile) -> bool {
     let names = row.contrasts(profile).map(|column| row.cell(column).text);
     let names: Vec<_> = names
-        .filter(|it| it.len() > 3 && !it.contains(|mark: char| mark.is_ascii_digit()))
+        .filter(|text| text.len() > 3 && !text.contains(|mark: char| mark.is_ascii_digit()))
         .collect();
     names.len() > 2
         && names.len() * 2 > profile.amounts().count()
         && !row.has(Look::Number)
-        && names.iter().any(|it| Some(it) != names.first())
+        && names.iter().any(|name| Some(name) != names.first())
 }
 
 /// Returns whether a row has nothing but markers for missing values.

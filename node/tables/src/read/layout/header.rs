@@ -138,13 +138,13 @@ fn is_page_heading(rows: &[Row<'_>], position: usize) -> bool {
         let Some((words, last)) = cell.text.rsplit_once(' ') else { return false };
         let is_page =
             is_listed(&words.split(' ').next().unwrap_or_default().to_lowercase(), "sida sid page");
-        (is_page && last.starts_with(|it: char| it.is_ascii_digit()))
+        (is_page && last.starts_with(|character: char| character.is_ascii_digit()))
             || date::value(last, false).is_some()
     });
     let is_name = |(column, cell): (usize, Cell<'_>)| {
         cell.look == Look::Words
-            && !cell.text.contains(|it: char| it.is_ascii_digit())
-            && below.iter().all(|it| it.cell(column) != cell)
+            && !cell.text.contains(|character: char| character.is_ascii_digit())
+            && below.iter().all(|row_below| row_below.cell(column) != cell)
     };
 
     !row.filled().any(|(_, cell)| is_label(cell.text))

@@ -115,7 +115,7 @@ impl Description {
             Ok(Metadata { variables }) => (variables, Version::One),
             Err(_) => (serde_json::from_slice::<Dataset>(json).ok()?.variables()?, Version::Two),
         };
-        let is_empty = |one: &Variable| one.values.as_ref().is_some_and(Vec::is_empty);
+        let is_empty = |variable: &Variable| variable.values.as_ref().is_some_and(Vec::is_empty);
         if !(1..COLUMNS_MAX).contains(&variables.len()) || variables.iter().any(is_empty) {
             return None;
         }

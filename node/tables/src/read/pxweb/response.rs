@@ -173,7 +173,7 @@ fn swapped(
     (default, language): (&str, &str),
     renamed: &BTreeMap<&str, &str>,
 ) -> String {
-    let is_translation = |one: &&Statement<'_>| one.language == Some(language);
+    let is_translation = |statement: &&Statement<'_>| statement.language == Some(language);
     let mut translations: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for one in statements.iter().filter(is_translation) {
         translations.entry(one.keyword).or_default().extend([one.keyword, one.rest]);

@@ -91,11 +91,11 @@ impl Plan {
     /// Returns the number of cells in the whole table.
     #[doc(hidden)]
     pub fn table_cells(&self) -> u64 {
-        self.chosen.iter().map(|one| one.extent.of as u64).fold(1, u64::saturating_mul)
+        self.chosen.iter().map(|selected| selected.extent.of as u64).fold(1, u64::saturating_mul)
     }
 
     fn cells(&self) -> u64 {
-        self.chosen.iter().map(|one| one.extent.taken as u64).fold(1, u64::saturating_mul)
+        self.chosen.iter().map(|selected| selected.extent.taken as u64).fold(1, u64::saturating_mul)
     }
 
     /// Splits the table along its longest variables. A server may omit a variable of which one value
@@ -168,7 +168,7 @@ fn merge(parts: &[Response], cells: u64) -> Option<String> {
             }
             places = places
                 .iter()
-                .flat_map(|base| value_offsets.iter().map(move |it| base + it))
+                .flat_map(|base| value_offsets.iter().map(move |offset| base + offset))
                 .collect();
         }
 

@@ -83,7 +83,7 @@ fn text(value: &Value) -> Option<String> {
 }
 
 fn is_true(value: Option<&Value>) -> bool {
-    value.and_then(text).and_then(|it| rank(&it, Kind::Boolean, Writing::default())) > Some(0.0)
+    value.and_then(text).and_then(|word| rank(&word, Kind::Boolean, Writing::default())) > Some(0.0)
 }
 
 impl Extras {
@@ -110,7 +110,8 @@ impl Extras {
             let base = lower(datatype.get("base"));
             // The format of a string is a regular expression.
             if ["", "string", "anyuri", "token"].contains(&base.trim_start_matches("xsd:")) {
-                properties.extend(datatype.remove("format").map(|it| ("pattern".to_owned(), it)));
+                properties
+                    .extend(datatype.remove("format").map(|format| ("pattern".to_owned(), format)));
             } else if base.ends_with("boolean")
                 && let Some((yes, no)) = lower(datatype.remove("format").as_ref()).split_once('|')
             {
@@ -164,7 +165,7 @@ impl Extras {
             }
         }
         let mut keys: std::collections::BTreeSet<String> =
-            term.title.iter().chain([&term.name]).map(|it| name_key(it)).collect();
+            term.title.iter().chain([&term.name]).map(|name| name_key(name)).collect();
         term.aliases.retain(|alias| keys.insert(name_key(alias)));
         Ok(())
     }
@@ -252,7 +253,8 @@ fn set(term: &mut Term, key: &str, value: &Value) -> Option<()> {
         "unique" => {}
         "required" => term.is_required = is_true(Some(value)),
         "enum" | "categories" => {
-            term.allowed = texts().map(|it| canonical(&it, kind, format)).collect::<Option<_>>()?;
+            term.allowed =
+                texts().map(|text| canonical(&text, kind, format)).collect::<Option<_>>()?;
         }
         "minimum" | "minInclusive" => limits.minimum = Some(bound()?),
         "maximum" | "maxInclusive" => limits.maximum = Some(bound()?),
@@ -263,8 +265,9 @@ fn set(term: &mut Term, key: &str, value: &Value) -> Option<()> {
         "length" => (limits.min_length, limits.max_length) = (Some(length()?), length()),
         "pattern" => {
             // A pattern describes how a number or date is written, which conforming changes.
-            let pattern =
-                value.as_str().filter(|it| it.len() <= PATTERN_BYTES_MAX && !kind.has_ranks())?;
+            let pattern = value
+                .as_str()
+                .filter(|pattern| pattern.len() <= PATTERN_BYTES_MAX && !kind.has_ranks())?;
             limits.pattern = Some(Pattern::new(pattern, false).map(|_| pattern.to_owned())?);
         }
         "trueValues" | "falseValues" if kind == Kind::Boolean => {

@@ -90,8 +90,8 @@ impl Found<'_> {
     fn accepts(&self, column: &ColumnSchema) -> bool {
         let systems = self.crs.zip(column.meaning.crs.as_deref());
         // A column without a type is mostly empty, and so shows no unit.
-        let has_values =
-            column.kind.is_some() && self.occurrences.iter().any(|one| one.column.kind.is_some());
+        let has_values = column.kind.is_some()
+            && self.occurrences.iter().any(|occurrence| occurrence.column.kind.is_some());
         systems.is_none_or(|(own, other)| own == other)
             && (!has_values || units::may_be_mixed(self.unit, unit(column)))
     }

@@ -48,7 +48,8 @@ pub(super) fn span(text: &str) -> Option<Span> {
     use Part::{Month, Ordinal, Quarter, Year};
 
     let mut numbers = text.as_bytes().split(|byte| !byte.is_ascii_digit());
-    if !numbers.any(|number| number.len() == 4) || !text.bytes().any(|it| it.is_ascii_alphabetic())
+    if !numbers.any(|number| number.len() == 4)
+        || !text.bytes().any(|byte| byte.is_ascii_alphabetic())
     {
         return None;
     }

@@ -97,7 +97,9 @@ impl Keys {
         self.ends.clear();
         for entries in entries.chunks(64) {
             // The texts are far apart in memory, and these loads do not wait for each other.
-            core::hint::black_box(entries.iter().map(|it| text(it.number()).len()).sum::<usize>());
+            core::hint::black_box(
+                entries.iter().map(|entry| text(entry.number()).len()).sum::<usize>(),
+            );
             for entry in entries {
                 self.add(text(entry.number()), bytes);
             }

@@ -68,9 +68,11 @@ impl GeoColumn {
                     .locate(rows)
                     .map_err(|error| ParquetError::External(error.into()))?;
                 rows = rows.get(located.len()..).unwrap_or_default();
-                let shapes = located.into_iter().map(|it| Some(it.into_shape()?.to_wkb().into()));
+                let shapes = located
+                    .into_iter()
+                    .map(|location| Some(location.into_shape()?.to_wkb().into()));
                 let shapes: Vec<Option<ByteArray>> = shapes.collect();
-                let levels: Vec<i16> = shapes.iter().map(|it| it.is_some().into()).collect();
+                let levels: Vec<i16> = shapes.iter().map(|shape| shape.is_some().into()).collect();
                 let values: Vec<ByteArray> = shapes.into_iter().flatten().collect();
                 out.typed::<ByteArrayType>().write_batch(&values, Some(&levels), None)?;
             }

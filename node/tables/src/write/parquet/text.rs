@@ -54,7 +54,7 @@ fn dictionary<'a>(pages: &[TextPage<'a>]) -> Option<(Vec<&'a str>, Vec<Vec<u32>>
 
 /// Appends texts in the PLAIN encoding.
 fn plain(values: &[&str], out: &mut Vec<u8>) -> Result<()> {
-    out.reserve(values.iter().map(|it| it.len() + 4).sum());
+    out.reserve(values.iter().map(|value| value.len() + 4).sum());
     for value in values {
         out.extend(u32::try_from(value.len())?.to_le_bytes());
         out.extend_from_slice(value.as_bytes());
