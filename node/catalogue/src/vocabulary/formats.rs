@@ -235,7 +235,7 @@ fn is_code(text: &str) -> bool {
 fn known(spelling: &str) -> Option<&'static str> {
     static KEYS: LazyLock<HashMap<String, &str>> = LazyLock::new(|| {
         let mut keys = HashMap::new();
-        for Known(key, spellings) in KNOWN.iter() {
+        for Known(key, spellings) in KNOWN {
             keys.extend(spellings.iter().map(|spelling| ((*spelling).to_owned(), *key)));
             keys.insert(squeezed(key), *key);
         }
