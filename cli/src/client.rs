@@ -460,11 +460,13 @@ impl Client {
         Err(self.refusal(&mut response, None))
     }
 
+    /// Converts an unexpected response to the node's problem, or reports that this is not a node.
     fn refusal(&self, response: &mut Response<Body>, token: Option<&Token>) -> ClientError {
         let media_type = media_type(response);
         if media_type == "application/problem+json" {
             let body = response.body_mut().with_config().limit(JSON_BYTES_MAX);
-            if let Ok(Ok(problem)) = body.read_to_string().map(|json| self.decode::<Problem>(&json))
+            if let Ok(json) = body.read_to_string()
+                && let Ok(problem) = self.decode::<Problem>(&json)
             {
                 let token_from = token.map(|token| token.origin.clone());
                 return ClientError::Refused { problem: Box::new(problem), token_from };

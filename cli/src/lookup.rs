@@ -225,14 +225,20 @@ fn find_specification(client: &Client, wanted: &str) -> Result<Option<String>, E
     let mut after: Option<String> = None;
     for _ in 0..TITLE_PAGES_MAX {
         let mut query = vec![("q", wanted)];
-        query.extend(after.as_deref().map(|id| ("after", id)));
+        if let Some(id) = after.as_deref() {
+            query.push(("after", id));
+        }
         let page = match client.specifications(&query) {
             // The first releases have no specifications.
             Err(error) if error.status() == Some(404) => return Ok(None),
             page => page?.value,
         };
 
-        found.extend(page.specifications.into_iter().filter(|it| fold(&it.title) == fold(wanted)));
+        found.extend(
+            page.specifications
+                .into_iter()
+                .filter(|specification| fold(&specification.title) == fold(wanted)),
+        );
         after = page.next.map(|id| id.to_string());
         if after.is_none() {
             break;
@@ -242,7 +248,8 @@ fn find_specification(client: &Client, wanted: &str) -> Result<Option<String>, E
     if found.len() > 1 {
         let message = format!("{} specifications have the title \"{wanted}\"", found.len());
         let shown = found.iter().take(CANDIDATES_SHOWN_MAX);
-        let hints = shown.map(|it| format!("{} is from {}", it.id, clean(&it.agency_name)));
+        let hints = shown
+            .map(|candidate| format!("{} is from {}", candidate.id, clean(&candidate.agency_name)));
         return Err(Error::refused(message).hints(hints));
     }
     Ok(found.first().map(|only| only.id.to_string()))
@@ -317,23 +324,25 @@ fn find_agency(
         return Ok(id);
     }
 
-    let mut all = Vec::new();
+    let mut agencies = Vec::new();
     let mut after = None;
     loop {
         let page = client.agencies(after.as_deref())?.value;
-        all.extend(page.agencies.into_iter().map(|agency| (agency.id, agency.name)));
+        agencies.extend(page.agencies.into_iter().map(|agency| (agency.id, agency.name)));
         if page.next.is_none() || page.next == after {
             break;
         }
         after = page.next;
     }
 
-    match matching(name, all.clone(), is_part).as_slice() {
+    match matching(name, agencies.clone(), is_part).as_slice() {
         // The list has no organisation numbers, so the node looks them up.
         [] if names::organisation_number(name).is_some() => Ok(client.agency(name)?.value.id),
         [] => {
-            let similar = names::similar(name, all.iter().map(|(_, it)| (it.clone(), it)));
-            let hints = similar.into_iter().map(|it| format!("did you mean \"{}\"?", clean(it)));
+            let similar =
+                names::similar(name, agencies.iter().map(|(_, name)| (name.clone(), name)));
+            let hints =
+                similar.into_iter().map(|name| format!("did you mean \"{}\"?", clean(name)));
             let error = Error::refused(format!("no agency matches \"{name}\""));
             Err(error.hints(hints).hint("`dela agencies` lists them with their ids"))
         }
@@ -351,6 +360,7 @@ pub(crate) fn named(
     matching(name, agencies, has_words)
 }
 
+/// Returns the agencies with this name or id prefix, or else those whose name matches in part.
 fn matching(
     name: &str,
     agencies: impl IntoIterator<Item = (AgencyId, String)>,

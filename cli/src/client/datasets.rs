@@ -51,9 +51,15 @@ impl Client {
             parameters.push(("q", query.words.as_str()));
         }
         parameters.extend(query.filters.iter().map(|(name, value)| (*name, value.as_str())));
-        parameters.extend(query.sort.map(|sort| ("sort", sort)));
-        parameters.extend(limit.as_deref().map(|limit| ("limit", limit)));
-        parameters.extend(query.after.as_deref().map(|after| ("after", after)));
+        if let Some(sort) = query.sort {
+            parameters.push(("sort", sort));
+        }
+        if let Some(limit) = limit.as_deref() {
+            parameters.push(("limit", limit));
+        }
+        if let Some(after) = query.after.as_deref() {
+            parameters.push(("after", after));
+        }
         self.get(&["datasets"], &parameters)
     }
 

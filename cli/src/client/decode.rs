@@ -118,8 +118,8 @@ impl Mismatch {
             candidates.insert(path.clone());
         }
 
-        let fields = value.as_object().into_iter().flatten();
-        let fields = fields.map(|(name, inner)| (Step::Field(name.clone()), inner));
+        let members = value.as_object().into_iter().flatten();
+        let fields = members.map(|(name, inner)| (Step::Field(name.clone()), inner));
         let elements = value.as_array().into_iter().flatten().map(|inner| (Step::Elements, inner));
         for (step, inner) in fields.chain(elements) {
             path.push(step);

@@ -47,9 +47,10 @@ impl AgencyArgs {
             ("licence", &self.licence),
         ];
         let changes = fields.iter().filter_map(|(name, value)| Some((*name, value.as_deref()?)));
-        let answer = global.writing_client(&self.token, output).agency_details(&changes.collect());
-        let answer =
-            answer.map_err(|error| Error::or_too_old(error, "show the agency's details"))?;
+        let client = global.writing_client(&self.token, output);
+        let answer = client
+            .agency_details(&changes.collect())
+            .map_err(|error| Error::or_too_old(error, "show the agency's details"))?;
         output.json_or(&answer, |details, output| {
             for (name, _) in fields {
                 output.field(name, details[name].as_str().unwrap_or("(not set)"))?;

@@ -44,6 +44,7 @@ impl DiffArgs {
         let resolve = |named: &EditionName| {
             named.resolve(&client, &dataset, file).map(|hash| hash.to_string())
         };
+
         let since = self.since.as_ref().map(resolve).transpose()?;
         let edition = self.edition.as_ref().map(resolve).transpose()?;
         let query = present(&[
@@ -69,6 +70,7 @@ fn show(changes: &TableChanges, output: &mut Output) -> Result<(), Error> {
     if difference.rows.is_empty() {
         return Ok(());
     }
+
     let headings: Vec<_> = difference.columns.iter().map(|name| clean(name)).collect();
     let columns = [Left(""), Right("ROW")].into_iter().chain(headings.iter().map(|name| Cut(name)));
     let mut table = Table::new(columns.collect::<Vec<_>>());
@@ -78,6 +80,7 @@ fn show(changes: &TableChanges, output: &mut Output) -> Result<(), Error> {
             table.row([sign.to_owned(), number.to_string()].into_iter().chain(cells.clone()));
         }
     }
+
     output.line("")?;
     let hidden = output.wide_table(table)? as u64;
     if hidden > 0 {

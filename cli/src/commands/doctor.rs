@@ -57,7 +57,8 @@ impl DoctorArgs {
             }
         }
 
-        let mut states = report.all().map(|it| it.state).chain(problems.iter().map(|it| it.state));
+        let part_states = report.all().map(|part| part.state);
+        let mut states = part_states.chain(problems.iter().map(|problem| problem.state));
         if states.any(|state| state == HealthState::Bad) {
             return Err(Error::refused("the node has an urgent problem"));
         }
@@ -92,6 +93,7 @@ fn show_problems(problems: &[NodeProblem], output: &mut Output) -> Result<(), Er
             output.field("  remedy", &problem.remedy)?;
         }
     }
+
     for (kind, count) in counts.into_iter().filter(|(_, count)| *count > SHOWN_PER_KIND_MAX) {
         let rest = count - SHOWN_PER_KIND_MAX;
         output

@@ -122,7 +122,8 @@ impl ExportArgs {
 
     fn format(&self) -> ExportFormat {
         let extension = self.output.as_deref().and_then(Path::extension);
-        let is_named = |name: &str| extension.is_some_and(|it| it.eq_ignore_ascii_case(name));
+        let is_named =
+            |name: &str| extension.is_some_and(|extension| extension.eq_ignore_ascii_case(name));
         let is_own = self.dataset.is_none() && self.agency.is_none();
         match self.format {
             Some(format) => format,

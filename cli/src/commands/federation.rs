@@ -299,8 +299,9 @@ impl FederationArgs {
             FederationSubcommand::Motions(args) => return motions(&args, &council()?, output),
             FederationSubcommand::Audit(AuditArgs { signed: false }) => {
                 let answer = council()?;
-                return output
-                    .json_or(&answer, |it, out| show::audit(it, &answer.extension(), out));
+                return output.json_or(&answer, |report, output| {
+                    show::audit(report, &answer.extension(), output)
+                });
             }
             FederationSubcommand::Audit(AuditArgs { signed: true }) => {
                 return Ok(output.json(&global.client().acts()?.json)?);
@@ -413,6 +414,7 @@ fn rotate(args: &RotateArgs, global: &Global, output: &mut Output) -> Result<(),
     if output.is_json() {
         return Ok(output.json(&answer.json)?);
     }
+
     let change = &answer.value;
     output.done(&format!("the agency now signs with key number {}", change.key_index))?;
     match (change.recovery_threshold, change.recovery_keys.len()) {
@@ -506,11 +508,11 @@ fn resolve_agency(client: &Client, text: &str) -> Result<String, Error> {
 }
 
 fn resolve_among(known: Vec<(AgencyId, String)>, text: &str) -> Result<String, Error> {
-    let similar = names::similar(text, known.iter().map(|(_, it)| (it.clone(), it.clone())));
+    let similar = names::similar(text, known.iter().map(|(_, name)| (name.clone(), name.clone())));
     match lookup::named(text, known).as_slice() {
         [(id, _)] => Ok(id.to_string()),
         [] => Err(Error::refused(format!("no member or applicant matches \"{text}\""))
-            .hints(similar.iter().map(|it| format!("did you mean \"{}\"?", clean(it))))
+            .hints(similar.iter().map(|name| format!("did you mean \"{}\"?", clean(name))))
             .hint("`dela federation` lists them with their ids")),
         several => Err(lookup::ambiguous_agency(text, several)),
     }

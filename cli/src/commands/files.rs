@@ -71,7 +71,8 @@ impl FilesArgs {
             }
         }
 
-        let kept = lists_kept.then(|| self.change_kept(&client, &dataset, &files)).transpose()?;
+        let kept =
+            if lists_kept { Some(self.change_kept(&client, &dataset, &files)?) } else { None };
         let editions = files.iter().flat_map(|file| {
             file.editions.iter().enumerate().map(|(index, edition)| FileEdition {
                 name: &file.name,
@@ -131,7 +132,9 @@ impl FilesArgs {
     ) -> Result<Vec<(String, FileId)>, Error> {
         let answer = if let Some(named) = self.keep.as_ref().or(self.stop_keeping.as_ref()) {
             let hash = named.among(files, self.name.as_deref())?;
-            let owners = files.iter().filter(|file| file.editions.iter().any(|it| it.file == hash));
+            let owners = files
+                .iter()
+                .filter(|file| file.editions.iter().any(|edition| edition.file == hash));
             match owners.collect::<Vec<_>>().as_slice() {
                 [file] => client.keep_edition(dataset, &file.name, &hash, self.keep.is_some())?,
                 [] => {

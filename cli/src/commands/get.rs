@@ -46,6 +46,7 @@ impl GetArgs {
         if is_stdout && output.is_json() {
             return Err(Error::usage("--json does not apply to a file that is written to stdout"));
         }
+
         let client = global.client();
         let answer = client.dataset(&self.dataset.resolve(&client)?)?;
         self.name = self.name.map(|name| crate::lookup::file_behind(&answer.json, &name));
@@ -53,7 +54,10 @@ impl GetArgs {
         let wanted =
             self.edition.as_ref().map(|named| named.among(&view.files, self.name.as_deref()));
         let (name, edition) = self.choose(&view.files, wanted.transpose()?)?;
-        let path = self.output.clone().map_or_else(|| new_path(name), Ok)?;
+        let path = match &self.output {
+            Some(path) => path.clone(),
+            None => new_path(name)?,
+        };
         let dataset = view.summary.id.to_string();
         let shown = clean(name);
 
@@ -81,6 +85,7 @@ impl GetArgs {
         };
         bar.finish_and_clear();
         written?;
+
         let path = path.to_string_lossy();
         if output.is_json() {
             let report = json!({ "path": path, "bytes": edition.bytes, "file": edition.file });
@@ -103,9 +108,9 @@ impl GetArgs {
         }
 
         let named =
-            files.iter().filter(|it| self.name.as_ref().is_none_or(|name| it.name == *name));
+            files.iter().filter(|file| self.name.as_ref().is_none_or(|name| file.name == *name));
         let mut found = named.filter_map(|file| {
-            let is_wanted = |one: &&Edition| wanted.is_none_or(|hash| one.file == hash);
+            let is_wanted = |edition: &&Edition| wanted.is_none_or(|hash| edition.file == hash);
             Some((file.name.as_str(), file.editions.iter().find(is_wanted)?))
         });
 
@@ -176,6 +181,7 @@ impl Read for Download<'_> {
                 result => break result?,
             }
         };
+
         self.hasher.update(buffer.get(..count).unwrap_or_default());
         let is_end = count == 0 && !buffer.is_empty();
         if self.hasher.count() > self.edition.bytes

@@ -82,12 +82,13 @@ impl HandoverArgs {
         let other = lookup::agency_to_change(&client, &other)?;
         let own = client.status()?.value.agency;
         let former = if is_taking { other } else { own };
+
         let mut request = NewHandover::default();
         request.agency = other.to_string();
         request.datasets = selection
             .datasets
             .iter()
-            .map(|it| it.to_hand_over(&client, former))
+            .map(|dataset| dataset.to_hand_over(&client, former))
             .collect::<Result<_, _>>()?;
         request.all = selection.all;
         request.anyway = force;
@@ -110,8 +111,9 @@ impl HandoverArgs {
                 output,
             )?;
         }
+
         request.all = false;
-        let groups = due.chunk_by(|one, next| !is_taking || one.files + next.files == 0);
+        let groups = due.chunk_by(|entry, next| !is_taking || entry.files + next.files == 0);
         for batch in groups.flat_map(|group| group.chunks(BATCH)) {
             request.datasets = batch.iter().map(|entry| entry.iri.clone()).collect();
             let done = client.handover(step, &request, false);
@@ -121,7 +123,8 @@ impl HandoverArgs {
             })?;
             report.datasets.extend(done.value.datasets);
         }
-        report.datasets.sort_by(|one, other| one.title.cmp(&other.title));
+
+        report.datasets.sort_by(|left, right| left.title.cmp(&right.title));
         show(&report, &if selection.dry_run { format!("would be {verb}") } else { verb }, output)?;
         let has_datasets = due.iter().any(|entry| !entry.is_specification);
         if has_datasets || is_taking && !due.is_empty() {

@@ -161,7 +161,9 @@ fn list(held: &WaitingEditions, output: &mut Output) -> Result<(), Error> {
             .field("dataset", &clean(&format!("{} {}", edition.dataset.short(), edition.title)))?;
         let state = if edition.is_published { "published" } else { "held" };
         output.field(state, &format!("since {}", moment(edition.since)))?;
-        edition.findings.iter().try_for_each(|one| output.field("reason", &clean(&one.message)))?;
+        for finding in &edition.findings {
+            output.field("reason", &clean(&finding.message))?;
+        }
         if !edition.broken_rules.is_empty() {
             output.field("broken rules", &clean(&edition.broken_rules.join(", ")))?;
         }

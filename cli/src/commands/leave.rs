@@ -52,18 +52,22 @@ impl LeavePlan {
         output: &mut Output,
     ) -> Result<Self, Error> {
         // Preview the resignation first, so that a refusal comes before anything is withdrawn.
-        let resignation = has_membership(council)
-            .then(|| super::federation::foresee_resignation(client, new, output))
-            .transpose()?;
+        let resignation = if has_membership(council) {
+            Some(super::federation::foresee_resignation(client, new, output)?)
+        } else {
+            None
+        };
         let sources = client.sources()?.value.sources;
         let kept = sources.iter().map(|source| source.records);
         let withdrawn = client.withdraw_all(true)?.value;
-        let specifications = withdrawn.warnings.iter();
-        let specifications = specifications.filter(|one| one.rule == "specification-withdrawn");
+        let specifications =
+            withdrawn.warnings.iter().filter(|warning| warning.rule == "specification-withdrawn");
         Ok(Self {
             agency: client.status()?.value.agency_name,
             entries: withdrawn.withdrawn.saturating_add(kept.sum()),
-            specifications: specifications.map(|one| clean(&one.message).into_owned()).collect(),
+            specifications: specifications
+                .map(|warning| clean(&warning.message).into_owned())
+                .collect(),
             sources,
             resignation,
         })
@@ -117,16 +121,21 @@ impl LeaveArgs {
             client.remove_source(&source.id)?;
         }
         let withdrawn = client.withdraw_all(false)?;
-        let resigned = plan.resignation.is_some().then(|| client.resign(new)).transpose()?;
+        let resigned = if plan.resignation.is_some() { Some(client.resign(new)?) } else { None };
+
         if output.is_json() {
             output.json_line(&withdrawn.json)?;
-            return Ok(resigned.map_or(Ok(()), |resigned| output.json_line(&resigned.json))?);
+            if let Some(resigned) = &resigned {
+                output.json_line(&resigned.json)?;
+            }
+            return Ok(());
         }
         let entries = count(withdrawn.value.withdrawn, "entry", "entries");
         output.done(&format!("{entries} withdrawn"))?;
         if !plan.specifications.is_empty() {
-            let all = count(plan.specifications.len() as u64, "specification", "specifications");
-            output.done(&format!("{all} withdrawn"))?;
+            let specifications =
+                count(plan.specifications.len() as u64, "specification", "specifications");
+            output.done(&format!("{specifications} withdrawn"))?;
         }
         if let Some(resigned) = &resigned {
             output.done(&format!("{} is no longer a member", clean(&resigned.value.name)))?;

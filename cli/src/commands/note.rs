@@ -262,8 +262,12 @@ impl ListArgs {
         query.extend(self.kind.iter().map(|kind| ("kind", kind.to_api().name())));
         query.extend(self.about.iter().map(|about| ("about", about.as_str())));
         query.extend(self.agency.iter().map(|agency| ("agency", agency.as_str())));
-        query.extend(self.state.map(|state| ("state", state.to_api().name())));
-        query.extend(self.unanswered.then_some(("unanswered", "true")));
+        if let Some(state) = self.state {
+            query.push(("state", state.to_api().name()));
+        }
+        if self.unanswered {
+            query.push(("unanswered", "true"));
+        }
         list(&query, global, output)
     }
 }
@@ -333,11 +337,11 @@ fn show(view: &NoteView, output: &mut Output) -> Result<(), Error> {
             output.line("")?;
             output.heading(heading)?;
         }
-        for one in notes {
-            body(one, output)?;
-            let state = one.note.state.map_or("", RequestState::name);
-            output.field("state", &output.label(&one.note, "state", state))?;
-            for dataset in &one.answered_with {
+        for reply in notes {
+            body(reply, output)?;
+            let state = reply.note.state.map_or("", RequestState::name);
+            output.field("state", &output.label(&reply.note, "state", state))?;
+            for dataset in &reply.answered_with {
                 output.field("dataset", dataset.id.as_deref().unwrap_or(&dataset.iri))?;
             }
         }

@@ -120,7 +120,7 @@ impl PublishArgs {
                     .hint("or pass a file that describes it: `dela publish FILE`"));
             }
             let distributions = self.distribution.iter().chain(&self.download);
-            for warning in distributions.filter_map(|it| it.warning.as_deref()) {
+            for warning in distributions.filter_map(|argument| argument.warning.as_deref()) {
                 output.warning(warning);
             }
             let client = global.writing_client(&self.token, output);

@@ -147,7 +147,7 @@ pub(crate) struct PutArgs {
 
 impl PutArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
-        let piped = (self.file.as_deref() == Some("-")).then(|| self.read_stdin()).transpose()?;
+        let piped = if self.file.as_deref() == Some("-") { Some(self.read_stdin()?) } else { None };
         let piped_path = piped.as_ref().map(|file| file.path().to_string_lossy());
         let shown =
             if piped.is_some() { "stdin" } else { self.file.as_deref().unwrap_or_default() };
@@ -170,7 +170,8 @@ impl PutArgs {
 
         let own_name = Path::new(path).file_name().map(|name| name.to_string_lossy().into_owned());
         let name = self.name.clone().or(own_name).unwrap_or_default();
-        let new = (self.new && !self.dry_run).then(|| self.new_dataset(path, &name)).transpose()?;
+        let new =
+            if self.new && !self.dry_run { Some(self.new_dataset(path, &name)?) } else { None };
         if let Some(saved) = self.save_schema.as_deref().filter(|saved| Path::new(saved).exists()) {
             return Err(Error::refused(format!("{saved} already exists")).hint(
                 "nothing was uploaded; give --save-schema another name, or delete that file",
@@ -252,8 +253,9 @@ impl PutArgs {
             // A node of an earlier release does not know the flag.
             Err(problem) if problem.findings.is_empty() => file.on_change = None,
             Err(problem) => {
-                let found: Vec<_> = problem.findings.iter().map(|it| clean(&it.message)).collect();
-                if !self.confirm.offer(&found, "share the file anyway?", output)? {
+                let messages: Vec<_> =
+                    problem.findings.iter().map(|finding| clean(&finding.message)).collect();
+                if !self.confirm.offer(&messages, "share the file anyway?", output)? {
                     return Err(Error::refused("cancelled; nothing was shared"));
                 }
                 file.options.anyway = true;
@@ -476,9 +478,9 @@ fn show(
 
     // Earlier editions are dealt with by `offer_removal`.
     let warnings = report.more.warnings.iter();
-    tables::warn(warnings.filter(|one| one.rule != "earlier-edition-has-findings"), output);
+    tables::warn(warnings.filter(|warning| warning.rule != "earlier-edition-has-findings"), output);
 
-    let has_warning = |rule| report.more.warnings.iter().any(|one| one.rule == rule);
+    let has_warning = |rule| report.more.warnings.iter().any(|warning| warning.rule == rule);
     if dry_run {
         output.suggest(DRY_RUN_HINT);
     } else if has_warning("like-files") {

@@ -72,22 +72,26 @@ fn show_catalogue(report: &QualityReport, all: bool, output: &mut Output) -> Res
     let mut table = Table::new([Cut("INDICATOR"), Right("MET BY"), Right("POINTS"), Right("GAIN")]);
     let mut shown: Vec<&IndicatorShare> = report.indicators.iter().collect();
     if !all {
-        shown.retain(|one| one.checked && one.gain() >= 0.1);
+        shown.retain(|indicator| indicator.checked && indicator.gain() >= 0.1);
         shown.sort_by(|a, b| b.gain().total_cmp(&a.gain()));
         shown.truncate(GAINS_SHOWN_MAX);
         output.heading("Largest possible gains")?;
     }
-    for one in &shown {
-        let met = if one.checked && one.untested > 0 {
-            let untested = number(one.untested);
-            format!("{} of {}, {untested} not checked", number(one.met), number(one.total))
-        } else if one.checked {
-            format!("{} of {}", number(one.met), number(one.total))
+    for indicator in &shown {
+        let met = if indicator.checked && indicator.untested > 0 {
+            let untested = number(indicator.untested);
+            format!(
+                "{} of {}, {untested} not checked",
+                number(indicator.met),
+                number(indicator.total)
+            )
+        } else if indicator.checked {
+            format!("{} of {}", number(indicator.met), number(indicator.total))
         } else {
             "not checked".to_owned()
         };
-        let points = format!("{} of {}", decimal(one.points), one.points_max);
-        table.row([one.label.clone(), met, points, decimal(one.gain())]);
+        let points = format!("{} of {}", decimal(indicator.points), indicator.points_max);
+        table.row([indicator.label.clone(), met, points, decimal(indicator.gain())]);
     }
 
     output.table(&table)?;
@@ -119,21 +123,23 @@ fn show_dataset(quality: &DatasetQuality, output: &mut Output) -> Result<(), Err
     output.field("points", &format!("{points} of {max}: {}", quality.rating))?;
     output.field("not checked", &quality.points_unchecked.to_string())?;
     let mut table = Table::new([Cut("INDICATOR"), Left("OUTCOME"), Right("POINTS")]);
-    for one in &quality.indicators {
-        let outcome = match one.outcome {
+    for indicator in &quality.indicators {
+        let outcome = match indicator.outcome {
             IndicatorOutcome::Met => "met",
             IndicatorOutcome::Missed => "missed",
             IndicatorOutcome::Unchecked => "not checked",
         };
         table.row([
-            one.label.clone(),
-            output.label(one, "outcome", outcome),
-            one.points.to_string(),
+            indicator.label.clone(),
+            output.label(indicator, "outcome", outcome),
+            indicator.points.to_string(),
         ]);
     }
     output.table(&table)?;
-    let missed = quality.indicators.iter().filter(|one| one.outcome == IndicatorOutcome::Missed);
-    if let Some(best) = missed.max_by_key(|one| one.points) {
+
+    let missed =
+        quality.indicators.iter().filter(|indicator| indicator.outcome == IndicatorOutcome::Missed);
+    if let Some(best) = missed.max_by_key(|indicator| indicator.points) {
         output.suggest(&best.remedy);
     }
     Ok(())

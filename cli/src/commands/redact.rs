@@ -99,7 +99,9 @@ impl RuleArgs {
         for (action, columns) in
             [(Action::Mask, &self.mask), (Action::DropColumns, &self.drop_column)]
         {
-            rules.extend((!columns.is_empty()).then(|| Rule::new(action, columns.clone())));
+            if !columns.is_empty() {
+                rules.push(Rule::new(action, columns.clone()));
+            }
         }
         for [filter, columns] in self.mask_rows.as_chunks().0 {
             let columns = columns.split(',').map(str::to_owned).collect();
@@ -109,9 +111,13 @@ impl RuleArgs {
             rules.push(with_filter(Rule::new(Action::DropRows, Vec::new()), filter)?);
         }
         rules.extend(self.drop_sheet.iter().map(|name| Rule::drop_sheet(name)));
-        rules.extend(self.drop_outside.then(|| Rule::new(Action::DropOutside, Vec::new())));
+        if self.drop_outside {
+            rules.push(Rule::new(Action::DropOutside, Vec::new()));
+        }
         let mut rules: Vec<Value> = rules.iter().map(|rule| json!(rule)).collect();
-        rules.extend(self.rules.as_deref().map(read_rules).transpose()?.into_iter().flatten());
+        if let Some(path) = self.rules.as_deref() {
+            rules.extend(read_rules(path)?);
+        }
         if !self.replace_rules && rules.is_empty() && self.rename_column.is_empty() {
             return Ok(None);
         }
@@ -182,11 +188,15 @@ impl RedactArgs {
         let client = global.writing_client(&self.token, output);
         let dataset = self.dataset.resolve_own(&client)?;
         let mut query = vec![("language", output.language())];
-        query.extend(self.file.as_deref().map(|name| ("name", name)));
+        if let Some(name) = self.file.as_deref() {
+            query.push(("name", name));
+        }
         for (name, is_set) in
             [("dry_run", self.dry_run), ("anyway", self.force), ("future", self.future)]
         {
-            query.extend((is_set && change.is_some()).then_some((name, "true")));
+            if is_set && change.is_some() {
+                query.push((name, "true"));
+            }
         }
         let answer = client.redaction(&dataset, &query, change.as_ref())?;
 
@@ -277,7 +287,8 @@ impl RedactArgs {
         let listed = redaction.file.iter().flat_map(|file| {
             file.more.editions_with_findings.iter().map(|edition| (file.name.as_str(), *edition))
         });
-        let mut editions: BTreeSet<_> = listed.filter(|one| !private.contains(one)).collect();
+        let mut editions: BTreeSet<_> =
+            listed.filter(|edition| !private.contains(edition)).collect();
 
         if self.remove_earlier {
             editions.extend(private);
@@ -337,7 +348,8 @@ pub(super) fn show(redaction: &FileRedaction, output: &mut Output) -> Result<(),
     for (index, rule) in redaction.rules.iter().enumerate() {
         let rows = rule.rows.map_or_default(|rows| format!(" (rows: {})", number(rows)));
         output.field("redaction", &format!("{}{rows}", clean(&rule.text)))?;
-        if let Some(partial) = redaction.partial_rules.iter().find(|it| it.index == index) {
+        if let Some(partial) = redaction.partial_rules.iter().find(|partial| partial.index == index)
+        {
             output.field("not in", &clean(&partial.not_in.join(", ")))?;
         }
     }

@@ -29,8 +29,12 @@ impl ReportArgs {
         let client = global.client();
         let agency = self.agency.as_ref().map(|name| lookup::member(&client, name)).transpose()?;
         let mut query = vec![("language", output.language())];
-        query.extend(self.period.as_deref().map(|period| ("period", period)));
-        query.extend(agency.as_deref().map(|agency| ("agency", agency)));
+        if let Some(period) = self.period.as_deref() {
+            query.push(("period", period));
+        }
+        if let Some(agency) = agency.as_deref() {
+            query.push(("agency", agency));
+        }
         if self.csv {
             return Ok(output.stream(client.network_report_csv(&query)?)?);
         }

@@ -351,7 +351,9 @@ impl RowsArgs {
             parameters.push(("_search", self.words.join(" ")));
         }
         let conditions = self.conditions.iter();
-        parameters.extend(conditions.map(|one| (one.parameter.as_str(), one.value.clone())));
+        parameters.extend(
+            conditions.map(|condition| (condition.parameter.as_str(), condition.value.clone())),
+        );
         parameters.extend(self.grouping.parameters());
 
         parameters.extend(self.sort.as_deref().map(|column| match column.strip_prefix('-') {
@@ -373,10 +375,19 @@ impl RowsArgs {
         let texts = texts.into_iter().filter_map(|(name, text)| Some((name, text.clone()?)));
         parameters.extend(numbers.chain(texts));
 
-        parameters.extend(self.edition_hash.map(|hash| ("_edition", hash.to_string())));
-        parameters.extend(self.typed.then(|| ("_typed", "true".to_owned())));
-        parameters.extend(self.combined.complete.then(|| ("_complete", "true".to_owned())));
-        parameters.extend(self.combined.strict.then(|| ("_strict", "true".to_owned())));
+        if let Some(hash) = self.edition_hash {
+            parameters.push(("_edition", hash.to_string()));
+        }
+        let flags = [
+            ("_typed", self.typed),
+            ("_complete", self.combined.complete),
+            ("_strict", self.combined.strict),
+        ];
+        for (name, is_set) in flags {
+            if is_set {
+                parameters.push((name, "true".to_owned()));
+            }
+        }
         parameters
     }
 
@@ -420,25 +431,24 @@ impl RowsArgs {
         output.say(&rows);
 
         let totals = page.columns.iter().filter_map(|column| {
-            Some(format!(
-                "{} {}",
-                clean(&column.name),
-                shown(caveats.totals.get(&column.name)?.get())
-            ))
+            let total = caveats.totals.get(&column.name)?;
+            Some(format!("{} {}", clean(&column.name), shown(total.get())))
         });
         let totals: Vec<String> = totals.collect();
         if !totals.is_empty() {
             output.say(&format!("total of all matching rows: {}", totals.join(", ")));
         }
 
-        if let Some((file, edition)) = caveats.file.as_ref().zip(caveats.edition) {
+        if let Some(file) = &caveats.file
+            && let Some(edition) = caveats.edition
+        {
             let parts = match caveats.parts.len() as u64 {
                 0 => String::new(),
                 parts => format!(" ({})", count(parts, "part", "parts")),
             };
             output.say(&format!("source: {}{parts}, edition {edition}", clean(file)));
         }
-        if let Some(table) = caveats.part_of.as_ref().and_then(|it| it["name"].as_str()) {
+        if let Some(table) = caveats.part_of.as_ref().and_then(|table| table["name"].as_str()) {
             output.say(&format!("the file is one part of the table {}", clean(table)));
         }
 
@@ -456,23 +466,25 @@ impl RowsArgs {
 /// Prints the basis of a result: one line for all rows, and one for each publisher with doubts.
 pub(super) fn print_basis(basis: &[PublisherBasis], notes: &[Warning], output: &mut Output) {
     let Some(first) = basis.first() else { return };
-    let counts = |own: &PublisherBasis| {
-        let counts = own.counts().filter(|(name, rows)| *rows > 0 || *name == "used");
+    let counts = |publisher: &PublisherBasis| {
+        let counts = publisher.counts().filter(|(name, rows)| *rows > 0 || *name == "used");
         counts
             .map(|(name, rows)| format!("{} {name}", count(rows, "row", "rows")))
             .collect::<Vec<_>>()
     };
+
     let mut parts = counts(&PublisherBasis::total(basis));
-    if basis.iter().all(|own| own.days == first.days) {
+    if basis.iter().all(|publisher| publisher.days == first.days) {
         parts.extend(first.days.iter().map(|days| days.replace('/', " to ")));
     }
     output.say(&clean(&format!("basis: {}", parts.join(", "))));
     for note in notes {
         output.say(&clean(&format!("basis: {}", localised(&note.message, output.language()))));
     }
-    for own in basis.iter().filter(|own| own.doubtful() > 0) {
-        if let Some(name) = own.publisher.as_ref().or(own.table.as_ref()) {
-            output.say(&clean(&format!("{name}: {}", counts(own).join(", "))));
+
+    for doubted in basis.iter().filter(|publisher| publisher.doubtful() > 0) {
+        if let Some(name) = doubted.publisher.as_ref().or(doubted.table.as_ref()) {
+            output.say(&clean(&format!("{name}: {}", counts(doubted).join(", "))));
         }
     }
 }
@@ -545,7 +557,7 @@ fn fetch_page(
 ) -> Result<Answer<RowPage>, ClientError> {
     with_query(parameters, |query| match table {
         TableName::Combined(_) if !is_whole => {
-            in_short_form(query, |it| client.row_page(table, it))
+            in_short_form(query, |query| client.row_page(table, query))
         }
         _ => client.row_page(table, query),
     })

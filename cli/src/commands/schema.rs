@@ -65,8 +65,12 @@ impl SchemaArgs {
             None => return Ok(output.json(&format!("{:#}", present_schema()?))?),
         };
 
-        query.extend(self.dry_run.then_some(("dry_run", "true")));
-        query.extend(output.request_language().map(|language| ("language", language)));
+        if self.dry_run {
+            query.push(("dry_run", "true"));
+        }
+        if let Some(language) = output.request_language() {
+            query.push(("language", language));
+        }
         let client = global.writing_client(&self.token, output);
         let answer = client.set_schema(&self.dataset.resolve_own(&client)?, &query, &schema)?;
         if output.is_json() {

@@ -303,9 +303,16 @@ impl SearchArgs {
         for (name, values) in self.named() {
             filters.extend(values.iter().map(|value| (name, value.clone())));
         }
-        filters.extend(self.match_all.then(|| ("match", "all".to_owned())));
-        filters.extend(self.api.then(|| ("api", "true".to_owned())));
-        filters.extend(self.has_table.then(|| ("has_table", "true".to_owned())));
+
+        if self.match_all {
+            filters.push(("match", "all".to_owned()));
+        }
+        if self.api {
+            filters.push(("api", "true".to_owned()));
+        }
+        if self.has_table {
+            filters.push(("has_table", "true".to_owned()));
+        }
         filters.extend(self.quality.iter().map(|rating| ("quality", rating.name().to_owned())));
         filters.extend(self.kind.iter().map(|kind| ("kind", kind.name().to_owned())));
         Ok(SearchQuery {
@@ -429,15 +436,19 @@ fn fetch(
 }
 
 /// Joins the results of several pages, and their values if they have any.
-fn join(mut all: Vec<String>, next: Option<&str>) -> serde_json::Result<String> {
-    let joined = pages::join(&all, "datasets", next)?;
-    if all.iter().all(|page| pages::elements(page, "values").is_ok_and(|it| it.is_empty())) {
+fn join(mut responses: Vec<String>, next: Option<&str>) -> serde_json::Result<String> {
+    let joined = pages::join(&responses, "datasets", next)?;
+    if responses
+        .iter()
+        .all(|page| pages::elements(page, "values").is_ok_and(|values| values.is_empty()))
+    {
         return Ok(joined);
     }
-    if let Some(first) = all.first_mut() {
+
+    if let Some(first) = responses.first_mut() {
         *first = joined;
     }
-    pages::join(&all, "values", next)
+    pages::join(&responses, "values", next)
 }
 
 fn show_values(found: &MatchingValues, output: &mut Output) -> Result<(), Error> {
@@ -459,11 +470,13 @@ fn show_hits(page: &SearchPage, listings: &Listings, output: &mut Output) -> Res
         vec![Left("ID"), Cut("TITLE"), owner, Cut("FORMATS"), Cut("LICENCE"), Left("CHANGED")];
     // An empty column would only take room from the titles.
     let has_tables = page.datasets.iter().any(|hit| !hit.columns.is_empty());
-    columns.extend(has_tables.then_some(Left("TABLE")));
+    if has_tables {
+        columns.push(Left("TABLE"));
+    }
 
     let mut table = Table::new(columns);
     for (index, hit) in page.datasets.iter().enumerate() {
-        let lister = listings.datasets.get(index).and_then(|it| it.listed_by.as_ref());
+        let lister = listings.datasets.get(index).and_then(|listing| listing.listed_by.as_ref());
         let publisher = match (hit.publisher.first(), lister) {
             (Some(publisher), Some(lister)) => format!("{publisher}, listed by {lister}"),
             (Some(publisher), None) => format!("{publisher}, via {}", hit.agency_name),
@@ -497,10 +510,13 @@ fn show_facets(facets: &[Facet], output: &mut Output) -> Result<(), Error> {
         }
     }
     output.table(&table)?;
+
     let first = facets.iter().find(|facet| {
         !["agency", "api", "has_table"].contains(&facet.name.as_str()) && !facet.values.is_empty()
     });
-    if let Some((facet, value)) = first.and_then(|f| f.values.first().map(|value| (f, value))) {
+    if let Some(facet) = first
+        && let Some(value) = facet.values.first()
+    {
         let flag = flag(&facet.name);
         let value = &value.value;
         output.suggest(&format!("`{flag} '{value}'` narrows the search to those results"));

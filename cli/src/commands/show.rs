@@ -58,7 +58,7 @@ impl ShowArgs {
             return Ok(output.json(&answer.json)?);
         }
         let has_files = !answer.value.files.is_empty();
-        let listed = has_files.then(|| client.file_list(&id, output.language())).transpose()?;
+        let listed = if has_files { Some(client.file_list(&id, output.language())?) } else { None };
         show(&answer.value, &listed.unwrap_or_default().files, &answer.extension(), output)
     }
 }
@@ -105,15 +105,21 @@ fn show(
         output.field("file", &clean(&file.name))?;
         let listed = listed.iter().find(|listed| listed.name == file.name);
         if let Some(edition) = file.newest() {
-            tables::outlines(edition, listed.and_then(|it| it.no_table.as_deref()), output)?;
+            tables::outlines(
+                edition,
+                listed.and_then(|listed| listed.no_table.as_deref()),
+                output,
+            )?;
         }
-        listed.map_or(Ok(()), |listed| tables::listed(listed, output))?;
+        if let Some(listed) = listed {
+            tables::listed(listed, output)?;
+        }
     }
 
-    for one in &joined.specifications {
-        let id = one.id.short();
-        let author = &one.agency_name;
-        output.field("specification", &format!("{id} {} ({author})", one.title))?;
+    for specification in &joined.specifications {
+        let id = specification.id.short();
+        let author = &specification.agency_name;
+        output.field("specification", &format!("{id} {} ({author})", specification.title))?;
     }
     for iri in &listing.attached_to {
         output.field(

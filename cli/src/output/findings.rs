@@ -34,7 +34,9 @@ impl Output {
         let language = Language::of_tag(self.language()).unwrap_or(Language::English);
         let mut findings: Vec<&Finding> = report.warnings.iter().collect();
         // Warnings about privacy and about lost changes precede the gaps in the description.
-        findings.sort_by_key(|one| is_gap(one).then(|| (one.severity, rank(&one.rule))));
+        findings.sort_by_key(|finding| {
+            is_gap(finding).then(|| (finding.severity, rank(&finding.rule)))
+        });
         for finding in findings.iter().take(shown_max) {
             let severity = self.severity(finding, Verdict::Accepted);
             let plain = PlainFinding::new(finding, language, Medium::Terminal);

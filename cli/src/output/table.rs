@@ -56,10 +56,11 @@ impl<'n> Table<'n> {
             room = room.saturating_sub(least);
             fits
         });
-        let all = self.columns.len();
-        let fit = fit.count().max(1);
-        self.columns.truncate(fit);
-        all.saturating_sub(fit)
+
+        let column_count = self.columns.len();
+        let fitting_count = fit.count().max(1);
+        self.columns.truncate(fitting_count);
+        column_count.saturating_sub(fitting_count)
     }
 
     /// Renders the heading and the rows, truncated to `columns_max` if it is set.
@@ -72,6 +73,7 @@ impl<'n> Table<'n> {
         lines
     }
 
+    /// Returns the width of each column, narrowing the truncatable ones to fit `columns_max`.
     fn widths(&self, columns_max: Option<usize>) -> Vec<usize> {
         let mut widths: Vec<usize> = (0..self.columns.len())
             .map(|index| {

@@ -39,9 +39,12 @@ impl Conformance<'_> {
                 .hint("download the file and pass its path"));
         }
         let schema = read_at_most(self.schema, SCHEMA_BYTES_MAX)?;
-        let aliases = self.aliases.iter().map(|path| read_at_most(path, SCHEMA_BYTES_MAX));
-        let aliases = aliases.collect::<Result<Vec<_>, _>>()?;
-        let aliases: Vec<&[u8]> = aliases.iter().map(Vec::as_slice).collect();
+        let alias_files = self
+            .aliases
+            .iter()
+            .map(|path| read_at_most(path, SCHEMA_BYTES_MAX))
+            .collect::<Result<Vec<_>, _>>()?;
+        let aliases: Vec<&[u8]> = alias_files.iter().map(Vec::as_slice).collect();
         let (definition, schema_warnings) = Definition::import(&schema, &aliases)
             .map_err(|refusal| Error::from_refusal(self.schema, &refusal, self.language))?;
 
@@ -56,12 +59,14 @@ impl Conformance<'_> {
         drop(bytes);
         let tables =
             tables.map_err(|error| Error::from_refusal(&shown, &error.0, self.language))?;
-        let checked = tables.iter().map(|table| self.check(&definition, table, &shown));
-        let checked = checked.collect::<Result<Vec<_>, _>>()?;
+        let checked = tables
+            .iter()
+            .map(|table| self.check(&definition, table, &shown))
+            .collect::<Result<Vec<_>, _>>()?;
 
         let nonconformance = nonconformance(&checked, &shown);
         if output.is_json() {
-            let all = json!({
+            let report = json!({
                 "conforms": nonconformance.is_none(),
                 "tables": checked.iter().map(CheckedTable::json).collect::<Vec<_>>(),
                 "schema_warnings": schema_warnings,
@@ -69,18 +74,22 @@ impl Conformance<'_> {
                 "warnings": privacy.warnings,
                 "no_table": null,
             });
-            output.json(&all.to_string())?;
+            output.json(&report.to_string())?;
         } else {
             for warning in &schema_warnings {
                 output.warning(&format!("{}: {}", self.schema, self.text(&warning.message)));
             }
-            for one in &checked {
-                self.show(one, &shown, output)?;
+            for table in &checked {
+                self.show(table, &shown, output)?;
             }
             show_privacy(&shown, &privacy, self.language, output)?;
         }
+
         require_no_findings(&shown, &privacy)?;
-        nonconformance.map_or(Ok(()), Err)
+        match nonconformance {
+            Some(error) => Err(error),
+            None => Ok(()),
+        }
     }
 
     fn check<'t>(
@@ -174,11 +183,12 @@ fn in_system(system: &str) -> String {
 
 /// Returns why the file does not conform, if it does not.
 fn nonconformance(checked: &[CheckedTable<'_>], name: &str) -> Option<Error> {
-    let usable = || checked.iter().filter(|one| one.is_usable).map(|one| &one.report);
+    let usable = || checked.iter().filter(|table| table.is_usable).map(|table| &table.report);
     if usable().next().is_none() {
         let error = Error::refused(format!("{name} has no table with the specification's columns"));
         return Some(error.hint("rename the columns, or pass their names with --aliases"));
     }
+
     let rows: u64 = usable().map(|report| report.deviating_rows).sum();
     let message = match usable().find_map(|report| report.missing_required.first()) {
         Some(column) => format!("{name} lacks the required column {}", clean(column)),

@@ -55,13 +55,15 @@ impl AdmitArgs {
             if motions.is_empty() {
                 return output.json_or(&preview, show_admissions);
             }
-            let lines: Vec<String> = motions.iter().map(|it| show::proposal(it, output)).collect();
+            let lines: Vec<String> =
+                motions.iter().map(|motion| show::proposal(motion, output)).collect();
             for warning in &preview.value.warnings {
                 output.warning(warning);
             }
             self.why.confirm.ask(&lines, None, output)?;
             // An agency that applies during the prompt was not confirmed.
-            new.agencies = motions.iter().filter_map(|it| Some(it.agency?.to_string())).collect();
+            new.agencies =
+                motions.iter().filter_map(|motion| Some(motion.agency?.to_string())).collect();
             new.all = false;
         }
 
@@ -81,12 +83,15 @@ fn show_admissions(result: &Admissions, output: &mut Output) -> Result<(), Error
         });
         return Ok(());
     }
+
     let mut table = Table::new([Left("MOTION"), Cut("NAME"), Cut("WAITING FOR")]);
-    for one in &result.motions {
-        table.row([one.id.short(), one.name.clone(), show::awaited(one)]);
+    for motion in &result.motions {
+        table.row([motion.id.short(), motion.name.clone(), show::awaited(motion)]);
     }
     output.table(&table)?;
-    let count = |progress| result.motions.iter().filter(|it| it.progress == progress).count();
+
+    let count =
+        |progress| result.motions.iter().filter(|motion| motion.progress == progress).count();
     let passed = count(MotionProgress::Passed);
     let open = count(MotionProgress::Open);
     output.say(&format!("admitted: {passed}; waiting for other seats: {open}"));

@@ -52,6 +52,7 @@ impl ConfirmArgs {
             let consequence = "sign the first charter; the signature cannot be withdrawn";
             return self.ask(&[consequence], None, output);
         };
+
         let foresight = foreseen.foresight.as_ref();
         let datasets = foresight.and_then(|known| known.datasets).map(|datasets| {
             format!("datasets of {} at this node: {}", clean(&motion.name), number(datasets))
@@ -63,13 +64,15 @@ impl ConfirmArgs {
         } else {
             format!("the motion needs more votes; not yet voted: {}", show::awaited(motion))
         };
-        let ends = motion.ends.iter();
-        let ends = ends
-            .map(|ended| format!("it would cancel this decision: {}", show::ended(ended, output)));
+
         let mut consequences = vec![show::proposal(motion, output)];
-        consequences.extend(
-            datasets.into_iter().chain(ends).chain(super::warnings(answer)).chain([decided]),
-        );
+        consequences.extend(datasets);
+        for ended in &motion.ends {
+            consequences
+                .push(format!("it would cancel this decision: {}", show::ended(ended, output)));
+        }
+        consequences.extend(super::warnings(answer));
+        consequences.push(decided);
         self.ask(&consequences, foresight.and_then(|known| known.loses.as_deref()), output)
     }
 

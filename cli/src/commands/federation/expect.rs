@@ -41,9 +41,8 @@ impl ExpectArgs {
         let client = global.writing_client(&self.token, output);
         let answer = match &self.file {
             Some(path) => {
-                let list =
-                    std::fs::read(path).map_err(|it| it.to_string()).and_then(|it| parse(&it));
-                let list = list.map_err(|error| {
+                let bytes = std::fs::read(path).map_err(|error| error.to_string());
+                let list = bytes.and_then(|bytes| parse(&bytes)).map_err(|error| {
                     Error::usage(format!("{}: {error}", path.display()))
                         .hint("give one table with the header: domain,name,organisation number")
                 })?;
@@ -62,13 +61,16 @@ impl ExpectArgs {
 fn parse(bytes: &[u8]) -> Result<ExpectedMembers, String> {
     let tables = dela_tables::read_cells(bytes).map_err(|error| error.to_string())?;
     let [table] = tables.as_slice() else { return Err(format!("it has {} sheets", tables.len())) };
+
     let letters = |cell: &str| cell.to_lowercase().replace(|c: char| !c.is_alphabetic(), "");
     let header = (0..table.rows()).find_map(|row| {
-        let find = |names: &[&str]| table.row(row).position(|it| names.contains(&&*letters(it)));
+        let find =
+            |names: &[&str]| table.row(row).position(|cell| names.contains(&&*letters(cell)));
         let [domain, name, number] = HEADINGS.map(find);
         Some((row, [domain?, name?, number?]))
     });
     let (header, columns) = header.ok_or("no row has all three headings")?;
+
     let mut list = ExpectedMembers::default();
     for row in header + 1..table.rows() {
         let mut entry = ExpectedMember::default();

@@ -143,7 +143,9 @@ impl JoinArgs {
         let before = started_at(&global.client());
         let moving = global.writing_client(&self.token, output).join(&invitation)?;
         await_restart(&moving, before, global, output)?;
-        if !invitation.replace(|c: char| c.is_whitespace() || c == '>', "").contains("peer") {
+
+        let unwrapped = invitation.replace(|c: char| c.is_whitespace() || c == '>', "");
+        if !unwrapped.contains("peer") {
             output.suggest(
                 "the invitation lists no node: unless this node already knows one in that \
                  federation, it needs a complete invitation to find peers",

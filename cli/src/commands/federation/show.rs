@@ -52,24 +52,25 @@ pub(super) fn overview(report: &CouncilReport, output: &mut Output) -> Result<()
 
 /// Prints the number of open motions, and how many of them await the vote of this node's agency.
 fn waiting(report: &CouncilReport, output: &mut Output) {
-    let is_known = |one: &&MotionView| output.unknown(one, "progress").is_none();
+    let is_known = |motion: &&MotionView| output.unknown(motion, "progress").is_none();
     let known: Vec<&MotionView> = report.motions.iter().filter(is_known).collect();
-    let open = known.iter().filter(|one| one.progress == MotionProgress::Open).count();
+    let open = known.iter().filter(|motion| motion.progress == MotionProgress::Open).count();
     if open == 0 {
         return;
     }
+
     let motions = |number: usize| count(number as u64, "motion is waiting", "motions are waiting");
     output.say(&format!("{} for votes", motions(open)));
-    let own = known.iter().filter(|one| one.awaits(&report.own.agency)).count();
-    if own > 0 {
-        output.say(&format!("{} for your agency's vote", motions(own)));
+    let awaiting_us = known.iter().filter(|motion| motion.awaits(&report.own.agency)).count();
+    if awaiting_us > 0 {
+        output.say(&format!("{} for your agency's vote", motions(awaiting_us)));
     }
     output.suggest("`dela federation motions` lists them and the seats that have not voted");
 }
 
 fn own_status(report: &CouncilReport) -> &'static str {
-    let standing = report.members.iter().find(|one| one.agency == report.own.agency);
-    match standing.map(|one| one.standing) {
+    let membership = report.members.iter().find(|member| member.agency == report.own.agency);
+    match membership.map(|member| member.standing) {
         Some(StandingView::Suspended) => {
             return "its agency is suspended: no node accepts new records from it";
         }
@@ -143,7 +144,8 @@ fn members(
 }
 
 fn applicants(applications: &[ApplicationView], output: &mut Output) -> Result<(), Error> {
-    let waiting: Vec<_> = applications.iter().filter(|one| one.refused.is_none()).collect();
+    let waiting: Vec<_> =
+        applications.iter().filter(|application| application.refused.is_none()).collect();
     if waiting.is_empty() {
         return Ok(());
     }
@@ -154,13 +156,13 @@ fn applicants(applications: &[ApplicationView], output: &mut Output) -> Result<(
         Cut("DOMAIN"),
         Left("SINCE"),
     ]);
-    for one in waiting {
+    for applicant in waiting {
         table.row([
-            one.agency.short(),
-            one.name.clone(),
-            org_number(&one.organisation_number, one.organisation_number_is_sound),
-            domain(&one.domain, one.domain_check.as_ref(), output),
-            moment(one.since),
+            applicant.agency.short(),
+            applicant.name.clone(),
+            org_number(&applicant.organisation_number, applicant.organisation_number_is_sound),
+            domain(&applicant.domain, applicant.domain_check.as_ref(), output),
+            moment(applicant.since),
         ]);
     }
     output.table(&table)?;
@@ -339,16 +341,16 @@ pub(super) fn motion(
 }
 
 /// Returns the consequences of a resignation, for the confirmation prompt.
-pub(in crate::commands) fn leaving(it: &Resignation) -> Vec<String> {
-    let name = clean(&it.name);
-    let datasets = it.datasets.map_or_else(
-        || "all other nodes delete its records".to_owned(),
-        |datasets| {
+pub(in crate::commands) fn leaving(resignation: &Resignation) -> Vec<String> {
+    let name = clean(&resignation.name);
+    let datasets = match resignation.datasets {
+        Some(datasets) => {
             let datasets = count(datasets, "dataset", "datasets");
             format!("all other nodes delete its records: {datasets}")
-        },
-    );
-    let seat = it.amendment.as_ref().map(|motion| {
+        }
+        None => "all other nodes delete its records".to_owned(),
+    };
+    let seat = resignation.amendment.as_ref().map(|motion| {
         format!("it gives up its seat on the council: {} must vote on that", awaited(motion))
     });
     let consequences = [

@@ -52,8 +52,12 @@ impl ListArgs {
             let limit_text = limit.to_string();
             let mut query = filters.to_vec();
             query.push(("limit", limit_text.as_str()));
-            query.extend(after.as_deref().map(|after| ("after", after)));
-            query.extend(output.request_language().map(|language| ("language", language)));
+            if let Some(after) = after.as_deref() {
+                query.push(("after", after));
+            }
+            if let Some(language) = output.request_language() {
+                query.push(("language", language));
+            }
             let answer = request(&query).map_err(explain)?;
             let (total, page, next) = split(answer.value);
             items.extend(page);
@@ -64,6 +68,7 @@ impl ListArgs {
                 break total;
             }
         };
+
         if after.is_some() {
             let shown = number(self.limit.into());
             let total = number(total);
@@ -127,7 +132,7 @@ impl CopiesArgs {
             let role = spaced(&copy.role) + if copy.is_leaving { ", leaving" } else { "" };
             let dataset = copy
                 .dataset
-                .map_or_else(|| "unknown".to_owned(), |it| dataset_cell(it, &copy.title));
+                .map_or_else(|| "unknown".to_owned(), |id| dataset_cell(id, &copy.title));
             let edition = copy.edition.short();
             let size = bytes(copy.bytes);
             table.row([copy.name, edition, size, role, copy.agency_name, dataset]);
@@ -177,7 +182,8 @@ impl ShortfallsArgs {
         }
 
         output.table(&table)?;
-        let reasons = files.iter().filter_map(|it| it.shortfall.as_ref().zip(it.reason.as_ref()));
+        let reasons =
+            files.iter().filter_map(|file| Some((file.shortfall.as_ref()?, file.reason.as_ref()?)));
         for (shortfall, reason) in reasons.collect::<BTreeSet<_>>() {
             output.say(&clean(&format!("{}: {reason}", spaced(shortfall))));
         }
@@ -272,7 +278,9 @@ impl RemovalsArgs {
         if let Some(name) = &dataset {
             filters.push(("dataset", name.as_str()));
         }
-        filters.extend(self.unconfirmed.then_some(("unconfirmed", "true")));
+        if self.unconfirmed {
+            filters.push(("unconfirmed", "true"));
+        }
 
         let removals = self.list.fetch(
             ("removals", &filters),

@@ -103,7 +103,7 @@ impl ExcludeArgs {
         }
         let name = match &subject {
             RuleSubject::Agency(id) => {
-                client.agency(id).map_or_else(|_| id.clone(), |it| it.value.name)
+                client.agency(id).map_or_else(|_| id.clone(), |answer| answer.value.name)
             }
             RuleSubject::Dataset(name) => format!("dataset {name}"),
         };

@@ -181,8 +181,9 @@ impl RowsArgs {
         if !(download.has_warnings || may_have_no_rows || download.version.is_some()) {
             return Ok(Caveats::default());
         }
+
         let caveats = self.caveats(client, table)?;
-        let described = caveats.sources.as_ref().map(|it| (&it.version, it.partial));
+        let described = caveats.sources.as_ref().map(|sources| (&sources.version, sources.partial));
         if described == download.version.as_ref().map(|version| (version, download.is_partial)) {
             caveats.print(table, output);
             return Ok(caveats);
@@ -274,10 +275,12 @@ impl AllPages<'_> {
         if next <= self.after || !self.pages.format.can_be_joined() {
             return Err(broken("the node returned only some of the rows"));
         }
+
         let stream = self.pages.request(next).map_err(io::Error::other)?.stream;
         if stream.total != self.total {
             return Err(broken("the table changed during the download"));
         }
+
         let mut body = BufReader::new(stream.body);
         if self.pages.format != Format::Jsonl {
             // Every page starts with the names of the columns.

@@ -45,7 +45,7 @@ pub(super) struct Grouping {
 impl Grouping {
     /// Returns the parameters of the API.
     pub(super) fn parameters(&self) -> impl Iterator<Item = (&str, String)> {
-        let all = [
+        let flags = [
             &self.group_by,
             &self.sum,
             &self.avg,
@@ -57,7 +57,10 @@ impl Grouping {
         ];
         let ratios =
             self.sum.iter().filter_map(|sum| Some((sum.ratio.as_str(), self.per.clone()?)));
-        all.into_iter().flatten().map(|one| (one.name.as_str(), one.value.to_owned())).chain(ratios)
+        let parameters = flags.into_iter().flatten();
+        parameters
+            .map(|parameter| (parameter.name.as_str(), parameter.value.to_owned()))
+            .chain(ratios)
     }
 }
 

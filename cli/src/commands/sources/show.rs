@@ -152,9 +152,10 @@ pub(super) fn run(report: &SourceReport, dry_run: bool, output: &mut Output) -> 
     if let Some(waiting) = &report.source.waiting {
         output.field("waiting", &self::waiting(waiting))?;
     }
+
     let warnings = report.report.iter().flat_map(|report| &report.warnings);
-    for found in warnings.filter(|it| SHOWN_RULES.contains(&&*it.rule)) {
-        output.warning(&clean(&format!("{}: {}", found.subject, found.message)));
+    for warning in warnings.filter(|warning| SHOWN_RULES.contains(&&*warning.rule)) {
+        output.warning(&clean(&format!("{}: {}", warning.subject, warning.message)));
     }
     warn(&report.source, output);
     Ok(())
